@@ -6,6 +6,7 @@
  *     start      the entry before the first that is kept, by its term, and where earlier terms ended
  *     members    who is a member, as of what is applied, and what is known of each
  *     ahead      there once something was applied that was not agreed yet
+ *     loading    the index of the last load that was begun before it was agreed
  *
  * What is kept is in memory too, so that members which lag a little cost no reads.
  */
@@ -17,10 +18,12 @@ import { everyone, NO_MEMBERS } from '../raft/members.ts'
 import type { Entry, HardState, Members, Position, Snapshot } from '../raft/message.ts'
 import { decodeFrame, encodeFrame } from '../transport/frames.ts'
 
-/** When entries that are applied take more, the older half of them goes; who lacks them gets a copy of everything. */
+/** When entries that are applied take more, the oldest go; who lacks them gets a copy of everything. */
 const KEPT_BYTES = 64 << 20
 /** Those that are on their way to a member stay longer: a large commit is applied here before the slowest has it. */
 const KEPT_FOR_MEMBERS_BYTES = 512 << 20
+/** So much goes at a time: more would hold up the commit that it is written with. */
+const TRIMMED_BYTES = 512 << 10
 
 /** Room for an entry with a part of a large commit. */
 const SCRATCH_BYTES = (1 << 20) + 4096
@@ -32,6 +35,7 @@ const STATE = key('state')
 const START = key('start')
 const MEMBERS = key('members')
 const AHEAD = key('ahead')
+const LOADING = key('loading')
 
 /** What came with the change that made a node a member: how it can be reached. Under CLUSTER: what they have all agreed on. */
 export type Contacts = ReadonlyMap<NodeId, Uint8Array>
@@ -74,6 +78,8 @@ export class EntryStore implements LogStore {
   agreed: number
   /** Something was applied that was not agreed: what is agreed has to be on disk. */
   hasRunAhead: boolean
+  /** This entry's rows may be in the store, though it is not noted as applied. */
+  readonly loading: number
 
   /** undefined: there is no group in this store. */
   static open(engine: Engine, applied: number): EntryStore | undefined {
@@ -90,6 +96,7 @@ export class EntryStore implements LogStore {
     this.state = decodeFrame(state) as HardState
     const stored = decodeFrame(members) as StoredMembers
     this.hasRunAhead = engine.getRaw('raft', AHEAD) !== undefined
+    this.loading = Number(engine.getRaw('raft', LOADING)?.toString() ?? 0)
     this.agreed = this.hasRunAhead ? Math.min(applied, Math.max(this.state.commit, start.index)) : applied
     this.members = stored.members
     this.contacts = new Map(stored.contacts)
@@ -218,6 +225,13 @@ export class EntryStore implements LogStore {
     batches.push(batch)
   }
 
+  /** Before a load that is not agreed yet: its rows reach the disk before the note that it is applied. */
+  noteLoading(index: number, engine: Engine): Promise<void> {
+    const batch = engine.createBatch()
+    batch.putRaw('raft', LOADING, Buffer.from(String(index)))
+    return engine.write(batch, 'synced')
+  }
+
   /** Bytes of the log behind an index: what a member lacks. */
   bytesBehind(index: number): number {
     let bytes = 0
@@ -230,7 +244,7 @@ export class EntryStore implements LogStore {
   trim(batch: Batch, neededFrom: number): void {
     if (this.#bytes <= KEPT_BYTES) return
     let count = 0
-    for (; count < this.#entries.length && this.#bytes > KEPT_BYTES / 2; count++) {
+    for (; count < this.#entries.length && this.#bytes > KEPT_BYTES - TRIMMED_BYTES; count++) {
       const entry = this.#entries[count]!
       if (entry.index > Math.min(this.applied, this.agreed)) break
       if (entry.index >= neededFrom && this.#bytes <= KEPT_FOR_MEMBERS_BYTES) break

@@ -7,6 +7,9 @@
  *
  * Everything waits for the disk in the order in which it was given to it, so what depends on a write runs when it is done.
  *
+ * Only what a commit waits for is done at once. While commits keep coming, the rest is done in bulk every few milliseconds: entries
+ * for members beyond the quickest majority, news of what is agreed, and applying it on followers.
+ *
  * A large commit is a row of entries, so that neither messages nor writes grow with it and heartbeats go out between them:
  *
  *     [part, goes on][part, goes on][last part]      applied as one when the last one is agreed
@@ -17,18 +20,20 @@
  * A leader may run ahead: what is on its disk is applied and answered before a majority has it (`async`). Its successor may lack some of
  * that. Then this store has what nobody else will ever have, and its host has to take another one.
  */
+
 import { asWriteBatch, WriteBatch } from '../../storage/engine/batch.ts'
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
-import { type LogIndex, logIndex, type NodeId, term } from '../../storage/keys/brand.ts'
+import { logIndex, type NodeId, term } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
-import { KvError } from '../../storage/range/errors.ts'
+import type { Load } from '../../storage/range/load.ts'
 import type { LogRole, OpenLog, RangeLog, RangeMachine } from '../../storage/range/log.ts'
 import { within } from '../raft/log.ts'
 import { everyone } from '../raft/members.ts'
 import type { Entry, HardState, Members, MembersChange, Message, Position, Snapshot } from '../raft/message.ts'
 import { Raft, type Ready, type Refusal, type Role } from '../raft/raft.ts'
 import { SERVER_TIMING, type Ticks, type Timing, ticksOf } from '../raft/timing.ts'
-import { VERSION } from '../transport/version.ts'
+import { LOADS_VERSION, VERSION } from '../transport/version.ts'
+import { Commits, type Done, notLeader } from './commits.ts'
 import { CLUSTER, type Contacts, EntryStore } from './entry-store.ts'
 import { type LeaseMessage, Leases, type Promised } from './leases.ts'
 
@@ -40,11 +45,11 @@ const WITNESS_WAITS_MS = 1000
 /** A read asks its leader again after half a second, and gives up after ten. */
 const ASK_AGAIN_BEATS = 5
 const READ_BEATS_MAX = 100
-/** Others hear that a commit is agreed with the next one, or after so long. */
-const TELL_COMMIT_MS = 5
+/** What no commit waits for is put off this long at most; so are commits behind a round that takes longer. */
+const DEFER_MS = 5
+/** After its leader's connection has closed, a member stands for election this often before it leaves that to the timeout. */
+const CAMPAIGNS = 4
 const MIB = 1 << 20
-/** A commit of more bytes becomes several entries. */
-const PART_BYTES = MIB
 /** For what the machine adds to a batch. */
 const ROOM_BYTES = 256
 /** So much of a large commit is put together in one turn of the event loop. */
@@ -83,7 +88,7 @@ export interface GroupOptions {
   readonly isWitness?: boolean | undefined
   /** A change of members was applied. */
   membersChanged?(): void
-  /** The disk failed: this node takes no part any more. */
+  /** The disk failed, and the group has closed. */
   failed(error: Error): void
   /** Waits until these batches may be applied: readers may be in the way of garbage collection. */
   mayApply?(batches: readonly Batch[]): Promise<void> | undefined
@@ -93,11 +98,8 @@ interface WaitingRead {
   readonly resolve: () => void
   readonly reject: (error: Error) => void
   ticks: number
-}
-type Done = (error: Error | undefined, index: LogIndex) => void
-interface Proposed {
-  readonly term: number
-  readonly done: Done
+  /** What has to be applied, once the leader has said it. */
+  index?: number
 }
 /** Entries for the disk, and what runs once they are there. */
 interface Save {
@@ -112,12 +114,9 @@ export class Group {
   readonly #store: EntryStore
   readonly #raft: Raft
   #machine: RangeMachine
-  /** Own proposals by index, oldest first. */
-  readonly #proposed = new Map<number, Proposed>()
+  readonly #commits: Commits
   /** A majority has every commit that is applied. These must have it too before it is answered. */
   #awaited: ReadonlySet<NodeId> = new Set()
-  /** Own proposals as they were made, by their entries' data: they need not be read from it again. */
-  readonly #own = new WeakMap<Uint8Array, WriteBatch>()
   /** Newest; its commit index may not be on disk. */
   #state: HardState | undefined
   /** In order; the first one is being given to the disk. */
@@ -126,7 +125,7 @@ export class Group {
   #saveBatch: Batch
   /** What waits for the newest write that is under way or to come. */
   #lastWrite: (() => void)[] | undefined
-  readonly #toApply: (readonly Entry[])[] = []
+  readonly #toApply: Entry[] = []
   /** Up to there entries were given to be applied. */
   #handed: number
   /** Up to there they are applied, or kept for the rest of their row. */
@@ -143,7 +142,7 @@ export class Group {
   #isSaving = false
   #isApplying = false
   #isScheduled = false
-  #isTelling = false
+  #isDeferring = false
   #isClosed = false
   /** This node leads: it has applied an entry of its own term, and nobody else may be answering still. */
   #leads = false
@@ -156,7 +155,8 @@ export class Group {
   #leader: NodeId | undefined
   #cancelTick: () => void = () => {}
   readonly #reads = new Map<number, WaitingRead>()
-  readonly #untilApplied: { readonly index: number; readonly done: () => void }[] = []
+  /** Runs when what is being applied is done. */
+  readonly #afterApplying: (() => void)[] = []
   #readId = 0
 
   constructor(options: GroupOptions, store: EntryStore) {
@@ -186,6 +186,7 @@ export class Group {
       stepsDownWhenRemoved: true,
       sendsTogether: true,
     })
+    this.#commits = new Commits(this.#raft)
     this.#tick()
   }
 
@@ -224,7 +225,11 @@ export class Group {
   }
   /** Something is applied here that may never be agreed. */
   get isAhead(): boolean {
-    return this.#handed > this.#raft.log.committed
+    return this.#begun > this.#raft.log.committed
+  }
+  /** Up to there, entries may have left something in the store. */
+  get #begun(): number {
+    return Math.max(this.#handed, this.#store.loading)
   }
   /** How far each member's log is known to agree; only the leader knows. */
   progress(): ReadonlyMap<NodeId, { readonly match: number; readonly isActive: boolean }> {
@@ -265,12 +270,13 @@ export class Group {
     }
     this.#raft.step(message)
     if (message.kind === 'appended' && this.#awaited.size > 0) this.#answer()
+    if (message.kind === 'appended' && this.#raft.unhurried.has(message.from)) this.#chooseUnhurried()
     this.#schedule()
   }
 
   #isReplacedBy({ term, entries }: Message & { readonly kind: 'append' }): boolean {
     const { log } = this.#raft
-    const isOther = (entry: Entry): boolean => entry.index <= this.#handed && log.termAt(entry.index) !== entry.term
+    const isOther = (entry: Entry): boolean => entry.index <= this.#begun && log.termAt(entry.index) !== entry.term
     return term >= this.#raft.term && entries.some(isOther)
   }
 
@@ -294,13 +300,19 @@ export class Group {
     this.#raft.unreachable(node)
     if (node === this.#leader && this.#role === 'follower') {
       this.#raft.forgetLeader()
-      const { clock, isWitness } = this.#options
-      clock.after(isWitness === true ? WITNESS_WAITS_MS : clock.random() * BEAT_MS * 2, () => {
-        if (this.#isClosed || this.#raft.leader !== undefined || this.#raft.role !== 'follower') return
-        this.campaign()
-      })
+      this.#campaignSoon(1)
     }
     this.#schedule()
+  }
+
+  /** Repeatedly: the others may not have noticed yet, or stand at the same moment. */
+  #campaignSoon(attempt: number): void {
+    const { clock, isWitness } = this.#options
+    clock.after(isWitness === true ? WITNESS_WAITS_MS : (attempt - 1 + clock.random()) * BEAT_MS * 2, () => {
+      if (this.#isClosed || this.#raft.leader !== undefined) return
+      this.campaign()
+      if (attempt < CAMPAIGNS) this.#campaignSoon(attempt + 1)
+    })
   }
 
   changeMembers(change: MembersChange, data: Uint8Array): Refusal | undefined {
@@ -321,12 +333,14 @@ export class Group {
   }
 
   transfer(to: NodeId): void {
+    this.#commits.proposeGathered()
     this.#raft.transfer(to)
     this.#schedule()
   }
 
   /** Resolves when everything is applied here that was acknowledged anywhere before the call. */
   readBarrier(): Promise<void> {
+    if (this.#isClosed) return Promise.reject(notLeader(undefined, 'this node takes no part in its cluster now'))
     return new Promise((resolve, reject) => {
       const id = ++this.#readId
       this.#reads.set(id, { resolve, reject, ticks: 0 })
@@ -372,6 +386,8 @@ export class Group {
   /** A question or its answer may have been lost, or there was no leader. */
   #askAgain(): void {
     for (const [id, read] of this.#reads) {
+      // It is catching up, however long that takes.
+      if (read.index !== undefined && this.#raft.leader !== undefined) continue
       if (++read.ticks === READ_BEATS_MAX) {
         this.#reads.delete(id)
         read.reject(notLeader(undefined, 'no leader has answered'))
@@ -385,22 +401,42 @@ export class Group {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(() => {
-      this.#isScheduled = false
-      while (!this.#isClosed && this.#raft.isReady) this.#carryOut(this.#raft.ready())
-      this.#tellCommit()
+    setImmediate(this.#work)
+  }
+
+  readonly #work = (): void => {
+    const raft = this.#raft
+    while (!this.#isClosed) {
+      if (raft.isReady) this.#carryOut(raft.ready())
+      else if (this.#commits.hasGathered && this.#handed >= raft.log.lastIndex) this.#commits.proposeGathered()
+      else break
+    }
+    this.#isScheduled = false
+    if (this.#isDeferring || this.#isClosed) return
+    if (this.#commits.hasGathered || raft.hasDeferred) this.#defer()
+    else if (raft.unhurried.size > 0) raft.unhurried = new Set()
+  }
+
+  #defer(): void {
+    this.#isDeferring = true
+    if (this.#leads) this.#chooseUnhurried()
+    this.#options.clock.after(DEFER_MS, () => {
+      this.#isDeferring = false
+      if (this.#isClosed) return
+      this.#commits.proposeGathered()
+      this.#raft.sendDeferred()
+      this.#apply()
+      this.#schedule()
     })
   }
 
-  #tellCommit(): void {
-    if (this.#isTelling || this.#isClosed || !this.#raft.hasCommitToTell) return
-    this.#isTelling = true
-    this.#options.clock.after(TELL_COMMIT_MS, () => {
-      this.#isTelling = false
-      if (this.#isClosed) return
-      this.#raft.tellCommit()
-      this.#schedule()
-    })
+  /** All but the voters that are furthest and make a majority with this one. Who overtakes one of those takes its place. */
+  #chooseUnhurried(): void {
+    const { id, members, progress, unhurried } = this.#raft
+    const rank = (node: NodeId): number => progress.get(node)!.match + (unhurried.has(node) ? 0 : 0.5)
+    const voters = [...members.voters].filter((node) => node !== id).sort((a, b) => rank(b) - rank(a))
+    const spare = members.outgoing.size > 0 ? [] : [...voters.slice(members.voters.size >> 1), ...members.learners]
+    this.#raft.unhurried = new Set(spare.filter((node) => !this.#awaited.has(node)))
   }
 
   #carryOut(ready: Ready): void {
@@ -422,8 +458,7 @@ export class Group {
     else afterwards()
     for (const { id, index } of ready.reads) {
       const read = this.#reads.get(id)
-      this.#reads.delete(id)
-      if (read !== undefined) this.#untilApplied.push({ index, done: read.resolve })
+      if (read !== undefined) read.index ??= index
     }
     if (ready.committed.length > 0) {
       this.#agreed.push(ready.committed)
@@ -438,7 +473,7 @@ export class Group {
     const isNew = entries[0]!.index > this.#handed
     const more = isNew ? entries : entries.filter(({ index }) => index > this.#handed)
     if (more.length === 0) return
-    this.#toApply.push(more)
+    for (const entry of more) this.#toApply.push(entry)
     this.#handed = more.at(-1)!.index
   }
 
@@ -486,7 +521,7 @@ export class Group {
     const save = this.#toSave.shift()
     this.#isSaving = save !== undefined
     if (save === undefined || this.#isClosed) return
-    const { engine, failed } = this.#options
+    const { engine } = this.#options
     const { entries, state, mustSync, afterwards } = save
     const batch = this.#saveBatch
     batch.clear()
@@ -495,8 +530,7 @@ export class Group {
     engine.writeThen(batch, mustSync ? 'synced' : 'buffered', (error) => {
       if (this.#isClosed) return
       if (error !== undefined) {
-        this.#isClosed = true
-        failed(error)
+        this.#fail(error)
         return
       }
       this.#store.saved(entries)
@@ -525,12 +559,15 @@ export class Group {
 
   #apply(): void {
     this.#serveReads()
-    const waiting = this.#toApply[0]
-    if (this.#isApplying || this.#isClosed || waiting === undefined) return
+    const waiting = this.#toApply
+    if (this.#isApplying || this.#isClosed || waiting.length === 0) return
+    if (this.#role === 'follower' && this.#reads.size === 0 && this.#row === undefined) {
+      if (this.#isDeferring) return
+      this.#defer()
+    }
     const unknown = waiting.find(({ version = 1 }) => version > VERSION)
     if (unknown !== undefined) {
-      this.#isClosed = true
-      this.#options.failed(new Error(`entry ${unknown.index} was written by a later release: upgrade this node`))
+      this.#fail(new Error(`entry ${unknown.index} was written by a later release: upgrade this node`))
       return
     }
     this.#isApplying = true
@@ -538,8 +575,7 @@ export class Group {
       this.#options.isWitness === true
         ? { count: waiting.length, batches: [], upTo: waiting.at(-1)!.index }
         : this.#putTogether(waiting)
-    const entries = waiting.slice(0, count)
-    if (count < waiting.length) this.#toApply.splice(1, 0, waiting.slice(count))
+    const entries = waiting.splice(0, count)
     if (upTo === undefined) {
       // Heartbeats go out between the parts of a large commit.
       setImmediate(() => {
@@ -547,14 +583,17 @@ export class Group {
       })
       return
     }
-    const wait = this.#options.mayApply?.(batches)
-    if (wait === undefined) this.#applyNow(entries, batches, upTo)
-    else void wait.then(() => this.#applyNow(entries, batches, upTo))
+    const load = this.#options.isWitness === true ? undefined : entries.at(-1)!.load
+    const apply = (): void => this.#applyNow(entries, batches, upTo, load)
+    const isLoadAhead = load !== undefined && upTo > this.#raft.log.committed
+    const wait = isLoadAhead ? this.#store.noteLoading(upTo, this.#options.engine) : this.#options.mayApply?.(batches)
+    if (wait === undefined) apply()
+    else wait.then(apply, (error: Error) => this.#fail(error))
   }
 
   /**
    * What the first `count` entries come to, and up to where all is whole; undefined: they are in the midst of a row. A row's
-   * batch grows as its parts are agreed, and is applied alone: to copy it all at once would hold everything up.
+   * batch grows as its parts are agreed, and is applied alone: to copy it all at once would hold everything up. So is a load.
    */
   #putTogether(entries: readonly Entry[]): {
     readonly count: number
@@ -565,50 +604,41 @@ export class Group {
     let upTo: number | undefined
     let count = 0
     let copiedBytes = 0
-    for (const { index, term, data, change, goesOn } of entries) {
+    for (const entry of entries) {
+      const { index, term, data, change, goesOn, load } = entry
       const row = this.#row?.term === term ? this.#row.batch : undefined
       const isInRow = row !== undefined || goesOn !== undefined
-      if (isInRow && (batches.length > 0 || copiedBytes >= COPIED_BYTES)) break
+      const isAlone = isInRow || load !== undefined
+      if ((isAlone && batches.length > 0) || copiedBytes >= COPIED_BYTES) break
+      copiedBytes += data.length
       count++
       let batch = row
       if (change === undefined && data.length > 0) {
-        const part = this.#own.get(data) ?? WriteBatch.over(data)
-        this.#own.delete(data)
+        const part = this.#commits.batchOf(entry)
         if (isInRow) {
           batch ??= new WriteBatch(data.length + goesOn! + ROOM_BYTES)
           batch.append(part)
-          copiedBytes += data.length
         } else batch = part
       }
       this.#row = goesOn === undefined ? undefined : { term, batch: batch! }
       if (goesOn !== undefined) continue
       if (batch !== undefined) batches.push(batch)
       upTo = index
-      if (isInRow) break
+      if (isAlone) break
     }
     return { count, batches, upTo }
   }
 
-  #applyNow(entries: readonly Entry[], batches: Batch[], upTo: number): void {
-    const { engine, failed, membersChanged } = this.#options
+  #applyNow(entries: readonly Entry[], batches: Batch[], upTo: number, load: Load | undefined): void {
+    if (this.#isClosed) return
+    const { engine, membersChanged } = this.#options
     const changes = entries.filter(({ change }) => change !== undefined)
-    const contacts = new Map(this.#store.contacts)
-    for (const { change, data } of changes) {
-      const members = everyone(this.#raft.changeMembers(change!))
-      if (data.length > 0) for (const { node } of change!.steps) contacts.set(node, data)
-      for (const node of contacts.keys()) if (!members.includes(node) && node !== CLUSTER) contacts.delete(node)
-    }
-    if (changes.length > 0) {
-      const batch = engine.createBatch()
-      EntryStore.putMembers(batch, this.#raft.members, contacts)
-      batches.push(batch)
-    }
+    const contacts = changes.length > 0 ? this.#changeMembers(changes, batches) : this.#store.contacts
     if (upTo > this.#raft.log.committed) this.#store.noteAhead(batches, engine)
-    this.#machine.apply(logIndex(upTo), batches, (error) => {
+    const done = (error: Error | undefined): void => {
       if (this.#isClosed) return
       if (error !== undefined) {
-        this.#isClosed = true
-        failed(error)
+        this.#fail(error)
         return
       }
       this.#store.applied = upTo
@@ -617,22 +647,30 @@ export class Group {
       if (changes.length > 0) this.#leases.renew(this.#raft.members)
       this.#applied(entries)
       if (changes.length > 0) membersChanged?.()
-    })
+    }
+    this.#machine.apply(logIndex(upTo), batches, done, load)
+  }
+
+  /** Adds what notes the changes to `batches`, and gives the contacts after them. */
+  #changeMembers(changes: readonly Entry[], batches: Batch[]): Contacts {
+    const contacts = new Map(this.#store.contacts)
+    for (const { change, data } of changes) {
+      const members = everyone(this.#raft.changeMembers(change!))
+      if (data.length > 0) for (const { node } of change!.steps) contacts.set(node, data)
+      for (const node of contacts.keys()) if (!members.includes(node) && node !== CLUSTER) contacts.delete(node)
+    }
+    const batch = this.#options.engine.createBatch()
+    EntryStore.putMembers(batch, this.#raft.members, contacts)
+    batches.push(batch)
+    return contacts
   }
 
   /** They are in the store, or kept for the rest of their row. */
   #applied(entries: readonly Entry[]): void {
-    this.#toApply.shift()
     this.#isApplying = false
+    for (const run of this.#afterApplying.splice(0)) run()
     this.#passed = entries.at(-1)!.index
     this.#tellApplied()
-    for (const { index, term: agreed } of entries) {
-      const proposed = this.#proposed.get(index)
-      if (proposed === undefined || proposed.term === agreed) continue
-      // Another leader's entry came in its place.
-      this.#proposed.delete(index)
-      proposed.done(unknownOutcome(), logIndex(index))
-    }
     this.#answer()
     if (entries.at(-1)!.term === this.#raft.term && this.#role === 'leader' && !this.#leads) this.#lead()
     this.#schedule()
@@ -662,6 +700,7 @@ export class Group {
       return
     }
     this.#leads = true
+    this.#commits.begin()
     this.#leases.begin()
     this.#leases.renew(this.#raft.members)
     this.#askForTime()
@@ -669,19 +708,18 @@ export class Group {
   }
 
   #serveReads(): void {
-    for (let at = this.#untilApplied.length - 1; at >= 0; at--)
-      if (this.#untilApplied[at]!.index <= this.#store.applied) this.#untilApplied.splice(at, 1)[0]!.done()
+    for (const [id, { index, resolve }] of this.#reads) {
+      if (index === undefined || index > this.#store.applied) continue
+      this.#reads.delete(id)
+      resolve()
+    }
   }
 
   /** In order, what is applied here and known to be where it must be. */
   #answer(): void {
     let safe = this.#runsAhead ? this.#passed : this.#raft.log.applied
     for (const node of this.#awaited) safe = Math.min(safe, this.#raft.progress.get(node)?.match ?? safe)
-    for (const [index, { done }] of this.#proposed) {
-      if (index > safe) return
-      this.#proposed.delete(index)
-      done(undefined, logIndex(index))
-    }
+    this.#commits.answer(safe)
   }
 
   #follow(role: Role, leader: NodeId | undefined): void {
@@ -692,23 +730,52 @@ export class Group {
     this.#leads = false
     this.#synced = 0
     this.#leases.end()
-    if (before.role === 'leader') {
-      for (const [index, { done }] of this.#proposed) done(unknownOutcome(), logIndex(index))
-      this.#proposed.clear()
-      for (const { reject } of this.#reads.values()) reject(notLeader(leader, 'this node stopped leading'))
-      this.#reads.clear()
-    }
+    if (before.role === 'leader') this.#giveUp('this node stopped leading')
     if (before.role === 'leader' || before.leader !== leader) this.#options.roleChanged(role, leader)
+  }
+
+  /** Tells everyone who waits that no answer will come. */
+  #giveUp(why: string): void {
+    this.#commits.end()
+    for (const { reject } of this.#reads.values()) reject(notLeader(this.#leader, why))
+    this.#reads.clear()
+  }
+
+  #fail(error: Error): void {
+    this.close()
+    this.#options.failed(error)
   }
 
   // ── The range's log ────────────────────────────────────────────────────────────────────────────────────────────
 
   /** For the range that is opened over this node's store; when it closes, this node goes on applying. */
-  readonly openLog: OpenLog = async (_range, machine) => {
-    this.#machine = machine
-    return new GroupLog(this, () => {
-      this.#machine = this.#options.machine
+  readonly openLog: OpenLog = (_range, machine) =>
+    new Promise((resolve) => {
+      const open = (): void => {
+        this.#machine = machine
+        resolve(this.#rangeLog())
+      }
+      // The range would never hear of what the machine before its own is applying.
+      if (this.#isApplying && !this.#isClosed) this.#afterApplying.push(open)
+      else open()
     })
+
+  #rangeLog(): RangeLog {
+    return {
+      isReplicated: true,
+      role: () => this.logRole,
+      append: (batch, done) => this.append(batch, done),
+      appendParts: (batches, done, load) => {
+        this.#commits.addParts(batches.map(asWriteBatch), done, load)
+        this.#schedule()
+      },
+      takesLoads: () => this.#options.version() >= LOADS_VERSION,
+      readBarrier: () => this.readBarrier(),
+      changeReplicas: () => Promise.reject(notLeader(undefined, 'members are changed through the group')),
+      close: async () => {
+        this.#machine = this.#options.machine
+      },
+    }
   }
 
   get logRole(): LogRole {
@@ -716,37 +783,17 @@ export class Group {
   }
 
   append(batch: Batch, done: Done): void {
-    this.#append(this.#leads ? asWriteBatch(batch).split(PART_BYTES) : [], done)
-  }
-
-  /** The batches are not copied: for 1 GB that would take longer than the others wait for a heartbeat. */
-  appendParts(batches: readonly Batch[], done: Done): void {
-    const parts = batches.map(asWriteBatch)
-    this.#append(
-      parts.flatMap((part) => (part.bytes > PART_BYTES ? part.split(PART_BYTES) : [part])),
-      done,
-    )
-  }
-
-  #append(parts: readonly WriteBatch[], done: Done): void {
-    const refused = this.#leads ? this.#raft.proposeParts(parts.map((part) => this.#dataOf(part))) : 'no leader'
-    if (refused !== undefined) {
-      done(notLeader(this.#leader, refused), logIndex(0))
-      return
-    }
-    this.#proposed.set(this.#raft.log.lastIndex, { term: this.#raft.term, done })
+    this.#commits.add(asWriteBatch(batch), done)
     this.#schedule()
-  }
-
-  #dataOf(batch: WriteBatch): Uint8Array {
-    const data = batch.serialize()
-    this.#own.set(data, batch)
-    return data
   }
 
   close(): void {
     this.#isClosed = true
+    this.#leads = false
+    this.#leader = undefined
     this.#cancelTick()
+    this.#giveUp('this node takes no part in its cluster now')
+    for (const run of this.#afterApplying.splice(0)) run()
   }
 }
 
@@ -765,37 +812,4 @@ function newestAnswers(messages: readonly Message[]): readonly Message[] {
       message.index <= next.index
     return !isCovered
   })
-}
-
-const notLeader = (leader: NodeId | undefined, message: string): KvError =>
-  new KvError({ kind: 'not-leader', leader }, message)
-const unknownOutcome = (): KvError =>
-  new KvError({ kind: 'commit-unknown' }, 'this node stopped leading before it knew whether the commit was agreed')
-
-class GroupLog implements RangeLog {
-  readonly isReplicated = true
-  readonly #group: Group
-  readonly #closed: () => void
-  constructor(group: Group, closed: () => void) {
-    this.#group = group
-    this.#closed = closed
-  }
-  role(): LogRole {
-    return this.#group.logRole
-  }
-  append(batch: Batch, done: Done): void {
-    this.#group.append(batch, done)
-  }
-  appendParts(parts: readonly Batch[], done: Done): void {
-    this.#group.appendParts(parts, done)
-  }
-  readBarrier(): Promise<void> {
-    return this.#group.readBarrier()
-  }
-  async changeReplicas(): Promise<void> {
-    throw notLeader(undefined, 'members are changed through the group')
-  }
-  async close(): Promise<void> {
-    this.#closed()
-  }
 }

@@ -10,7 +10,9 @@
  *     candidate
  *     vote      last entry ─────────▶ granted │ refused
  */
+
 import type { NodeId } from '../../storage/keys/brand.ts'
+import type { Load } from '../../storage/range/load.ts'
 
 export interface Entry {
   readonly term: number
@@ -23,6 +25,8 @@ export interface Entry {
    * came and it counts for nothing.
    */
   readonly goesOn?: number
+  /** For the host: rows that earlier entries have brought are committed with this one. */
+  readonly load?: Load
   /** Of the nodes that understand it (../transport/version.ts); absent: all do. It is proposed when every member does. */
   readonly version?: number
 }

@@ -58,7 +58,7 @@ export interface RaftOptions {
   readonly stepsDownWhenRemoved: boolean
   /**
    * What others are to get goes out with `ready`: one message each for all that came since the last. News of commits goes with the next
-   * entries, or when the host calls `tellCommit`.
+   * entries, or when the host calls `sendDeferred`.
    */
   readonly sendsTogether?: boolean
   /** Tests only: believe every change of members. */
@@ -108,6 +108,8 @@ export class Raft {
   uncommittedBytes = 0
   /** This leader goes on though a majority is silent. */
   mayLeadAlone = false
+  /** With `sendsTogether`: members whose entries wait for `sendDeferred`, because no commit waits for them. */
+  unhurried: ReadonlySet<NodeId> = new Set()
   #reads = new Reads()
   /** Asked before this leader committed anything: it does not know yet what was committed before it. */
   #earlyReads: Omit<WaitingRead, 'index'>[] = []
@@ -178,12 +180,12 @@ export class Raft {
   propose(data: Uint8Array): Refusal | undefined {
     return this.#propose([{ data, change: undefined }])
   }
-  /** One behind the other, with nothing between them. Whoever applies them puts them together again. */
-  proposeParts(parts: readonly Uint8Array[]): Refusal | undefined {
+  /** One behind the other, with nothing between them. Whoever applies them puts them together again. `last`: more fields of the last. */
+  proposeParts(parts: readonly Uint8Array[], last?: Pick<Proposal, 'load' | 'version'>): Refusal | undefined {
     let left = parts.reduce((sum, { length }) => sum + length, 0)
     const proposals = parts.map((data): Proposal => {
       left -= data.length
-      return { data, change: undefined, ...(left > 0 && { goesOn: left }) }
+      return { data, change: undefined, ...(left > 0 ? { goesOn: left } : last) }
     })
     return this.#propose(proposals)
   }
@@ -191,17 +193,22 @@ export class Raft {
     return this.#propose([{ data, change }])
   }
 
-  /** For those who can apply more once they know it. */
-  tellCommit(): void {
+  /** Sends what was in no hurry: entries for the unhurried, and news of commits for those who can then apply more. */
+  sendDeferred(): void {
     if (this.role !== 'leader') return
-    for (const node of this.#others)
-      if (this.progress.get(node)!.wantsCommit(this.log.committed)) this.#append(node, true)
+    for (const node of this.#others) this.#bringUpToDate(node)
   }
-  /** Somebody could apply more, and does not know it. */
-  get hasCommitToTell(): boolean {
-    return (
-      this.role === 'leader' && this.#others.some((node) => this.progress.get(node)!.wantsCommit(this.log.committed))
-    )
+  get hasDeferred(): boolean {
+    if (this.role !== 'leader') return false
+    return this.#others.some((node) => {
+      const progress = this.progress.get(node)!
+      if (progress.isPaused || progress.state !== 'replicate') return false
+      return progress.next <= this.log.lastIndex || progress.wantsCommit(this.log.committed)
+    })
+  }
+  #bringUpToDate(node: NodeId): void {
+    while (this.#append(node, false));
+    if (this.progress.get(node)!.wantsCommit(this.log.committed)) this.#append(node, true)
   }
 
   /** `ready().reads` has the id when the read may be served. */
@@ -629,8 +636,12 @@ export class Raft {
 
   #sendAppends(): void {
     for (const node of this.#others)
-      if (this.#options.sendsTogether) this.#owed.add(node)
+      if (this.#options.sendsTogether) this.#owe(node)
       else this.#append(node, true)
+  }
+
+  #owe(node: NodeId): void {
+    if (!this.unhurried.has(node) || this.progress.get(node)!.state !== 'replicate') this.#owed.add(node)
   }
 
   #sendOwed(): void {
@@ -711,7 +722,7 @@ export class Raft {
       this.#sendAppends()
     } else if (from !== this.id && !this.#options.sendsTogether && progress.wantsCommit(this.log.committed))
       this.#append(from, true)
-    if (from !== this.id && this.#options.sendsTogether) this.#owed.add(from)
+    if (from !== this.id && this.#options.sendsTogether) this.#owe(from)
     else if (from !== this.id) while (this.#append(from, false));
     if (from === this.#transferTo && progress.match === this.log.lastIndex) this.#send(from, { kind: 'stand' })
   }
@@ -746,7 +757,7 @@ export class Raft {
     else {
       this.#send(from, { kind: 'read-answer', id, index })
       // It waits until it has applied that.
-      if (this.#options.sendsTogether && this.progress.get(from)?.wantsCommit(index)) this.#append(from, true)
+      if (this.#options.sendsTogether && this.progress.has(from)) this.#bringUpToDate(from)
     }
   }
 

@@ -13,11 +13,13 @@ export const FRAME_BYTES_MAX = 2 ** 31
 export function encodeFrame(value: object): Buffer[] {
   const parts: Uint8Array[] = []
   const sum = { bytes: 0 }
-  const json = Buffer.from(JSON.stringify(withoutBytes(value, parts, sum)))
-  const lengths = Buffer.alloc(LENGTHS)
-  lengths.writeUInt32BE(4 + json.length + sum.bytes, 0)
-  lengths.writeUInt32BE(json.length, 4)
-  return [lengths, json, ...parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length))]
+  const json = JSON.stringify(withoutBytes(value, parts, sum))
+  const jsonBytes = Buffer.byteLength(json)
+  const head = Buffer.allocUnsafe(LENGTHS + jsonBytes)
+  head.writeUInt32BE(4 + jsonBytes + sum.bytes, 0)
+  head.writeUInt32BE(jsonBytes, 4)
+  head.write(json, LENGTHS)
+  return [head, ...parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length))]
 }
 
 /**
@@ -33,20 +35,34 @@ function withoutBytes(value: unknown, parts: Uint8Array[], sum: { bytes: number 
   }
   if (value instanceof Set) return { $set: [...value] }
   if (Array.isArray(value)) return value.map((element: unknown) => withoutBytes(element, parts, sum))
-  const plain: Record<string, unknown> = {}
-  for (const [name, own] of Object.entries(value)) plain[name] = withoutBytes(own, parts, sum)
+  let plain = value as Record<string, unknown>
+  for (const name in value) {
+    const own = plain[name]
+    if (typeof own !== 'object') continue
+    const replaced = withoutBytes(own, parts, sum)
+    if (replaced === own) continue
+    if (plain === value) plain = { ...plain }
+    plain[name] = replaced
+  }
   return plain
 }
 
 /** Everything behind the first length. */
 export function decodeFrame(frame: Buffer): unknown {
   const start = 4 + frame.readUInt32BE(0)
-  return JSON.parse(frame.toString('utf8', 4, start), (_, value: unknown) => {
-    if (value === null || typeof value !== 'object') return value
-    const { $bytes, $set } = value as { $bytes?: [number, number]; $set?: unknown[] }
-    if ($bytes !== undefined) return frame.subarray(start + $bytes[0], start + $bytes[0] + $bytes[1])
-    return $set === undefined ? value : new Set($set)
-  })
+  return withBytes(JSON.parse(frame.toString('utf8', 4, start)), frame, start)
+}
+
+/** In place. A reviver would make JSON.parse several times slower. */
+function withBytes(value: unknown, frame: Buffer, start: number): unknown {
+  if (value === null || typeof value !== 'object') return value
+  if (Array.isArray(value)) return value.map((element: unknown) => withBytes(element, frame, start))
+  const { $bytes, $set } = value as { $bytes?: [number, number]; $set?: unknown[] }
+  if ($bytes !== undefined) return frame.subarray(start + $bytes[0], start + $bytes[0] + $bytes[1])
+  if ($set !== undefined) return new Set($set)
+  const fields = value as Record<string, unknown>
+  for (const name in fields) if (typeof fields[name] === 'object') fields[name] = withBytes(fields[name], frame, start)
+  return fields
 }
 
 /** Cuts a stream of bytes into frames. Gives undefined until one is whole; throws when it cannot be one. */

@@ -4,11 +4,14 @@
  *     1   the first
  *     2   leases (../log/leases.ts); signs of life on connections (mesh.ts)
  *     3   leaders that run ahead (../log/group.ts)
+ *     4   loads (storage/range/load.ts); questions about other nodes' sessions
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.
  */
-export const VERSION = 3
+export const VERSION = 4
+export const LOADS_VERSION = 4
+export const SESSIONS_VERSION = 4
 
 /** A node of the first version did not say so. */
 export const versionOf = ({ version = 1 }: { readonly version?: number | undefined }): number => version

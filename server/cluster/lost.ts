@@ -7,22 +7,28 @@
  *
  * They are kept as lines of JSON beside it, `replaced-….lost`, until a person removes them.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { EntryStore } from '../../replication/log/entry-store.ts'
+import type { Entry } from '../../replication/raft/message.ts'
 import { type ChangedRow, changedRowReader } from '../../sql/embedded/changed-rows.ts'
 import type { LostChange } from '../../sql/session/cluster.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import { type Row, rowsOf } from '../../storage/engine/page.ts'
 import { type Key, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
+import { FIRST_KEY, LAST_KEY } from '../../storage/keys/map.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { ASIDE } from './copy.ts'
 
 const REPORT = '.lost'
+const SCANNED_ROWS = 1024
 
 /** Stores in a folder that were set aside and not looked through yet. */
 export const unreported = (folder: string): readonly string[] =>
@@ -53,22 +59,19 @@ export async function reportLost(
       const found = engine.get(key, timestamp(at - 1)) ?? now.get(key, timestamp(at - 1))
       return found && Buffer.from(found.buffer.subarray(found.start, found.end))
     })
-    for (const { data, change } of missing) {
-      if (change !== undefined || data.length === 0) continue
+    for (const versions of versionsOf(missing, engine)) {
       // A table's definition is many entries, and told once; equal rows are told each.
       const lines = new Map<string, string>()
-      forEachOperation(data, (operation) => {
-        if (operation.kind !== 'put' || operation.family !== 0) return
-        const { user: key, timestamp: at } = splitStored(operation.key)
-        const value = Buffer.from(operation.value)
-        const changed = read({ key, at: timestamp(at), value })
+      for (const { key, timestamp: at, value } of versions) {
+        const changed = read({ key, at, value })
         lost.set(key, value)
-        if (changed === undefined) return
+        if (changed === undefined) continue
         const line = lineOf(node, changed)
-        lines.set(changed.change === 'definition' ? line : key, line)
-      })
+        lines.set(`${at} ${changed.change === 'definition' ? line : key}`, line)
+      }
       count += lines.size
       if (lines.size > 0) await file.write(`${[...lines.values()].join('\n')}\n`)
+      else await nextTurn()
     }
     await file.sync()
   } finally {
@@ -77,6 +80,29 @@ export async function reportLost(
   }
   await rename(`${path}${REPORT}.new`, path + REPORT)
   return count
+}
+
+/** What entries wrote, some at a time. A load's rows are not in its entry: the store has them at its timestamp. */
+function* versionsOf(entries: readonly Entry[], engine: Engine): Iterable<readonly Row[]> {
+  for (const { data, change, load } of entries) {
+    if (load !== undefined) {
+      const scanner = engine.scan({ from: FIRST_KEY, to: LAST_KEY, at: load.at, tombstones: true })
+      try {
+        for (let page = scanner.next(SCANNED_ROWS); page !== undefined; page = scanner.next(SCANNED_ROWS))
+          yield rowsOf(page).filter((row) => row.timestamp === load.at)
+      } finally {
+        scanner.close()
+      }
+    } else if (change === undefined && data.length > 0) {
+      const rows: Row[] = []
+      forEachOperation(data, (operation) => {
+        if (operation.kind !== 'put' || operation.family !== 0) return
+        const { user: key, timestamp: at } = splitStored(operation.key)
+        rows.push({ key, timestamp: timestamp(at), value: Buffer.from(operation.value) })
+      })
+      yield rows
+    }
+  }
 }
 
 function lineOf(node: string, { at, row, ...changed }: ChangedRow): string {

@@ -90,6 +90,8 @@ const WRITE_LENT = 4
 const WRITE_MAKES_ROOM = 8
 /** A batch of so many bytes is not copied here: that would take a millisecond. */
 const LENT_BYTES_MIN = 1 << 20
+/** A smaller one that needs no fsync is written by this thread: handing it over and back would take longer. */
+const AT_ONCE_BYTES_MAX = 16 << 10
 
 interface NativeEngine {
   registerBuffers(control: Buffer, values: Buffer): void
@@ -108,6 +110,8 @@ interface NativeEngine {
   blocks(): BlockCounts
   property(family: number, name: string): string | undefined
   write(batch: Buffer, bytes: number, flags: number, refusals: number): boolean
+  /** Not in an addon that was compiled before there was such a way. */
+  writeAtOnce?(batch: Buffer, bytes: number): boolean
   wake(): void
   checkpoint(path: string): Promise<void>
   flush(): Promise<void>
@@ -370,6 +374,11 @@ class Rocks implements RocksEngine {
     const b = asWriteBatch(batch)
     let flags = (durability === 'synced' ? WRITE_SYNC : 0) | (b.deletesRanges ? WRITE_DELETES_RANGES : 0)
     if (b.makesRoom) flags |= WRITE_MAKES_ROOM
+    const isSmallAndNext = flags === 0 && b.bytes <= AT_ONCE_BYTES_MAX && this.#waiting.length === 0
+    if (isSmallAndNext && this.#native.writeAtOnce?.(b.buffer, b.bytes) === true) {
+      process.nextTick(done, undefined)
+      return
+    }
     if (b.bytes < LENT_BYTES_MIN) this.#waiting.push(done)
     else {
       flags |= WRITE_LENT

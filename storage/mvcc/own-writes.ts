@@ -113,6 +113,19 @@ export function* loadsOf(writes: WriteBuffer, bytes: number): Generator<Page | E
   if (page.count > 0) yield page.page()
 }
 
+/** All writes in key order as pages of about `bytes`, each valid until the next. */
+export function* pagesOf(writes: WriteBuffer, bytes: number): Generator<Page> {
+  const page = new MergedPage()
+  const position: Position = { leaf: 0, slot: 0 }
+  for (let entry = writes.entryAt(position); entry !== undefined; entry = writes.next(position)) {
+    page.addOwn(writes, entry)
+    if (page.bytes < bytes) continue
+    yield page.page()
+    page.clear()
+  }
+  if (page.count > 0) yield page.page()
+}
+
 /**
  * `stored` scans [from, to) in the same direction. `top`: writes from that number on stay out, else later ones. `isBeneath`: whether
  * the stored row of a key that was written is seen nevertheless.

@@ -46,6 +46,12 @@ export class Feed {
     return false
   }
 
+  /** Whether a key between the two, or one of them, may. */
+  isAboutAny(first: Key, last: Key): boolean {
+    for (const { prefix, to } of this.#all) if (first < to && last >= prefix) return true
+    return false
+  }
+
   /** Returns what ends it. */
   follow(prefix: Key, follower: Follower): () => void {
     const following = { prefix, to: successor(prefix), follower }

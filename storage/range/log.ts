@@ -11,8 +11,10 @@
  * Entries are puts and deletes that are already worked out, so replicas agree byte for byte and nothing above this
  * line has to be deterministic.
  */
+
 import type { Batch, Entries, Page } from '../engine/engine.ts'
 import type { LogIndex, NodeId, RangeId, Term, Timestamp } from '../keys/brand.ts'
+import type { Load } from './load.ts'
 
 export interface RangeLog {
   role(): LogRole
@@ -21,10 +23,12 @@ export interface RangeLog {
   /** `done` is called once `batch` is durable, in order and applied here; with KvError not-leader or commit-unknown when not. The batch's bytes are taken before the call returns. */
   append(batch: Batch, done: (error: Error | undefined, index: LogIndex) => void): void
   /** A large commit as several batches, to be applied as one. They are the log's from then on. */
-  appendParts?(parts: readonly Batch[], done: (error: Error | undefined, index: LogIndex) => void): void
+  appendParts?(parts: readonly Batch[], done: (error: Error | undefined, index: LogIndex) => void, load?: Load): void
+  /** Whether every node understands a `load` with those (load.ts). */
+  takesLoads?(): boolean
   /**
    * A large commit as sorted rows instead of a batch, in order with `append` as its callback goes. Only a log whose entries
-   * need not be shipped has it; without it a large commit is one large batch. A row without a value is a deletion mark.
+   * need not be shipped has it. A row without a value is a deletion mark.
    */
   ingest?(
     rows: Iterable<Page | Entries>,
@@ -44,8 +48,8 @@ export type LogRole =
 /** What a log calls back: the range's own keys in the engine. */
 export interface RangeMachine {
   appliedIndex(): LogIndex
-  /** Writes the batches and the new applied index as one engine batch. The batches are the machine's from then on. */
-  apply(upTo: LogIndex, batches: readonly Batch[], done: (error: Error | undefined) => void): void
+  /** Writes the batches and the new applied index as one engine batch, after a load's rows. The batches are the machine's from then on. */
+  apply(upTo: LogIndex, batches: readonly Batch[], done: (error: Error | undefined) => void, load?: Load): void
   snapshot(): AsyncIterable<Uint8Array>
   restore(upTo: LogIndex, chunks: AsyncIterable<Uint8Array>): Promise<void>
 }

@@ -5,11 +5,13 @@
  * order. Commits that are applied while it is being read may be in it or not; they come again from the log, and putting
  * the same version twice changes nothing.
  */
+
 import { WriteBatch } from '../engine/batch.ts'
 import type { Batch, Engine } from '../engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, rowValue, valueBytes } from '../engine/page.ts'
 import { type Key, type LogIndex, logIndex, type Timestamp } from '../keys/brand.ts'
 import { FIRST_KEY, LAST_KEY, sequenceSpan, systemKey, systemSpan } from '../keys/map.ts'
+import { type Load, storedPages } from './load.ts'
 import type { RangeMachine } from './log.ts'
 
 const SNAPSHOT_BATCH_BYTES = 1 << 20
@@ -23,7 +25,7 @@ const STATE_SPANS = [systemSpan(''), sequenceSpan()]
 export function openMachine(
   engine: Engine,
   rangeName: string,
-  applied: (batches: readonly Batch[]) => void,
+  applied: (batches: readonly Batch[], load?: Load) => void,
 ): RangeMachine {
   const appliedKey = systemKey(`${rangeName}/applied`)
 
@@ -33,10 +35,11 @@ export function openMachine(
     durability: 'synced' | 'buffered',
     upTo: LogIndex,
     done: (error: Error | undefined) => void,
+    load?: Load,
   ) => {
     batch.putRaw('state', appliedKey, indexBytes(upTo))
     engine.writeThen(batch, durability, (error) => {
-      if (error === undefined) applied(parts)
+      if (error === undefined) applied(parts, load)
       done(error)
     })
   }
@@ -44,12 +47,14 @@ export function openMachine(
   return {
     appliedIndex: () => logIndex(engine.getRaw('state', appliedKey)?.readDoubleLE(0) ?? 0),
 
-    apply(upTo, batches, done) {
+    apply(upTo, batches, done, load) {
       const [first] = batches
       const all = batches.length === 1 && first !== undefined ? first : engine.createBatch()
       if (all !== first) for (const batch of batches) all.append(batch)
       // The log holds the entries until they are durable here, so this write need not wait for the disk.
-      write(all, batches, 'buffered', upTo, done)
+      const finish = (): void => write(all, batches, 'buffered', upTo, done, load)
+      if (load === undefined) finish()
+      else engine.ingest(storedPages(engine, load.id), load.at).then(finish, done)
     },
 
     async *snapshot() {

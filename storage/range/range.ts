@@ -8,17 +8,19 @@
  * A snapshot is the newest such timestamp, so a reader never sees a commit that is not durable, nor one without those
  * before it. A commit is acknowledged once it is visible.
  */
-import { forEachOperation, splitStored } from '../engine/batch.ts'
+
 import { type Batch, type Engine, EngineError } from '../engine/engine.ts'
 import { type Key, key, type RangeId, type Timestamp, timestamp } from '../keys/brand.ts'
 import { type Clock, createTimestamps, type Timestamps } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
 import { systemKey } from '../keys/map.ts'
-import { loadsOf } from '../mvcc/own-writes.ts'
+import { loadsOf, pagesOf } from '../mvcc/own-writes.ts'
 import { RecentWrites } from '../mvcc/recent-writes.ts'
-import { type Position, WriteBuffer } from '../mvcc/write-buffer.ts'
+import type { Position, WriteBuffer } from '../mvcc/write-buffer.ts'
 import { KvError } from './errors.ts'
 import { Feed } from './feed.ts'
+import { tellApplied } from './follower.ts'
+import { type Load, putPage, removePages } from './load.ts'
 import type { OpenLog, RangeLog } from './log.ts'
 import { openMachine } from './machine.ts'
 
@@ -33,6 +35,9 @@ const SLICE_WRITES = 4096
 /** A commit of so many bytes goes to the log as sorted rows, where the log can take them. */
 const INGEST_BYTES = 32 << 20
 const INGEST_PAGE_BYTES = 128 << 10
+/** A load's rows travel in pages of this size, so many at a time. */
+const LOAD_PAGE_BYTES = 512 << 10
+const LOAD_PAGES_IN_FLIGHT = 4
 /** A batch of more bytes is not kept for the next commit. */
 const KEPT_BATCH_BYTES = 1 << 20
 
@@ -107,9 +112,11 @@ export class Range {
   #oldestInFlight: InFlight | undefined
   #newestInFlight: InFlight | undefined
   readonly #idle: (() => void)[] = []
-  /** A large commit is being turned into a batch; what else wants to be appended waits in order. */
+  /** A large commit is being turned into a batch, or the log exchanged; what else wants to be appended waits in order. */
   #isBusy = false
   #queued: (() => void)[] = []
+  /** Loads whose rows are on their way. */
+  readonly #loads = new Set<Promise<void>>()
 
   constructor({ id, engine, clock }: RangeOptions) {
     this.id = id
@@ -129,21 +136,44 @@ export class Range {
   }
 
   async open(openLog: OpenLog): Promise<void> {
-    const machine = openMachine(this.#engine, `range/${this.id}`, (batches) => this.#follow(batches))
-    this.#log = await openLog(this.id, machine)
-    if (!this.#log.isReplicated) return
-    if (this.#log.role().kind === 'leader') {
-      // What this node may show, followers may: they hear of it by the marks of a first write.
-      await new Promise<void>((resolve, reject) => {
-        this.write(
-          (batch) => batch.putRaw('state', this.#commitKey, doubles(this.#visible)),
-          (error) => (error === undefined ? resolve() : reject(error)),
-        )
-      })
-    } else {
-      // Not its own clock: there may be commits below it that are still to come.
-      this.#visible = this.#commitMark()
+    await this.#connect(openLog)
+    // Not its own clock: there may be commits below it that are still to come.
+    if (this.#openLog().role().kind !== 'leader') this.#visible = this.#commitMark()
+    else await this.#lead()
+  }
+
+  /** Goes on over another log, which this node leads too: a server gets its first replica, or loses its last. Commits wait a moment. */
+  async changeLog(openLog: OpenLog): Promise<void> {
+    while (this.#isBusy) await this.untilVisible()
+    const drained = this.untilVisible()
+    this.#isBusy = true
+    try {
+      await drained
+      await this.#openLog().close()
+      await this.#connect(openLog)
+    } finally {
+      this.#goOn()
     }
+    await this.#lead()
+  }
+
+  async #connect(openLog: OpenLog): Promise<void> {
+    const machine = openMachine(this.#engine, `range/${this.id}`, (batches, load) => this.#follow(batches, load))
+    this.#log = await openLog(this.id, machine)
+  }
+
+  /** What this node may show, followers may: they hear of it by the marks of a first write. Earlier leaders' loads are over. */
+  async #lead(): Promise<void> {
+    if (!this.isReplicated) return
+    const error = await this.#written((batch) => {
+      batch.putRaw('state', this.#commitKey, doubles(this.#newestInFlight?.at ?? this.#visible))
+      if (this.#loads.size === 0) removePages(batch, this.#engine)
+    })
+    if (error !== undefined) throw error
+  }
+
+  #written(fill: (batch: Batch) => void): Promise<KvError | undefined> {
+    return new Promise((resolve) => this.write(fill, resolve))
   }
 
   /** Other nodes apply what is written here. */
@@ -178,8 +208,40 @@ export class Range {
    * the KvError that ended it (read-conflict: nothing was appended).
    */
   commit(commit: Commit, done: (error: KvError | undefined, at: Timestamp) => void): void {
+    const { writes } = commit
+    if (writes === undefined || writes.bytes < INGEST_BYTES || this.#openLog().takesLoads?.() !== true) {
+      this.#commit(commit, done, undefined)
+      return
+    }
+    const load = this.#load(commit, writes, done).finally(() => this.#loads.delete(load))
+    this.#loads.add(load)
+  }
+
+  /** Sends the rows ahead while others go on committing (load.ts), then commits. */
+  async #load(commit: Commit, writes: WriteBuffer, done: InFlight['done']): Promise<void> {
+    const id = this.#timestamps.next()
+    const inFlight: Promise<KvError | undefined>[] = []
+    let error: KvError | undefined
+    let number = 0
+    for (const page of pagesOf(writes, LOAD_PAGE_BYTES)) {
+      // The page is valid only until the next, so its write must not be queued.
+      while (this.#isBusy) await this.untilVisible()
+      inFlight.push(this.#written((batch) => putPage(batch, id, number++, page)))
+      if (inFlight.length === LOAD_PAGES_IN_FLIGHT) error = await inFlight.shift()
+      if (error !== undefined) break
+    }
+    for (const late of await Promise.all(inFlight)) error ??= late
+    await new Promise<void>((resolve) => {
+      if (error === undefined) this.#commit(commit, (refused, at) => resolve(done(refused, at)), id)
+      else resolve(done(notCommitted(error), id))
+    })
+    // Where this fails, the next leader removes them.
+    await this.#written((batch) => removePages(batch, this.#engine, id))
+  }
+
+  #commit(commit: Commit, done: InFlight['done'], loadId: number | undefined): void {
     if (this.#isBusy) {
-      this.#queued.push(() => this.commit(commit, done))
+      this.#queued.push(() => this.#commit(commit, done, loadId))
       return
     }
     const { writes } = commit
@@ -201,6 +263,11 @@ export class Range {
       this.#append(batch, entry)
     } else if (writes.bytes >= INGEST_BYTES && this.#openLog().ingest) {
       this.#ingest(writes, batch, entry)
+    } else if (loadId !== undefined) {
+      this.#recent.recordMany(at)
+      this.#enqueue(entry)
+      this.#batch = this.#engine.createBatch()
+      this.#openLog().appendParts?.([batch], (error) => this.#settle(entry, error), { id: loadId, at })
     } else if (writes.count <= SLICE_WRITES) {
       this.#evaluate(writes, { leaf: 0, slot: 0 }, batch, at)
       batch.makesRoom = commit.makesRoom === true
@@ -283,9 +350,15 @@ export class Range {
       this.#enqueue(entry)
       log.appendParts(parts, (error) => this.#settle(entry, error))
     }
+    this.#goOn()
+  }
+
+  #goOn(): void {
+    this.#isBusy = false
     const queued = this.#queued
     this.#queued = []
     for (const run of queued) run()
+    this.#tellIdle()
   }
 
   #enqueue(entry: InFlight): void {
@@ -315,6 +388,10 @@ export class Range {
       head.done(head.error, head.at)
       if (head.waiters !== undefined) for (const waiter of head.waiters) waiter()
     }
+    this.#tellIdle()
+  }
+
+  #tellIdle(): void {
     if (this.#oldestInFlight === undefined && !this.#isBusy && this.#idle.length > 0)
       for (const idle of this.#idle.splice(0)) idle()
   }
@@ -346,6 +423,7 @@ export class Range {
   }
 
   async close(): Promise<void> {
+    await Promise.all(this.#loads)
     await this.idle()
     this.#isClosed = true
     await this.#openLog().close()
@@ -361,37 +439,14 @@ export class Range {
   }
 
   /** A follower shows what it has applied, once those who derive something from it have heard of it. */
-  #follow(batches: readonly Batch[]): void {
+  #follow(batches: readonly Batch[], load: Load | undefined): void {
     // What was on its way to the disk may arrive after the end.
     if (this.#isClosed || this.#log === undefined || this.#log.role().kind === 'leader') return
     const at = this.#commitMark()
     this.#timestamps.observe(at)
     this.#recent.recordMany(at)
-    if (this.feed.isFollowed) this.#tellFeed(batches)
+    if (this.feed.isFollowed) tellApplied(this.feed, this.#engine, batches, load)
     if (at > this.#visible) this.#visible = at
-  }
-
-  /** Each commit's writes, as its leader had them, but for those that nobody follows. A large commit comes as several batches. */
-  #tellFeed(batches: readonly Batch[]): void {
-    let writes = new WriteBuffer()
-    let at = 0
-    const tell = (): void => {
-      if (writes.count > 0) this.feed.committed(timestamp(at), writes)
-    }
-    for (const batch of batches) {
-      forEachOperation(batch.serialize(), (operation) => {
-        if (operation.kind !== 'put' || operation.family !== 0 || !this.feed.isAbout(operation.key)) return
-        const { user, timestamp: version } = splitStored(operation.key)
-        if (version !== at) {
-          tell()
-          writes = new WriteBuffer()
-          at = version
-        }
-        if (operation.value.length === 0) writes.remove(user)
-        else writes.put(user, operation.value)
-      })
-    }
-    tell()
   }
 }
 
@@ -409,6 +464,12 @@ function named(error: KvError, { at, writes }: InFlight): KvError {
   const written = key(writes.bufferOf(first).toString('latin1', start, start + writes.keyLength(first)))
   return new KvError({ kind: 'commit-unknown', commit: { key: written, at } }, error.message)
 }
+
+/** Whatever became of a load's page, its commit was never proposed. */
+const notCommitted = (error: KvError): KvError =>
+  error.reason.kind === 'commit-unknown'
+    ? new KvError({ kind: 'not-leader', leader: undefined }, 'this node stopped leading')
+    : error
 
 function kvError(error: Error): KvError {
   if (error instanceof KvError) return error

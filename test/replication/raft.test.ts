@@ -141,7 +141,7 @@ function run(seed: number): number {
     const member = members.get(pick(NODES))!
     const chance = random()
     if (chance < 0.25) member.raft.tick()
-    else if (chance < 0.28) member.raft.tellCommit()
+    else if (chance < 0.28) member.raft.sendDeferred()
     else if (chance < 0.7 && wire.length > 0) {
       const [message] = wire.splice(random() < 0.8 ? 0 : below(wire.length), 1)
       const isLost = cut.has(message!.from) !== cut.has(message!.to) || random() < 0.05

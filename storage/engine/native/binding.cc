@@ -470,6 +470,14 @@ napi_value Write(napi_env env, napi_callback_info info) {
   return result;
 }
 
+// (batch, bytes) → whether it is written
+napi_value WriteAtOnce(napi_env env, napi_callback_info info) {
+  Arguments in(env, info);
+  napi_value result;
+  napi_get_boolean(env, in.handle->store->WriteAtOnce(Slice(in.Bytes(0).data(), in.Number(1))), &result);
+  return result;
+}
+
 napi_value WakeWriter(napi_env env, napi_callback_info info) {
   Handle* h = HandleOf(env, info);
   if (h->writer) h->writer->Wake();
@@ -699,7 +707,8 @@ constexpr Function kFunctions[] = {
     {"registerBuffers", RegisterBuffers}, {"registerSlot", RegisterSlot}, {"get", Get}, {"getRaw", GetRaw},
     {"getMany", GetMany}, {"changedSince", Changed}, {"fill", Fill}, {"settle", Settle}, {"release", Release}, {"trim", Trim},
     {"lastError", LastError}, {"approximateBytes", ApproximateBytes}, {"approximateKeys", ApproximateKeys}, {"blocks", Blocks},
-    {"property", Property}, {"write", Write}, {"wake", WakeWriter}, {"checkpoint", Checkpoint}, {"flush", Flush},
+    {"property", Property}, {"write", Write}, {"writeAtOnce", WriteAtOnce},
+    {"wake", WakeWriter}, {"checkpoint", Checkpoint}, {"flush", Flush},
     {"compact", Compact}, {"rewrite", Rewrite}, {"discard", Discard}, {"endRewriting", EndRewriting}, {"resume", Resume},
     {"load", LoadTask}, {"loadEnd", LoadEnd}, {"unload", Unload},
     {"close", Close},

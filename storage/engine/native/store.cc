@@ -342,6 +342,30 @@ Status Store::WriteGroup(std::string* serialized, bool sync, bool has_range_dele
   return status;
 }
 
+bool Store::WriteAtOnce(const Slice& serialized) {
+  std::unique_lock<std::mutex> lock(gate_, std::try_to_lock);
+  if (!lock || !failure_.ok() || background_->lack != Lack::kNothing || background_->log_switched) return false;
+  uint32_t entries;
+  memcpy(&entries, serialized.data() + 8, sizeof entries);
+  const uint64_t bytes = serialized.size() + entries * kEntryBytes;
+  if (!files_->reserve()->Hold(in_memory_ + 2 * bytes + kReserve)) return false;
+  std::string group = serialized.ToString();
+  if (all_synced_ && !options_.no_sync) group.insert(kBatchHeaderBytes, kSyncedMark, sizeof kSyncedMark - 1);
+  rocksdb::WriteBatch batch(std::move(group));
+  rocksdb::WriteOptions write;
+  write.no_slowdown = true;
+  files_->BeginGroup();
+  const Status status = db_->Write(write, &batch);
+  if (status.ok()) {
+    in_memory_ += bytes;
+    all_synced_ = false;
+  } else if (!status.IsIncomplete()) {
+    has_to_resume_ = true;
+    Refuse(status).PermitUncheckedError();
+  }
+  return status.ok();
+}
+
 Status Store::Refuse(const Status& why) {
   refusals_++;
   return failure_ = why;
