@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import { openSync, readFileSync } from 'node:fs'
 import type pg from 'pg'
 import { freePortFrom } from './free-port.ts'
-import { addNode, addressOf, isHere, replicationStatus } from './replication.ts'
+import { addNode, addressOf, isHere, statusOfPrimary } from './replication.ts'
 
 const SERVER = new URL('../server/bin/alopex-server.js', import.meta.url).pathname
 /** A large store takes its time to be copied; a process that ends is noticed at once. */
@@ -17,7 +17,7 @@ export async function enableReplicas(
   wanted: number,
   say: (line: string) => void,
 ): Promise<void> {
-  const { nodes } = await replicationStatus(connection)
+  const { nodes } = await statusOfPrimary(connection)
   const primary = nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) throw new Error('there is no primary to follow')
   const missing = wanted - nodes.filter((node) => node !== primary && node.state !== 'unreachable').length

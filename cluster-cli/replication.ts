@@ -9,6 +9,7 @@ export interface NodeRow {
   readonly state: string
   readonly votes: boolean
   readonly lag_bytes: number | null
+  readonly lag_ms: number | null
   readonly last_contact_ms: number | null
 }
 export interface Status {
@@ -48,13 +49,29 @@ export async function replicationStatus(connection: pg.ClientConfig): Promise<St
   return connected({ ...connection, ...addressOf(primary.address) }, readStatus).catch(() => own)
 }
 
+/** The same, of a server that is to get replicas: one on its own becomes a primary when it is asked for an invitation. */
+export async function statusOfPrimary(connection: pg.ClientConfig): Promise<Status> {
+  await connected(connection, async (client) => {
+    const isAlone = async (): Promise<boolean> => (await client.query('select from alopex_replication')).rowCount === 0
+    if (!(await isAlone())) return
+    // It gives no token where only its own machine reaches it.
+    await client.query('select alopex_node_invite()').catch(async (error: unknown) => {
+      if (await isAlone()) throw error
+    })
+  })
+  return replicationStatus(connection)
+}
+
 async function readStatus(client: pg.Client): Promise<Status> {
   const { rows } = await client.query<{ cluster: string; term: string; policy: string }>(
     'select * from alopex_replication',
   )
-  if (rows[0] === undefined) throw new Error('this server is on its own: --mode primary gives it replicas')
+  if (rows[0] === undefined)
+    throw new Error('this server is on its own: alopex-cli replication enable gives it replicas')
   const nodes = await client.query<NodeRow>(
-    'select name, address, role, state, votes, lag_bytes::float8, last_contact_ms::float8 from alopex_nodes order by role, name',
+    // A node of an earlier release has no lag_ms.
+    `select name, address, role, state, votes, lag_bytes::float8, to_jsonb(node) -> 'lag_ms' as lag_ms, last_contact_ms::float8
+       from alopex_nodes node order by role, name`,
   )
   return { ...rows[0], term: Number(rows[0].term), nodes: nodes.rows }
 }
@@ -74,7 +91,7 @@ export function printStatus({ cluster, term, policy, nodes }: Status): string {
     ...nodes.map(({ name, address, role, state, votes, lag_bytes: lag }) => [
       name,
       address,
-      votes || role === 'primary' ? role : `${role} (no vote yet)`,
+      votes || role === 'primary' || role === 'read-replica' ? role : `${role} (no vote yet)`,
       state,
       lag === null ? '' : `${lag} bytes`,
     ]),
@@ -114,7 +131,7 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
  * machine reaches takes nodes of that one, without a token.
  */
 export async function addNode(connection: pg.ClientConfig): Promise<string> {
-  const { nodes } = await replicationStatus(connection)
+  const { nodes } = await statusOfPrimary(connection)
   const primary = nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) throw new Error('there is no primary to join')
   const invite = (at: pg.ClientConfig) =>

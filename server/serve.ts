@@ -36,7 +36,7 @@ const STOP_MS = 25_000
 export interface Topology {
   readonly database: Database
   /** For clients, where the user has given no certificate. */
-  readonly tls?: TlsFiles
+  readonly tls?: TlsFiles | undefined
   close(graceMs: number): Promise<void>
 }
 export type OpenTopology = (config: Config, log: Log, configuration: ServerConfiguration) => Promise<Topology>

@@ -5,6 +5,7 @@
  *     engine (RocksDB) → log of one, range → kv → database → (serve.ts) listener
  *     engine (RocksDB) → Raft group, range → kv → database → (serve.ts) listener
  */
+
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { hostname, userInfo } from 'node:os'
@@ -12,13 +13,16 @@ import { dirname, join, resolve } from 'node:path'
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
 import type { Cluster } from '../sql/session/cluster.ts'
 import { type Layer, SessionSettings } from '../sql/session/settings.ts'
+import { sqlError } from '../sql/types/error.ts'
 import { EngineError } from '../storage/engine/engine.ts'
 import { openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
 import { systemClock } from '../storage/keys/clock.ts'
 import type { Kv } from '../storage/kv/kv.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
-import { isClusterFolder, openClusterNode } from './cluster/open-node.ts'
+import type { Node, NodeOptions } from './cluster/node.ts'
+import { foundAround, isClusterFolder, openClusterNode } from './cluster/open-node.ts'
+import { Switchboard } from './cluster/switchboard.ts'
 import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config.ts'
 import type { ServerConfiguration } from './configuration.ts'
 import type { Log } from './log.ts'
@@ -33,10 +37,10 @@ export function openTopology(config: Config, log: Log, configuration: ServerConf
   return isMember ? openMember(config, log, configuration) : openSingleNode(config, log, configuration)
 }
 
-type OpenDatabase = (kv: Kv, cluster?: Cluster) => Promise<EmbeddedDatabase>
+type OpenDatabase = (kv: Kv, cluster?: Cluster, foundCluster?: () => Promise<Cluster>) => Promise<EmbeddedDatabase>
 
 function databaseOpener(config: Config, configuration: ServerConfiguration, path: string, log: Log): OpenDatabase {
-  return (kv, cluster) =>
+  return (kv, cluster, foundCluster) =>
     openDatabase(kv, {
       osUser: systemUser(),
       settings: cluster?.isReplica === true ? ofReplica(configuration) : configuration,
@@ -47,6 +51,7 @@ function databaseOpener(config: Config, configuration: ServerConfiguration, path
       arrivals: { waiting: hasArrivals, serve: serveArrivals },
       vectorFolder: join(path, 'vector'),
       ...(cluster === undefined ? {} : { cluster }),
+      foundCluster,
       backups: {
         folder: join(path, 'backup'),
         store: readFileSync(join(path, 'IDENTITY'), 'utf8').trim(),
@@ -67,9 +72,23 @@ async function openMember(config: Config, log: Log, configuration: ServerConfigu
   const isReplica = config.mode !== undefined && config.mode !== 'primary'
   if (isReplica && config.primary === undefined && !isClusterFolder(path))
     throw new ConfigError('a new replica wants to know its primary: --primary host:port')
+  const node = await openClusterNode(nodeOptions(config, log, configuration, switchboardOf(configuration)))
+  return { database: node.database, close: (graceMs) => node.close(graceMs), tls: node.credentials }
+}
+
+const switchboardOf = (configuration: ServerConfiguration): Switchboard =>
+  new Switchboard((name) => new SessionSettings(configuration).show(name))
+
+function nodeOptions(
+  config: Config,
+  log: Log,
+  configuration: ServerConfiguration,
+  switchboard: Switchboard,
+): NodeOptions {
+  const path = resolve(config.data)
   if (config.port === 0) throw new ConfigError('a node of a cluster wants a port that stays: --port')
   const { network, host, port } = placeOf(config)
-  const node = await openClusterNode({
+  return {
     folder: path,
     name: config.name ?? `${hostname()}:${config.port}`,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
@@ -77,7 +96,7 @@ async function openMember(config: Config, log: Log, configuration: ServerConfigu
     clusterPort: config.clusterPort,
     token: config.token,
     keys: config.tlsCa === undefined ? undefined : readTls(config),
-    primary: isReplica ? config.primary : undefined,
+    primary: config.mode === 'primary' ? undefined : config.primary,
     isForReads: config.mode === 'read-replica',
     isWitness: config.mode === 'witness',
     replication: config.replication,
@@ -85,12 +104,10 @@ async function openMember(config: Config, log: Log, configuration: ServerConfigu
     log,
     openEngine: (folder = path) => openStore(folder, config, log),
     openDatabase: databaseOpener(config, configuration, path, log),
-    setting: (name) => new SessionSettings(configuration).show(name),
+    switchboard,
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
     syncTimeoutMs: () => new SessionSettings(configuration).number('alopex.sync_timeout'),
-  })
-  const tls = node.credentials
-  return { database: node.database, close: (graceMs) => node.close(graceMs), ...(tls && { tls }) }
+  }
 }
 
 /** Where others reach this node. What is to be reached from elsewhere is so for nodes and clients alike. */
@@ -111,10 +128,32 @@ async function openSingleNode(config: Config, log: Log, configuration: ServerCon
   const engine = openStore(path, config, log)
   try {
     const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
-    const database = await databaseOpener(config, configuration, path, log)(kv)
+    const switchboard = switchboardOf(configuration)
+    let founding: Promise<Node> | undefined
+    let node: Node | undefined
+    let tls: Topology['tls']
+    const found = async (): Promise<Node> => {
+      node = await foundAround(nodeOptions(config, log, configuration, switchboard), engine, { kv, database })
+      tls = node.credentials
+      // The listener takes the node's certificate.
+      if (tls !== undefined) configuration.reload()
+      return node
+    }
+    const failed = (error: unknown): never => {
+      founding = undefined
+      throw error instanceof ConfigError ? sqlError('55000', error.message) : error
+    }
+    const open = databaseOpener(config, configuration, path, log)
+    const database: EmbeddedDatabase = await open(kv, undefined, () => (founding ??= found().catch(failed)))
+    switchboard.current = database
     return {
-      database,
+      database: switchboard,
+      get tls() {
+        return tls
+      },
       async close(graceMs) {
+        await Promise.allSettled([founding])
+        if (node !== undefined) return node.close(graceMs)
         await database.close(graceMs)
         await kv.close()
         await engine.close()

@@ -67,6 +67,8 @@ export class EntryStore implements LogStore {
   /** The last entry that may be on disk, also one that was replaced since. */
   #lastPut: number
   readonly #entries: Entry[] = []
+  /** When each was saved or read, by the steady clock. */
+  readonly #times: number[] = []
   #bytes = 0
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES)
   readonly state: HardState
@@ -102,6 +104,11 @@ export class EntryStore implements LogStore {
     this.contacts = new Map(stored.contacts)
     for (const [, value] of engine.scanRaw('raft', FIRST, LAST)) this.#push(decodeFrame(value) as Entry)
     this.#lastPut = this.lastIndex()
+  }
+
+  /** Removes the log of another group, as a store that was restored from a backup holds it. */
+  static forget(batch: Batch, engine: Engine): void {
+    for (const [stored] of engine.scanRaw('raft', key('a'), key('z'))) batch.deleteRaw('raft', stored)
   }
 
   /** A new group, whose history begins with what the store holds. */
@@ -208,11 +215,13 @@ export class EntryStore implements LogStore {
     if (first === undefined) return
     const kept = first.index - this.#start.index - 1
     for (const entry of this.#entries.splice(kept)) this.#bytes -= entryBytes(entry)
+    this.#times.length = this.#entries.length
     for (const entry of entries) this.#push(entry)
   }
 
   #push(entry: Entry): void {
     this.#entries.push(entry)
+    this.#times.push(performance.now())
     this.#bytes += entryBytes(entry)
   }
 
@@ -240,6 +249,12 @@ export class EntryStore implements LogStore {
     return bytes
   }
 
+  /** Milliseconds since the oldest entry that is kept behind an index was saved; 0 when there is none. */
+  ageBehind(index: number): number {
+    const savedAt = this.#times[Math.max(0, index - this.#start.index)]
+    return savedAt === undefined ? 0 : Math.round(performance.now() - savedAt)
+  }
+
   /** Lets old entries go, when there are many that are applied. `neededFrom`: the first that a member is waiting for. */
   trim(batch: Batch, neededFrom: number): void {
     if (this.#bytes <= KEPT_BYTES) return
@@ -259,6 +274,7 @@ export class EntryStore implements LogStore {
     }
     if (count === 0) return
     this.#entries.splice(0, count)
+    this.#times.splice(0, count)
     batch.putRaw('raft', START, encode(this.#start))
   }
 }

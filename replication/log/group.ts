@@ -115,6 +115,8 @@ export class Group {
   readonly #raft: Raft
   #machine: RangeMachine
   readonly #commits: Commits
+  /** Members that take a copy of the store, with an index that the copy has at least: the log behind it is kept for them. */
+  readonly #copying = new Map<NodeId, number>()
   /** A majority has every commit that is applied. These must have it too before it is answered. */
   #awaited: ReadonlySet<NodeId> = new Set()
   /** Newest; its commit index may not be on disk. */
@@ -200,6 +202,10 @@ export class Group {
   lagBytes(node: NodeId): number {
     return this.#store.bytesBehind(this.#raft.progress.get(node)?.match ?? 0)
   }
+  /** How long this node has had the oldest of them. */
+  lagMs(node: NodeId): number {
+    return this.#store.ageBehind(this.#raft.progress.get(node)?.match ?? 0)
+  }
   /** What a witness's log begins behind. */
   get snapshot(): Snapshot {
     return this.#store.snapshot()!
@@ -230,6 +236,9 @@ export class Group {
   /** Up to there, entries may have left something in the store. */
   get #begun(): number {
     return Math.max(this.#handed, this.#store.loading)
+  }
+  get isChangingMembers(): boolean {
+    return this.#raft.isChangingMembers
   }
   /** How far each member's log is known to agree; only the leader knows. */
   progress(): ReadonlyMap<NodeId, { readonly match: number; readonly isActive: boolean }> {
@@ -268,6 +277,8 @@ export class Group {
       this.#options.replaced(message.from)
       return
     }
+    // A member is silent while it takes a copy.
+    if (message.kind === 'heartbeat-answer') this.#raft.snapshotSent(message.from, true)
     this.#raft.step(message)
     if (message.kind === 'appended' && this.#awaited.size > 0) this.#answer()
     if (message.kind === 'appended' && this.#raft.unhurried.has(message.from)) this.#chooseUnhurried()
@@ -487,6 +498,7 @@ export class Group {
   }
 
   #send(message: Message): void {
+    if (message.kind === 'snapshot') this.#copying.set(message.to, message.snapshot.index)
     if (message.kind === 'stand') {
       // Who does not answer clients yet has nothing to hand over.
       if (!this.#leads) return
@@ -552,8 +564,10 @@ export class Group {
     // The leader may die, and this be the only one that has what another voter lacks.
     if (this.#options.isWitness === true && this.#role !== 'leader') return this.#neededByVoters
     let from = Number.POSITIVE_INFINITY
-    for (const { state, match } of this.#raft.progress.values())
-      if (state === 'replicate') from = Math.min(from, match + 1)
+    for (const [node, { state, match }] of this.#raft.progress) {
+      if (state === 'replicate') this.#copying.delete(node)
+      from = Math.min(from, state === 'replicate' ? match + 1 : (this.#copying.get(node) ?? from))
+    }
     return this.#role === 'leader' ? from : Number.POSITIVE_INFINITY
   }
 
@@ -654,7 +668,8 @@ export class Group {
   /** Adds what notes the changes to `batches`, and gives the contacts after them. */
   #changeMembers(changes: readonly Entry[], batches: Batch[]): Contacts {
     const contacts = new Map(this.#store.contacts)
-    for (const { change, data } of changes) {
+    for (const { index, change, data } of changes) {
+      for (const { kind, node } of change!.steps) if (kind === 'learner' && this.#leads) this.#copying.set(node, index)
       const members = everyone(this.#raft.changeMembers(change!))
       if (data.length > 0) for (const { node } of change!.steps) contacts.set(node, data)
       for (const node of contacts.keys()) if (!members.includes(node) && node !== CLUSTER) contacts.delete(node)
@@ -730,6 +745,7 @@ export class Group {
     this.#leads = false
     this.#synced = 0
     this.#leases.end()
+    this.#copying.clear()
     if (before.role === 'leader') this.#giveUp('this node stopped leading')
     if (before.role === 'leader' || before.leader !== leader) this.#options.roleChanged(role, leader)
   }

@@ -318,6 +318,11 @@ export class Raft {
       this.proposeChange({ steps: [], transition: 'auto' })
   }
 
+  /** On a leader: a change of members may be in the log that is not applied. */
+  get isChangingMembers(): boolean {
+    return this.#membersIndex > this.log.applied
+  }
+
   /** Called while the entry with that change is applied. */
   changeMembers(change: MembersChange): Members {
     this.#setMembers(changeMembers(this.members, change))

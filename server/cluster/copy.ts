@@ -1,9 +1,10 @@
 /**
  * How a folder becomes a replica: the primary takes it in, and gives it a copy of its store through an ordinary connection, as
- * `alopex-cli backup` reads one. What is written meanwhile comes by the log.
+ * `alopex-cli backup` reads one. What is written meanwhile comes by the log. Each piece has a checksum, and a copy that was broken
+ * off goes on with the pieces that it has.
  */
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { constants, existsSync } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import type { AddressInfo, Socket } from 'node:net'
 import { createServer, connect as openSocket } from 'node:net'
@@ -15,7 +16,7 @@ import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import type { Line } from '../../sql/session/cluster.ts'
 import { ConfigError } from '../config.ts'
 import type { TlsFiles } from '../listener.ts'
-import { CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
+import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 
 export interface Address {
@@ -24,6 +25,8 @@ export interface Address {
 }
 
 const PIECE_BYTES = 4 << 20
+/** A node that is frozen accepts connections and says nothing. */
+const CONNECT_MS = 10_000
 
 /** What a newcomer says of itself, and what it is told. Nodes of later releases may add to both. */
 export interface Newcomer {
@@ -65,6 +68,14 @@ interface Way {
   readonly options?: string
 }
 
+export interface Call {
+  readonly user: string
+  readonly database: string
+  /** Of the session that calls; undefined for nodes that would not understand it. */
+  readonly pid: number | undefined
+  readonly role: 'primary' | 'replica'
+}
+
 /**
  * A session on another node for a client of this one. The node proves that it is a member; it has let the client in itself, so the
  * other one takes its word for who that is. undefined: it is not what it was thought to be.
@@ -73,9 +84,9 @@ export async function callFor(
   { host, port }: Address,
   secret: Buffer,
   isEncrypted: boolean,
-  { user, database, role }: { readonly user: string; readonly database: string; readonly role: 'primary' | 'replica' },
+  { user, database, pid, role }: Call,
 ): Promise<Line | undefined> {
-  const options = `-c ${CLIENT_USER}=${encodeURIComponent(user)}`
+  const options = `-c ${CLIENT_USER}=${encodeURIComponent(user)}${pid === undefined ? '' : ` -c ${CLIENT_PID}=${pid}`}`
   const client = await connect({ host, port }, { login: memberLogin(secret), isEncrypted, database, options })
   const { rows } = await client.query<{ role: string }>(
     "select case when pg_is_in_recovery() then 'replica' else 'primary' end as role",
@@ -113,6 +124,9 @@ async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
     ...(login ?? { user: process.env.PGUSER ?? 'postgres' }),
     database,
     application_name: 'alopex replica',
+    connectionTimeoutMillis: CONNECT_MS,
+    keepAlive: true,
+    keepAliveInitialDelayMillis: CONNECT_MS,
     ...(options === undefined ? {} : { options }),
     ssl:
       keys === undefined
@@ -186,8 +200,8 @@ export async function joinCluster(
     }
     await mkdir(folder, { recursive: true, mode: 0o700 })
     if (snapshot !== undefined) return { identity, snapshot }
-    // A copy that is broken off is begun anew at the next start.
-    await writeFile(join(folder, UNFINISHED), '')
+    // A copy that is broken off goes on at the next start.
+    await writeFile(join(folder, UNFINISHED), '', { flush: true })
     writeIdentity(folder, identity)
     await copyStore(client, folder)
     await rm(join(folder, UNFINISHED))
@@ -221,14 +235,11 @@ export async function copyAnew(
   const client = await connect(primary, { login: memberLogin(secret), isEncrypted })
   try {
     // What a copy that was broken off has left is nobody's.
-    const aside = asideIn === undefined || isUnfinished(folder) ? undefined : join(folder, asideIn)
-    if (aside !== undefined) await mkdir(aside, { mode: 0o700 })
-    for (const name of await readdir(folder)) {
-      if (STAYS.has(name) || name.startsWith(ASIDE)) continue
-      if (aside !== undefined) await rename(join(folder, name), join(aside, name))
-      else await rm(join(folder, name), { recursive: true, force: true })
+    if (asideIn !== undefined && !isUnfinished(folder)) {
+      await mkdir(join(folder, asideIn), { mode: 0o700 })
+      for (const name of await storeFiles(folder)) await rename(join(folder, name), join(folder, asideIn, name))
     }
-    await writeFile(join(folder, UNFINISHED), '')
+    await writeFile(join(folder, UNFINISHED), '', { flush: true })
     await copyStore(client, folder)
     await rm(join(folder, UNFINISHED))
   } finally {
@@ -236,33 +247,54 @@ export async function copyAnew(
   }
 }
 
+const storeFiles = async (folder: string): Promise<readonly string[]> =>
+  (await readdir(folder)).filter((name) => !STAYS.has(name) && !name.startsWith(ASIDE))
+
 async function copyStore(client: pg.Client, folder: string): Promise<void> {
-  await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
-  await mkdir(folder, { recursive: true, mode: 0o700 })
-  const { rows } = await client.query<{ name: string; bytes: string }>('select name, bytes from alopex_backup_begin()')
-  for (const { name, bytes } of rows) {
-    const file = await open(join(folder, name), 'w', 0o600)
-    try {
-      await copyFile(client, name, Number(bytes), file)
-      await file.sync()
-    } finally {
-      await file.close()
+  try {
+    await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
+    const { rows } = await client.query<{ name: string; bytes: string }>(
+      'select name, bytes from alopex_backup_begin()',
+    )
+    const wanted = new Set(rows.map(({ name }) => name))
+    for (const name of await storeFiles(folder))
+      if (!wanted.has(name)) await rm(join(folder, name), { recursive: true, force: true })
+    for (const { name, bytes } of rows) {
+      // A node keeps the settings that it has.
+      if (STAYS.has(name) && existsSync(join(folder, name))) continue
+      const file = await open(join(folder, name), constants.O_RDWR | constants.O_CREAT, 0o600)
+      try {
+        await copyFile(client, name, Number(bytes), file)
+        await file.truncate(Number(bytes))
+        await file.sync()
+      } finally {
+        await file.close()
+      }
     }
+    await client.query('select alopex_backup_end()')
+  } catch (error) {
+    throw new ConfigError(
+      `the copy of the primary was broken off, and goes on at the next start: ${(error as Error).message}`,
+    )
   }
-  await client.query('select alopex_backup_end()')
 }
 
+const READ_PIECE = `select case when sum is distinct from $4 then piece end as piece, sum
+  from (select piece, encode(sha256(piece), 'hex') as sum from alopex_backup_read($1, $2, $3) piece offset 0) summed`
+const sumOf = (piece: Buffer): string => createHash('sha256').update(piece).digest('hex')
+
+/** A piece that the file has already is not sent. */
 async function copyFile(client: pg.Client, name: string, bytes: number, file: FileHandle): Promise<void> {
-  for (let at = 0; at < bytes; ) {
-    const { rows } = await client.query<{ piece: Buffer; sum: string }>(
-      "select piece, encode(sha256(piece), 'hex') as sum from alopex_backup_read($1, $2, $3) piece",
-      [name, at, PIECE_BYTES],
-    )
+  const present = Buffer.allocUnsafe(Math.min(PIECE_BYTES, bytes))
+  for (let at = 0; at < bytes; at += PIECE_BYTES) {
+    const length = Math.min(PIECE_BYTES, bytes - at)
+    const { bytesRead } = await file.read(present, 0, length, at)
+    const known = bytesRead === length ? sumOf(present.subarray(0, length)) : null
+    const { rows } = await client.query<{ piece: Buffer | null; sum: string }>(READ_PIECE, [name, at, length, known])
     const { piece, sum } = rows[0]!
-    if (piece.length === 0 || createHash('sha256').update(piece).digest('hex') !== sum)
-      throw new Error(`the copy of ${name} is damaged at ${at}`)
-    await file.write(piece)
-    at += piece.length
+    if (piece === null) continue
+    if (piece.length !== length || sumOf(piece) !== sum) throw new Error(`${name} arrived damaged at ${at}`)
+    for (let done = 0; done < length; ) done += (await file.write(piece, done, length - done, at + done)).bytesWritten
   }
 }
 

@@ -20,6 +20,7 @@ export interface Login {
 const MEMBER = NODE_SUBJECT
 /** For whom a member comes, in its start-up packet: a client that it has let in. */
 export const CLIENT_USER = 'alopex.client_user'
+export const CLIENT_PID = 'alopex.client_pid'
 const INVITED_MS = 3_600_000
 
 export const memberLogin = (secret: Buffer): Login => ({

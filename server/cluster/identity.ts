@@ -1,5 +1,5 @@
 /** Who a data folder's node is: a folder remembers its cluster, whatever the server is started with. */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export interface Identity {
@@ -14,6 +14,8 @@ export interface Identity {
   readonly isForReads?: true
   /** It votes and has no rows. */
   readonly isWitness?: true
+  /** No other node is left: without --mode, the folder opens as a server on its own. */
+  readonly isAlone?: boolean
 }
 
 const FILE = 'node.json'
@@ -25,6 +27,13 @@ export function readIdentity(folder: string): Identity | undefined {
 
 export function writeIdentity(folder: string, identity: Identity): void {
   const path = join(folder, FILE)
-  writeFileSync(`${path}.new`, `${JSON.stringify(identity, undefined, 2)}\n`, { mode: 0o600 })
+  writeFileSync(`${path}.new`, `${JSON.stringify(identity, undefined, 2)}\n`, { mode: 0o600, flush: true })
   renameSync(`${path}.new`, path)
+  // A member that forgot its cluster in a power cut would take writes on its own.
+  const entries = openSync(folder, 'r')
+  try {
+    fsyncSync(entries)
+  } finally {
+    closeSync(entries)
+  }
 }

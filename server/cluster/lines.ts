@@ -1,12 +1,12 @@
 /** Sessions on other nodes, for clients of this one: what only the primary can do, and queries that a replica answers. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Mesh } from '../../replication/transport/mesh.ts'
-import type { Line } from '../../sql/session/cluster.ts'
+import { SESSIONS_VERSION } from '../../replication/transport/version.ts'
+import type { Caller, Line } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { addressOf } from './contact.ts'
-import { callFor } from './copy.ts'
+import { type Call, callFor } from './copy.ts'
 import { type Roster, SILENCE_MS } from './roster.ts'
 
 /** So long a client's write waits on a replica for a primary. */
@@ -14,7 +14,6 @@ const CALL_MS = 10_000
 
 export interface LinesOptions {
   readonly roster: Roster
-  readonly mesh: Mesh
   readonly secret: Buffer
   readonly log: Log
   syncTimeoutMs(): number
@@ -28,14 +27,14 @@ export class Lines {
     this.#options = options
   }
 
-  async toPrimary(user: string, database: string): Promise<Line> {
+  async toPrimary(caller: Caller): Promise<Line> {
     const { roster, secret } = this.#options
     let why: string | undefined
-    for (let waited = 0; ; waited += 100) {
+    for (const began = performance.now(); ; ) {
       const { leader } = roster.group
       const primary = leader && roster.contacts().get(leader)
       if (leader !== undefined && primary !== undefined) {
-        const way = { user, database, role: 'primary' as const }
+        const way = this.#wayOf(caller, 'primary')
         const line = await callFor(addressOf(primary.address), secret, primary.host !== undefined, way).catch(
           (error: Error) => {
             why = error.message
@@ -43,6 +42,7 @@ export class Lines {
         )
         if (line !== undefined) return this.#watched(line, leader, 'primary')
       }
+      const waited = performance.now() - began
       if (waited >= SILENCE_MS && !roster.canElect)
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {
           hint: 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
@@ -57,9 +57,9 @@ export class Lines {
   }
 
   /** undefined: none is there that has caught up. */
-  async toReplica(user: string, database: string): Promise<Line | undefined> {
+  async toReplica(caller: Caller): Promise<Line | undefined> {
     const { roster, secret, log } = this.#options
-    const way = { user, database, role: 'replica' as const }
+    const way = this.#wayOf(caller, 'replica')
     const ready = [...roster.contacts()].filter(
       ([node, { isWitness }]) => node !== roster.self && !isWitness && roster.isThere(node) && roster.hasCaughtUp(node),
     )
@@ -74,6 +74,10 @@ export class Lines {
     return undefined
   }
 
+  #wayOf({ user, database, pid }: Caller, role: Call['role']): Call {
+    return { user, database, role, pid: this.#options.roster.version < SESSIONS_VERSION ? undefined : pid }
+  }
+
   #watched(line: Line, node: NodeId, role: 'primary' | 'replica'): Line {
     this.#open.set(line, { node, role })
     line.socket.on('close', () => this.#open.delete(line))
@@ -82,11 +86,11 @@ export class Lines {
 
   /** A node that was stopped, or cut off, keeps its connections: whoever waits for its answer is told that none will come. */
   endDead(): void {
-    const { roster, mesh, syncTimeoutMs } = this.#options
+    const { roster, syncTimeoutMs } = this.#options
     const { leader } = roster.group
     for (const [{ socket }, { node, role }] of this.#open) {
       const isReplaced = role === 'primary' && leader !== undefined && leader !== node
-      const isGone = role === 'replica' && (mesh.silence(node) ?? Number.POSITIVE_INFINITY) > syncTimeoutMs()
+      const isGone = roster.absentMs(node) >= syncTimeoutMs()
       if (isReplaced || isGone) socket.destroy()
     }
   }

@@ -6,6 +6,7 @@
  *     primary   ranges' commits ─▶ group ─▶ the others' disks
  *     replica   the primary's commits ─▶ store ─▶ catalogs, indexes, readers
  */
+import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -18,20 +19,34 @@ import { type Credentials, memberCredentials } from '../../replication/transport
 import { Mesh } from '../../replication/transport/mesh.ts'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
-import type { Cluster, ClusterNode, Line, LostChange, ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type {
+  Activity,
+  Caller,
+  Cluster,
+  ClusterNode,
+  Line,
+  LostChange,
+  ReplicationPolicy,
+  Signal,
+} from '../../sql/session/cluster.ts'
+import { toSqlError } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { forEachOperation, WriteBatch } from '../../storage/engine/batch.ts'
-import type { Batch, Engine } from '../../storage/engine/engine.ts'
+import { type Batch, type Engine, EngineError } from '../../storage/engine/engine.ts'
 import { logIndex, type NodeId, nodeId, timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { GARBAGE_MARK } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
+import { KvError } from '../../storage/range/errors.ts'
+import { openLocalLog } from '../../storage/range/local-log.ts'
+import type { OpenLog } from '../../storage/range/log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { ConfigError } from '../config.ts'
 import type { TlsFiles } from '../listener.ts'
 import type { Log } from '../log.ts'
 import { memoryLeft } from '../memory.ts'
+import { PASSING } from '../writing.ts'
 import { addressOf, type Contact, contactBytes } from './contact.ts'
 import { type Address, ASIDE, copyAnew } from './copy.ts'
 import { Entrance } from './entrance.ts'
@@ -41,8 +56,9 @@ import { lostChanges, reportLost, unreported } from './lost.ts'
 import { LOOK_MS, Membership } from './membership.ts'
 import { agreementBytes, awaitedBy, FIRST_AGREEMENT, policyInForce, runsAhead } from './policy.ts'
 import { type NodeMessage, Promotions } from './promotion.ts'
-import { Roster } from './roster.ts'
-import { Switchboard } from './switchboard.ts'
+import { firstPidOf, Roster } from './roster.ts'
+import { isAboutSessions, Sessions, type SessionsMessage } from './sessions.ts'
+import type { Switchboard } from './switchboard.ts'
 
 /** A replica that starts waits so long to have everything before it answers with what it has. */
 const CATCH_UP_MS = 5000
@@ -50,6 +66,8 @@ const CATCH_UP_MS = 5000
 const READERS_MS = 30_000
 const COPY_TRIES = 30
 const FAREWELL_MS = 200
+/** With less room, a node whose disk was full would fail again at once. */
+const ROOM_BYTES = 16 << 20
 
 export interface NodeOptions {
   readonly folder: string
@@ -77,9 +95,16 @@ export interface NodeOptions {
   /** Default: this node's. */
   openEngine(folder?: string): Engine
   openDatabase(kv: Kv, cluster: Cluster): Promise<EmbeddedDatabase>
-  setting(name: string): string
+  /** What clients see. */
+  readonly switchboard: Switchboard
   syncTimeoutMs(): number
   aloneTimeoutMs(): number
+}
+
+/** A server on its own. */
+export interface Running {
+  readonly kv: Kv
+  readonly database: EmbeddedDatabase
 }
 
 export class Node implements Cluster {
@@ -93,6 +118,7 @@ export class Node implements Cluster {
   readonly #promotions: Promotions
   readonly #membership: Membership
   readonly #lines: Lines
+  readonly #sessions: Sessions
   #kv: Kv | undefined
   #opened: EmbeddedDatabase | undefined
   /** What the open database is; undefined while none is. */
@@ -103,6 +129,12 @@ export class Node implements Cluster {
   #turn: Promise<void> = Promise.resolve()
   #isClosing = false
   #isCopying = false
+  /** Commits go through the group. A primary without others writes as a server on its own does. */
+  #isShared = true
+  /** Nodes that are being taken in. */
+  #joining = 0
+  /** Why the group has closed, until it is open again. */
+  #failure: Error | undefined
   #reporting: Promise<void> = Promise.resolve()
   #looking: NodeJS.Timeout | undefined
 
@@ -112,12 +144,13 @@ export class Node implements Cluster {
     this.#engine = engine
     this.#secret = Buffer.from(identity.secret, 'hex')
     const entrance = new Entrance(this.#secret)
-    this.database = new Switchboard(options.setting, entrance)
+    this.database = options.switchboard
+    this.database.entrance = entrance
     const mesh = new Mesh({
       cluster: identity.cluster,
       secret: this.#secret,
       self: nodeId(identity.id),
-      received: (message, from) => this.#received(message as NodeMessage, from),
+      received: (message, from) => this.#received(message as NodeMessage | SessionsMessage, from),
       lost: (node) => this.#group.lost(node),
     })
     this.#mesh = mesh
@@ -125,26 +158,16 @@ export class Node implements Cluster {
     const roster = new Roster(nodeId(identity.id), mesh)
     this.#roster = roster
     this.#promotions = new Promotions({ roster, mesh, log, syncTimeoutMs })
-    this.#lines = new Lines({ roster, mesh, secret: this.#secret, log, syncTimeoutMs })
+    this.#lines = new Lines({ roster, secret: this.#secret, log, syncTimeoutMs })
+    this.#sessions = new Sessions({ roster, mesh, database: () => this.#opened, syncTimeoutMs })
     const isReplica = (): boolean => this.isReplica
     this.#membership = new Membership({ roster, mesh, entrance, identity, log, isReplica, syncTimeoutMs })
   }
 
   /** Resolves when clients can be answered. */
   async start(isNew: boolean, isCopy: boolean, snapshot?: Snapshot): Promise<void> {
-    const { folder, log, network, clusterPort } = this.#options
-    const wanted = clusterPort ?? this.#identity.port
-    try {
-      const port = await this.#mesh.listen({ host: network?.listen, port: wanted })
-      this.#identity = { ...this.#identity, port }
-    } catch (error) {
-      throw new ConfigError(`could not listen for other nodes on port ${wanted}: ${(error as Error).message}`)
-    }
-    if (snapshot !== undefined) await this.#beginBehind(snapshot)
-    await this.#openGroup(isNew && !isCopy)
-    writeIdentity(folder, this.#identity)
-    this.#looking = setInterval(() => this.#look(), LOOK_MS)
-    this.#looking.unref()
+    const { log } = this.#options
+    await this.#enter(isNew && !isCopy, snapshot)
     if (this.#identity.isWitness === true) {
       this.database.absence = sqlError('57P03', 'this node is a witness: it votes, and has no data', {
         severity: 'FATAL',
@@ -169,6 +192,41 @@ export class Node implements Cluster {
       )
     await this.#reopen()
     this.#tellLost()
+  }
+
+  /** In place of `start`: the database is open, and stays so. */
+  async adopt({ kv, database }: Running): Promise<void> {
+    try {
+      await this.#enter(true, undefined)
+      this.#group.campaign()
+      await this.#group.readBarrier()
+    } catch (error) {
+      clearInterval(this.#looking)
+      await this.#mesh.close()
+      throw error
+    }
+    this.#kv = kv
+    this.#opened = database
+    this.#openedAs = 'primary'
+    this.#openedIn = this.#group.term
+    this.#isShared = false
+    database.enterCluster(this)
+  }
+
+  async #enter(founds: boolean, snapshot: Snapshot | undefined): Promise<void> {
+    const { folder, network, clusterPort } = this.#options
+    const wanted = clusterPort ?? this.#identity.port
+    try {
+      const port = await this.#mesh.listen({ host: network?.listen, port: wanted })
+      this.#identity = { ...this.#identity, port }
+    } catch (error) {
+      throw new ConfigError(`could not listen for other nodes on port ${wanted}: ${(error as Error).message}`)
+    }
+    if (snapshot !== undefined) await this.#beginBehind(snapshot)
+    await this.#openGroup(founds)
+    writeIdentity(folder, this.#identity)
+    this.#looking = setInterval(() => this.#look(), LOOK_MS)
+    this.#looking.unref()
   }
 
   /** With which clients of other machines are answered, where the user has given no certificate. */
@@ -200,7 +258,7 @@ export class Node implements Cluster {
   async #openGroup(founds = false): Promise<void> {
     const engine = this.#engine
     const machine = openMachine(engine, 'range/1', () => {})
-    let store = EntryStore.open(engine, machine.appliedIndex())
+    let store = founds ? undefined : EntryStore.open(engine, machine.appliedIndex())
     if (store === undefined && !founds)
       throw new ConfigError(
         `${this.#options.folder} belongs to a node of a cluster and holds no data: empty it, and join again`,
@@ -212,13 +270,15 @@ export class Node implements Cluster {
         [this.#self, contactBytes(this.#contact)],
         [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication })],
       ])
+      EntryStore.forget(batch, engine)
       EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set([this.#self]) }, contacts)
       await new Promise<void>((resolve, reject) => {
         machine.apply(logIndex(1), [batch], (error) => (error === undefined ? resolve() : reject(error)))
       })
-      await engine.flush()
+      await engine.write(engine.createBatch(), 'synced')
       store = EntryStore.open(engine, machine.appliedIndex())!
     }
+    this.#failure = undefined
     this.#roster.group = new Group(
       {
         id: this.#self,
@@ -245,7 +305,7 @@ export class Node implements Cluster {
           // The old primary has left it to this node. From nobody it has only read of it, in its own log.
           if (this.#roster.isAlone && this.#promotions.isConfirmed) this.#group.campaign()
         },
-        failed: (error) => this.#options.log.fatal(`this node takes no part any more: ${error.message}`),
+        failed: (error) => this.#failed(error),
         mayApply: (batches) => this.#readersGone(batches),
       },
       store,
@@ -318,7 +378,8 @@ export class Node implements Cluster {
       await this.#closeDatabase()
       const role = this.#group.logRole.kind === 'leader' ? 'primary' : 'replica'
       this.#openedIn = this.#group.term
-      this.#kv = await openKv(this.#engine, { clock: systemClock, openLog: this.#group.openLog, memoryLeft })
+      this.#isShared = role === 'replica' || this.#hasOthers
+      this.#kv = await openKv(this.#engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
       this.#openedAs = role
       this.#opened = await this.#options.openDatabase(this.#kv, this)
       this.database.current = this.#opened
@@ -330,6 +391,62 @@ export class Node implements Cluster {
       setTimeout(() => void this.#reopen(), LOOK_MS).unref()
     })
     return this.#turn
+  }
+
+  /** Other nodes are members, or may be about to become so. */
+  get #hasOthers(): boolean {
+    const group = this.#group
+    return this.#joining > 0 || group.progress().size > 1 || group.isChangingMembers
+  }
+  get #openLog(): OpenLog {
+    return this.#isShared ? this.#group.openLog : openLocalLog(this.#engine)
+  }
+
+  /** Before the first replica joins, and after the last has left. */
+  #fitLog(): Promise<void> {
+    const fitted = this.#turn.then(async () => {
+      if (this.#openedAs !== 'primary' || this.#isShared === this.#hasOthers) return
+      this.#identity = { ...this.#identity, isAlone: this.#isShared }
+      if (!this.#isShared) writeIdentity(this.#options.folder, this.#identity)
+      this.#isShared = !this.#isShared
+      await this.#kv?.changeLog(this.#openLog)
+      if (this.#isShared) return
+      // Opened on its own, the store is all there is: nothing is applied from the group's log again.
+      await this.#engine.write(this.#engine.createBatch(), 'synced')
+      writeIdentity(this.#options.folder, this.#identity)
+    })
+    this.#turn = fitted.catch((error: unknown) => this.#options.log.error({ err: error }, 'could not change the log'))
+    return fitted
+  }
+
+  /** The others go on without this node, which answers queries with what it has. Where it only lacked room, it comes back. */
+  #failed(error: Error): void {
+    const { log } = this.#options
+    const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
+    this.#failure = error
+    void this.#reopen()
+    if (passing === undefined) log.fatal(`this node takes no part any more: ${error.message}`)
+    else {
+      log.error(`this node takes no part in its cluster for now: ${passing}`)
+      this.#comeBackSoon()
+    }
+  }
+
+  #comeBackSoon(): void {
+    const tryIt = async (): Promise<void> => {
+      if (this.#isClosing || this.#failure === undefined) return
+      const { bavail, bsize } = await statfs(this.#options.folder)
+      if (bavail * bsize < ROOM_BYTES) return this.#comeBackSoon()
+      await this.#engine.write(this.#engine.createBatch(), 'synced')
+      await this.#closeDatabase()
+      await this.#openGroup()
+      this.#options.log.warn('this node takes part in its cluster again')
+      void this.#reopen()
+    }
+    setTimeout(() => {
+      // The store has logged why it still refuses.
+      this.#turn = this.#turn.then(tryIt).catch(() => this.#comeBackSoon())
+    }, LOOK_MS).unref()
   }
 
   async #closeDatabase(): Promise<void> {
@@ -363,7 +480,11 @@ export class Node implements Cluster {
 
   // ── Promotions by force ────────────────────────────────────────────────────────────────────────────────────────
 
-  #received(message: NodeMessage, from: NodeId): void {
+  #received(message: NodeMessage | SessionsMessage, from: NodeId): void {
+    if (isAboutSessions(message)) {
+      this.#sessions.receive(message, from)
+      return
+    }
     const { promotion = 0 } = message
     if (promotion > this.#promotions.current) {
       if (this.#identity.isWitness === true) this.#forget(promotion)
@@ -497,11 +618,14 @@ export class Node implements Cluster {
     const known = this.#roster.contacts().get(this.#self)
     // It listens elsewhere than before.
     if (known !== undefined && !isDeepStrictEqual(known, this.#contact)) this.#membership.announce(this.#contact)
+    this.#roster.look(LOOK_MS)
     this.#lines.endDead()
     this.#leadAlone()
     if (this.#group.logRole.kind !== 'leader') return
     if (this.#identity.isWitness === true) this.#handOver()
     else this.#membership.look()
+    this.#sessions.endOrphans()
+    if (this.#isShared && !this.#hasOthers) void this.#fitLog()
   }
 
   // ── What sessions ask ──────────────────────────────────────────────────────────────────────────────────────────
@@ -529,26 +653,45 @@ export class Node implements Cluster {
   nodes(): readonly ClusterNode[] {
     return this.#roster.nodes()
   }
+  get firstPid(): number {
+    return firstPidOf(this.#self)
+  }
+  sessionsElsewhere(): Promise<readonly Activity[]> {
+    return this.#sessions.elsewhere()
+  }
+  signalElsewhere(signal: Signal): void {
+    this.#sessions.signal(signal)
+  }
   lost(): Iterable<LostChange> {
     return lostChanges(this.#options.folder)
   }
-  join(newcomer: string): Promise<string> {
-    return this.#membership.join(newcomer)
+  async join(newcomer: string): Promise<string> {
+    this.#joining++
+    try {
+      await this.#fitLog()
+      return await this.#membership.join(newcomer)
+    } finally {
+      this.#joining--
+    }
   }
   invite(): string {
     return this.#membership.invite()
   }
-  remove(name: string): Promise<void> {
-    return this.#membership.remove(name)
+  async remove(name: string): Promise<void> {
+    await this.#membership.remove(name)
+    await this.#fitLog()
   }
   switchover(name: string | undefined): Promise<void> {
     return this.#membership.switchover(name)
   }
-  callPrimary(user: string, database: string): Promise<Line> {
-    return this.#lines.toPrimary(user, database)
+  callPrimary(caller: Caller): Promise<Line> {
+    const failure = this.#failure
+    if (failure instanceof EngineError)
+      return Promise.reject(toSqlError(new KvError({ kind: 'engine', reason: failure.reason }, failure.message)))
+    return this.#lines.toPrimary(caller)
   }
-  callReplica(user: string, database: string): Promise<Line | undefined> {
-    return this.#lines.toReplica(user, database)
+  callReplica(caller: Caller): Promise<Line | undefined> {
+    return this.#lines.toReplica(caller)
   }
   async catchUp(): Promise<void> {
     const asked = performance.now()

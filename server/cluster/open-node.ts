@@ -1,17 +1,41 @@
 /** A folder becomes a node of a cluster, or is one already: a new cluster's first, a newcomer with a copy, or a member that is back. */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
 import { VERSION } from '../../replication/transport/version.ts'
+import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
 import { copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
-import { readIdentity } from './identity.ts'
-import { Node, type NodeOptions } from './node.ts'
+import { type Identity, readIdentity } from './identity.ts'
+import { Node, type NodeOptions, type Running } from './node.ts'
 
-export const isClusterFolder = (folder: string): boolean => readIdentity(folder) !== undefined
+export function isClusterFolder(folder: string): boolean {
+  const identity = readIdentity(folder)
+  return identity !== undefined && identity.isAlone !== true
+}
+
+const firstIdentity = (name: string): Identity => ({
+  cluster: randomUUID(),
+  id: 1,
+  name,
+  secret: randomBytes(32).toString('hex'),
+  port: 0,
+})
+
+/** A running server becomes the first node of a new cluster; its sessions go on. */
+export async function foundAround(options: NodeOptions, engine: Engine, running: Running): Promise<Node> {
+  const node = new Node(options, firstIdentity(readIdentity(options.folder)?.name ?? options.name), engine)
+  await node.adopt(running)
+  return node
+}
 
 export async function openClusterNode(options: NodeOptions): Promise<Node> {
-  const { folder, name, address, primary, network, token, isForReads, isWitness } = options
-  let identity = readIdentity(folder)
+  const { folder, address, network, token, isForReads, isWitness } = options
+  const known = readIdentity(folder)
+  const name = known?.name ?? options.name
+  // The last node of a cluster begins a new one, whatever it once joined as.
+  const primary = known?.isAlone === true ? undefined : options.primary
+  let identity = isClusterFolder(folder) ? readIdentity(folder) : undefined
   const isNew = identity === undefined
   let snapshot: string | undefined
   if (identity === undefined && primary !== undefined) {
@@ -38,9 +62,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
     isCopy = true
   }
   const engine = options.openEngine()
-  if (identity === undefined) {
-    identity = { cluster: randomUUID(), id: 1, name, secret: randomBytes(32).toString('hex'), port: 0 }
-  }
+  identity ??= firstIdentity(name)
   const node = new Node(options, identity, engine)
   await node.start(isNew, isCopy, snapshot === undefined ? undefined : readSnapshot(snapshot))
   return node

@@ -4,7 +4,7 @@ import type { Group } from '../../replication/log/group.ts'
 import type { Members } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { versionOf } from '../../replication/transport/version.ts'
-import type { ClusterNode } from '../../sql/session/cluster.ts'
+import { type ClusterNode, PIDS_PER_NODE } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { type Contact, readContact } from './contact.ts'
@@ -15,11 +15,15 @@ export const SILENCE_MS = 3000
 /** A replica that lacks no more is ready to vote. */
 const CAUGHT_UP_BYTES = 1 << 20
 
+/** Process ids have 31 bits. */
+export const firstPidOf = (node: NodeId): number => ((node - 1) % Math.floor(2 ** 31 / PIDS_PER_NODE)) * PIDS_PER_NODE
+
 export class Roster {
   readonly self: NodeId
   /** Another one whenever the store is opened. */
   group!: Group
   readonly #mesh: Mesh
+  readonly #absentMs = new Map<NodeId, number>()
 
   constructor(self: NodeId, mesh: Mesh) {
     this.self = self
@@ -78,6 +82,19 @@ export class Roster {
   isThere(node: NodeId): boolean {
     return node === this.self || (this.#mesh.silence(node) ?? Number.POSITIVE_INFINITY) < SILENCE_MS
   }
+  /** Called every `intervalMs`. Absence is counted, not timed: when this node itself was held up, the others' messages are still unread. */
+  look(intervalMs: number): void {
+    const { leader, role } = this.group
+    for (const node of this.contacts().keys()) {
+      const isHeard = (this.#mesh.silence(node) ?? Number.POSITIVE_INFINITY) < intervalMs
+      // Replicas have nothing to say to each other.
+      const isExpected = node !== this.self && (role === 'leader' || leader === undefined || leader === node)
+      this.#absentMs.set(node, isHeard || !isExpected ? 0 : this.absentMs(node) + intervalMs)
+    }
+  }
+  absentMs(node: NodeId): number {
+    return this.#absentMs.get(node) ?? 0
+  }
   hasCaughtUp(node: NodeId): boolean {
     const progress = this.group.progress().get(node)
     // One that is still being copied counts as active for a while, and has said nothing.
@@ -98,9 +115,11 @@ export class Roster {
         name,
         address,
         role: isPrimary ? 'primary' : isWitness ? 'witness' : isForReads ? 'read-replica' : 'replica',
-        state: stateOf(isPrimary, silence, lagBytes),
+        state: stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
         votes,
         lagBytes,
+        lagMs: lagBytes === undefined ? undefined : group.lagMs(node),
+        firstPid: firstPidOf(node),
         lastContactMs: silence,
         // What a replica has on disk may not be applied here yet: it is never ahead of its primary.
         position:

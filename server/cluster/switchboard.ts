@@ -12,22 +12,22 @@ import type {
   Session,
 } from '../../sql/session/session.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
-import { CLIENT_USER, type Entrance } from './entrance.ts'
+import { CLIENT_PID, CLIENT_USER, type Entrance } from './entrance.ts'
 
 const EXPECT_MS = 2000
 
 export class Switchboard implements Database {
   #current: Database | undefined
   readonly #setting: (name: string) => string
-  readonly #entrance: Entrance
+  /** undefined: a server on its own, which no node asks. */
+  entrance: Entrance | undefined
 
   /** There never is a database: why not. */
   absence: SqlError | undefined
 
   /** `setting` answers while there is no database. */
-  constructor(setting: (name: string) => string, entrance: Entrance) {
+  constructor(setting: (name: string) => string) {
     this.#setting = setting
-    this.#entrance = entrance
   }
 
   set current(database: Database | undefined) {
@@ -40,25 +40,32 @@ export class Switchboard implements Database {
   }
 
   expect(user: string, database: string): Promise<void> | undefined {
-    const isComing = this.#entrance.isNode(user) ? undefined : this.#current?.expect?.(user, database)
+    const isComing = this.entrance?.isNode(user) ? undefined : this.#current?.expect?.(user, database)
     // Without a primary nothing newer comes: then what is here decides.
     return isComing && Promise.race([isComing.catch(() => {}), sleep(EXPECT_MS, undefined, { ref: false })])
   }
   role(name: string): Role | undefined {
-    return this.#entrance.isNode(name) ? this.#entrance.role(name) : this.#ready.role(name)
+    return this.entrance?.isNode(name) ? this.entrance.role(name) : this.#ready.role(name)
   }
   superusers(): readonly Role[] {
     return this.#current?.superusers() ?? []
   }
   connect(options: ConnectOptions): MaybePromise<Session> {
-    if (!this.#entrance.isNode(options.user)) return this.#ready.connect(options)
+    if (!this.entrance?.isNode(options.user)) return this.#ready.connect(options)
     const user = this.#ready.superusers().find(({ canLogin }) => canLogin)
     if (user === undefined) throw sqlError('28000', 'there is no superuser that may log in', { severity: 'FATAL' })
-    this.#entrance.admit(options.user)
+    this.entrance.admit(options.user)
     const client = options.parameters.get(CLIENT_USER)
     if (client === undefined) return this.#ready.connect({ ...options, user: user.name })
-    const parameters = new Map([...options.parameters].filter(([name]) => name !== CLIENT_USER))
-    return this.#ready.connect({ ...options, parameters, user: decodeURIComponent(client), isPassedOn: true })
+    const parameters = new Map([...options.parameters].filter(([name]) => name !== CLIENT_USER && name !== CLIENT_PID))
+    const pid = options.parameters.get(CLIENT_PID)
+    return this.#ready.connect({
+      ...options,
+      parameters,
+      user: decodeURIComponent(client),
+      isPassedOn: true,
+      ...(pid && { callerPid: Number(pid) }),
+    })
   }
   cancel(pid: number, secret: number): boolean {
     return this.#current?.cancel(pid, secret) ?? false

@@ -9,7 +9,9 @@
  * After an error in the extended protocol everything up to Sync is skipped. Whatever is thrown ends at `#failed`: SqlError
  * is the client's, anything else is a bug that is logged and reported as XX000.
  */
+
 import type { Socket } from 'node:net'
+import type { Passage } from '../../sql/session/passage.ts'
 import { type Format, type MaybePromise, type Session, wrongCount } from '../../sql/session/session.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
@@ -110,18 +112,6 @@ export class Connection implements CopyHost, Pumped {
     this.#session = session
     this.#ended = ended
     this.sink.attach(session)
-    const { sink } = this
-    if (session.passage !== undefined)
-      this.#relay = new Relay(session.passage, {
-        session,
-        sink,
-        output: this.#output,
-        encodingChanged: (name) => this.encodingChanged(name),
-        skip: () => {
-          this.#skipping = true
-        },
-        terminate: (error) => this.terminate(error),
-      })
     this.#reader.framing = 'query'
     // What the stream holds because it was paused would never be told to `readInto`.
     for (let chunk = this.#socket.read(); chunk !== null; chunk = this.#socket.read()) this.#reader.push(chunk)
@@ -253,12 +243,27 @@ export class Connection implements CopyHost, Pumped {
     const type = (this.#message = this.#reader.type)
     if (this.#skipping && type !== SYNC && type !== TERMINATE) return undefined
     const { buffer, start, end } = this.#reader
-    const taken = this.#relay?.take(type, buffer, start, end, this.#body.decode)
+    // A session gets its passage later where the server gets its first replica.
+    const { passage } = this.#session!
+    const taken = passage && (this.#relay ??= this.#newRelay(passage)).take(type, buffer, start, end, this.#body.decode)
     if (taken === true) return undefined
     if (!(taken instanceof Promise)) return this.#answer(type, this.#body.open(buffer, start, end))
     // What others have parts of is theirs again by then.
     const copy = Buffer.from(buffer.subarray(start, end))
     return taken.then((isTaken) => (isTaken ? undefined : this.#answer(type, this.#body.open(copy, 0, copy.length))))
+  }
+
+  #newRelay(passage: Passage): Relay {
+    return new Relay(passage, {
+      session: this.#session!,
+      sink: this.sink,
+      output: this.#output,
+      encodingChanged: (name) => this.encodingChanged(name),
+      skip: () => {
+        this.#skipping = true
+      },
+      terminate: (error) => this.terminate(error),
+    })
   }
 
   #answer(type: number, body: Body): MaybePromise<void> {

@@ -30,9 +30,10 @@ import type { Backend, CountedSizes, Identity, Server } from '../session/backend
 import { type BackupPlace, Backups } from '../session/backups.ts'
 import { clockMicros } from '../session/call-context.ts'
 import { ClientSession } from '../session/client-session.ts'
-import type { Cluster } from '../session/cluster.ts'
+import { type Activity, alone, type Cluster, type Signal } from '../session/cluster.ts'
 import type { Configuration } from '../session/configuration.ts'
 import { registerControl, setByName } from '../session/control.ts'
+import { activityOf, obey } from '../session/functions/activity-functions.ts'
 import { installSessionFunctions } from '../session/functions/functions.ts'
 import { PreparedTransactions } from '../session/prepared-transactions.ts'
 import { watchArrivals } from '../session/scheduler.ts'
@@ -95,6 +96,8 @@ export interface DatabaseOptions {
   readonly vectorFolder?: string
   /** The nodes around this one, of which one may write. */
   readonly cluster?: Cluster
+  /** Without one: makes one around this database, and calls its `enterCluster`. */
+  readonly foundCluster?: (() => Promise<Cluster>) | undefined
   /** Nothing can be written: the store is a snapshot. */
   readonly readOnly?: boolean
   /** Without it there are no backups. */
@@ -148,6 +151,13 @@ const WORKER_SETTINGS: readonly Layer[] = [
 export interface EmbeddedDatabase extends Database {
   /** Ends a session with FATAL 40001: what it reads is about to go. */
   endReader(pid: number): void
+  /** A database on its own has become a primary. */
+  enterCluster(cluster: Cluster): void
+  /** For other nodes: what this one's sessions do, and signals to them. */
+  activity(): readonly Activity[]
+  signal(signal: Signal): void
+  /** Ends the sessions that work for another node's, whose process ids lie in [from, to). */
+  endPassedOn(from: number, to: number): void
 }
 
 export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<EmbeddedDatabase> {
@@ -206,7 +216,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly statements = new StatementStatistics()
   readonly backups: Backups
   readonly prepared: PreparedTransactions
-  readonly cluster: Cluster | undefined
+  cluster: Cluster | undefined
   readonly isSnapshot: boolean
   readonly configuration: Configuration | undefined
   readonly #unfollow: (() => void) | undefined
@@ -340,7 +350,7 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   #newBackend(identity: Omit<Identity, 'pid' | 'secret'>, settings: readonly Layer[]): ClientSession {
-    const own = { pid: this.#newPid(), secret: randomInt(-(2 ** 31), 2 ** 31) }
+    const own = { pid: this.#newPid(identity.options.callerPid), secret: randomInt(-(2 ** 31), 2 ** 31) }
     return new ClientSession(this, { ...own, ...identity }, new SessionSettings(settings))
   }
 
@@ -374,11 +384,13 @@ class Node implements EmbeddedDatabase, Server {
     if (count >= limit) throw sqlError('53300', message, { severity: 'FATAL' })
   }
 
-  #newPid(): number {
+  #newPid(wanted: number | undefined): number {
+    if (wanted !== undefined && !this.backends.has(wanted)) return wanted
+    const base = this.cluster?.firstPid ?? 0
     do {
       this.#nextPid = this.#nextPid >= 4_000_000 ? FIRST_PID : this.#nextPid + 1
-    } while (this.backends.has(this.#nextPid))
-    return this.#nextPid
+    } while (this.backends.has(base + this.#nextPid))
+    return base + this.#nextPid
   }
 
   ended(backend: Backend): void {
@@ -389,10 +401,37 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   cancel(pid: number, secret: number): boolean {
-    const backend = this.backends.get(pid)
-    if (backend === undefined || backend.secret !== secret) return false
-    backend.cancel()
-    return true
+    const signal: Signal = { kind: 'request', pid, secret }
+    if (obey(this, signal)) return true
+    // Behind a load balancer it may have come to any node.
+    this.cluster?.signalElsewhere(signal)
+    return false
+  }
+
+  async foundCluster(): Promise<Cluster> {
+    const cluster = this.cluster ?? (await this.#options.foundCluster?.())
+    if (cluster === undefined) throw alone()
+    return cluster
+  }
+
+  enterCluster(cluster: Cluster): void {
+    this.cluster = cluster
+    for (const backend of this.backends.values()) backend.enterCluster(cluster)
+  }
+
+  activity(): readonly Activity[] {
+    return [...this.backends.values()].map(activityOf)
+  }
+
+  signal(signal: Signal): void {
+    obey(this, signal)
+  }
+
+  endPassedOn(from: number, to: number): void {
+    for (const backend of [...this.backends.values()]) {
+      const { callerPid } = backend.identity.options
+      if (callerPid !== undefined && callerPid >= from && callerPid < to) backend.terminate()
+    }
   }
 
   endReader(pid: number): void {

@@ -70,6 +70,8 @@ export interface Server {
   readonly configuration: Configuration | undefined
   /** undefined: a server on its own. */
   readonly cluster: Cluster | undefined
+  /** Makes a server on its own the primary of a new cluster, while its sessions go on. */
+  foundCluster(): Promise<Cluster>
   /** Nothing can ever be written. */
   readonly isSnapshot: boolean
   readonly startedAt: number
@@ -222,8 +224,8 @@ export abstract class Backend implements ContextHost {
   readonly secret: number
   readonly server: Server
   readonly databaseOid: Oid
-  readonly confirm: (() => Promise<void> | undefined) | undefined
-  readonly passage: Passage | undefined
+  confirm: (() => Promise<void> | undefined) | undefined
+  passage: Passage | undefined
   readonly identity: Identity
   readonly settings: SessionSettings
   readonly transaction: Transaction
@@ -296,7 +298,6 @@ export abstract class Backend implements ContextHost {
     this.pid = identity.pid
     this.secret = identity.secret
     this.databaseOid = identity.databaseOid
-    this.confirm = server.cluster?.isReplica === false ? server.cluster.confirm : undefined
     this.settings = settings
     this.sessionUser = identity.authenticatedUser.oid
     this.userOid = identity.authenticatedUser.oid
@@ -331,10 +332,7 @@ export abstract class Backend implements ContextHost {
           : this.transaction.isolationName,
       set: (value) => this.transaction.setIsolation(value),
     })
-    const { cluster } = server
-    if (cluster?.isReplica === true || (cluster !== undefined && identity.options.isPassedOn !== true))
-      this.passage = new Passage(this, cluster)
-    if (cluster !== undefined) this.#computeClusterSettings(cluster)
+    if (server.cluster !== undefined) this.enterCluster(server.cluster)
     settings.computed.set('transaction_read_only', {
       // Outside of a block, what writes is passed on.
       get: () => (this.transaction.readOnly && !this.#passesWrites ? 'on' : 'off'),
@@ -352,7 +350,10 @@ export abstract class Backend implements ContextHost {
     return this.passage?.passesWrites === true && !this.transaction.inBlock && !this.settings.quick.defaultReadOnly
   }
 
-  #computeClusterSettings(cluster: Cluster): void {
+  /** At its start, or when the server gets its first replica. */
+  enterCluster(cluster: Cluster): void {
+    if (!cluster.isReplica) this.confirm = cluster.confirm
+    if (cluster.isReplica || this.identity.options.isPassedOn !== true) this.passage = new Passage(this, cluster)
     const { settings } = this
     settings.computed.set(AGREED_PARAMETER, { get: () => cluster.wantedPolicy, set: () => {} })
     // The newest commit that this session may have seen: a session of another node that is given it sees no less.

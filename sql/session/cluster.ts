@@ -1,9 +1,37 @@
 /** What a session may ask of the nodes around its own. A database on its own has no cluster. */
+
 import type { Duplex } from 'node:stream'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 
 export const alone = (): SqlError =>
-  sqlError('55000', 'this server is on its own', { hint: 'Start it with --mode primary to give it replicas.' })
+  sqlError('55000', 'this server is on its own', { hint: 'alopex-cli replication enable gives it replicas.' })
+
+/** Each node has so many process ids to itself. */
+export const PIDS_PER_NODE = 10_000_000
+
+/** What a session does on one node. */
+export interface Activity {
+  /** As pg_stat_get_activity gives it to a superuser. */
+  readonly row: readonly (string | number | boolean | null)[]
+  readonly pid: number
+  /** The role that logged in. */
+  readonly login: Oid
+  /** Its client is connected to another node. */
+  readonly isPassedOn: boolean
+}
+
+/** Whoever sends it has checked the right to; a client's own request brings the session's secret instead. */
+export type Signal =
+  | { readonly kind: 'cancel' | 'terminate'; readonly pid: number }
+  | { readonly kind: 'request'; readonly pid: number; readonly secret: number }
+
+/** The session for which another one is opened elsewhere. */
+export interface Caller {
+  readonly user: string
+  readonly database: string
+  readonly pid: number
+}
 
 export interface ClusterNode {
   readonly name: string
@@ -15,6 +43,9 @@ export interface ClusterNode {
   readonly votes: boolean
   /** Of the log that it does not have yet; only the primary knows. */
   readonly lagBytes: number | undefined
+  readonly lagMs: number | undefined
+  /** Its sessions' process ids lie above this. */
+  readonly firstPid: number
   readonly lastContactMs: number | undefined
   /** Up to which entry it is known to have the log. */
   readonly position: number | undefined
@@ -69,6 +100,11 @@ export interface Cluster {
    */
   readonly confirm: () => Promise<void> | undefined
   nodes(): readonly ClusterNode[]
+  /** This node's sessions have process ids above it. */
+  readonly firstPid: number
+  /** Those of all other nodes that answer. */
+  sessionsElsewhere(): Promise<readonly Activity[]>
+  signalElsewhere(signal: Signal): void
   /** What this node had answered as the primary, and nobody else has. */
   lost(): Iterable<LostChange>
   /** Takes a node in. What both say is JSON, which nodes of later releases may add to. */
@@ -81,9 +117,9 @@ export interface Cluster {
   /** Resolves when all nodes have to go by it. */
   setPolicy(policy: ReplicationPolicy): Promise<void>
   /** A session of that user on the primary. Rejects with 57P03 while there is none. */
-  callPrimary(user: string, database: string): Promise<Line>
+  callPrimary(caller: Caller): Promise<Line>
   /** One on a replica that has caught up; undefined when there is none. */
-  callReplica(user: string, database: string): Promise<Line | undefined>
+  callReplica(caller: Caller): Promise<Line | undefined>
   /** Resolves when everything that was answered anywhere before can be seen here. */
   catchUp(): Promise<void>
   /** By performance.now(): everything that was answered anywhere before can be seen here. */

@@ -126,6 +126,7 @@ const reads = (node: Node): boolean =>
 const KEPT_MAX = 1000
 
 interface PassageHost {
+  readonly pid: number
   readonly kv: Pick<Kv, 'now'>
   /** 0 as long as the session has made no temporary object. */
   readonly tempNamespace: Oid
@@ -218,7 +219,8 @@ export class Passage {
   /** undefined: no replica can be asked, and the primary answers itself. */
   connect(): Promise<Line | undefined> {
     const { user, database } = this.#host.identity.options
-    return this.isOfPrimary ? this.#cluster.callReplica(user, database) : this.#cluster.callPrimary(user, database)
+    const caller = { user, database, pid: this.#host.pid }
+    return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 
   /** The primary has answered, maybe with a commit that is not here yet. */

@@ -145,6 +145,8 @@ export interface ConnectOptions {
   readonly encryption?: { readonly version: string; readonly cipher: string; readonly bits: number }
   /** Another node's session stands between this one and its client, and has decided what is answered where. */
   readonly isPassedOn?: boolean
+  /** That session's process id, which this one takes too. */
+  readonly callerPid?: number
   /** Called with asynchronous notices when no statement is running. */
   readonly idleSink: Sink | undefined
   /** The session wants its connection to be closed (pg_terminate_backend, idle timeouts): the server sends the FATAL error and closes. */

@@ -46,7 +46,8 @@ const WORDS = {
   'lock-timeout': () => sqlError('55P03', 'canceling statement due to lock timeout'),
   deadlock: (reason: KvReason & { kind: 'deadlock' }) =>
     sqlError('40P01', 'deadlock detected', { detail: reason.detail, hint: 'See server log for query details.' }),
-  'not-leader': () => sqlError('57P03', 'this node is not the leader'),
+  'not-leader': () =>
+    sqlError('40001', 'could not commit because the primary is changing', { hint: 'Nothing was written: try again.' }),
   'range-moved': () => sqlError('57P03', 'the range has moved'),
   'commit-unknown': ({ commit }: KvReason & { kind: 'commit-unknown' }) =>
     sqlError('08007', 'the outcome of the commit is not known', {

@@ -400,6 +400,8 @@ function fieldsOf(catalog: Catalog, query: Query, columns: readonly ColumnInfo[]
 /** pg_sleep, pg_sleep_for, pg_sleep_until, the advisory locks that wait, and backups. */
 const WAITING: ReadonlySet<number> = new Set([
   ...[2626, 3935, 3936, 2880, 2881, 2882, 2883, 3089, 3090, 3091, 3092],
+  // pg_stat_get_activity, pg_terminate_backend and pg_cancel_backend ask the other nodes.
+  ...[2022, 2096, 2171],
   ...Object.values(BACKUP_FUNCTION_OIDS),
   ...Object.values(CLUSTER_FUNCTION_OIDS),
 ])

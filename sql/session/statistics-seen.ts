@@ -5,8 +5,10 @@
  *     cache      of each table and function what there was when it first asked for it
  *     snapshot   of all of them what there was when it first asked for any
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Counters, CountersThen, FunctionCounts, RelationCounters } from '../executor/counters.ts'
+import type { Activity } from './cluster.ts'
 
 interface Asking {
   readonly counters: Counters
@@ -19,6 +21,7 @@ export class StatisticsSeen {
   #all: CountersThen | undefined
   readonly #relations = new Map<Oid, RelationCounters | undefined>()
   readonly #functions = new Map<Oid, FunctionCounts | undefined>()
+  #sessions: readonly Activity[] | Promise<void> | undefined
   #isKept = false
 
   constructor(session: Asking) {
@@ -43,6 +46,27 @@ export class StatisticsSeen {
     return this.#seen(this.#functions, fn, (all) => all.functions, now)
   }
 
+  /** The sessions of other nodes, or a promise after which they are known. */
+  sessions(ask: () => Promise<readonly Activity[]>): readonly Activity[] | Promise<void> {
+    if (this.#sessions !== undefined) return this.#sessions
+    this.#keep()
+    const asked = ask().then((sessions) => {
+      if (this.#sessions === asked) this.#sessions = sessions
+    })
+    return (this.#sessions = asked)
+  }
+
+  /** Until the transaction ends. */
+  #keep(): void {
+    if (!this.#isKept) {
+      this.#isKept = true
+      this.#session.hooks.ended.push(() => {
+        this.#isKept = false
+        this.clear()
+      })
+    }
+  }
+
   #seen<T>(
     cache: Map<Oid, T | undefined>,
     object: Oid,
@@ -51,19 +75,14 @@ export class StatisticsSeen {
   ): T | undefined {
     const consistency = this.#session.settings.get('stats_fetch_consistency')
     if (consistency === 'none') return now()
-    if (!this.#isKept) {
-      this.#isKept = true
-      this.#session.hooks.ended.push(() => {
-        this.#isKept = false
-        this.clear()
-      })
-    }
+    this.#keep()
     if (consistency === 'snapshot') return of((this.#all ??= this.#session.counters.copy())).get(object)
     if (!cache.has(object)) cache.set(object, now())
     return cache.get(object)
   }
 
   clear(): void {
+    this.#sessions = undefined
     this.#all = undefined
     this.#relations.clear()
     this.#functions.clear()

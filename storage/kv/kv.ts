@@ -8,12 +8,14 @@
  *     const waiting = txn.lock(key, 'update', 'wait')
  *     if (waiting !== undefined) yield waiting              // the executor hands promises up as pauses
  */
+
 import type { BlockCounts, Found, Page, Scanner } from '../engine/engine.ts'
 import type { Key, Timestamp, TxnId } from '../keys/brand.ts'
 import type { LockStrength, TableLockMode, WaitPolicy } from '../mvcc/lock-modes.ts'
 import type { WritesMark } from '../mvcc/write-buffer.ts'
 import type { CommitMark, KvError } from '../range/errors.ts'
 import type { Follower } from '../range/feed.ts'
+import type { OpenLog } from '../range/log.ts'
 import type { ChangeReader } from './changes.ts'
 import type { PreparedTxn } from './prepared.ts'
 
@@ -140,6 +142,8 @@ export interface Kv {
   /** Blocks of data files that this thread has found in memory, and those it has read. */
   blocks(): BlockCounts
   checkpoint(path: string): Promise<void>
+  /** Commits go through another log from now on; transactions go on. */
+  changeLog(openLog: OpenLog): Promise<void>
   close(): Promise<void>
 }
 

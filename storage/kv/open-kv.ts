@@ -376,6 +376,12 @@ export class LocalKv implements Kv {
     return this.engine.checkpoint(path)
   }
 
+  async changeLog(openLog: OpenLog): Promise<void> {
+    await this.range.changeLog(openLog)
+    // What a rewriting removes is in no log: a replica that was copied before its end would keep it for ever.
+    await this.vacuum.rewritten()
+  }
+
   async close(): Promise<void> {
     this.vacuum.close()
     this.#flushState()

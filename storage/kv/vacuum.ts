@@ -305,6 +305,11 @@ export class Vacuum {
     return removed
   }
 
+  /** Resolves when no file is being written anew. Whoever began that hears of its error. */
+  async rewritten(): Promise<void> {
+    await Promise.allSettled([this.#rewriting])
+  }
+
   async #removeDueSpans(): Promise<void> {
     for (;;) {
       let removed: readonly Removal[] = []

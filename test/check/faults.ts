@@ -67,8 +67,11 @@ export const FAULTS: readonly Fault[] = [
   {
     name: 'full disk',
     isPossible: ({ canFill }) => canFill,
-    strike(nodes, node) {
+    async strike(nodes, node) {
       nodes.fillDisk(node)
+      // More than the store holds in reserve. Whether it is taken depends on whose disk is full.
+      const ballast = "create table ballast as select repeat('x', 100000) from generate_series(1, 120)"
+      await nodes.ask(node, `drop table if exists ballast; ${ballast}`).catch(() => {})
       return () => nodes.emptyDisk(node)
     },
   },
@@ -120,7 +123,7 @@ export async function runCycle(nodes: Nodes, { number, fault, level, chance }: C
     if (primary === undefined) throw new Error('there is no primary')
     await nodes.ask(
       primary,
-      `drop schema if exists ${schema} cascade; create schema ${schema}; set search_path = ${schema}; ${TABLES}`,
+      `drop schema if exists cycle_${Math.abs(number - 1)}, ${schema} cascade; create schema ${schema}; set search_path = ${schema}; ${TABLES}`,
     )
   })
   took('tables')

@@ -15,7 +15,7 @@ const FAKE_TIME = [
   '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1',
   '/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1',
 ].find((path) => existsSync(path))
-const DISK_MB = 400
+const DISK_MB = 900
 
 export interface Node {
   readonly name: string

@@ -241,8 +241,7 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
       again()
       return
     }
-    leader.kv ??= openKv(leader.engine, { clock, openLog: leader.group.openLog })
-    leader.kv
+    kvOf(leader)
       .then((kv) => put(kv, 'healed', 1))
       .then(() => {
         healed = true

@@ -80,6 +80,8 @@ const nodes = plainView(15_920, 'alopex_nodes', 'alopex_node_list', [
   ['votes', 'bool'],
   ['lag_bytes', 'int8'],
   ['last_contact_ms', 'int8'],
+  ['lag_ms', 'int8'],
+  ['first_pid', 'int8'],
 ])
 
 const replication = plainView(15_910, 'alopex_replication', 'alopex_replication_state', [
@@ -156,7 +158,13 @@ const PG_PROC = 1255
 /** Functions that answer when a promise does: statements that call them hold their rows back. */
 export const BACKUP_FUNCTION_OIDS = { begin: 15_940, read: 15_941, end: 15_942, changes: 15_943 } as const
 
-export const CLUSTER_FUNCTION_OIDS = { join: 15_930, remove: 15_931, switchover: 15_932, promote: 15_934 } as const
+export const CLUSTER_FUNCTION_OIDS = {
+  join: 15_930,
+  remove: 15_931,
+  switchover: 15_932,
+  invite: 15_933,
+  promote: 15_934,
+} as const
 
 const FUNCTIONS: readonly BuiltinFunction[] = [
   {
@@ -165,7 +173,7 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     arguments: [['newcomer', 'text']],
     result: TEXT,
   },
-  { oid: 15_933, name: 'alopex_node_invite', result: TEXT },
+  { oid: CLUSTER_FUNCTION_OIDS.invite, name: 'alopex_node_invite', result: TEXT },
   { oid: 15_936, name: 'alopex_txn_outcome', arguments: [['id', 'text']], result: TEXT },
   { oid: CLUSTER_FUNCTION_OIDS.remove, name: 'alopex_node_remove', arguments: [['name', 'text']] },
   { oid: CLUSTER_FUNCTION_OIDS.promote, name: 'alopex_promote', arguments: [['forced', 'bool']], result: TEXT },

@@ -1,10 +1,12 @@
-/** The sessions of this server: what they do (pg_stat_activity), and ending it (manual 9.27.2, 28.2). */
+/** The sessions of this server and of the other nodes: what they do (pg_stat_activity), and ending it (manual 9.27.2, 28.2). */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { memberships } from '../../catalog/privileges.ts'
+import { Suspend } from '../../executor/suspend.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import type { Int64, Value } from '../../types/value.ts'
-import type { Backend } from '../backend.ts'
+import type { Backend, Server } from '../backend.ts'
+import type { Activity, Signal } from '../cluster.ts'
 import { sendersOf } from './cluster-functions.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
 
@@ -15,14 +17,14 @@ const READ_ALL_STATS = oid(3375)
 const loginOf = (backend: Backend): Oid => backend.identity.authenticatedUser.oid
 
 /** Superusers, the role's members and those of pg_read_all_stats see what others run. */
-function maySee(session: Backend, backend: Backend): boolean {
+function maySee(session: Backend, login: Oid): boolean {
   if (session.isSuperuser) return true
   const mine = memberships(session.catalog, session.userOid, true)
-  return mine.has(loginOf(backend)) || mine.has(READ_ALL_STATS)
+  return mine.has(login) || mine.has(READ_ALL_STATS)
 }
 
-const orNull = (micros: number): Value => (micros === 0 ? null : micros)
-const addressOf = (backend: Backend): Value => {
+const orNull = (micros: number): number | null => (micros === 0 ? null : micros)
+const addressOf = (backend: Backend): string | null => {
   const { clientAddress } = backend.identity.options
   return clientAddress === undefined || clientAddress.startsWith('/') ? null : clientAddress
 }
@@ -39,18 +41,21 @@ function waitOf(backend: Backend): readonly [string, string] | undefined {
   return backend.waits.waiting === undefined ? undefined : WAIT_EVENTS[backend.waits.waiting]
 }
 
-function activity(session: Backend, backend: Backend): readonly Value[] {
+const COLUMNS = 30
+const STATE = 4
+const STATE_CHANGE = 11
+/** State, query, wait, the times of the transaction and the query, and the transaction's id. */
+const OF_STATEMENT: ReadonlySet<number> = new Set([STATE, 5, 6, 7, 8, 9, STATE_CHANGE, 15])
+
+export const activityOf = (backend: Backend): Activity => ({
+  row: rowOf(backend),
+  pid: backend.pid,
+  login: loginOf(backend),
+  isPassedOn: backend.identity.options.isPassedOn === true,
+})
+
+function rowOf(backend: Backend): Activity['row'] {
   const { transaction, settings } = backend
-  if (!maySee(session, backend)) {
-    const hidden: Value[] = new Array<Value>(30).fill(null)
-    ;[hidden[0], hidden[1], hidden[2], hidden[5]] = [
-      backend.databaseOid,
-      backend.pid,
-      loginOf(backend),
-      '<insufficient privilege>',
-    ]
-    return hidden
-  }
   const wait = waitOf(backend)
   const address = addressOf(backend)
   const { encryption } = backend.identity.options
@@ -89,41 +94,82 @@ function activity(session: Backend, backend: Backend): readonly Value[] {
   ] // prettier-ignore
 }
 
+function hidden({ row, pid, login }: Activity): readonly Value[] {
+  const shown: Value[] = new Array<Value>(COLUMNS).fill(null)
+  ;[shown[0], shown[1], shown[2], shown[5]] = [row[0]!, pid, login, '<insufficient privilege>']
+  return shown
+}
+
+/** Other nodes are asked once a transaction, as PostgreSQL looks at its processes; the statement waits for them. */
+function elsewhere({ server: { cluster }, statistics }: Backend): readonly Activity[] {
+  if (cluster === undefined) return []
+  const seen = statistics.sessions(() => cluster.sessionsElsewhere())
+  if (seen instanceof Promise) throw new Suspend(seen, 'IPC')
+  return seen
+}
+
+/** One row for a session that works on two nodes: its client's connection, and its latest statement. */
+function merged(a: Activity, b: Activity): Activity {
+  const [own, passed] = a.isPassedOn ? [b, a] : [a, b]
+  const isThere =
+    passed.row[STATE] !== 'idle' ||
+    (own.row[STATE] === 'idle' && Number(passed.row[STATE_CHANGE]) >= Number(own.row[STATE_CHANGE]))
+  if (!isThere) return own
+  return { ...own, row: own.row.map((value, column) => (OF_STATEMENT.has(column) ? passed.row[column]! : value)) }
+}
+
 /** `pid` null: all sessions. */
 function* activityRows(session: Backend, pid: number | null): Iterable<readonly Value[]> {
-  for (const backend of session.server.backends.values())
-    if (pid === null || backend.pid === pid) yield activity(session, backend)
+  const all = new Map<number, Activity>()
+  const here = [...session.server.backends.values()].filter((backend) => pid === null || backend.pid === pid)
+  for (const each of [...here.map(activityOf), ...elsewhere(session)]) {
+    const other = all.get(each.pid)
+    if (pid === null || each.pid === pid) all.set(each.pid, other === undefined ? each : merged(other, each))
+  }
+  for (const each of all.values()) yield maySee(session, each.login) ? each.row : hidden(each)
   for (const { pid: sender, node } of sendersOf(session)) {
     if (pid !== null && sender !== pid) continue
-    const row: Value[] = new Array<Value>(30).fill(null)
+    const row: Value[] = new Array<Value>(COLUMNS).fill(null)
     ;[row[1], row[3], row[4], row[17]] = [sender, node.name, 'active', 'walsender']
     yield row
   }
 }
 
-function target(
-  session: Backend,
-  pid: number,
-  verbs: readonly [superuser: string, member: string],
-): Backend | undefined {
+/** False: it is for no session of this node. */
+export function obey(server: Server, signal: Signal): boolean {
+  const backend = server.backends.get(signal.pid)
+  if (backend === undefined || (signal.kind === 'request' && signal.secret !== backend.secret)) return false
+  if (signal.kind === 'terminate') backend.terminate()
+  // A statement that was passed on gets a cancel from SQL directly; a second one might hit the next statement.
+  else if (signal.kind === 'request' || backend.running) backend.cancel()
+  return true
+}
+
+function send(session: Backend, signal: Signal, verbs: readonly [superuser: string, member: string]): boolean {
+  const { pid } = signal
+  const remote = elsewhere(session).find((each) => each.pid === pid)
   const backend = session.server.backends.get(pid)
-  if (backend === undefined) {
+  const owner = backend === undefined ? remote?.login : loginOf(backend)
+  if (owner === undefined) {
     session.notice({
       severity: 'WARNING',
       code: '01000',
       message: `PID ${pid} is not a PostgreSQL backend process`,
       fields: {},
     })
-    return undefined
+    return false
   }
-  const owner = loginOf(backend)
   if (!session.isSuperuser) {
     if (session.catalog.role(owner)?.superuser === true) throw sqlError('42501', `must be a superuser to ${verbs[0]}`)
     const mine = memberships(session.catalog, session.userOid, true)
     if (!mine.has(owner) && !mine.has(SIGNAL_BACKEND))
       throw sqlError('42501', `must be a member of the role whose ${verbs[1]} or member of pg_signal_backend`)
   }
-  return backend
+  obey(session.server, signal)
+  if (remote === undefined || remote.login === owner) session.server.cluster?.signalElsewhere(signal)
+  // To itself: the statement that asked for it ends here.
+  session.checkInterrupts()
+  return true
 }
 
 const sessionById = (session: Backend, id: number): Backend | undefined => [...session.server.backends.values()][id - 1]
@@ -131,26 +177,18 @@ const sessionById = (session: Backend, id: number): Backend | undefined => [...s
 const byId = (get: (backend: Backend, session: Backend) => Value): FunctionBody =>
   ofSession((session, id: number) => {
     const backend = sessionById(session, id)
-    return backend === undefined || !maySee(session, backend) ? null : get(backend, session)
+    return backend === undefined || !maySee(session, loginOf(backend)) ? null : get(backend, session)
   })
 
 export const ACTIVITY_FUNCTIONS: FunctionTable = {
   ...rowsOfSession('pg_stat_get_activity', activityRows),
   ...rowsOfSession('pg_prepared_xact', ({ server }) => server.prepared.rows()),
-  pg_cancel_backend: ofSession((session, pid: number) => {
-    const backend = target(session, pid, ['cancel superuser query', 'query is being canceled'])
-    backend?.cancel()
-    // Its own statement ends here.
-    session.checkInterrupts()
-    return backend !== undefined
-  }),
+  pg_cancel_backend: ofSession((session, pid: number) =>
+    send(session, { kind: 'cancel', pid }, ['cancel superuser query', 'query is being canceled']),
+  ),
   pg_terminate_backend: ofSession((session, pid: number, timeout: Int64) => {
     if (Number(timeout) < 0) throw sqlError('22003', '"timeout" must not be negative')
-    const backend = target(session, pid, ['terminate superuser process', 'process is being terminated'])
-    backend?.terminate()
-    // Of itself: the statement that asked for it ends with it.
-    session.checkInterrupts()
-    return backend !== undefined
+    return send(session, { kind: 'terminate', pid }, ['terminate superuser process', 'process is being terminated'])
   }),
   pg_stat_get_backend_idset: valuesOfSession((session) => [...session.server.backends.keys()].map((_, i) => i + 1)),
   pg_stat_get_backend_pid: byId((backend) => backend.pid),

@@ -9,9 +9,19 @@ import { ofSession, rowsOfSession } from './session-function.ts'
 
 const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)
 
-function clusterOf(session: Backend): Cluster {
+function checkRight(session: Backend): void {
   if (!session.isSuperuser && session.catalog.role(session.userOid)?.replication !== true)
     throw sqlError('42501', 'must be superuser or replication role to change the nodes of a cluster')
+}
+
+/** What takes a node in makes a server on its own a primary first. */
+function takeIn(session: Backend, how: (cluster: Cluster) => string | Promise<string>): string {
+  checkRight(session)
+  return session.suspend(() => session.server.foundCluster().then(how), 'IPC') as string
+}
+
+function clusterOf(session: Backend): Cluster {
+  checkRight(session)
   const { cluster } = session.server
   if (cluster !== undefined) return cluster
   throw alone()
@@ -65,6 +75,8 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
       node.votes,
       node.lagBytes ?? null,
       node.lastContactMs ?? null,
+      node.lagMs ?? null,
+      node.firstPid,
     ]),
   ),
   ...rowsOfSession('alopex_lost_changes', function* (session) {
@@ -77,11 +89,8 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
     const { cluster } = session.server
     return cluster === undefined ? [] : [[cluster.id, cluster.term, cluster.policy]]
   }),
-  alopex_node_join: ofSession((session, newcomer: string) => {
-    const cluster = clusterOf(session)
-    return session.suspend(() => cluster.join(newcomer), 'IPC') as string
-  }),
-  alopex_node_invite: ofSession((session) => clusterOf(session).invite()),
+  alopex_node_join: ofSession((session, newcomer: string) => takeIn(session, (cluster) => cluster.join(newcomer))),
+  alopex_node_invite: ofSession((session) => takeIn(session, (cluster) => cluster.invite())),
   alopex_node_remove: ofSession((session, name: string) => {
     const cluster = clusterOf(session)
     session.suspend(() => cluster.remove(name).then(() => true), 'IPC')

@@ -1,0 +1,75 @@
+/** Sessions are the cluster's: each is seen, cancelled, ended and notified from every node. */
+import { once } from 'node:events'
+import { connect as openSocket } from 'node:net'
+import { expect, test } from 'vitest'
+import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer, waitForReplicas } from '../support/cluster.ts'
+
+test(
+  'activity, cancel, terminate and NOTIFY reach over all nodes; a frozen node’s locks are freed',
+  async () => {
+    const start = nodeStarter()
+    const first = await start('first', '--mode', 'primary')
+    const second = await start('second', '--mode', 'replica', ...following(first))
+    const third = await start('third', '--mode', 'replica', ...following(first))
+    await ask(first, 'create role nobody login; create table held (id int primary key); insert into held values (1)')
+    const client = await connect(second)
+    const pidOf = async () => (await client.query('select pg_backend_pid() as pid')).rows[0].pid
+    const pid = await pidOf()
+    const seen = `select state, query from pg_stat_activity where pid = ${pid}`
+
+    // Answered there, and passed on to the primary.
+    for (const sql of ['select pg_sleep(600)', 'select pg_sleep(600) from held for update']) {
+      for (const node of [first, second, third]) {
+        const cancelled = expect(client.query(sql)).rejects.toMatchObject({ code: '57014' })
+        await untilAnswer(node, seen, [['active', sql]])
+        expect(await ask(node, `select pg_cancel_backend(${pid})`)).toEqual([[true]])
+        await cancelled
+      }
+    }
+
+    // A client's own request, at the wrong node.
+    const cancelled = expect(client.query('select pg_sleep(601)')).rejects.toMatchObject({ code: '57014' })
+    await untilAnswer(third, seen, [['active', 'select pg_sleep(601)']])
+    const { secretKey } = client as unknown as { secretKey: number }
+    const request = Buffer.from(Int32Array.of(16, 80_877_102, pid, secretKey).buffer).swap32()
+    openSocket(third.port, third.host).end(request)
+    await cancelled
+
+    await ask(
+      first,
+      `create view sessions as select pid from pg_stat_activity;
+       create function in_sql() returns int stable language sql as 'select count(*) from sessions where pid = ${pid}';
+       create function in_plpgsql() returns int stable language plpgsql as 'begin return in_sql(); end'`,
+    )
+    for (const call of ['in_sql()', 'in_plpgsql()', 'max(in_sql())'])
+      expect(await ask(first, `select ${call}`)).toEqual([[1]])
+    const stranger = await connect(first)
+    await stranger.query(`begin; declare c cursor for select from sessions where pid = ${pid}`)
+    expect((await stranger.query('fetch all c')).rowCount).toBe(1)
+    await stranger.query('commit; create table copied as select * from sessions')
+    await stranger.query('explain analyze select * from sessions')
+    await stranger.query('set role nobody')
+    expect((await stranger.query(seen)).rows).toEqual([{ state: null, query: '<insufficient privilege>' }])
+    await expect(stranger.query(`select pg_terminate_backend(${pid})`)).rejects.toMatchObject({ code: '42501' })
+
+    const listener = await connect(third)
+    await listener.query('listen news')
+    const heard = once(listener, 'notification')
+    await client.query("begin; notify news, 'hello'")
+    expect(await pidOf()).toBe(pid)
+    await client.query('commit')
+    expect(await heard).toMatchObject([{ processId: pid, payload: 'hello' }])
+
+    const ended = once(client, 'error')
+    await ask(third, `select pg_terminate_backend(pid) from pg_stat_activity where pid = ${pid}`)
+    expect(await ended).toMatchObject([{ code: '57P01' }])
+    await untilAnswer(first, seen, [])
+
+    await listener.query('begin; delete from held')
+    await waitForReplicas(first, '2s')
+    process.kill(third.pid, 'SIGSTOP')
+    expect(await ask(first, 'select id from held for update')).toEqual([[1]])
+    await third.kill()
+  },
+  LIMIT_MS,
+)
