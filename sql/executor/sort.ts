@@ -1,18 +1,14 @@
 /**
- * Sort. In memory: the first key becomes a double (a number as it is, of a string what follows the beginning that all share) and a radix sort
- * orders by it; runs of equal doubles are sorted by the keys that follow, or by comparisons where the doubles do not say all. With a limit a heap keeps the best rows, and a scan below
- * makes no row whose first key is beyond them. Input that is ordered by leading keys already is sorted run by run. What outgrows work_mem goes to files as sorted runs, merged at the end.
+ * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs, merged at the end. With a
+ * limit a heap keeps the best rows, and a scan below makes no row whose first key is beyond them. Input that is ordered by leading
+ * keys already is sorted run by run.
  */
 
-import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { hasKeyOrder } from '../catalog/collations.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
-import { lookUp } from '../types/deadline.ts'
-import { OID } from '../types/oids.ts'
-import type { Row, Value } from '../types/value.ts'
+import type { Value } from '../types/value.ts'
 import type { CompileEnv } from './env.ts'
 import { compileLimits } from './limit.ts'
 import { batchBytes } from './memory.ts'
@@ -26,18 +22,11 @@ import {
   SLICE_OVER,
   type Steps,
 } from './operator.ts'
-import {
-  type ColumnOrder,
-  cut,
-  isOrderedByNumber,
-  type RowOrder,
-  rowOrder,
-  type SortColumns,
-  sortColumns,
-} from './order.ts'
+import { cut, isOrderedByNumber, type RowOrder, rowOrder, type SortColumns, sortColumns } from './order.ts'
 import { compileScanLoop, type ScanLoop } from './scan/scan.ts'
 import { inBatches } from './simple.ts'
-import { eachRow, SpillFile } from './spill.ts'
+import { sortRows } from './sort-rows.ts'
+import { type BatchReader, SpillFile } from './spill.ts'
 
 type SortPlan = Extract<Plan, { kind: 'sort' }>
 
@@ -219,18 +208,12 @@ interface Run {
 /** So many of a level are merged into one of the next: each that is read takes memory. */
 const RUNS_MAX = 64
 
-function* addRun(
-  runs: Run[],
-  rows: Iterable<MutableRow>,
-  level: number,
-  x: Execution,
-): Generator<Pause, void, undefined> {
+function* addRun(runs: Run[], rows: BatchReader, level: number, x: Execution): Generator<Pause, void, undefined> {
   const file = new SpillFile(x, runs)
   runs.push({ file, level })
-  let i = 0
-  for (const row of rows) {
-    file.write(row)
-    if (++i % BATCH_ROWS === 0 && x.sliceOver()) yield SLICE_OVER
+  for (let batch = rows.next(); batch !== undefined; batch = rows.next()) {
+    file.writeAll(batch)
+    if (x.sliceOver()) yield SLICE_OVER
   }
   file.seal()
 }
@@ -256,18 +239,18 @@ function* sortAll(
       }
       extend(step)
       bytes += batchBytes(step)
-      for (const row of step) rows.push(row)
+      for (let i = 0; i < step.length; i++) rows.push(step[i]!)
       if (bytes > x.workMemBytes && rows.length > BATCH_ROWS) {
         rows = yield* sortRows(rows, keys.columns, order, catalog, x)
-        yield* addRun(runs, rows, 0, x)
+        yield* addRun(runs, readerOf(rows), 0, x)
         rows = []
         bytes = 0
         for (;;) {
           const { level } = runs.at(-1)!
           const last = runs.slice(-RUNS_MAX)
           if (last.length < RUNS_MAX || last[0]!.level !== level) break
-          const sources = last.map((run) => eachRow(run.file.read()))
-          yield* addRun(runs, merge(sources, order), level + 1, x)
+          const sources = last.map((run) => run.file.reader())
+          yield* addRun(runs, new Merge(sources, order), level + 1, x)
           runs.splice(-RUNS_MAX - 1, RUNS_MAX)
           for (const run of last) run.file.close()
         }
@@ -281,304 +264,75 @@ function* sortAll(
       yield* inBatches(rows, () => x.sliceOver())
       return
     }
-    const sources = [...runs.map((run) => eachRow(run.file.read())), rows.values()]
-    let out: RowBatch = []
-    for (const row of merge(sources, order)) {
-      out.push(row)
-      if (out.length < BATCH_ROWS) continue
-      cut(out, keys.width)
-      yield out
-      out = []
+    const merged = new Merge([...runs.map((run) => run.file.reader()), readerOf(rows)], order)
+    for (let batch = merged.next(); batch !== undefined; batch = merged.next()) {
+      cut(batch, keys.width)
+      yield batch
       if (x.sliceOver()) yield SLICE_OVER
     }
-    cut(out, keys.width)
-    if (out.length > 0) yield out
   } finally {
     for (const run of runs) run.file.close()
   }
 }
 
+/** A sorted source, at its next row. */
+interface Head {
+  readonly source: BatchReader
+  readonly number: number
+  batch: RowBatch
+  at: number
+}
+
 /** Sorted sources as one; equal rows in the order of their sources. */
-function* merge(sources: readonly Iterator<MutableRow>[], order: RowOrder): Generator<MutableRow, void, undefined> {
-  interface Head {
-    row: MutableRow
-    readonly from: number
-  }
-  const before = (a: Head, b: Head) => order(a.row, b.row) || a.from - b.from
-  const heap: Head[] = []
-  const down = (at: number) => {
-    const head = heap[at]!
-    for (;;) {
-      let child = 2 * at + 1
-      if (child >= heap.length) break
-      if (child + 1 < heap.length && before(heap[child + 1]!, heap[child]!) < 0) child++
-      if (before(heap[child]!, head) >= 0) break
-      heap[at] = heap[child]!
-      at = child
+class Merge implements BatchReader {
+  readonly #order: RowOrder
+  /** In the order of their next rows: a source that stays the first costs one comparison a row. */
+  readonly #heads: Head[] = []
+
+  constructor(sources: readonly BatchReader[], order: RowOrder) {
+    this.#order = order
+    for (const [number, source] of sources.entries()) {
+      const batch = source.next()
+      if (batch !== undefined) this.#heads.push({ source, number, batch, at: 0 })
     }
-    heap[at] = head
+    this.#heads.sort((a, b) => this.#compare(a, b))
   }
-  for (let from = 0; from < sources.length; from++) {
-    const next = sources[from]!.next()
-    if (!next.done) heap.push({ row: next.value, from })
-  }
-  for (let i = (heap.length >> 1) - 1; i >= 0; i--) down(i)
-  while (heap.length > 0) {
-    const top = heap[0]!
-    yield top.row
-    const next = sources[top.from]!.next()
-    if (next.done) {
-      const last = heap.pop()!
-      if (heap.length === 0) return
-      heap[0] = last
-    } else top.row = next.value
-    down(0)
-  }
-}
 
-const NUMERIC: ReadonlySet<Oid> = new Set([
-  OID.int2,
-  OID.int4,
-  OID.int8,
-  OID.oid,
-  OID.float4,
-  OID.float8,
-  OID.date,
-  OID.time,
-  OID.timestamp,
-  OID.timestamptz,
-]) // prettier-ignore
-const TEXTUAL: ReadonlySet<Oid> = new Set([OID.text, OID.varchar, OID.name, OID.uuid])
-/** Below this a comparison sort is as fast. */
-const RADIX_MIN = 512
-
-/** What sorting asks of an execution. */
-type Slices = Pick<Execution, 'sliceOver'>
-
-type Stretches<T> = Generator<Pause, T, undefined>
-
-/** The rows in order; stable. The array given may be reused. */
-function* sortRows(
-  rows: MutableRow[],
-  columns: readonly ColumnOrder[],
-  order: RowOrder,
-  catalog: Catalog,
-  x: Slices,
-): Stretches<MutableRow[]> {
-  const [first] = columns
-  if (rows.length < RADIX_MIN || first === undefined) return rows.sort(order)
-  const numeric = NUMERIC.has(first.type)
-  const byBytes = TEXTUAL.has(first.type) && hasKeyOrder(catalog, first.type, first.collation)
-  if (!numeric && !byBytes) return yield* mergeSort(rows, order, x)
-  const present: MutableRow[] = []
-  const absent: MutableRow[] = []
-  for (const row of rows) (row[first.column] === null ? absent : present).push(row)
-  if (x.sliceOver()) yield SLICE_OVER
-  const { doubles, exact } = numeric ? numberKeys(present, first) : textKeys(present, first.column)
-  if (x.sliceOver()) yield SLICE_OVER
-  const ids = yield* radixSort(doubles, first.descending, x)
-  const sorted = new Array<MutableRow>(present.length)
-  for (let i = 0; i < ids.length; i++) sorted[i] = present[ids[i]!]!
-  // Where the doubles say all there is to the first key, equal ones differ in the other keys only.
-  const rest = columns.slice(1)
-  const restOrder = rowOrder(catalog, rest)
-  if (!exact) yield* sortTies(sorted, doubles, ids, (run) => mergeSort(run, order, x), x)
-  else if (rest.length > 0)
-    yield* sortTies(sorted, doubles, ids, (run) => sortRows(run, rest, restOrder, catalog, x), x)
-  absent.sort(restOrder)
-  return first.nullsFirst ? absent.concat(sorted) : absent.length === 0 ? sorted : sorted.concat(absent)
-}
-
-/** A copy of the rows in order, at once: for aggregates, whose functions cannot pause. Others are served meanwhile where that may be. */
-export function sortNow<R extends Row>(
-  rows: readonly R[],
-  columns: readonly ColumnOrder[],
-  order: RowOrder,
-  catalog: Catalog,
-): R[] {
-  const steps = sortRows(rows.slice() as unknown as MutableRow[], columns, order, catalog, LOOKING_UP)
-  for (;;) {
-    const { done, value } = steps.next()
-    if (done) return value as unknown as R[]
-  }
-}
-const LOOKING_UP: Slices = {
-  sliceOver() {
-    lookUp()
-    return false
-  },
-}
-
-interface RadixKeys {
-  readonly doubles: Float64Array
-  /** Equal doubles are equal keys. */
-  readonly exact: boolean
-}
-
-const wide = (rows: readonly MutableRow[], { column, type }: ColumnOrder): boolean =>
-  (type === OID.int8 || type === OID.timestamp || type === OID.timestamptz) &&
-  rows.some((row) => typeof row[column] === 'bigint')
-
-function numberKeys(rows: readonly MutableRow[], first: ColumnOrder): RadixKeys {
-  const doubles = new Float64Array(rows.length)
-  for (let i = 0; i < rows.length; i++) doubles[i] = Number(rows[i]![first.column]) + 0
-  return { doubles, exact: !wide(rows, first) }
-}
-
-/** Characters in a double: seven of ASCII, or three UTF-16 units. */
-const ASCII_CHARACTERS = 7
-const UNITS = 3
-
-/** What follows the beginning that all strings share. */
-function textKeys(rows: readonly MutableRow[], column: number): RadixKeys {
-  const textAt = (i: number) => rows[i]![column] as string
-  let shared = rows.length === 0 ? 0 : textAt(0).length
-  for (let i = 1; i < rows.length && shared > 0; i++) {
-    const before = textAt(i - 1)
-    const here = textAt(i)
-    let same = 0
-    while (same < shared && here.charCodeAt(same) === before.charCodeAt(same)) same++
-    shared = same
-  }
-  let ascii = true
-  let longest = 0
-  for (let i = 0; i < rows.length; i++) {
-    const s = textAt(i)
-    if (s.length > longest) longest = s.length
-    for (let at = shared; at < s.length && at < shared + ASCII_CHARACTERS; at++)
-      if (s.charCodeAt(at) > 127) ascii = false
-  }
-  const doubles = new Float64Array(rows.length)
-  for (let i = 0; i < rows.length; i++)
-    doubles[i] = ascii ? asciiPrefix(textAt(i), shared) : unitPrefix(textAt(i), shared)
-  return { doubles, exact: longest <= shared + (ascii ? ASCII_CHARACTERS : UNITS) }
-}
-
-function asciiPrefix(s: string, from: number): number {
-  let prefix = 0
-  for (let at = from; at < from + ASCII_CHARACTERS; at++)
-    prefix = prefix * 129 + (at < s.length ? s.charCodeAt(at) + 1 : 0)
-  return prefix
-}
-
-/** Units moved so that they order as code points do: surrogates stand for what lies above U+FFFF. */
-function unitPrefix(s: string, from: number): number {
-  let prefix = 0
-  for (let at = from; at < from + UNITS; at++) {
-    let unit = at < s.length ? s.charCodeAt(at) + 1 : 0
-    if (unit > 0xd800) unit += unit > 0xe000 ? -0x800 : 0x2000
-    prefix = prefix * 0x1_0001 + unit
-  }
-  return prefix
-}
-
-/** Rows that are sorted by comparisons in one stretch. */
-const STRETCH_ROWS = 4096
-
-/** By comparisons: stretches are sorted, then merged pair by pair. */
-function* mergeSort(rows: MutableRow[], order: RowOrder, x: Slices): Stretches<MutableRow[]> {
-  const { length } = rows
-  if (length <= STRETCH_ROWS) return rows.sort(order)
-  let from: MutableRow[] = []
-  for (let at = 0; at < length; at += STRETCH_ROWS) {
-    for (const row of rows.slice(at, at + STRETCH_ROWS).sort(order)) from.push(row)
-    if (x.sliceOver()) yield SLICE_OVER
-  }
-  let to: MutableRow[] = rows
-  for (let width = STRETCH_ROWS; width < length; width *= 2) {
-    for (let start = 0; start < length; start += 2 * width) {
-      const middle = Math.min(start + width, length)
-      const end = Math.min(start + 2 * width, length)
-      let i = start
-      let j = middle
-      for (let at = start; at < end; at++) {
-        const takesLeft = i < middle && (j >= end || order(from[i]!, from[j]!) <= 0)
-        to[at] = takesLeft ? from[i++]! : from[j++]!
-        if (at % STRETCH_ROWS === 0 && x.sliceOver()) yield SLICE_OVER
+  next(): RowBatch | undefined {
+    const heads = this.#heads
+    const out: RowBatch = []
+    while (heads.length > 0 && out.length < BATCH_ROWS) {
+      const head = heads[0]!
+      out.push(head.batch[head.at++]!)
+      if (head.at === head.batch.length) {
+        head.batch = head.source.next() ?? []
+        head.at = 0
       }
+      if (head.batch.length === 0) heads.shift()
+      else if (heads.length > 1 && this.#compare(head, heads[1]!) > 0) this.#moveBack(head)
     }
-    ;[from, to] = [to, from]
+    return out.length > 0 ? out : undefined
   }
-  return from
-}
 
-function* sortTies(
-  sorted: MutableRow[],
-  doubles: Float64Array,
-  ids: Uint32Array,
-  sort: (run: MutableRow[]) => Stretches<MutableRow[]>,
-  x: Slices,
-): Stretches<void> {
-  let work = 0
-  for (let from = 0; from < ids.length; ) {
-    const value = doubles[ids[from]!]!
-    let to = from + 1
-    while (to < ids.length && Object.is(doubles[ids[to]!]!, value)) to++
-    if (to - from > 1) {
-      const run = yield* sort(sorted.slice(from, to))
-      work += to - from
-      if (work > STRETCH_ROWS) {
-        work = 0
-        if (x.sliceOver()) yield SLICE_OVER
-      }
-      for (let i = 0; i < run.length; i++) sorted[from + i] = run[i]!
+  #compare(a: Head, b: Head): number {
+    return this.#order(a.batch[a.at]!, b.batch[b.at]!) || a.number - b.number
+  }
+
+  /** The first head belongs somewhere behind the second. */
+  #moveBack(head: Head): void {
+    const heads = this.#heads
+    let low = 2
+    for (let high = heads.length; low < high; ) {
+      const middle = (low + high) >>> 1
+      if (this.#compare(head, heads[middle]!) > 0) low = middle + 1
+      else high = middle
     }
-    from = to
+    for (let i = 1; i < low; i++) heads[i - 1] = heads[i]!
+    heads[low - 1] = head
   }
 }
 
-/** Positions of the doubles in ascending or descending order, stable; NaN is the greatest. */
-function* radixSort(doubles: Float64Array, descending: boolean, x: Slices): Stretches<Uint32Array> {
-  const count = doubles.length
-  const words = new Uint32Array(doubles.buffer.slice(0, count * 8))
-  const low = new Uint32Array(count)
-  const high = new Uint32Array(count)
-  // A double's bits order like an unsigned integer once negative ones are flipped and the sign bit of others is set.
-  for (let i = 0; i < count; i++) {
-    let lo = words[2 * i]!
-    let hi = words[2 * i + 1]!
-    const flip = hi >>> 31 === 1 && !Number.isNaN(doubles[i]!)
-    if (flip) {
-      lo = ~lo
-      hi = ~hi
-    } else hi |= 0x80000000
-    if (descending) {
-      lo = ~lo
-      hi = ~hi
-    }
-    low[i] = lo >>> 0
-    high[i] = hi >>> 0
-  }
-  let from = new Uint32Array(count)
-  for (let i = 0; i < count; i++) from[i] = i
-  let to = new Uint32Array(count)
-  const buckets = new Uint32Array(1 << 11)
-  for (const [keys, shift] of [
-    [low, 0],
-    [low, 11],
-    [low, 22],
-    [high, 0],
-    [high, 11],
-    [high, 22],
-  ] as const) {
-    buckets.fill(0)
-    for (let i = 0; i < count; i++) buckets[(keys[i]! >>> shift) & 0x7ff]!++
-    if (x.sliceOver()) yield SLICE_OVER
-    // All alike in this digit: nothing to move.
-    if (buckets[(keys[0]! >>> shift) & 0x7ff] === count) continue
-    let sum = 0
-    for (let digit = 0; digit < buckets.length; digit++) {
-      const here = buckets[digit]!
-      buckets[digit] = sum
-      sum += here
-    }
-    for (let i = 0; i < count; i++) {
-      const id = from[i]!
-      to[buckets[(keys[id]! >>> shift) & 0x7ff]!++] = id
-    }
-    const swap = from
-    from = to
-    to = swap
-  }
-  return from
+function readerOf(rows: readonly MutableRow[]): BatchReader {
+  let at = 0
+  return { next: () => (at < rows.length ? rows.slice(at, (at += BATCH_ROWS)) : undefined) }
 }

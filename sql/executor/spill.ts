@@ -65,6 +65,9 @@ const SPECIALS = [undefined, 'NaN', 'Infinity', '-Infinity'] as const
 /** What a Jsonb holds besides values. */
 type Node = Value | JsonNode | readonly Node[]
 
+/** Up to this length a loop copies ASCII faster than a call. */
+const LOOP_CHARACTERS_MAX = 32
+
 const viewOf = ({ buffer, byteOffset, length }: Buffer): DataView => new DataView(buffer, byteOffset, length)
 
 class Encoder {
@@ -94,8 +97,14 @@ class Encoder {
   }
   text(s: string): void {
     this.reserve(4 + s.length * 3)
-    const written = this.buffer.write(s, this.length + 4, 'utf8')
-    this.buffer.writeUInt32LE(written, this.length)
+    const { buffer } = this
+    const start = this.length + 4
+    let written = 0
+    if (s.length <= LOOP_CHARACTERS_MAX)
+      for (; written < s.length && s.charCodeAt(written) < 0x80; written++)
+        buffer[start + written] = s.charCodeAt(written)
+    if (written < s.length) written = buffer.write(s, start, 'utf8')
+    this.#view.setUint32(this.length, written, true)
     this.length += 4 + written
   }
   bytes(b: Uint8Array): void {
@@ -106,7 +115,14 @@ class Encoder {
   }
   list(values: readonly Node[]): void {
     this.uint32(values.length)
-    for (const value of values) this.value(value)
+    for (let i = 0; i < values.length; i++) this.value(values[i]!)
+  }
+  /** Its length in bytes, then its values. */
+  row(values: Row): void {
+    const start = this.length
+    this.uint32(0)
+    this.list(values)
+    this.#view.setUint32(start, this.length - start - 4, true)
   }
   value(v: Node): void {
     if (v === null) this.tag(TAG.null)
@@ -229,7 +245,7 @@ class Decoder {
   text(): string {
     const length = this.uint32()
     this.at += length
-    return this.#from.toString('utf8', this.at - length, this.at)
+    return this.#from.utf8Slice(this.at - length, this.at)
   }
   /** A copy: the buffer is used again. */
   bytes(): Uint8Array {
@@ -238,8 +254,8 @@ class Decoder {
     return new Uint8Array(this.#from.subarray(this.at - length, this.at))
   }
   list(): Value[] {
-    const values: Value[] = []
-    for (let left = this.uint32(); left > 0; left--) values.push(this.value() as Value)
+    const values = new Array<Value>(this.uint32())
+    for (let i = 0; i < values.length; i++) values[i] = this.value() as Value
     return values
   }
   value(): Node {
@@ -393,16 +409,13 @@ export class SpillFile {
       throw failed(error, 'create')
     }
   }
-  /** Each row: its length in bytes, then its values. */
   write(row: Row): void {
-    const e = this.#encoder
-    e.reserve(8)
-    const start = e.length
-    e.length += 4
-    e.list(row)
-    e.buffer.writeUInt32LE(e.length - start - 4, start)
+    this.#encoder.row(row)
     this.rows++
-    if (e.length >= CHUNK_BYTES) this.#flush()
+    if (this.#encoder.length >= CHUNK_BYTES) this.#flush()
+  }
+  writeAll(rows: readonly Row[]): void {
+    for (let i = 0; i < rows.length; i++) this.write(rows[i]!)
   }
   #flush(): void {
     const e = this.#encoder
@@ -485,9 +498,9 @@ class FileReader implements BatchReader {
     const batch: RowBatch = []
     for (;;) {
       while (this.#filled - this.#at >= 4) {
-        const size = this.#buffer.readUInt32LE(this.#at) + 4
+        this.#decoder.at = this.#at
+        const size = this.#decoder.uint32() + 4
         if (this.#filled - this.#at < size) break
-        this.#decoder.at = this.#at + 4
         batch.push(this.#decoder.list())
         this.#at += size
         if (batch.length >= BATCH_ROWS) return batch

@@ -16,7 +16,7 @@ import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { type KeyTable, keyTable } from '../hashing.ts'
 import { type ColumnOrder, rowOrder } from '../order.ts'
-import { sortNow } from '../sort.ts'
+import { sortNow } from '../sort-rows.ts'
 import { definedAggregate, definedOrderedSet } from './defined.ts'
 import { orderedSet } from './ordered-set.ts'
 
