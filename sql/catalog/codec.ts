@@ -31,9 +31,27 @@ const base64 = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64')
 const fromBase64 = (text: unknown): Uint8Array => new Uint8Array(Buffer.from(text as string, 'base64'))
 
-export const encodeDescriptor = (row: Descriptor): Uint8Array => Buffer.from(JSON.stringify(toJson(row)))
-export const decodeDescriptor = (bytes: Buffer): Descriptor =>
-  fromJson(JSON.parse(bytes.toString('utf8'))) as Descriptor
+export const encodeDescriptor = (row: Descriptor): Uint8Array =>
+  Buffer.from(JSON.stringify(isPlain(row) ? row : toJson(row)))
+
+export function decodeDescriptor(bytes: Buffer): Descriptor {
+  const text = bytes.toString('utf8')
+  return (text.includes('"$":') ? fromJson(JSON.parse(text)) : JSON.parse(text)) as Descriptor
+}
+
+/** Whether nothing in it needs a tag, as in most descriptors. */
+function isPlain(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean'
+  if (value === null) return true
+  if (Array.isArray(value)) return value.every(isPlain)
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false
+  for (const key in value) {
+    const item = (value as Record<string, unknown>)[key]
+    if (key === '$' || (item !== undefined && !isPlain(item))) return false
+  }
+  return true
+}
 
 export function toJson(value: unknown): Json {
   switch (typeof value) {

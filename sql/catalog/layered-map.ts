@@ -7,10 +7,18 @@
  */
 const GONE = Symbol('gone')
 
+/** A map's contents at some time. */
+export interface MapState<K> {
+  readonly below: ReadonlyMap<K, unknown>
+  readonly above: ReadonlyMap<K, unknown>
+}
+
 export class LayeredMap<K, V extends object> {
   readonly #below: ReadonlyMap<K, V>
   readonly #above: Map<K, V | typeof GONE>
   #size: number
+  /** Kept until the next change. */
+  #state: MapState<K> | undefined
 
   /** `from` must not be changed afterwards. */
   constructor(from?: LayeredMap<K, V>) {
@@ -37,12 +45,14 @@ export class LayeredMap<K, V extends object> {
 
   set(key: K, value: V): void {
     if (this.get(key) === undefined) this.#size++
+    this.#state = undefined
     this.#above.set(key, value)
   }
 
   delete(key: K): void {
     if (this.get(key) === undefined) return
     this.#size--
+    this.#state = undefined
     if (this.#below.has(key)) this.#above.set(key, GONE)
     else this.#above.delete(key)
   }
@@ -53,6 +63,10 @@ export class LayeredMap<K, V extends object> {
     const values: V[] = []
     this.#visit((_, value) => values.push(value))
     return values
+  }
+
+  state(): MapState<K> {
+    return (this.#state ??= { below: this.#below, above: new Map(this.#above) })
   }
 
   #flat(): Map<K, V> {
@@ -71,4 +85,20 @@ export class LayeredMap<K, V extends object> {
       if (value !== GONE && !this.#below.has(key)) visit(key, value)
     })
   }
+}
+
+/** The keys whose values may differ. Of maps that share their lower layer only the upper ones are compared. */
+export function changedKeys<K>(before: MapState<K> | undefined, now: MapState<K>): Set<K> {
+  const keys = new Set<K>()
+  for (const layer of ['below', 'above'] as const) {
+    const [old, current] = [before?.[layer], now[layer]]
+    if (old === current) continue
+    current.forEach((value, key) => {
+      if (old?.get(key) !== value) keys.add(key)
+    })
+    old?.forEach((_, key) => {
+      if (!current.has(key)) keys.add(key)
+    })
+  }
+  return keys
 }

@@ -23,7 +23,7 @@ import type {
   TableStatistics,
   TypeRow,
 } from './catalog.ts'
-import { LayeredMap } from './layered-map.ts'
+import { LayeredMap, type MapState } from './layered-map.ts'
 
 export interface RowOf {
   namespace: NamespaceRow
@@ -124,6 +124,11 @@ export class Objects {
 
   all<K extends DescriptorKind>(kind: K): Iterable<RowOf[K]> {
     return this.#kinds[kind].byOid.values() as Iterable<RowOf[K]>
+  }
+
+  /** For finding out later which descriptors of a kind have changed. */
+  state(kind: DescriptorKind): MapState<Oid> {
+    return this.#kinds[kind].byOid.state()
   }
 
   count(kind: DescriptorKind): number {

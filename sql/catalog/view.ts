@@ -33,6 +33,7 @@ import type {
   VirtualLookup,
 } from './catalog.ts'
 import { ExtensionHomes, extensionOf, type HomedKind, type HomedRow } from './extension-home.ts'
+import type { MapState } from './layered-map.ts'
 import { commentName, nextVersion, type Objects, qualified, type Reference, type RowOf } from './objects.ts'
 import { virtualRows, virtualSize } from './system-tables/virtual.ts'
 
@@ -338,6 +339,9 @@ export class CatalogView implements Catalog {
   }
   ownAll<K extends DescriptorKind>(kind: K): Iterable<RowOf[K]> {
     return this.local.all(kind)
+  }
+  ownState(kind: DescriptorKind): MapState<Oid> {
+    return this.local.state(kind)
   }
   ownCount(kind: DescriptorKind): number {
     return this.local.count(kind)

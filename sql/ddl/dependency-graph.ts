@@ -9,6 +9,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Descriptor } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
 import { membersOf as extensionMembers } from '../catalog/extension-home.ts'
+import { changedKeys, type MapState } from '../catalog/layered-map.ts'
 import type { RowOf } from '../catalog/objects.ts'
 import {
   DEPENDENT_KINDS,
@@ -41,19 +42,33 @@ export function dependencyGraph({ editor, session }: Ddl): Graph {
   const { catalogs } = session.server
   let ofStore = graphs.get(catalogs)
   if (ofStore === undefined) graphs.set(catalogs, (ofStore = new Map()))
-  let graph = ofStore.get(editor.databaseOid)
-  if (graph === undefined) ofStore.set(editor.databaseOid, (graph = new LiveGraph()))
+  const graph = ofStore.get(editor.databaseOid) ?? new LiveGraph()
+  // One that an error interrupts is not kept.
+  ofStore.delete(editor.databaseOid)
   graph.follow(editor)
+  ofStore.set(editor.databaseOid, graph)
   return graph
 }
 const graphs = new WeakMap<object, Map<Oid, LiveGraph>>()
 
+/** Up to so many relations a graph is built in a few milliseconds. */
+const FEW_RELATIONS = 100
+/** Each look compares all of a transaction's changes again. */
+const FEW_CHANGES = 200
+
+/** Lets the graph grow with the schema, so that the first DROP after many CREATEs does not hold everyone up to build it. */
+export function growGraph(ddl: Ddl): void {
+  const { editor, session } = ddl
+  const isThere = graphs.get(session.server.catalogs)?.has(editor.databaseOid) === true
+  if (editor.changes.length <= FEW_CHANGES && (isThere || editor.ownCount('relation') <= FEW_RELATIONS))
+    dependencyGraph(ddl)
+}
+
 interface Known {
+  readonly row: Descriptor
   /** Another descriptor that its edges follow from. */
   readonly beside: Descriptor | undefined
   readonly edges: readonly Dependency[]
-  /** The last round in which it was there. */
-  round: number
 }
 
 class LiveGraph implements Graph {
@@ -62,32 +77,52 @@ class LiveGraph implements Graph {
   readonly shares = new Map<string, ObjectAddress[]>()
   readonly defaults = new Map<Oid, ObjectAddress>()
   readonly constraints = new Map<Oid, Oid>()
-  readonly #known = new Map<Descriptor, Known>()
-  #round = 0
+  readonly #known = new Map(DEPENDENT_KINDS.map((kind) => [kind, new Map<Oid, Known>()]))
+  readonly #states = new Map<DependentKind, MapState<Oid>>()
 
   follow(view: CatalogView): void {
-    const round = ++this.#round
-    const changed: (readonly [DependentKind, Descriptor, Descriptor | undefined])[] = []
-    let kept = 0
-    for (const kind of DEPENDENT_KINDS) {
-      for (const row of view.ownAll(kind)) {
-        if (view.isBuiltin(kind, row.oid)) continue
-        const beside = besideOf(view, kind, row)
-        const known = this.#known.get(row)
-        if (known?.beside === beside && known !== undefined) {
-          known.round = round
-          kept++
-        } else changed.push([kind, row, beside])
+    const changed: {
+      readonly kind: DependentKind
+      readonly row: Descriptor
+      readonly beside: Descriptor | undefined
+    }[] = []
+    // What is gone goes before what is new comes: both may be the same object.
+    for (const [kind, oids] of this.#suspects(view)) {
+      const ofKind = this.#known.get(kind)!
+      for (const oid of oids) {
+        const row = view.isBuiltin(kind, oid) ? undefined : view.own(kind, oid)
+        const beside = row && besideOf(view, kind, row)
+        const known = ofKind.get(oid)
+        if (known?.row === row && known?.beside === beside) continue
+        if (known !== undefined) this.#forget(known)
+        ofKind.delete(oid)
+        if (row !== undefined) changed.push({ kind, row, beside })
       }
     }
-    // What is gone goes before what is new comes: both may be the same object.
-    if (kept < this.#known.size)
-      for (const [row, known] of this.#known) if (known.round !== round) this.#forget(row, known)
-    for (const [kind, row, beside] of changed) {
+    for (const { kind, row, beside } of changed) {
       const edges = edgesOf(view, kind, row)
-      this.#known.set(row, { beside, edges, round })
+      this.#known.get(kind)!.set(row.oid, { row, beside, edges })
       this.#learn(row, edges)
     }
+  }
+
+  /** Descriptors that may have changed since the last call, and those whose edges follow from them. */
+  #suspects(view: CatalogView): ReadonlyMap<DependentKind, ReadonlySet<Oid>> {
+    const suspects = new Map<DependentKind, Set<Oid>>()
+    for (const kind of DEPENDENT_KINDS) {
+      const state = view.ownState(kind)
+      suspects.set(kind, changedKeys(this.#states.get(kind), state))
+      this.#states.set(kind, state)
+    }
+    const relations = suspects.get('relation')!
+    for (const oid of relations) {
+      const row = view.own('relation', oid)
+      if (row === undefined) continue
+      for (const index of row.indexes) relations.add(index)
+      suspects.get('type')!.add(row.rowType)
+    }
+    for (const { oid } of view.ownAll('cast')) suspects.get('cast')!.add(oid)
+    return suspects
   }
 
   #learn(row: Descriptor, edges: readonly Dependency[]): void {
@@ -102,8 +137,7 @@ class LiveGraph implements Graph {
       for (const { oid: constraint } of row.constraints) this.constraints.set(constraint, row.oid)
   }
 
-  #forget(row: Descriptor, { edges }: Known): void {
-    this.#known.delete(row)
+  #forget({ row, edges }: Known): void {
     for (const edge of edges) {
       const { from, to, type } = edge
       if (from.classOid === CLASS.attrdef) this.defaults.delete(from.object)

@@ -30,6 +30,7 @@ import {
   roleOf,
   update,
 } from './context.ts'
+import { growGraph } from './dependency-graph.ts'
 import { copyIndex } from './index-copy.ts'
 import { conflictingDefaults, inheritChecks, inheritedDrafts, mergedDraft, openParents } from './inherit.ts'
 import { optionList } from './options.ts'
@@ -59,6 +60,7 @@ interface Liked {
 export function registerCreateTable(): void {
   defineDdl('CreateStmt', 'CREATE TABLE', async (ddl, node) => {
     await createTable(ddl, node)
+    growGraph(ddl)
     return 'CREATE TABLE'
   })
 }
