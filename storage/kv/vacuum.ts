@@ -185,7 +185,7 @@ export class Vacuum {
           // Versions that were to go are found by a later sweep.
           this.#removals.push(...removed)
           if (removed.length > 0) this.#schedule(REFUSED_MS)
-        } else if (this.#hasWork()) this.#schedule(worked ? PAUSE_MS : BLOCKED_MS)
+        } else if (this.#hasWork()) this.#schedule(worked || this.#sweep?.isWeighing ? PAUSE_MS : BLOCKED_MS)
         else this.cleanings++
       },
     )
@@ -292,6 +292,7 @@ export class Vacuum {
     for (const { from, to } of spans) {
       const clean = this.#clean.get(from)
       if (clean?.to === to && !this.#engine.changedSince(from, to, clean.at)) continue
+      removed += await this.#takeOver({ from, to })
       const watermark = this.#watermark()
       for (const [prefix, at] of this.#sweeps) {
         if (at <= watermark && prefix >= from && prefixSpan(prefix).to <= to) this.#sweeps.delete(prefix)
@@ -308,6 +309,15 @@ export class Vacuum {
   /** Resolves when no file is being written anew. Whoever began that hears of its error. */
   async rewritten(): Promise<void> {
     await Promise.allSettled([this.#rewriting])
+  }
+
+  /** Ends the background's sweep within the span, so that no file is rewritten twice; returns what its rewriting removed. */
+  async #takeOver({ from, to }: KeySpan): Promise<number> {
+    const sweep = this.#sweep
+    if (sweep === undefined || sweep.denseFrom < from || sweep.to > to) return 0
+    sweep.close()
+    this.#sweep = undefined
+    return sweep.isDense ? ((await this.#rewriting) ?? 0) : 0
   }
 
   async #removeDueSpans(): Promise<void> {
@@ -334,7 +344,7 @@ export class Vacuum {
       for (let pages = 0; pages < COLLECT_PAGES && !sweep.isFinished && !sweep.isDense; pages++)
         purged += sweep.step(batch)
       if (batch.count > 0) this.#mark(batch, watermark)
-      if (sweep.reached !== undefined) told(sweep.reached, purged)
+      if (sweep.reached !== undefined) told(sweep.reached, Math.max(purged, sweep.scouted))
     }
     const writes: Promise<void>[] = []
     let failure: unknown

@@ -18,6 +18,8 @@ const SWEEP_ROWS = 256
 const DENSITY_ROWS = 32_768
 const DENSITY_BYTES = 8 << 20
 const DENSE_SHARE = 5
+/** A smaller span is swept without scouting. */
+const SCOUTED_BYTES_MIN = 4 << 20
 
 interface Superseded {
   readonly key: Key
@@ -88,11 +90,16 @@ function purgeHistory(engine: Engine, batch: Batch, { key, at }: Superseded): nu
 /**
  * A walk over every version of a span, in steps. A key's versions go all at once, when the walk has left it: a deletion
  * mark must not go before what it hides.
+ *
+ * In a large span it first scouts, removing nothing, up to the first stretch with garbage. If that is dense, the files are
+ * rewritten; purges in the memtable would have to be flushed for that, and would tie other tables' files to these.
  */
 export class Sweep {
   readonly to: Key
   readonly watermark: Timestamp
-  readonly #scanner: Scanner
+  readonly #engine: Engine
+  #scanner: Scanner
+  #isScouting: boolean
   /** The key at work: known at a page's border, and once one of its versions is doomed. */
   #key: Key | undefined
   /** The version that a reader at the watermark sees has been met. */
@@ -109,6 +116,8 @@ export class Sweep {
   #lookedFrom: Key
   /** That was not possible: the sweep goes on to its end. */
   isThorough = false
+  /** Versions to remove that were met while scouting. */
+  scouted = 0
   #looked = 0
   #removed = 0
   #lookedBytes = 0
@@ -116,6 +125,8 @@ export class Sweep {
 
   constructor(engine: Engine, span: KeySpan, watermark: Timestamp) {
     this.#scanner = engine.scan({ from: span.from, to: span.to, at: NEWEST, versions: true })
+    this.#engine = engine
+    this.#isScouting = engine.approximateBytes(span.from, span.to) >= SCOUTED_BYTES_MIN
     this.watermark = watermark
     this.to = span.to
     this.denseFrom = this.#lookedFrom = span.from
@@ -124,9 +135,11 @@ export class Sweep {
   /** Adds the purges of one page to the batch; returns their number. */
   step(batch: Batch): number {
     const page = this.#scanner.next(SWEEP_ROWS)
+    const wasScouting = this.#isScouting
     let purged = 0
     if (page === undefined) {
-      this.isFinished = true
+      if (wasScouting && this.#removed + this.#doomed.length > 0) this.#goBack(this.#lookedFrom)
+      else this.isFinished = true
       return this.#endKey(batch)
     }
     const { buffer, bytes } = page
@@ -149,15 +162,33 @@ export class Sweep {
     if (this.#doomed.length === 0) this.#key = rowKey(buffer, before)
     this.#looked += page.count
     this.#removed += purged
+    if (wasScouting) this.scouted += purged
     if (this.#looked >= DENSITY_ROWS || this.#lookedBytes >= DENSITY_BYTES) {
       const isMuch = this.#removed * DENSE_SHARE > this.#looked || this.#removedBytes * 2 > this.#lookedBytes
       this.isDense = !this.isThorough && isMuch
       this.denseFrom = this.#lookedFrom
       this.#lookedFrom = this.#key ?? this.#lookedFrom
       this.shareLeft = 1 - this.#removedBytes / Math.max(this.#lookedBytes, 1)
+      if (wasScouting && this.#removed > 0) this.#goBack(this.denseFrom)
       this.#looked = this.#removed = this.#lookedBytes = this.#removedBytes = 0
     }
-    return purged
+    return wasScouting ? 0 : purged
+  }
+
+  /** Ends the scouting. */
+  #goBack(from: Key): void {
+    this.#scanner.close()
+    this.#scanner = this.#engine.scan({ from, to: this.to, at: NEWEST, versions: true })
+    this.#isScouting = false
+    this.#lookedFrom = from
+    this.#key = undefined
+    this.#doomed.length = 0
+    this.#looked = this.#removed = this.#lookedBytes = this.#removedBytes = 0
+  }
+
+  /** It has met garbage, which it leaves until it knows how dense that is. */
+  get isWeighing(): boolean {
+    return this.#isScouting && this.#removed > 0
   }
 
   /** About how far it has come. */
@@ -167,7 +198,7 @@ export class Sweep {
 
   #endKey(batch: Batch): number {
     const purged = this.#doomed.length
-    for (const at of this.#doomed) batch.purge(this.#key!, at)
+    if (!this.#isScouting) for (const at of this.#doomed) batch.purge(this.#key!, at)
     this.#doomed.length = 0
     return purged
   }

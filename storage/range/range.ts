@@ -32,8 +32,9 @@ const IDS_AHEAD = 65_536
 const RECENT_WRITES_MAX = 4096
 /** A large commit becomes a batch in slices of so many writes (about 2 ms), between which everything but commits goes on. */
 const SLICE_WRITES = 4096
-/** A commit of so many bytes goes to the log as sorted rows, where the log can take them. */
+/** A commit of so many bytes, or writes, goes to the log as sorted rows, where the log can take them. */
 const INGEST_BYTES = 32 << 20
+const INGEST_WRITES = 1 << 18
 const INGEST_PAGE_BYTES = 128 << 10
 /** A load's rows travel in pages of this size, so many at a time. */
 const LOAD_PAGE_BYTES = 512 << 10
@@ -254,14 +255,15 @@ export class Range {
     const batch = this.#batch
     batch.clear()
     commit.addTo?.(batch)
+    const isLoad = writes !== undefined && (writes.bytes >= INGEST_BYTES || writes.count >= INGEST_WRITES)
     // Some are written though one before them was refused, which may have had the clock's mark.
-    const isApart = commit.makesRoom === true || (writes?.bytes ?? 0) >= INGEST_BYTES
+    const isApart = commit.makesRoom === true || isLoad
     if (isApart || at >= this.#clockHigh || this.#nextId >= this.#idsHigh) this.#raiseClock(batch, at)
     if (this.#openLog().isReplicated) batch.putRaw('state', this.#commitKey, doubles(at))
     const entry = new InFlight(at, writes, done)
     if (writes === undefined) {
       this.#append(batch, entry)
-    } else if (writes.bytes >= INGEST_BYTES && this.#openLog().ingest) {
+    } else if (isLoad && this.#openLog().ingest) {
       this.#ingest(writes, batch, entry)
     } else if (loadId !== undefined) {
       this.#recent.recordMany(at)

@@ -599,7 +599,9 @@ Status LoadRows(Handle* h, const Slice& rows, bool are_entries, uint64_t at) {
       h->load_file = h->store->ScratchFile();
       h->load_files.push_back(h->load_file);
       const Store& store = *h->store;
-      h->load.reset(new rocksdb::SstFileWriter(rocksdb::EnvOptions(), store.data_options(), store.family(kData)));
+      // What is loaded is soon read: it stays in the system's cache.
+      h->load.reset(new rocksdb::SstFileWriter(rocksdb::EnvOptions(), store.data_options(), store.family(kData),
+                                               /*invalidate_page_cache=*/false));
       status = h->load->Open(h->load_file);
       if (!status.ok()) break;
     }

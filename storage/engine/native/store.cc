@@ -23,6 +23,7 @@
 #include <thread>
 
 #include "block_memory.h"
+#include "borders.h"
 #include "counted_cache.h"
 #include "garbage.h"
 #include "history.h"
@@ -140,6 +141,7 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const OpenOptions& options, const std
     family.prefix_extractor = std::make_shared<UserKeyTransform>();
     family.memtable_prefix_bloom_size_ratio = 0.02;
     family.compaction_filter_factory = std::make_shared<GarbageFilterFactory>();
+    family.sst_partitioner_factory = std::make_shared<TableBordersFactory>();
     family.table_properties_collector_factories.push_back(std::make_shared<NewestVersionCollectorFactory>());
     table.whole_key_filtering = false;
   }
@@ -591,6 +593,22 @@ uint64_t Store::BytesOf(const Slice& from, const Slice& to, bool with_memory) co
   return bytes;
 }
 
+// Whether a memtable holds a version of a user key in [from, to), or several purges.
+bool Store::IsInMemory(const Slice& from, const Slice& to) const {
+  std::string first, last;
+  SetStoredKey(&first, from, kNewest);
+  SetStoredKey(&last, to, kNewest);
+  const Slice end = last;
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kMemtableTier;
+  options.total_order_seek = true;
+  options.iterate_upper_bound = &end;
+  options.max_skippable_internal_keys = 1;  // purges then end the seek as incomplete
+  const std::unique_ptr<rocksdb::Iterator> versions(db_->NewIterator(options, families_[kData]));
+  versions->Seek(first);
+  return versions->Valid() || !versions->status().ok();
+}
+
 uint64_t Store::FreeBytes() const {
   struct statvfs disk;
   return statvfs(path().c_str(), &disk) == 0 ? disk.f_bavail * uint64_t{disk.f_frsize} : 0;
@@ -660,8 +678,8 @@ Status Store::Rewrite(const std::string& from, const std::string& to, uint64_t o
                       int64_t* removed) {
   *removed = -1;
   Rewriting rewriting(this);
-  // What the oldest reader sees is in files after this.
-  Status status = db_->Flush(rocksdb::FlushOptions(), families_[kData]);
+  // What the oldest reader sees is in files after this. A needless flush would tie other tables' files to those of the span.
+  Status status = IsInMemory(from, to) ? db_->Flush(rocksdb::FlushOptions(), families_[kData]) : Status::OK();
   Garbage garbage{from, to, oldest_reader};
   bool is_done = false;
   if (status.ok()) status = WriteAnew(&garbage, share, &is_done);

@@ -104,6 +104,7 @@ class Store {
   class Rewriting;
   uint64_t FilesOf(const Slice& from, const Slice& to, std::vector<std::string>* names);
   uint64_t BytesOf(const Slice& from, const Slice& to, bool with_memory) const;
+  bool IsInMemory(const Slice& from, const Slice& to) const;
   uint64_t FreeBytes() const;
   Status WriteAnew(Garbage* garbage, double share, bool* is_done);
   void LetOldFilesGo();
