@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-import { load } from './run.js'
+import { collectLessOften, load } from './run.js'
 
 const { main } = await load('server/main.ts')
 await main(process.argv.slice(2))
+collectLessOften()

@@ -25,6 +25,18 @@ const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
 const MAPS = process.env.ALOPEX_SOURCE_MAPS === '1'
 /** What a server needs has run by then. */
 const SETTLED_MS = 10_000
+const HEAP_GROWTH_PERCENT = 150
+/** 0: V8 decides. */
+let heapGrowthPercent = 0
+
+/**
+ * V8 lets a small heap grow by 8 MB between full collections, and counts new buffers against that: a load would spend a quarter
+ * of its time in them. Set once the program has started, because compiled code, Node's own too, is refused under other flags.
+ */
+export function collectLessOften() {
+  heapGrowthPercent = HEAP_GROWTH_PERCENT
+  setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`)
+}
 
 /** Runs `entry` (a source's path from the root) and gives its exports. */
 export async function load(entry) {
@@ -82,7 +94,9 @@ function intact(file) {
 function keep(script, file) {
   // Also because code that was kept under other flags is refused.
   setFlagsFromString('--flush-bytecode')
+  setFlagsFromString('--heap-growing-percent=0')
   const code = script.createCachedData()
+  setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`)
   const sum = Buffer.alloc(4)
   sum.writeUInt32LE(crc32(code))
   writeWhole(file, Buffer.concat([code, sum])).catch((error) => {

@@ -74,6 +74,8 @@ const mayRestart = (prepared: PreparedQuery): boolean => prepared.suspends
 
 export class Runner implements Runs {
   readonly #session: Backend
+  /** nextval() locks its sequence for every row: the name is made and hashed once. */
+  #lastLocked: { readonly relation: Oid; readonly target: string } | undefined
   #suspensions = new Suspensions()
   #pointExecution: PointExecution | undefined
   /** How many statements of functions run inside others. */
@@ -114,7 +116,8 @@ export class Runner implements Runs {
       retry!.calls!.failure = undefined
       throw failure.error
     }
-    const granted = transaction.ensure().lockTarget(`relation ${relation}`, mode, 'wait')
+    if (this.#lastLocked?.relation !== relation) this.#lastLocked = { relation, target: `relation ${relation}` }
+    const granted = transaction.ensure().lockTarget(this.#lastLocked.target, mode, 'wait')
     if (!(granted instanceof Promise)) return
     const ready = granted.then(() => transaction.refreshCatalog())
     if (retry === undefined) throw new Suspend(ready, 'Lock')

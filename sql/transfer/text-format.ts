@@ -8,6 +8,7 @@
  * Readers take chunks cut anywhere and give rows of values; errors have PostgreSQL's words and the line they are about.
  */
 
+import { isAscii as isAllAscii } from 'node:buffer'
 import type { RowBatch } from '../executor/operator.ts'
 import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
 import { SqlError, sqlError } from '../types/error.ts'
@@ -71,7 +72,24 @@ export class ChunkQueue {
   }
 }
 
-type FieldReader = (bytes: Buffer, start: number, end: number) => Value
+/** `isAscii`: the bytes are known to be ASCII without a zero. */
+type FieldReader = (bytes: Buffer, start: number, end: number, isAscii?: boolean) => Value
+
+const readText = (bytes: Buffer, start: number, end: number, isAscii = false): string =>
+  isAscii ? bytes.latin1Slice(start, end) : decodeUtf8(bytes, start, end)
+
+/** Skips four bytes at a time while none is a control character, a backslash or the delimiter; stops at most four before one. */
+function skipPlain(view: DataView, from: number, limit: number, delimiter: number): number {
+  const delimiters = Math.imul(delimiter, 0x0101_0101)
+  let at = from
+  for (; at + 4 <= limit; at += 4) {
+    const word = view.getInt32(at, true)
+    // Subtracting sets the high bit of a byte that was smaller; XOR has made the bytes that are looked for zero.
+    const borrows = (word - 0x0e0e_0e0e) | ((word ^ 0x5c5c_5c5c) - 0x0101_0101) | ((word ^ delimiters) - 0x0101_0101)
+    if ((borrows & ~word & 0x8080_8080) !== 0) break
+  }
+  return at
+}
 
 export class CopyTextReader {
   /** The line of the last row that came out, from 1. */
@@ -90,6 +108,8 @@ export class CopyTextReader {
   readonly #chunks = new ChunkQueue()
   /** What the last rows were read from: it begins with a line. */
   #read: Buffer = NO_BYTES
+  #view: DataView = new DataView(NO_BYTES.buffer)
+  #isAscii = false
   /** How lines end, known from the first on. */
   #ending: '\n' | '\r' | '\r\n' | undefined
 
@@ -112,6 +132,8 @@ export class CopyTextReader {
     const bytes = this.#chunks.take(chunk)
     if (bytes === undefined) return rows
     this.#read = bytes
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    this.#isAscii = isAllAscii(bytes) && !bytes.includes(0)
     let at = 0
     while (at < bytes.length && !this.done) {
       const next = this.#fast(bytes, at, rows)
@@ -156,20 +178,22 @@ export class CopyTextReader {
     const columns = readers.length
     const delimiter = this.#delimiter
     const limit = bytes.length
-    const row: Value[] = []
+    const view = this.#view
+    const row = new Array<Value>(columns)
+    let column = 0
     let start = from
     for (let i = from; i < limit; i++) {
+      if (i === start) i = skipPlain(view, i, limit - 1, delimiter)
       const c = bytes[i]!
-      if (c > BACKSLASH) continue
       if (c === delimiter || c === NEWLINE) {
-        const column = row.length
         if (column >= columns) return 0
         const isNull = this.#isNull(bytes, start, i)
         if (isNull) this.#checkNull[column]?.(this.#context)
-        row.push(isNull ? null : readers[column]!(bytes, start, i))
+        row[column] = isNull ? null : readers[column]!(bytes, start, i, this.#isAscii)
+        column++
         start = i + 1
         if (c === delimiter) continue
-        if (row.length < columns) return 0
+        if (column < columns) return 0
         this.#ending = '\n'
         this.line++
         rows.push(row)
@@ -345,7 +369,8 @@ function unescaped(bytes: Buffer, start: number, end: number): Buffer {
 const DIGITS_MAX = 15
 
 function fieldReader({ type, typmod }: CopyColumn, context: TypeContext): FieldReader {
-  const slow: FieldReader = (bytes, start, end) => type.input(decodeUtf8(bytes, start, end), typmod, context)
+  const slow: FieldReader = (bytes, start, end, isAscii) =>
+    type.input(readText(bytes, start, end, isAscii), typmod, context)
   switch (type.oid) {
     case OID.int2:
       return integerReader(-0x8000, 0x7fff, slow)
@@ -354,15 +379,15 @@ function fieldReader({ type, typmod }: CopyColumn, context: TypeContext): FieldR
     case OID.int8:
       return integerReader(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER, slow)
     case OID.text:
-      return decodeUtf8
+      return readText
     case OID.varchar:
-      return typmod === -1 ? decodeUtf8 : slow
+      return typmod === -1 ? readText : slow
     case OID.bpchar: {
       // The same short text again and again, padded once.
       let last: string | undefined
       let padded: Value = null
-      return (bytes, start, end) => {
-        const text = decodeUtf8(bytes, start, end)
+      return (bytes, start, end, isAscii) => {
+        const text = readText(bytes, start, end, isAscii)
         if (text !== last) {
           padded = type.input(text, typmod, context)
           last = text

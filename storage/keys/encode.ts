@@ -311,23 +311,25 @@ export class OrderedEncoder {
   }
 }
 
-/** Every pair of bytes as a string of two characters: what lets an int4 key be put together without a buffer. */
-const PAIRS: readonly string[] = Array.from({ length: 0x1_0000 }, (_, i) => String.fromCharCode(i >>> 8, i & 0xff))
-const INT32 = String.fromCharCode(TAG.int32)
-const INT64 = String.fromCharCode(TAG.int64)
-
 /** The key of one ascending int4 column: the commonest primary key there is. */
 export function int32Key(prefix: Key, n: number): Key {
-  return (prefix + INT32 + PAIRS[((n >>> 16) ^ 0x8000) & 0xffff]! + PAIRS[n & 0xffff]!) as Key
+  return (prefix +
+    String.fromCharCode(TAG.int32, (n >>> 24) ^ 0x80, (n >>> 16) & 0xff, (n >>> 8) & 0xff, n & 0xff)) as Key
 }
 
 /** The same of one int8 column, from a safe integer. */
 export function int64Key(prefix: Key, n: number): Key {
   const high = Math.floor(n / 0x1_0000_0000) | 0
-  return (prefix +
-    INT64 +
-    PAIRS[((high >>> 16) ^ 0x8000) & 0xffff]! +
-    PAIRS[high & 0xffff]! +
-    PAIRS[(n >>> 16) & 0xffff]! +
-    PAIRS[n & 0xffff]!) as Key
+  const column = String.fromCharCode(
+    TAG.int64,
+    (high >>> 24) ^ 0x80,
+    (high >>> 16) & 0xff,
+    (high >>> 8) & 0xff,
+    high & 0xff,
+    n >>> 24,
+    (n >>> 16) & 0xff,
+    (n >>> 8) & 0xff,
+    n & 0xff,
+  )
+  return (prefix + column) as Key
 }

@@ -32,6 +32,8 @@ export class LockOwner {
   readonly held: [string[], string[]] = [[], []]
   /** By table number: the modes that a transaction held of a target before it asked for one more, in order. */
   readonly grown: [Growth[], Growth[]] = [[], []]
+  /** Its place among all owners by their first row lock, which is when PostgreSQL numbers a transaction; 0 before. */
+  seniority = 0
   readonly #holdings: (Holding | undefined)[] = []
 
   constructor(pid: number, id: number, isSession = false) {
@@ -133,6 +135,9 @@ export class LockTable {
   readonly #bulks: Bulk[] = []
   /** No bulk holds a key above it. */
   #bulkTop = ''
+  /** No target above it has an entry: ascending keys need not be hashed. */
+  #entriesTop = ''
+  #owners = 0
   readonly #strongest: number
   /** Modes that others conflict with. */
   readonly #feared: number
@@ -150,12 +155,12 @@ export class LockTable {
   }
 
   acquire(owner: LockOwner, target: string, mode: number, policy: WaitPolicy): 'granted' | 'unavailable' | Wait {
+    if (this.number === 0) owner.seniority ||= ++this.#owners
     const entry = this.#entries.get(target)
     const bit = 1 << mode
     if (entry === undefined) {
       if (this.#bulks.length > 0 && this.#heldInBulk(owner, target)) return this.acquire(owner, target, mode, policy)
-      this.#entries.set(target, owner.holding(bit))
-      owner.held[this.number].push(target)
+      this.#enter(owner, target, bit)
       return 'granted'
     }
     if (entry instanceof Holding) {
@@ -402,7 +407,7 @@ export class LockTable {
 
   /**
    * Who keeps a wait from going on, as PostgreSQL tells it. Of those who wait for a row only the first waits for its holders,
-   * one after the other, and the rest for those before them.
+   * the most senior first, and the rest for those before them.
    */
   blockersOf(wait: Wait): LockOwner[] {
     const holders = this.holdersBefore(wait)
@@ -413,7 +418,7 @@ export class LockTable {
     return ahead.length > 0
       ? ahead.map(({ owner }) => owner)
       : holders.length > 0
-        ? holders.slice(0, 1)
+        ? holders.sort((a, b) => a.seniority - b.seniority).slice(0, 1)
         : earlier.map(({ owner }) => owner)
   }
 
@@ -441,7 +446,7 @@ export class LockTable {
 
   /** True when the target has no entry and no other owner's buffered write stands for one. */
   isFree(owner: LockOwner, target: string): boolean {
-    return !this.#entries.has(target) && this.#otherBulk(owner, target) === undefined
+    return (target > this.#entriesTop || !this.#entries.has(target)) && this.#otherBulk(owner, target) === undefined
   }
 
   /** This owner's buffered writes, none of them above `top`, stand for its locks from now on. */
@@ -480,8 +485,13 @@ export class LockTable {
 
   /** Enters a lock in the strongest mode that its owner has by other means. */
   hold(owner: LockOwner, key: string): void {
-    this.#entries.set(key, owner.holding(this.#strongest))
-    owner.held[this.number].push(key)
+    this.#enter(owner, key, this.#strongest)
+  }
+
+  #enter(owner: LockOwner, target: string, mask: number): void {
+    if (this.#entries.size === 0 || target > this.#entriesTop) this.#entriesTop = target
+    this.#entries.set(target, owner.holding(mask))
+    owner.held[this.number].push(target)
   }
 
   /** Whether someone waits for the target. */

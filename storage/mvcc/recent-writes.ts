@@ -9,21 +9,23 @@ const SLOTS = 1 << 16
 export class RecentWrites {
   readonly #slots = new Float64Array(SLOTS)
   #floor: number
+  /** The newest timestamp in the table. */
+  #newest = 0
 
-  /** Nothing is known about writes up to `since`. */
+  /** Nothing is known about writes up to `since`. Later ones are recorded in the order of their timestamps. */
   constructor(since: Timestamp) {
     this.#floor = since
   }
 
   record(key: Key, at: Timestamp): void {
-    this.#slots[slotOf(key)] = at
+    this.#slots[slotOf(key)] = this.#newest = at
   }
 
   /** The same for a key given as bytes. */
   recordBytes(bytes: Uint8Array, from: number, to: number, at: Timestamp): void {
     let hash = HASH_START
     for (let i = from; i < to; i++) hash = Math.imul(hash ^ bytes[i]!, HASH_FACTOR)
-    this.#slots[slot(hash)] = at
+    this.#slots[slot(hash)] = this.#newest = at
   }
 
   /** A commit of many keys: anything may have been written at `at`. */
@@ -33,7 +35,7 @@ export class RecentWrites {
 
   /** False: surely no write of the key after `at`. True: ask the engine. */
   mayBeNewer(key: Key, at: Timestamp): boolean {
-    return at < this.#floor || this.#slots[slotOf(key)]! > at
+    return at < this.#floor || (at < this.#newest && this.#slots[slotOf(key)]! > at)
   }
 }
 

@@ -58,8 +58,12 @@ interface Leaf {
   count: number
 }
 
+/** Chunks of ended transactions, for the next ones: V8 answers every few megabytes of new buffers with a full collection. */
+const spareChunks: Buffer[] = []
+const SPARE_CHUNKS_MAX = 16
+
 function makeChunk(units: number, base: number, isShort: boolean): Chunk {
-  const bytes = Buffer.allocUnsafeSlow(units * UNIT_BYTES)
+  const bytes = (units === CHUNK_UNITS ? spareChunks.pop() : undefined) ?? Buffer.allocUnsafeSlow(units * UNIT_BYTES)
   return { bytes, words: new Uint32Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 2), base, isShort }
 }
 
@@ -605,6 +609,9 @@ export class WriteBuffer {
     if (this.#chunks.length > GIVEN_BACK_UNITS) {
       const chunks = new Set(this.#chunks.slice(1).filter((chunk) => chunk !== NO_CHUNK))
       giveBack(Array.from(chunks, ({ bytes }) => bytes.buffer as ArrayBuffer))
+    } else if (this.#chunks.length > 1 && this.#rows.unloaded === 0) {
+      for (const { bytes } of this.#rows.chunks)
+        if (bytes.length === CHUNK_UNITS * UNIT_BYTES && spareChunks.length < SPARE_CHUNKS_MAX) spareChunks.push(bytes)
     }
     this.#chunks.length = 1
     const rows = this.#rows

@@ -43,6 +43,19 @@ function refused(text: string | Buffer, options = OPTIONS): string {
   return 'no error'
 }
 
+it('finds delimiters, escapes and bad bytes at every place of a field', () => {
+  const bars = { ...OPTIONS, delimiter: '|' }
+  for (let length = 0; length < 10; length++) {
+    const text = 'x'.repeat(length)
+    expect(read(`${text}é|${text}\\tmore\n${text}|plain text\n`, bars, columnsOf(OID.text, OID.text))).toEqual([
+      [`${text}é`, `${text}\tmore`],
+      [text, 'plain text'],
+    ])
+    expect(() => read(`${text}|more\n`, bars, columnsOf(OID.text))).toThrow('extra data after last expected column')
+    expect(refused(`1\t${text}\0more\n`)).toMatch(/^22021/)
+  }
+})
+
 const CSV: CopyOptions = {
   format: 'csv',
   delimiter: ',',

@@ -2,8 +2,8 @@
  * nextval, currval, lastval, setval (manual 9.17). Whoever uses a sequence keeps it from being altered until his transaction
  * ends, and waits for who is altering it.
  */
-import { oid } from '../../../storage/keys/brand.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
+import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
 import { allows, securable } from '../../catalog/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
@@ -11,8 +11,35 @@ import type { Int64 } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { ofSession } from './session-function.ts'
 
+interface Allowed {
+  readonly catalog: Catalog
+  readonly version: number
+  readonly userOid: Oid
+  readonly rights: string
+  readonly row: RelationRow
+}
+/** An INSERT asks the same for each of its rows. */
+let lastAllowed: Allowed | undefined
+
 /** The row; `rights`: one of these privilege letters is needed, none when it is empty (U usage, r select, w update). */
 function sequence(session: Backend, relation: number, rights: string): RelationRow {
+  const { catalog, userOid } = session
+  const { version } = catalog
+  const last = lastAllowed
+  if (
+    last?.version === version &&
+    last.catalog === catalog &&
+    last.row.oid === relation &&
+    last.userOid === userOid &&
+    last.rights === rights
+  )
+    return last.row
+  const row = lookUp(session, relation, rights)
+  lastAllowed = { catalog, version, userOid, rights, row }
+  return row
+}
+
+function lookUp(session: Backend, relation: number, rights: string): RelationRow {
   const row = session.catalog.relation(oid(relation))
   if (row === undefined) throw sqlError('42P01', `could not open relation with OID ${relation}`)
   if (row.kind !== 'S') throw sqlError('42809', `"${row.name}" is not a sequence`)
