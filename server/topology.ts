@@ -106,6 +106,7 @@ function nodeOptions(
     openDatabase: databaseOpener(config, configuration, path, log),
     switchboard,
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
+    replicaReadMs: () => new SessionSettings(configuration).number('alopex.max_replica_read'),
     syncTimeoutMs: () => new SessionSettings(configuration).number('alopex.sync_timeout'),
   }
 }

@@ -6,12 +6,13 @@
  *     primary   ranges' commits ─▶ group ─▶ the others' disks
  *     replica   the primary's commits ─▶ store ─▶ catalogs, indexes, readers
  */
+
 import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER, contactsBytes, EntryStore } from '../../replication/log/entry-store.ts'
-import { Group } from '../../replication/log/group.ts'
+import { Group, type GroupMessage } from '../../replication/log/group.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import type { Timing } from '../../replication/raft/timing.ts'
@@ -31,11 +32,9 @@ import type {
 } from '../../sql/session/cluster.ts'
 import { toSqlError } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
-import { forEachOperation, WriteBatch } from '../../storage/engine/batch.ts'
 import { type Batch, type Engine, EngineError } from '../../storage/engine/engine.ts'
-import { logIndex, type NodeId, nodeId, timestamp } from '../../storage/keys/brand.ts'
+import { logIndex, type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
-import { GARBAGE_MARK } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
@@ -56,14 +55,13 @@ import { lostChanges, reportLost, unreported } from './lost.ts'
 import { LOOK_MS, Membership } from './membership.ts'
 import { agreementBytes, awaitedBy, FIRST_AGREEMENT, policyInForce, runsAhead } from './policy.ts'
 import { type NodeMessage, Promotions } from './promotion.ts'
+import { ReplicaReaders, untilUnread } from './readers.ts'
 import { firstPidOf, Roster } from './roster.ts'
 import { isAboutSessions, Sessions, type SessionsMessage } from './sessions.ts'
 import type { Switchboard } from './switchboard.ts'
 
 /** A replica that starts waits so long to have everything before it answers with what it has. */
 const CATCH_UP_MS = 5000
-/** Readers of a replica may hold up garbage collection so long: PostgreSQL's max_standby_streaming_delay. */
-const READERS_MS = 30_000
 const COPY_TRIES = 30
 const FAREWELL_MS = 200
 /** With less room, a node whose disk was full would fail again at once. */
@@ -99,6 +97,7 @@ export interface NodeOptions {
   readonly switchboard: Switchboard
   syncTimeoutMs(): number
   aloneTimeoutMs(): number
+  replicaReadMs(): number
 }
 
 /** A server on its own. */
@@ -119,6 +118,7 @@ export class Node implements Cluster {
   readonly #membership: Membership
   readonly #lines: Lines
   readonly #sessions: Sessions
+  readonly #readers: ReplicaReaders
   #kv: Kv | undefined
   #opened: EmbeddedDatabase | undefined
   /** What the open database is; undefined while none is. */
@@ -160,6 +160,7 @@ export class Node implements Cluster {
     this.#promotions = new Promotions({ roster, mesh, log, syncTimeoutMs })
     this.#lines = new Lines({ roster, secret: this.#secret, log, syncTimeoutMs })
     this.#sessions = new Sessions({ roster, mesh, database: () => this.#opened, syncTimeoutMs })
+    this.#readers = new ReplicaReaders({ roster, syncTimeoutMs, replicaReadMs: options.replicaReadMs })
     const isReplica = (): boolean => this.isReplica
     this.#membership = new Membership({ roster, mesh, entrance, identity, log, isReplica, syncTimeoutMs })
   }
@@ -206,6 +207,7 @@ export class Node implements Cluster {
       throw error
     }
     this.#kv = kv
+    kv.oldestElsewhere = this.#readers.oldest
     this.#opened = database
     this.#openedAs = 'primary'
     this.#openedIn = this.#group.term
@@ -287,7 +289,7 @@ export class Node implements Cluster {
         machine,
         version: () => this.#roster.version,
         timing: this.#options.timing,
-        send: (message) => this.#mesh.send(message.to, { ...message, promotion: this.#promotions.current }),
+        send: (message) => this.#send(message),
         roleChanged: (role, leader) => this.#roleChanged(role === 'leader', leader),
         copyNeeded: (from, snapshot) =>
           this.#identity.isWitness === true
@@ -346,6 +348,7 @@ export class Node implements Cluster {
       this.#handOver()
       return
     }
+    if (leads) this.#readers.begin()
     if (leads) log.info(`this node is the primary (term ${this.#group.term})`)
     else if (leader !== undefined) log.info(`the primary is ${this.#roster.nameOf(leader)}`)
     else log.warn('there is no primary: an election is under way')
@@ -380,9 +383,12 @@ export class Node implements Cluster {
       this.#openedIn = this.#group.term
       this.#isShared = role === 'replica' || this.#hasOthers
       this.#kv = await openKv(this.#engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
+      this.#kv.oldestElsewhere = role === 'primary' ? this.#readers.oldest : () => 0
       this.#openedAs = role
       this.#opened = await this.#options.openDatabase(this.#kv, this)
       this.database.current = this.#opened
+      // Its role may have changed again meanwhile.
+      if (!this.#isOpen) void this.#reopen()
     })
     this.#turn = this.#turn.catch((error: unknown) => {
       // It may have stopped to lead meanwhile: the next change of roles tries again.
@@ -460,22 +466,19 @@ export class Node implements Cluster {
   /** Waits for readers that would miss what a batch takes away, then ends them. */
   #readersGone(batches: readonly Batch[]): Promise<void> | undefined {
     if (this.#openedAs !== 'replica') return undefined
-    // The mark may be in another part of a large batch than what goes.
-    if (!batches.some((batch) => batch instanceof WriteBatch && batch.purges)) return undefined
-    let mark = 0
-    for (const batch of batches) {
-      forEachOperation(batch.serialize(), (operation) => {
-        if (operation.kind === 'put' && operation.key === GARBAGE_MARK)
-          mark = Math.max(mark, Buffer.from(operation.value).readDoubleLE(0))
-      })
-    }
-    const readers = (): readonly number[] => this.#kv?.readersBefore(timestamp(mark)) ?? []
-    if (mark === 0 || readers().length === 0) return undefined
-    return (async () => {
-      for (const end = Date.now() + READERS_MS; readers().length > 0 && Date.now() < end; ) await sleep(50)
-      for (const pid of readers()) this.#opened?.endReader(pid)
-      while (readers().length > 0) await sleep(10)
-    })()
+    return untilUnread(batches, {
+      before: (at) => this.#kv?.readersBefore(at) ?? [],
+      end: (pid) => this.#opened?.endReader(pid),
+    })
+  }
+
+  #send(message: GroupMessage): void {
+    const tells = message.kind === 'heartbeat-answer' && this.#identity.isWitness !== true
+    // A database that is still being opened may come to read at any snapshot.
+    const kv = tells && this.isReplica ? this.#kv : undefined
+    const oldest = kv?.watermark() ?? 0
+    const readers = tells && { oldest, isRead: kv === undefined || oldest < kv.now() }
+    this.#mesh.send(message.to, { ...message, ...readers, promotion: this.#promotions.current })
   }
 
   // ── Promotions by force ────────────────────────────────────────────────────────────────────────────────────────
@@ -492,6 +495,7 @@ export class Node implements Cluster {
       return
     }
     const forGroup = this.#promotions.receive(message, from)
+    if (forGroup?.kind === 'heartbeat-answer') this.#readers.heard(from, message.oldest, message.isRead === true)
     if (forGroup !== undefined) this.#group.receive(forGroup)
   }
 
@@ -624,6 +628,7 @@ export class Node implements Cluster {
     if (this.#group.logRole.kind !== 'leader') return
     if (this.#identity.isWitness === true) this.#handOver()
     else this.#membership.look()
+    this.#readers.look()
     this.#sessions.endOrphans()
     if (this.#isShared && !this.#hasOthers) void this.#fitLog()
   }

@@ -12,7 +12,7 @@ import { everyone } from '../../replication/raft/members.ts'
 import type { Position } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { sqlError } from '../../sql/types/error.ts'
-import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
+import { type NodeId, nodeId, type Timestamp } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { replicasOf } from './policy.ts'
 import type { Roster } from './roster.ts'
@@ -21,8 +21,8 @@ import type { Roster } from './roster.ts'
 const ASK_MS = 2000
 const NODES_MAX = 1024
 
-/** With each message goes whose history it belongs to. */
-export type NodeMessage = { readonly promotion?: number } & (
+/** With each message goes whose history it belongs to; with the answer to a heartbeat, the oldest snapshot there (readers.ts). */
+export type NodeMessage = { readonly promotion?: number; readonly oldest?: Timestamp; readonly isRead?: boolean } & (
   | GroupMessage
   | { readonly kind: 'promotion?' }
   | { readonly kind: 'promotion' }

@@ -21,6 +21,13 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
     { unit: 'ms', min: 0, max: 2147483647, context: 'sighup' },
   ),
   ownParameter(
+    'alopex.max_replica_read',
+    'integer',
+    '3600000',
+    'Sets how long the primary keeps old row versions for one snapshot on a replica.',
+    { unit: 'ms', min: 1000, max: 2147483647, context: 'sighup' },
+  ),
+  ownParameter(
     'alopex.max_staleness',
     'integer',
     '-1',

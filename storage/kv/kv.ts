@@ -116,6 +116,8 @@ export interface Kv {
   watermark(): Timestamp
   /** Processes whose transactions read at an older snapshot. */
   readersBefore(at: Timestamp): readonly number[]
+  /** Garbage collection spares what the oldest snapshot of other nodes sees, too; Infinity: there is none. */
+  oldestElsewhere: () => number
   /** Physically removes a span once no snapshot can see it (a dropped table's rows). Survives a restart. */
   scheduleRemoval(txn: Txn, span: Span): void
   /** From now on the follower hears of every commit that writes under the prefix, just before it becomes visible. Returns what ends it. */

@@ -73,6 +73,7 @@ export class LocalKv implements Kv {
   readonly #buffers: WriteBuffer[] = []
   /** Owners of session-level locks by process id, and how often each lock was taken. */
   readonly #sessions = new Map<number, { readonly owner: LockOwner; readonly counts: Map<string, number> }>()
+  oldestElsewhere = unlimited
   #flushScheduled = false
 
   constructor(engine: Engine, range: Range, options: KvOptions) {
@@ -86,7 +87,8 @@ export class LocalKv implements Kv {
     this.lockTables = new Locks(clock)
     this.state = new UnversionedState(engine)
     this.#holds = new Holds(engine, range, clock)
-    this.vacuum = new Vacuum(engine, range, clock, () => this.#holds.atMost(this.watermark()), backgroundFailed)
+    const oldest = (): Timestamp => this.#holds.atMost(Math.min(this.watermark(), this.oldestElsewhere()) as Timestamp)
+    this.vacuum = new Vacuum(engine, range, clock, oldest, backgroundFailed)
   }
 
   now(): Timestamp {

@@ -73,3 +73,36 @@ test(
   },
   LIMIT_MS,
 )
+
+test(
+  'a long read on a replica keeps its snapshot and holds nobody up, as long as the setting allows',
+  async () => {
+    const start = nodeStarter()
+    const first = await start('first', '--mode', 'primary')
+    await waitForReplicas(first, '1h')
+    await ask(first, 'create table kept as select generate_series(1, 1000) as n; create table dropped as table kept')
+    const second = await start('second', '--mode', 'replica', ...following(first))
+    const reader = await connect(second)
+    const count = async () => (await reader.query('select count(*)::int from kept')).rows
+    await reader.query('begin isolation level repeatable read, read only')
+    await reader.query('declare rows cursor for table dropped')
+    expect(await count()).toEqual([{ count: 1000 }])
+    for (const sql of [
+      'delete from kept',
+      'drop table dropped',
+      'select pg_sleep(1)',
+      'vacuum',
+      'insert into kept values (0)',
+    ])
+      await ask(first, sql)
+    await untilAnswer(second, 'table kept', [[0]])
+    expect(await count()).toEqual([{ count: 1000 }])
+    expect((await reader.query('fetch all rows')).rowCount).toBe(1000)
+
+    const ended = once(reader, 'error')
+    await ask(first, "alter system set alopex.max_replica_read = '1s'")
+    await ask(first, 'select pg_reload_conf()')
+    expect(await ended).toMatchObject([{ code: '40001' }])
+  },
+  LIMIT_MS,
+)
