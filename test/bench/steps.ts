@@ -46,7 +46,7 @@ export async function sql(server: TestServer, ...statements: string[]): Promise<
 }
 
 /** Milliseconds of the last statement, as psql's \timing tells. */
-async function timed(server: TestServer, statement: string): Promise<number> {
+export async function timed(server: TestServer, statement: string): Promise<number> {
   const printed = await sql(server, '\\timing on', statement)
   const time = /Time: ([\d.]+) ms/.exec(printed)
   if (time === null) throw new Error(`no time was printed: ${printed.slice(0, 200)}`)

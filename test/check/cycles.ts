@@ -3,11 +3,14 @@
  * was; what came of each cycle stands in a file, a line each.
  *
  *     npx tsx test/check/cycles.ts CYCLES [FILE] [FAULT]
+ *     NETWORK=namespaces unshare --net npx tsx test/check/cycles.ts …     over the kernel's network instead of proxies
  */
+
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { chance } from '../concurrency/random.ts'
 import { FAULTS, runCycle } from './faults.ts'
 import type { Level } from './list-append.ts'
+import { Namespaces } from './namespaces.ts'
 import { Nodes } from './nodes.ts'
 
 const [cycles = '30', file = 'cycles.jsonl', only] = process.argv.slice(2)
@@ -15,7 +18,7 @@ const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializ
 const done = existsSync(file) ? readFileSync(file, 'utf8').split('\n').length - 1 : 0
 let wrong = 0
 
-const nodes = await Nodes.start(false, '--replication', 'semi-sync')
+const nodes = await Nodes.start(1000, process.env.NETWORK === 'namespaces' ? new Namespaces() : undefined)
 try {
   for (let number = done + 1; number <= Number(cycles); number++) {
     const seeded = chance(number)
@@ -23,8 +26,9 @@ try {
       FAULTS.filter(({ name, isPossible }) => (isPossible?.(nodes) ?? true) && (only ?? name) === name),
     )
     const level = seeded.pick(LEVELS)
-    const { found, ...outcome } = await runCycle(nodes, { number, fault, level, chance: seeded })
-    const line = { number, fault: fault.name, level, ...outcome, found: found.map(({ name }) => name) }
+    const policy = seeded.percent(30) ? 'sync' : 'semi-sync'
+    const { found, ...outcome } = await runCycle(nodes, { number, fault, level, policy, chance: seeded })
+    const line = { number, fault: fault.name, level, policy, ...outcome, found: found.map(({ name }) => name) }
     appendFileSync(file, `${JSON.stringify(line)}\n`)
     console.log(JSON.stringify(line))
     for (const { name, story } of found) console.log(`${name}\n${story}`)

@@ -8,21 +8,29 @@ import { Nodes } from './nodes.ts'
 
 const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializable']
 
+const CYCLES = 30
+
 let nodes: Nodes
 beforeAll(async () => {
-  nodes = await Nodes.start(true)
+  nodes = await Nodes.start(2000)
 }, LIMIT_MS)
 afterAll(() => nodes?.dispose(), LIMIT_MS)
 
-test.each(FAULTS.map((fault, number) => ({ ...fault, number })))(
-  '$name',
+test.each(Array.from({ length: CYCLES }, (_, number) => ({ ...FAULTS[number % FAULTS.length]!, number })))(
+  '$number: $name',
   async (fault) => {
     if (fault.isPossible?.(nodes) === false) {
       console.log(`the fault "${fault.name}" is left out: it wants root, or libfaketime`)
       return
     }
     const { number } = fault
-    const { found } = await runCycle(nodes, { number, fault, level: LEVELS[number % 3]!, chance: chance(number) })
+    const { found } = await runCycle(nodes, {
+      number,
+      fault,
+      level: LEVELS[number % 3]!,
+      policy: number < FAULTS.length ? 'sync' : 'semi-sync',
+      chance: chance(number),
+    })
     expect(found).toEqual([])
   },
   LIMIT_MS,

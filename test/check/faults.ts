@@ -89,6 +89,7 @@ export interface Cycle {
   readonly number: number
   readonly fault: Fault
   readonly level: Level
+  readonly policy: 'sync' | 'semi-sync'
   readonly chance: Chance
 }
 
@@ -108,7 +109,7 @@ const SESSIONS = 6
 /** Transactions between two events. */
 const STRETCH = 40
 
-export async function runCycle(nodes: Nodes, { number, fault, level, chance }: Cycle): Promise<Outcome> {
+export async function runCycle(nodes: Nodes, { number, fault, level, policy, chance }: Cycle): Promise<Outcome> {
   const schema = `cycle_${number}`
   const seconds: Record<string, number> = {}
   const heard = new Set<string>()
@@ -121,6 +122,7 @@ export async function runCycle(nodes: Nodes, { number, fault, level, chance }: C
   await succeed('making tables', heard, async () => {
     const primary = await nodes.primary()
     if (primary === undefined) throw new Error('there is no primary')
+    await nodes.ask(primary, `alter system set alopex.replication = '${policy}'`)
     await nodes.ask(
       primary,
       `drop schema if exists cycle_${Math.abs(number - 1)}, ${schema} cascade; create schema ${schema}; set search_path = ${schema}; ${TABLES}`,
@@ -141,7 +143,7 @@ export async function runCycle(nodes: Nodes, { number, fault, level, chance }: C
       } catch {
         client?.end().catch(() => {})
       }
-      await sleep(50)
+      await sleep(200)
     }
     return undefined
   }

@@ -13,6 +13,20 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 /** Whether anything gets from one node to another. */
 export type Cut = (from: string, to: string) => boolean
 
+/** Where a node listens, how the others know it, and what starts it there. */
+export interface Place {
+  readonly host: string
+  readonly advertised: string
+  readonly launcher: readonly string[]
+}
+
+export interface Network {
+  place(name: string, ports: readonly number[]): Promise<Place>
+  cut(cut: Cut): void
+  heal(): void
+  close(): void
+}
+
 interface Connection {
   /** undefined: no node, but a client. */
   readonly dialler: string | undefined
@@ -21,7 +35,7 @@ interface Connection {
   readonly far: Socket
 }
 
-export class Network {
+export class Proxies implements Network {
   readonly #pids: () => ReadonlyMap<string, number>
   readonly #servers: Server[] = []
   readonly #connections = new Set<Connection>()
@@ -31,8 +45,14 @@ export class Network {
     this.#pids = pids
   }
 
-  /** Resolves when that node can be reached there. */
-  open(listener: string, host: string, port: number): Promise<void> {
+  async place(name: string, ports: readonly number[]): Promise<Place> {
+    // Other tests' nodes may have the same port at the same time.
+    const host = `127.${100 + (process.pid % 100)}.0.${this.#pids().size + 1}`
+    for (const port of ports) await this.#open(name, host, port)
+    return { host, advertised: '127.0.0.1', launcher: [] }
+  }
+
+  #open(listener: string, host: string, port: number): Promise<void> {
     const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host, port, noDelay: true })
       const connection = { dialler: this.#ownerOf(near), listener, near, far }

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { freePort, startAlopex, type TestServer } from '../support/server.ts'
-import { Network } from './network.ts'
+import { type Network, Proxies } from './network.ts'
 
 const FAKE_TIME = [
   '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1',
@@ -26,30 +26,44 @@ export interface Node {
 
 export class Nodes {
   readonly all: Node[] = []
-  readonly network = new Network(() => new Map(this.all.map(({ name, server }) => [name, server.pid])))
+  readonly network: Network
   readonly canFill: boolean
   readonly canJump = FAKE_TIME !== undefined
   readonly #mounted: string[] = []
   readonly #folder = mkdtempSync(join(tmpdir(), 'alopex-nodes-'))
 
   readonly #config = join(this.#folder, 'alopex.toml')
+  readonly #hba = join(this.#folder, 'hba.conf')
 
-  private constructor() {
+  private constructor(network: Network | undefined) {
+    this.network = network ?? new Proxies(() => new Map(this.all.map(({ name, server }) => [name, server.pid])))
     this.canFill = spawnSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder]).status === 0
     if (this.canFill) execFileSync('umount', [this.#folder])
     process.once('exit', this.#remove)
   }
 
-  /** `isPatient`: a node that says nothing for some seconds, on a busy machine, is not replaced. */
-  static async start(isPatient: boolean, ...args: string[]): Promise<Nodes> {
-    const nodes = new Nodes()
-    const timing = isPatient ? 'election_timeout_min = 4000\nelection_timeout_max = 6000\n' : ''
-    writeFileSync(nodes.#config, `[raft]\n${timing}`)
+  /** A node that says nothing for `patienceMs` is replaced, and waited for no more. */
+  static async start(patienceMs: number, network?: Network): Promise<Nodes> {
+    const nodes = new Nodes(network)
+    writeFileSync(
+      nodes.#config,
+      `[raft]\nelection_timeout_min = ${patienceMs}\nelection_timeout_max = ${patienceMs * 1.5}\n` +
+        `[settings]\n"alopex.sync_timeout" = "${2 * patienceMs}ms"\n`,
+    )
+    writeFileSync(nodes.#hba, 'host all postgres all trust\nhostssl all all all scram-sha-256\n')
     try {
-      const first = await nodes.#start('a', '--mode', 'primary', ...args)
+      const first = await nodes.#start('a', '--mode', 'primary')
       for (const name of ['b', 'c']) {
         const [{ token }] = (await nodes.ask(first, 'select alopex_node_invite() as token')) as [{ token: string }]
-        await nodes.#start(name, '--mode', 'replica', '--primary', `127.0.0.1:${first.server.port}`, '--token', token)
+        await nodes.#start(
+          name,
+          '--mode',
+          'replica',
+          '--primary',
+          `${first.host}:${first.server.port}`,
+          '--token',
+          token,
+        )
       }
       while ((await nodes.ask(first, 'select from alopex_nodes where votes')).length < 3) await sleep(50)
       return nodes
@@ -66,17 +80,16 @@ export class Nodes {
       execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MB}m`, 'tmpfs', folder])
       this.#mounted.push(folder)
     }
-    // Other tests' nodes may have the same port at the same time.
-    const host = `127.${100 + (process.pid % 100)}.0.${this.all.length + 1}`
     const [port, clusterPort] = [await freePort(), await freePort()]
-    for (const each of [port, clusterPort]) await this.network.open(name, host, each)
+    const { host, advertised, launcher } = await this.network.place(name, [port, clusterPort])
     const clock = join(folder, 'clock')
     writeFileSync(clock, '+0')
     const server = await startAlopex({
       folder: join(folder, 'data'),
+      launcher,
       args: [
         ...['--name', name, '--log-level', 'error', '--port', `${port}`, '--cluster-port', `${clusterPort}`],
-        ...['--host', host, '--advertise', `127.0.0.1:${port}`, ...args],
+        ...['--host', host, '--advertise', `${advertised}:${port}`, '--hba', this.#hba, ...args],
       ],
       env: {
         ALOPEX_CONFIG: this.#config,
@@ -100,7 +113,6 @@ export class Nodes {
       port: server.port,
       user: 'postgres',
       database: 'postgres',
-      ssl: { rejectUnauthorized: false },
       connectionTimeoutMillis: 5000,
       query_timeout: 20_000,
     })

@@ -11,6 +11,7 @@
  * A suite lies in the corpus (corpus.ts), or where --from FOLDER says. Writes passing/ and SCORES.md. With --show, prints each
  * block that failed beside what was expected. Ends with 1 when a block that passed before does not pass now.
  */
+
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -22,6 +23,7 @@ import { cut, expectedBlocks, type Grade, grade, marked, printedBlocks, type Scr
 import { inCorpus, readStatements } from './corpus.ts'
 import { replay } from './etcd-raft.ts'
 import { isolationTester, runSpec, specNames } from './isolation.ts'
+import { regressEnv, regressNames } from './schedule.ts'
 import { count, type FileScore, keepScores } from './scores.ts'
 import { parseRecords, runRecords } from './sqllogictest.ts'
 
@@ -94,24 +96,10 @@ function gradeBlocks(
 const chosen = (names: readonly string[], ask: Ask): string[] =>
   names.filter((name) => ask.files.length === 0 || ask.files.includes(name))
 
-/** As pg_regress sets it. */
-const regressEnv = (corpus: string) => ({
-  PGTZ: 'PST8PDT',
-  PGDATESTYLE: 'Postgres, MDY',
-  PGOPTIONS: '-c intervalstyle=postgres_verbose',
-  PG_ABS_SRCDIR: corpus,
-  PG_ABS_BUILDDIR: corpus,
-  PG_LIBDIR: '/nowhere',
-  PG_DLSUFFIX: '.so',
-})
-
 /** Each file in a database of its own, after test_setup; PostgreSQL runs it twice, and what differs is not scored. */
 async function regress(ask: Ask): Promise<FileScore[]> {
   const corpus = corpusFolder('postgres-regress', ask)
-  const names = readFileSync(join(corpus, 'parallel_schedule'), 'utf8')
-    .split('\n')
-    .filter((line) => line.startsWith('test:'))
-    .flatMap((line) => line.slice(5).trim().split(/\s+/))
+  const names = regressNames(corpus)
   const setUp = cut(readFileSync(join(corpus, 'sql', 'test_setup.sql'), 'utf8'))
   const env = regressEnv(corpus)
   const run = async (server: TestServer, blocks: readonly ScriptBlock[]): Promise<Map<number, string>> => {

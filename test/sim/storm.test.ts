@@ -24,7 +24,7 @@ test('the same seed gives the same storm', async () => {
   expect(await storm(7)).toEqual(await storm(7))
 })
 
-test.each<Mistake>(['a disk that forgets what it has synced', 'reads that nobody confirms'])(
+test.each<Mistake>(['a disk that forgets what it has synced', 'reads that nobody confirms', 'a vote that is not kept'])(
   'a storm finds %s',
   async (mistake) => {
     for (let seed = 1; seed <= 2000; seed++) {

@@ -1,12 +1,14 @@
 /**
  * Three nodes with the product's log, ranges and transactions in a storm: messages are lost, doubled and late, networks are cut one
- * way, disks are slow, nodes stand still or lose power with all that was not synced, and clocks jump. Meanwhile clients write and
+ * way, disks are slow, nodes stand still or lose power with all that was not synced, clocks jump, and voters change. Meanwhile clients write and
  * read registers on whoever says that it leads, and what they saw must be linearizable. Then everything heals: the nodes must
  * serve within seconds, and have the same in the end.
  */
+
 import { EntryStore } from '../../replication/log/entry-store.ts'
 import { Group, type GroupMessage } from '../../replication/log/group.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
+import { NO_DATA } from '../../replication/raft/message.ts'
 import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import { VERSION } from '../../replication/transport/version.ts'
 import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory.ts'
@@ -20,7 +22,10 @@ import { findWrongKey, type Operation } from '../check/linearizable.ts'
 import { World } from './world.ts'
 
 /** Mistakes that a storm has to find, or it would find nothing. */
-export type Mistake = 'a disk that forgets what it has synced' | 'reads that nobody confirms'
+export type Mistake =
+  | 'a disk that forgets what it has synced'
+  | 'reads that nobody confirms'
+  | 'a vote that is not kept'
 
 export interface Course {
   readonly events: number
@@ -54,6 +59,8 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
   let cut: (from: NodeId, to: NodeId) => boolean = () => false
   let failure: string | undefined
   const seen: Seen[] = []
+  /** For whom a node has voted, by node and term. */
+  const votes = new Map<string, NodeId>()
 
   const clock: Clock = {
     now: world.wall,
@@ -72,6 +79,7 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
     const { id, engine } = node
     const machine = openMachine(engine, 'range/1', () => {})
     const store = EntryStore.open(engine, machine.appliedIndex())!
+    if (mistake === 'a vote that is not kept') Object.assign(store.state, { votedFor: undefined })
     node.isUp = true
     node.kv = undefined
     const group = new Group(
@@ -98,6 +106,7 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
   }
 
   function send(from: Node, message: GroupMessage): void {
+    if (from.isUp && message.kind === 'vote-answer' && message.isGranted && !message.isTrial) voted(from, message)
     if (!from.isUp || cut(from.id, message.to) || (isStormy && chance.percent(2))) return
     // As bytes, as over a wire.
     const bytes = Buffer.concat(encodeFrame(message)).subarray(4)
@@ -112,11 +121,18 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
     }
   }
 
+  /** Power is likely to fail just then, briefly: chance alone would seldom find that moment. */
+  function voted(node: Node, { term, to }: GroupMessage): void {
+    const ballot = `node ${node.id} in term ${term}`
+    if ((votes.get(ballot) ?? to) !== to) failure = `${ballot} has voted twice`
+    votes.set(ballot, to)
+    if (isStormy && chance.percent(30)) world.after(0, () => node.isUp && crash(node, 0), node.id)
+  }
+
   /** Power fails: only what an fsync covered is left. */
-  function crash(node: Node): void {
+  function crash(node: Node, down = chance.below(3000)): void {
     node.isUp = false
     node.group.close()
-    const down = chance.below(3000)
     node.engine = node.engine.crash()
     if (mistake === 'a disk that forgets what it has synced') forget(node.engine)
     world.after(down, () => start(node), node.id)
@@ -141,6 +157,20 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
       },
       () => world.setClock(node.id, chance.below(20_000) - 10_000),
       () => node.group.transfer(chance.pick(nodes).id),
+      // Two stand for election at once.
+      () => {
+        const others = nodes.filter((other) => other !== node && other.isUp)
+        for (const { id, group } of others) world.after(0, () => group.lost(node.id), id)
+        if (node.isUp) crash(node, 0)
+        for (const { id, group } of others) world.after(1, () => group.campaign(), id)
+      },
+      // A voter loses its vote, or gets it back.
+      () => {
+        const { id } = chance.pick(nodes)
+        const kind = node.group.members.voters.has(id) ? 'learner' : 'voter'
+        if (node.group.role === 'leader')
+          node.group.changeMembers({ steps: [{ kind, node: id }], transition: 'auto' }, NO_DATA)
+      },
     ]
     chance.pick(faults)()
     world.after(
@@ -175,6 +205,7 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
     const called = world.now
     const { group } = node
     await reach(node)
+    if (group.logRole.kind !== 'leader') return
     const kv = await kvOf(node)
     if (chance.percent(50)) {
       const written = ++value
@@ -233,7 +264,7 @@ export async function storm(seed: number, mistake?: Mistake): Promise<Course> {
   for (const { id } of nodes) world.standStill(id, 0)
   let healed: boolean | undefined
   const tryAgain = (): void => {
-    const leader = nodes.find(({ group, isUp }) => isUp && group.role === 'leader')
+    const leader = nodes.find(({ group }) => group.logRole.kind === 'leader')
     const again = () => {
       world.after(100, tryAgain, 0)
     }

@@ -37,6 +37,8 @@ export interface StartOptions {
   readonly folder?: string
   readonly env?: Readonly<Record<string, string>>
   readonly args?: readonly string[]
+  /** A command that becomes Alopex's, such as nsenter. */
+  readonly launcher?: readonly string[]
 }
 
 /** These end what hangs; a busy machine takes its time. */
@@ -203,7 +205,8 @@ class Alopex extends Child {
 
   async #launch(): Promise<void> {
     const args = [SERVER, '--port', String(this.port), '--data', this.folder, ...(this.options.args ?? [])]
-    const child = this.launch(process.execPath, args)
+    const [program, ...words] = [...(this.options.launcher ?? []), process.execPath, ...args]
+    const child = this.launch(program!, words)
     return await new Promise((resolve, reject) => {
       const fail = (why: string) => reject(new Error(`alopex-server ${why}: ${this.said}`))
       const timer = setTimeout(() => fail('was not ready in time'), READY_MS_MAX)
