@@ -15,7 +15,6 @@ import { CLUSTER, contactsBytes, EntryStore } from '../../replication/log/entry-
 import { Group, type GroupMessage } from '../../replication/log/group.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
-import type { Timing } from '../../replication/raft/timing.ts'
 import { type Credentials, memberCredentials } from '../../replication/transport/certificate.ts'
 import { Mesh } from '../../replication/transport/mesh.ts'
 import { VERSION } from '../../replication/transport/version.ts'
@@ -42,17 +41,16 @@ import { openLocalLog } from '../../storage/range/local-log.ts'
 import type { OpenLog } from '../../storage/range/log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { ConfigError } from '../config.ts'
-import type { TlsFiles } from '../listener.ts'
-import type { Log } from '../log.ts'
 import { memoryLeft } from '../memory.ts'
 import { PASSING } from '../writing.ts'
 import { addressOf, type Contact, contactBytes } from './contact.ts'
-import { type Address, ASIDE, copyAnew } from './copy.ts'
+import { ASIDE, copyAnew } from './copy.ts'
 import { Entrance } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 import { Lines } from './lines.ts'
 import { lostChanges, reportLost, unreported } from './lost.ts'
 import { LOOK_MS, Membership } from './membership.ts'
+import type { NodeOptions } from './options.ts'
 import { agreementBytes, awaitedBy, FIRST_AGREEMENT, policyInForce, runsAhead } from './policy.ts'
 import { type NodeMessage, Promotions } from './promotion.ts'
 import { ReplicaReaders, untilUnread } from './readers.ts'
@@ -66,39 +64,6 @@ const COPY_TRIES = 30
 const FAREWELL_MS = 200
 /** With less room, a node whose disk was full would fail again at once. */
 const ROOM_BYTES = 16 << 20
-
-export interface NodeOptions {
-  readonly folder: string
-  readonly name: string
-  /** Where clients connect: host:port. */
-  readonly address: string
-  /** Where it listens for nodes of other machines, and where they reach it; undefined: all are on this machine. */
-  readonly network: { readonly listen: string; readonly host: string } | undefined
-  /** undefined: any free one, and then always that. */
-  readonly clusterPort: number | undefined
-  /** Lets a new replica in. */
-  readonly token: string | undefined
-  /** With an authority's certificate, a node needs no token. */
-  readonly keys: TlsFiles | undefined
-  /** Whom a new replica asks; undefined: this node begins a cluster. */
-  readonly primary: Address | undefined
-  /** A new replica is one for reads alone. */
-  readonly isForReads: boolean
-  /** A new replica votes, and has no rows. */
-  readonly isWitness: boolean
-  /** What a new cluster begins with. */
-  readonly replication: ReplicationPolicy | undefined
-  readonly timing: Timing | undefined
-  readonly log: Log
-  /** Default: this node's. */
-  openEngine(folder?: string): Engine
-  openDatabase(kv: Kv, cluster: Cluster): Promise<EmbeddedDatabase>
-  /** What clients see. */
-  readonly switchboard: Switchboard
-  syncTimeoutMs(): number
-  aloneTimeoutMs(): number
-  replicaReadMs(): number
-}
 
 /** A server on its own. */
 export interface Running {

@@ -7,7 +7,8 @@ import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
 import { copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
 import { type Identity, readIdentity } from './identity.ts'
-import { Node, type NodeOptions, type Running } from './node.ts'
+import { Node, type Running } from './node.ts'
+import type { NodeOptions } from './options.ts'
 
 export function isClusterFolder(folder: string): boolean {
   const identity = readIdentity(folder)

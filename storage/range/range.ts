@@ -210,7 +210,7 @@ export class Range {
    */
   commit(commit: Commit, done: (error: KvError | undefined, at: Timestamp) => void): void {
     const { writes } = commit
-    if (writes === undefined || writes.bytes < INGEST_BYTES || this.#openLog().takesLoads?.() !== true) {
+    if (writes === undefined || !isLarge(writes) || this.#openLog().takesLoads?.() !== true) {
       this.#commit(commit, done, undefined)
       return
     }
@@ -255,7 +255,7 @@ export class Range {
     const batch = this.#batch
     batch.clear()
     commit.addTo?.(batch)
-    const isLoad = writes !== undefined && (writes.bytes >= INGEST_BYTES || writes.count >= INGEST_WRITES)
+    const isLoad = writes !== undefined && isLarge(writes)
     // Some are written though one before them was refused, which may have had the clock's mark.
     const isApart = commit.makesRoom === true || isLoad
     if (isApart || at >= this.#clockHigh || this.#nextId >= this.#idsHigh) this.#raiseClock(batch, at)
@@ -451,6 +451,8 @@ export class Range {
     if (at > this.#visible) this.#visible = at
   }
 }
+
+const isLarge = (writes: WriteBuffer): boolean => writes.bytes >= INGEST_BYTES || writes.count >= INGEST_WRITES
 
 function doubles(...numbers: readonly number[]): Buffer {
   const value = Buffer.alloc(numbers.length * 8)

@@ -1,0 +1,43 @@
+/** What a node is started with, and what it needs of the server around it. */
+import type { Timing } from '../../replication/raft/timing.ts'
+import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
+import type { Cluster, ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type { Engine } from '../../storage/engine/engine.ts'
+import type { Kv } from '../../storage/kv/kv.ts'
+import type { TlsFiles } from '../listener.ts'
+import type { Log } from '../log.ts'
+import type { Address } from './copy.ts'
+import type { Switchboard } from './switchboard.ts'
+
+export interface NodeOptions {
+  readonly folder: string
+  readonly name: string
+  /** Where clients connect: host:port. */
+  readonly address: string
+  /** Where it listens for nodes of other machines, and where they reach it; undefined: all are on this machine. */
+  readonly network: { readonly listen: string; readonly host: string } | undefined
+  /** undefined: any free one, and then always that. */
+  readonly clusterPort: number | undefined
+  /** Lets a new replica in. */
+  readonly token: string | undefined
+  /** With an authority's certificate, a node needs no token. */
+  readonly keys: TlsFiles | undefined
+  /** Whom a new replica asks; undefined: this node begins a cluster. */
+  readonly primary: Address | undefined
+  /** A new replica is one for reads alone. */
+  readonly isForReads: boolean
+  /** A new replica votes, and has no rows. */
+  readonly isWitness: boolean
+  /** What a new cluster begins with. */
+  readonly replication: ReplicationPolicy | undefined
+  readonly timing: Timing | undefined
+  readonly log: Log
+  /** Default: this node's. */
+  openEngine(folder?: string): Engine
+  openDatabase(kv: Kv, cluster: Cluster): Promise<EmbeddedDatabase>
+  /** What clients see. */
+  readonly switchboard: Switchboard
+  syncTimeoutMs(): number
+  aloneTimeoutMs(): number
+  replicaReadMs(): number
+}
