@@ -34,6 +34,8 @@ const STOP_MS = 25_000
 
 /** What is behind the socket. */
 export interface Topology {
+  /** Writes out what only the store's log holds, so that the next start has nothing to replay. */
+  readonly flush?: () => Promise<void>
   readonly database: Database
   /** For clients, where the user has given no certificate. */
   readonly tls?: TlsFiles | undefined

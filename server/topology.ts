@@ -153,6 +153,7 @@ async function openSingleNode(config: Config, log: Log, configuration: ServerCon
       get tls() {
         return tls
       },
+      flush: () => (node === undefined ? engine.flush() : Promise.resolve()),
       async close(graceMs) {
         await Promise.allSettled([founding])
         if (node !== undefined) return node.close(graceMs)

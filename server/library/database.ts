@@ -7,46 +7,64 @@
  *     const near = await db.query('SELECT id FROM docs ORDER BY vec <=> $1 LIMIT 5', [[0.1, 0.2, 0.3]])
  *     await db.close()
  */
+import { setMaxListeners } from 'node:events'
 import type pg from 'pg'
 import { Config } from './config.ts'
 import { live } from './live.ts'
 import { Place } from './place.ts'
-import { openPool } from './pool.ts'
+import { Pool } from './pool.ts'
 import { type Row, Runner, type Values } from './runner.ts'
 import { inTransaction, type Transaction, type TransactionOptions } from './transaction.ts'
+
+const GRACE_MS = 10_000
 
 export class Database extends Runner {
   /** A pool as node-postgres has it: for drizzle, kysely, knex and whatever else takes one. */
   readonly pool: pg.Pool
   readonly #place: Place
+  readonly #ending = new AbortController()
   #closing: Promise<void> | undefined
 
-  private constructor(pool: pg.Pool, place: Place) {
+  private constructor(pool: Pool, place: Place) {
     super(pool)
     this.pool = pool
     this.#place = place
+    setMaxListeners(0, this.#ending.signal)
   }
 
   static async open(where: string | Config = Config.default()): Promise<Database> {
     const { options } = typeof where === 'string' ? Config.default().path(where) : where
     const place = new Place(options)
     await place.find()
-    return new Database(openPool(place, options), place)
+    return new Database(new Pool(place, options), place)
   }
 
   /** Commits when `work` resolves and rolls back when it does not. */
   async transaction<T>(work: (transaction: Transaction) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
-    return await inTransaction(this.pool, work, options)
+    return await inTransaction(this.pool as Pool, work, options)
   }
 
   /** The rows, and again after each commit that may have changed them. */
   live<R = Row>(text: string, values?: Values): AsyncGenerator<R[], void> {
-    return live<R>(this.pool, text, values)
+    return live<R>(this.pool, this.#ending.signal, text, values)
   }
 
-  /** Waits for what runs, ten seconds at most. */
+  /** Ends live queries and waits for what runs, ten seconds at most. */
   close(): Promise<void> {
-    this.#closing ??= this.pool.end().then(() => this.#place.close())
+    this.#closing ??= this.#close()
     return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    const end = Date.now() + GRACE_MS
+    this.#ending.abort()
+    let timer: NodeJS.Timeout | undefined
+    const overdue = new Promise((resolve) => {
+      timer = setTimeout(resolve, GRACE_MS)
+    })
+    // A query builder may have ended the pool already.
+    if (!this.pool.ending) await Promise.race([this.pool.end(), overdue])
+    clearTimeout(timer)
+    await this.#place.close(Math.max(0, end - Date.now()))
   }
 }

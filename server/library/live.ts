@@ -11,9 +11,13 @@ import type { Row, Values } from './runner.ts'
 const CHANNEL = 'alopex_follow'
 const NAME = 'live'
 
-/** Holds a session until the program leaves the loop. */
-export async function* live<R = Row>(pool: pg.Pool, text: string, values: Values = []): AsyncGenerator<R[], void> {
-  const given = await withVectors(pool, text, values)
+/** Holds a session until the program leaves the loop, or `closing` ends it. */
+export async function* live<R = Row>(
+  pool: pg.Pool,
+  closing: AbortSignal,
+  text: string,
+  values: Values = [],
+): AsyncGenerator<R[], void> {
   const client = await pool.connect()
   let changed: () => void = () => {}
   let fail: (error: Error) => void = () => {}
@@ -23,9 +27,21 @@ export async function* live<R = Row>(pool: pg.Pool, text: string, values: Values
   const onEnd = (error: Error): void => fail(error)
   client.on('notification', onNotice)
   client.on('error', onEnd)
+  // Nothing else may keep the program running, and another process may yet commit.
+  const awake = setInterval(() => {}, 2 ** 30).unref()
+  let isReleased = false
+  const release = (): void => {
+    // What was followed and prepared ends with the session.
+    if (!isReleased) client.release(true)
+    isReleased = true
+    clearInterval(awake)
+    changed()
+  }
+  closing.addEventListener('abort', release)
   try {
+    const given = await withVectors(client, text, values)
     await Question.ask(client, text, NAME)
-    for (;;) {
+    while (!closing.aborted) {
       const change = new Promise<void>((resolve, reject) => {
         changed = resolve
         fail = reject
@@ -34,12 +50,17 @@ export async function* live<R = Row>(pool: pg.Pool, text: string, values: Values
       change.catch(() => {})
       await client.query('SELECT alopex_follow($1)', [NAME])
       yield (await client.query({ name: NAME, text, values: given })).rows as R[]
+      awake.ref()
       await change
+      awake.unref()
     }
+  } catch (error) {
+    // Closing cuts off the query that was running.
+    if (!closing.aborted) throw error
   } finally {
     client.off('notification', onNotice)
     client.off('error', onEnd)
-    // What was followed and prepared ends with the session.
-    client.release(true)
+    closing.removeEventListener('abort', release)
+    release()
   }
 }

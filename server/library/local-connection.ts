@@ -8,6 +8,7 @@
  * What was asked is done behind the caller's back, in order; after an error everything up to the next sync is left out.
  */
 import { EventEmitter } from 'node:events'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Database, Field, Format, MaybePromise, Session, Sink } from '../../sql/session/session.ts'
 import { type Notice, SqlError, sqlError } from '../../sql/types/error.ts'
 import type { Row } from '../../sql/types/value.ts'
@@ -167,6 +168,36 @@ export class LocalConnection extends EventEmitter implements Sink {
   ref(): void {}
   unref(): void {}
 
+  get isIdle(): boolean {
+    return !this.#isBusy && this.#session !== undefined
+  }
+
+  /** Runs one statement and its sync past node-postgres, on an idle connection. Whatever is asked meanwhile waits. */
+  async call<Call extends Pick<Work, 'run'>>(call: Call): Promise<Call> {
+    const session = this.#session!
+    this.#isBusy = true
+    // Never on the caller's stack: that may be a listener in the middle of another statement.
+    await (++this.#done % STATEMENTS_PER_TURN === 0 ? nextTurn() : undefined)
+    try {
+      if (this.#session === undefined) throw sqlError('57P01', 'terminating connection due to administrator command')
+      try {
+        const running = call.run(session)
+        if (running !== undefined) await running
+      } catch (error) {
+        if (!(error instanceof SqlError)) session.fail()
+        throw error
+      } finally {
+        const committing = session.sync(this)
+        if (committing !== undefined) await committing
+      }
+      return call
+    } catch (error) {
+      throw reported(error, 'ERROR')
+    } finally {
+      this.#run()
+    }
+  }
+
   // -- work in its order -----------------------------------------------------------------------------------------
 
   #add(isBarrier: boolean, run: Work['run']): void {
@@ -276,7 +307,7 @@ export class LocalConnection extends EventEmitter implements Sink {
   copyDone(): void {}
 }
 
-function after<T>(value: MaybePromise<T>, then: (value: T) => MaybePromise<void>): MaybePromise<void> {
+export function after<T>(value: MaybePromise<T>, then: (value: T) => MaybePromise<void>): MaybePromise<void> {
   return value instanceof Promise ? value.then(then) : then(value)
 }
 

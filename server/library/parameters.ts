@@ -5,13 +5,16 @@
 import type pg from 'pg'
 import { halfvecType } from '../../sql/types/vector/halfvec-type.ts'
 import { vectorType } from '../../sql/types/vector/vector-type.ts'
-import type { Queryable, Values } from './runner.ts'
+import type { Values } from './runner.ts'
+
+type Queryable = Pick<pg.ClientBase, 'query'>
+export type Numbers = readonly number[] | Float32Array
 
 const DENSE: readonly number[] = [vectorType.oid, halfvecType.oid]
 const KEPT_MAX = 1000
 const known = new WeakMap<Queryable, Map<string, readonly number[]>>()
 
-const isNumbers = (value: unknown): value is readonly number[] | Float32Array =>
+export const isNumbers = (value: unknown): value is Numbers =>
   value instanceof Float32Array ||
   (Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'number'))
 
@@ -19,25 +22,20 @@ const isNumbers = (value: unknown): value is readonly number[] | Float32Array =>
 export async function withVectors(on: Queryable, text: string, values: Values): Promise<unknown[]> {
   if (!values.some(isNumbers)) return [...values]
   const types = await typesOf(on, text)
-  return values.map((value, i) => {
-    if (!isNumbers(value)) return value
-    return DENSE.includes(types[i] ?? 0) ? `[${value.join(',')}]` : Array.from(value)
-  })
+  return values.map((value, i) => (isNumbers(value) ? forType(value, types[i]) : value))
 }
+
+export const forType = (numbers: Numbers, type = 0): unknown =>
+  DENSE.includes(type) ? `[${numbers.join(',')}]` : Array.from(numbers)
 
 async function typesOf(on: Queryable, text: string): Promise<readonly number[]> {
   let types = known.get(on)
   if (types === undefined || types.size >= KEPT_MAX) known.set(on, (types = new Map()))
   const found = types.get(text)
   if (found !== undefined) return found
-  const client = 'totalCount' in on ? await (on as pg.Pool).connect() : undefined
-  try {
-    const asked = await Question.ask(client ?? on, text)
-    types.set(text, asked)
-    return asked
-  } finally {
-    client?.release()
-  }
+  const asked = await Question.ask(on, text)
+  types.set(text, asked)
+  return asked
 }
 
 interface Wire {

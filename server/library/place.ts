@@ -12,7 +12,6 @@ import { openStore } from './store.ts'
 /** How long another process may take to open the store, or to let it go. */
 const PATIENCE_MS = 30_000
 const VISIT_MS = 500
-const GRACE_MS = 10_000
 
 /** The store, or the folder of the socket of who has it. */
 export type Way = { readonly store: Topology } | { readonly socket: string }
@@ -51,9 +50,9 @@ export class Place {
     }
   }
 
-  async close(): Promise<void> {
+  async close(graceMs: number): Promise<void> {
     this.#isClosed = true
     await this.#looking?.catch(() => {})
-    await this.#store?.close(GRACE_MS)
+    await this.#store?.close(graceMs)
   }
 }

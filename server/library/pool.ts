@@ -1,45 +1,57 @@
-/** node-postgres' pool, whose clients find the store wherever it is open: each is a session of it. */
+/**
+ * node-postgres' pool over the store's sessions. Checking a session out and in costs more than a query by key, so the one that
+ * ran the last statement stays at hand until somebody else asks the pool.
+ */
 import pg from 'pg'
-import { DOOR_PORT } from '../visitors.ts'
+import { Client } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
-import { LocalConnection } from './local-connection.ts'
 import type { Place } from './place.ts'
-import { parsersFor } from './values.ts'
+import type { Outcome, Target, Values } from './runner.ts'
 
-type Connected = (error: Error | null, client?: pg.Client) => void
+type Connected = Parameters<pg.Pool['connect']>[0]
 
-export function openPool(place: Place, { user, database, sessions, vectors }: DatabaseOptions): pg.Pool {
-  // What the environment says of servers is not about this one.
-  const settings = {
-    user,
-    database,
-    host: 'localhost',
-    port: DOOR_PORT,
-    ssl: false,
-    password: '',
-    options: '',
-    types: parsersFor(vectors),
+export class Pool extends pg.Pool implements Target {
+  #atHand: Client | undefined
+
+  constructor(place: Place, options: DatabaseOptions) {
+    super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
+    // An idle session that was ended is replaced by another one.
+    this.on('error', () => {})
   }
-  class Client extends pg.Client {
-    constructor() {
-      super(settings as pg.ClientConfig)
-    }
-    override connect(): Promise<pg.Client>
-    override connect(callback: Connected): void
-    override connect(callback?: Connected): Promise<pg.Client> | undefined {
-      const connected = this.#find().then(() => super.connect())
-      if (callback === undefined) return connected.then(() => this)
-      connected.then(() => callback(null, this), callback)
-      return undefined
-    }
-    async #find(): Promise<void> {
-      const way = await place.find()
-      if ('store' in way) Object.assign(this, { connection: new LocalConnection(way.store.database) })
-      else Object.assign(this, { host: way.socket })
+
+  async run(name: string, text: string, values: Values): Promise<Outcome> {
+    let client = this.#atHand
+    if (client === undefined || client.hasEnded) client = await this.connect()
+    else this.#atHand = undefined
+    try {
+      const outcome = await client.run(name, text, values)
+      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending) this.#atHand = client
+      else client.release()
+      return outcome
+    } catch (error) {
+      // It may be left in a failed transaction.
+      client.release(true)
+      throw error
     }
   }
-  const pool = new pg.Pool({ Client: Client as never, max: sessions, idleTimeoutMillis: 0 })
-  // An idle session that was ended is replaced by another one.
-  pool.on('error', () => {})
-  return pool
+
+  override connect(): Promise<Client>
+  override connect(callback: Connected): void
+  override connect(callback?: Connected): unknown {
+    this.#putBack()
+    return super.connect(callback!)
+  }
+
+  override end(): Promise<void>
+  override end(callback: () => void): void
+  override end(callback?: () => void): unknown {
+    this.#putBack()
+    return super.end(callback!)
+  }
+
+  #putBack(): void {
+    const client = this.#atHand
+    this.#atHand = undefined
+    client?.release()
+  }
 }

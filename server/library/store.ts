@@ -26,12 +26,15 @@ export async function openStore({ path, settings }: DatabaseOptions): Promise<To
   const said = [...settings].flatMap(([name, value]) => ['-c', `${name}=${value}`])
   const args = ['--data', path, '--config', devNull, '--log-level', LOG_LEVEL, ...said]
   const config = readConfig(args, {}, '') as Config
-  const { database, close } = await openTopology(config, log, new ServerConfiguration(config, log))
+  const { database, flush, close } = await openTopology(config, log, new ServerConfiguration(config, log))
   const visitors = receiveVisitors(resolve(path), database, log)
   return {
     database,
     async close(graceMs) {
       await visitors.close()
+      await flush?.().catch((error: Error) => log.error(`the next start will replay the log: ${error.message}`))
+      // Background work that is cut off would be logged as FATAL. A failure to close is thrown.
+      log.level = 'silent'
       await close(graceMs)
     },
   }

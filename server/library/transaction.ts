@@ -3,7 +3,9 @@
  * another is a savepoint.
  */
 import type pg from 'pg'
-import { Runner } from './runner.ts'
+import { sqlError } from '../../sql/types/error.ts'
+import { reported } from './reported.ts'
+import { Runner, type Target } from './runner.ts'
 
 export interface TransactionOptions {
   readonly isolation?: 'read committed' | 'repeatable read' | 'serializable'
@@ -12,9 +14,13 @@ export interface TransactionOptions {
   readonly retries?: number
 }
 
+interface Pool {
+  connect(): Promise<pg.PoolClient & Target>
+}
+
 export class Transaction extends Runner {
   readonly #depth: number
-  constructor(on: pg.ClientBase, depth = 1) {
+  constructor(on: Target, depth = 1) {
     super(on)
     this.#depth = depth
   }
@@ -22,7 +28,7 @@ export class Transaction extends Runner {
     const savepoint = `savepoint_${this.#depth}`
     await this.execute(`SAVEPOINT ${savepoint}`)
     try {
-      const result = await work(new Transaction(this.on as pg.ClientBase, this.#depth + 1))
+      const result = await work(new Transaction(this.on, this.#depth + 1))
       await this.execute(`RELEASE ${savepoint}`)
       return result
     } catch (error) {
@@ -36,7 +42,7 @@ const ISOLATIONS = ['read committed', 'repeatable read', 'serializable']
 const MET_ANOTHER = ['40001', '40P01']
 
 export async function inTransaction<T>(
-  pool: pg.Pool,
+  pool: Pool,
   work: (transaction: Transaction) => Promise<T>,
   { isolation, readOnly, retries = 0 }: TransactionOptions,
 ): Promise<T> {
@@ -52,13 +58,20 @@ export async function inTransaction<T>(
   }
 }
 
-async function once<T>(pool: pg.Pool, begin: string, work: (transaction: Transaction) => Promise<T>): Promise<T> {
+/** The function caught a statement's error and resolved: it must not look as if its work had been kept. */
+function rolledBack(): Error {
+  const hint = 'To go on after an error, run the statement inside tx.transaction().'
+  return reported(sqlError('25P02', 'the transaction was rolled back because a statement failed', { hint }), 'ERROR')
+}
+
+async function once<T>(pool: Pool, begin: string, work: (transaction: Transaction) => Promise<T>): Promise<T> {
   const client = await pool.connect()
   let isBroken = false
   try {
     await client.query(begin)
     const result = await work(new Transaction(client))
-    await client.query('COMMIT')
+    const { command } = await client.query('COMMIT')
+    if (command === 'ROLLBACK') throw rolledBack()
     return result
   } catch (error) {
     await client.query('ROLLBACK').catch(() => {

@@ -228,3 +228,49 @@ test('drizzle, kysely and knex work over its pool', async () => {
     code: '23505',
   })
 })
+
+test('a transaction whose error was caught does not pass for committed', async () => {
+  const db = await open()
+  await db.execute('CREATE TABLE t (id int PRIMARY KEY)')
+  const work = db.transaction(async (tx) => {
+    await tx.execute('INSERT INTO t VALUES ($1)', [1])
+    await expect(tx.execute('INSERT INTO t VALUES ($1)', [1])).rejects.toMatchObject({ code: '23505' })
+  })
+  await expect(work).rejects.toMatchObject({ code: '25P02' })
+  expect(await db.query('TABLE t')).toEqual([])
+})
+
+test('closing ends live queries', async () => {
+  const db = await open()
+  const live = db.live('SELECT 1 AS one')
+  expect((await live.next()).value).toEqual([{ one: 1 }])
+  const next = live.next()
+  await db.close()
+  expect((await next).done).toBe(true)
+})
+
+test('statements answer as the pool does, and share a single session with it', async () => {
+  const db = await open(Config.default().path(':memory:').sessions(1))
+  const text = 'SELECT $1::bytea AS a, $2::int[] AS b, $3::jsonb AS "__proto__", $4::timestamptz AS c, $5::text AS d'
+  const values = [Buffer.from([0, 255]), [1, 2], { key: 1 }, new Date(5), undefined]
+  const [own, pooled] = await Promise.all([db.query(text, values), db.pool.query(text, values)])
+  expect(Object.entries(own[0]!)).toEqual(Object.entries(pooled.rows[0]))
+  expect(await db.prepare('SHOW work_mem').query()).toEqual((await db.pool.query('SHOW work_mem')).rows)
+  await db.execute('CREATE TABLE t (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)')
+  await expect(db.execute('INSERT INTO t VALUES ($1), ($1)', [1])).rejects.toMatchObject({ code: '23505' })
+  await expect(db.query('SELECT $1::vector', [[Number.NaN]])).rejects.toThrow('NaN not allowed in vector')
+})
+
+test('a session that is ended fails its own work only', async () => {
+  const db = await open()
+  const work = db.transaction(async (tx) => {
+    const [row] = await tx.query('SELECT pg_backend_pid() AS pid')
+    await db.query('SELECT pg_terminate_backend($1, 60000)', [row!.pid])
+    await tx.query('SELECT $1::int', [1])
+  })
+  await expect(work).rejects.toThrow(/connection/i)
+  await expect(db.query('SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep($1)', [60])).rejects.toMatchObject({
+    code: '57P01',
+  })
+  expect(await db.query('SELECT $1::int AS n', [1])).toEqual([{ n: 1 }])
+})

@@ -1,0 +1,64 @@
+/** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
+import pg from 'pg'
+import { DOOR_PORT } from '../visitors.ts'
+import type { DatabaseOptions } from './config.ts'
+import { DirectCall } from './direct.ts'
+import { LocalConnection } from './local-connection.ts'
+import { withVectors } from './parameters.ts'
+import type { Place } from './place.ts'
+import type { Outcome, Target, Values } from './runner.ts'
+import { parsersFor } from './values.ts'
+
+type Connected = (error: Error | null, client?: pg.Client) => void
+
+export class Client extends pg.Client implements Target {
+  /** Set by the pool. */
+  declare release: (isBroken?: boolean) => void
+  /** Set by node-postgres: it has no query under way. */
+  declare readyForQuery: boolean
+  hasEnded = false
+  readonly #place: Place
+  #local: LocalConnection | undefined
+
+  constructor(place: Place, { user, database, vectors }: DatabaseOptions) {
+    // What the environment says of servers is not about this one.
+    const server = { host: 'localhost', port: DOOR_PORT, ssl: false, password: '', options: '' }
+    super({ ...server, user, database, types: parsersFor(vectors) })
+    this.#place = place
+    // The error itself reaches the program through its running or next query.
+    this.on('error', () => {
+      this.hasEnded = true
+    })
+  }
+
+  override connect(): Promise<pg.Client>
+  override connect(callback: Connected): void
+  override connect(callback?: Connected): Promise<pg.Client> | undefined {
+    const connected = this.#find().then(() => super.connect())
+    if (callback === undefined) return connected.then(() => this)
+    connected.then(() => callback(null, this), callback)
+    return undefined
+  }
+
+  async #find(): Promise<void> {
+    const way = await this.#place.find()
+    if ('store' in way) {
+      this.#local = new LocalConnection(way.store.database)
+      Object.assign(this, { connection: this.#local })
+    } else this.host = way.socket
+  }
+
+  run(name: string, text: string, values: Values): Promise<Outcome> {
+    const local = this.#local
+    const mayBeSeveral = name === '' && values.length === 0
+    if (mayBeSeveral || local?.isIdle !== true || !this.readyForQuery) return this.#queued(name, text, values)
+    return local.call(new DirectCall(this, local, name, text, values))
+  }
+
+  async #queued(name: string, text: string, values: Values): Promise<Outcome> {
+    const given = values.length === 0 ? [] : await withVectors(this, text, values)
+    const result: pg.QueryResult | pg.QueryResult[] = await this.query({ name, text, values: given })
+    // Several statements in one text have as many results.
+    return Array.isArray(result) ? result.at(-1)! : result
+  }
+}

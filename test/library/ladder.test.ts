@@ -1,0 +1,68 @@
+/** One store climbs from a program to a server to a primary with a replica, and comes back; each rung adds a row and loses none. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, onTestFinished, test } from 'vitest'
+import { Config, Database } from '../../server/library/alopex.ts'
+import { ask, following, LIMIT_MS, untilAnswer } from '../support/cluster.ts'
+import { startAlopex } from '../support/server.ts'
+
+const CLI = join(import.meta.dirname, '../../cluster-cli/bin/alopex-cli.js')
+const CHECKSUM = "SELECT count(*)::int, md5(string_agg(docs::text, ',' ORDER BY id)) FROM docs"
+const ADD = "INSERT INTO docs (body, vec) VALUES ('added', '[0,0,0]')"
+const cli = (...args: string[]) => promisify(execFile)(process.execPath, [CLI, ...args])
+
+async function embedded(folder: string, text: string): Promise<unknown[]> {
+  const db = await Database.open(Config.default().path(folder).database('postgres'))
+  try {
+    return (await db.query(text)).map(Object.values)
+  } finally {
+    await db.close()
+  }
+}
+
+test('embedded, server, replicated, and embedded again', { timeout: LIMIT_MS }, async () => {
+  const home = mkdtempSync(join(tmpdir(), 'alopex-ladder-'))
+  onTestFinished(() => rmSync(home, { recursive: true, force: true }))
+  const start = async (name: string, ...args: string[]) => {
+    const started = await startAlopex({ folder: join(home, name), args })
+    onTestFinished(() => started.dispose(), LIMIT_MS)
+    return started
+  }
+  const written = await embedded(
+    join(home, 'data'),
+    `CREATE TABLE docs (id serial PRIMARY KEY, body text, price numeric(9,2), about jsonb, vec vector(3));
+    INSERT INTO docs (body, price, about, vec)
+      SELECT 'ü' || g, g / 7.0, jsonb_build_object('n', g), ARRAY[g, g / 3.0, 1]::vector FROM generate_series(1, 1000) g;
+    CREATE INDEX ON docs USING hnsw (vec vector_l2_ops); ${CHECKSUM}`,
+  )
+
+  const server = await start('data')
+  expect(await ask(server, CHECKSUM)).toEqual(written)
+  await ask(server, ADD)
+  const served = await ask(server, CHECKSUM)
+  await server.stop()
+
+  const primary = await start('data', '--mode', 'primary')
+  const replica = await start('replica', '--mode', 'replica', ...following(primary))
+  expect(await ask(primary, CHECKSUM)).toEqual(served)
+  await ask(primary, ADD)
+  const replicated = await ask(primary, CHECKSUM)
+  expect(replicated).toEqual([[1002, expect.any(String)]])
+  await untilAnswer(replica, CHECKSUM, replicated)
+
+  const reaching = ({ host, port }: typeof server) => ['-h', host, '-p', `${port}`, '-U', 'postgres', '-d', 'postgres']
+  await cli('backup', join(home, 'backups'), ...reaching(primary))
+  await cli('export', '--to', join(home, 'docs.parquet'), ...reaching(replica))
+  await replica.stop()
+  await primary.stop()
+  await cli('restore', '--from', join(home, 'backups'), '--to', join(home, 'restored'))
+  await cli('import', join(home, 'docs.parquet'), '--to', join(home, 'imported'), '-d', 'postgres')
+  for (const name of ['restored', 'imported']) {
+    expect(await embedded(join(home, name), CHECKSUM)).toEqual(replicated)
+    const nearest = `${ADD}; SELECT body FROM docs ORDER BY vec <-> '[0,0,0]' LIMIT 4`
+    expect((await embedded(join(home, name), nearest)).flat()).toEqual(['added', 'added', 'added', 'ü1'])
+  }
+})
