@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DuckDBInstance, type JS } from '@duckdb/node-api'
+import { Type, tableFromIPC } from '@uwdata/flechette'
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
 
@@ -132,5 +133,33 @@ test('a file that does not fit says what is wrong with it', async () => {
   await expect(copy('t')).rejects.toMatchObject({ code: '22P04' })
   await expect(db.execute(`COPY t TO '${file}' (FORMAT parquet, DELIMITER ';')`)).rejects.toMatchObject({
     code: '42601',
+  })
+})
+
+test('vectors are marked as fixed-size lists for Arrow, unless one is NULL', async () => {
+  const db = await open()
+  const file = temporaryFile()
+  const others = TYPES.map(([type, , value], i) => `(${value})::${type} AS c${i}`).join(', ')
+  await db.execute(
+    `COPY (SELECT '[1,2]'::vector(2) AS whole, NULL::vector(2) AS gaps, ${others}) TO '${file}' (FORMAT parquet)`,
+  )
+  const [mark] = await duck(
+    `SELECT value::text AS value FROM parquet_kv_metadata('${file}') WHERE key = 'ARROW:schema'`,
+  )
+  const { fields } = tableFromIPC(Uint8Array.from(Buffer.from(mark!.value as string, 'base64'))).schema
+  expect(fields).toHaveLength(2 + TYPES.length)
+  expect(fields.slice(0, 2)).toMatchObject([
+    { name: 'whole', type: { typeId: Type.FixedSizeList, stride: 2 } },
+    { name: 'gaps', type: { typeId: Type.List } },
+  ])
+})
+
+test.each(['NULL', "'NaN'"])('a list with %s in it is no vector', async (element) => {
+  const db = await open()
+  const file = temporaryFile()
+  await duck(`COPY (SELECT [1, ${element}::float] AS v) TO '${file}'`)
+  await db.execute('CREATE TABLE t (v vector(2))')
+  await expect(db.execute(`COPY t FROM '${file}' (FORMAT parquet)`)).rejects.toMatchObject({
+    where: 'COPY t, line 1, column v',
   })
 })

@@ -34,10 +34,11 @@ export interface Form {
 /** Thrown for a value that its column's form has no place for. */
 export class Unfit extends Error {}
 
+const EPOCH = BigInt(EPOCH_MICROS)
 const micros = (value: Int64): bigint => {
   if (value === Infinity) return INFINITE_MICROS
   if (value === -Infinity) return -INFINITE_MICROS
-  return BigInt(value) + BigInt(EPOCH_MICROS)
+  return BigInt(value) + EPOCH
 }
 const days = (value: number): number => {
   if (value === Infinity) return INFINITE_DAYS

@@ -27,8 +27,11 @@ const as = <T>(type: Oid, value: (raw: T) => Value, typmod = -1): Natural => ({
 })
 
 const MICROS_EACH = { MILLIS: 1000n, MICROS: 1n, NANOS: 1n } as const
-const int64 = (value: bigint): Int64 =>
-  value >= BigInt(Number.MIN_SAFE_INTEGER) && value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : value
+const EPOCH = BigInt(EPOCH_MICROS)
+function int64(value: bigint): Int64 {
+  const number = Number(value)
+  return Number.isSafeInteger(number) ? number : value
+}
 
 const instant =
   (unit: keyof typeof MICROS_EACH) =>
@@ -36,7 +39,7 @@ const instant =
     if (raw === INFINITE_MICROS) return Infinity
     if (raw === -INFINITE_MICROS) return -Infinity
     const micros = unit === 'NANOS' ? raw / 1000n : raw * MICROS_EACH[unit]
-    return int64(micros - BigInt(EPOCH_MICROS))
+    return int64(micros - EPOCH)
   }
 const timeOfDay =
   (unit: keyof typeof MICROS_EACH) =>

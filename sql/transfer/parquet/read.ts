@@ -166,8 +166,11 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
   const elements = (raw: unknown): unknown[] => Array.from(raw as ArrayLike<unknown>)
   if (type.oid === OID.vector && natural.type === OID.float4)
     return orNull((raw) => {
-      const value = Float32Array.from(raw as ArrayLike<number>)
-      return typmod === -1 || typmod === value.length ? value : type.input(`[${value.join(',')}]`, typmod, context)
+      const given = elements(raw)
+      const fits = given.length === typmod && given.every(Number.isFinite)
+      return fits
+        ? new Float32Array(given as number[])
+        : type.input(`[${given.map(String).join(',')}]`, typmod, context)
     })
   if (type.elementOid !== 0) {
     const inner = taking(

@@ -1,0 +1,46 @@
+/**
+ * Parquet's lists have no fixed length. Arrow's have, and its readers (pyarrow, Polars) look for a schema of their own in a file's
+ * metadata: with it, vectors arrive as fixed-size lists. That schema has to name every column.
+ */
+import * as arrow from '@uwdata/flechette'
+import type { Form, Leaf } from './forms.ts'
+
+export interface ArrowColumn {
+  readonly name: string
+  readonly form: Form
+  /** Of each of its lists; undefined: no fixed length. */
+  readonly length: number | undefined
+}
+
+/** The entry for the file's metadata. */
+export function arrowSchema(columns: readonly ArrowColumn[]): { key: string; value: string } {
+  const fields = columns.map(({ name, form, length }) => {
+    const type = typeOf(form.declared ?? form.leaf)
+    if (form.isList !== true) return arrow.field(name, type)
+    const element = arrow.field('element', type)
+    return arrow.field(name, length === undefined ? arrow.list(element) : arrow.fixedSizeList(element, length))
+  })
+  const empty = fields.map(({ type }) => new arrow.Column([], type))
+  const bytes = arrow.tableToIPC(new arrow.Table({ fields }, empty), { format: 'stream' })!
+  return { key: 'ARROW:schema', value: Buffer.from(bytes).toString('base64') }
+}
+
+function typeOf({ type, type_length: length, logical_type: logical, converted_type: converted }: Leaf): arrow.DataType {
+  if (logical?.type === 'STRING' || logical?.type === 'JSON') return arrow.utf8()
+  if (logical?.type === 'DECIMAL') return arrow.decimal128(logical.precision, logical.scale)
+  if (logical?.type === 'DATE') return arrow.dateDay()
+  if (logical?.type === 'TIME') return arrow.timeMicrosecond()
+  if (logical?.type === 'TIMESTAMP')
+    return arrow.timestamp(arrow.TimeUnit.MICROSECOND, logical.isAdjustedToUTC ? 'UTC' : null)
+  if (converted === 'INT_16') return arrow.int16()
+  return length === undefined ? PLAIN[type as keyof typeof PLAIN]() : arrow.fixedSizeBinary(length)
+}
+
+const PLAIN = {
+  BOOLEAN: arrow.bool,
+  INT32: arrow.int32,
+  INT64: arrow.int64,
+  FLOAT: arrow.float32,
+  DOUBLE: arrow.float64,
+  BYTE_ARRAY: arrow.binary,
+}
