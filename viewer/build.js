@@ -7,9 +7,10 @@
 import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { deflateRawSync } from 'node:zlib'
 
 import { describe } from '../server/packaging/describe.js'
+import { deferredModule, withStandIns } from './deferred.js'
+import { packed } from './packed.js'
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
 const HOST = join(ROOT, 'viewer/host')
@@ -56,13 +57,12 @@ const NAMES = {
 }
 
 const isFirst = (name) => FIRST.test(name.replace('extensions/', ''))
-const packed = (bytes) => `export default ${JSON.stringify(deflateRawSync(bytes, { level: 9 }).toString('base64'))}`
 
 const dataNames = ['', 'extensions/']
   .flatMap((folder) => readdirSync(join(DATA, folder)).map((name) => folder + name))
   .filter((name) => /\.\w+$/.test(name))
 
-/** A table's columns one after the other, which deflates to a tenth less than its rows: host/data.ts turns them back. */
+/** A table's columns one after the other, which compresses to a tenth less than its rows: host/data.ts turns them back. */
 function packedText(name, text) {
   if (!name.endsWith('.tsv')) return text
   const rows = text.split('\n').map((line) => line.split('\t'))
@@ -95,9 +95,11 @@ function hostOf(file) {
   ].join('\n')
 }
 
+const sourcesIn = (folder) =>
+  readdirSync(join(ROOT, folder), { recursive: true }).filter((name) => name.endsWith('.ts')).map((name) => join(ROOT, folder, name))
+
 function* importedNames(file) {
-  for (const source of ['sql', 'storage'].flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true }).map((name) => join(ROOT, folder, name)))) {
-    if (!source.endsWith('.ts')) continue
+  for (const source of ['sql', 'storage'].flatMap(sourcesIn)) {
     for (const [, names, from] of readFileSync(source, 'utf8').matchAll(/^import \{([^}]*)\} from '(node:[\w/]+)'/gm))
       if ((HOSTS[from] ?? 'node.ts') === file)
         for (const name of names.split(',')) if (/\w/.test(name) && !/^\s*type /.test(name)) yield name.trim()
@@ -108,7 +110,9 @@ const hosts = {
   name: 'hosts',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^pack:/ }, ({ path }) => ({ path: path.slice(5), namespace: 'pack' }))
-    onLoad({ filter: /./, namespace: 'pack' }, ({ path }) => ({ contents: PACKS[path]() }))
+    onLoad({ filter: /./, namespace: 'pack' }, async ({ path }) => ({ contents: await PACKS[path]() }))
+    onResolve({ filter: /^deferred:/ }, () => ({ path: 'deferred', namespace: 'deferred' }))
+    onLoad({ filter: /./, namespace: 'deferred' }, () => ({ contents: deferredModule(ROOT, sourcesIn('sql')), resolveDir: ROOT }))
     onResolve({ filter: /^names:/ }, ({ path }) => ({ path: path.slice(6), namespace: 'names' }))
     onLoad({ filter: /./, namespace: 'names' }, ({ path }) => ({ contents: `export default ${JSON.stringify(NAMES[path]())}` }))
     onResolve({ filter: /\?$/ }, ({ path, resolveDir }) => ({ path: join(resolveDir, path.slice(0, -1)), suffix: '?' }))
@@ -121,7 +125,7 @@ const hosts = {
       if (other !== undefined) return { contents: `export * from ${JSON.stringify(join(HOST, other))}`, resolveDir: HOST }
       // A source finds its files beside itself: their names are enough here.
       const text = readFileSync(path, 'utf8').replaceAll('import.meta.url', /^viewer/.test(name) ? 'import.meta.url' : `'file:///${name}'`)
-      return { contents: text, loader: 'ts', resolveDir: dirname(path) }
+      return { contents: name.startsWith('sql/') ? withStandIns(ROOT, path, text).text : text, loader: 'ts', resolveDir: dirname(path) }
     })
   },
 }

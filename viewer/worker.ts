@@ -23,6 +23,9 @@ export type Response = { readonly number: number; readonly loadedBytes: number }
   | { readonly failure: Failure }
 )
 
+/** After so long without a query, the deferred code is fetched: it is then there if the network goes. */
+const IDLE_MS = 3000
+let idle: ReturnType<typeof setTimeout> | undefined
 let reader: SnapshotReader | undefined
 
 async function answered(request: Request): Promise<Answer | undefined> {
@@ -40,7 +43,7 @@ async function answered(request: Request): Promise<Answer | undefined> {
   const engine = await import('./reader.ts')
   reader = await engine.SnapshotReader.open(await openSource(request.open), { crc32, inflate: inflated }, [
     data,
-    ...laterParts,
+    laterParts,
   ])
   return undefined
 }
@@ -48,6 +51,7 @@ async function answered(request: Request): Promise<Answer | undefined> {
 const { self } = globalThis as unknown as { readonly self: Worker }
 self.onmessage = async ({ data: request }: { data: Request }) => {
   let response: Response
+  clearTimeout(idle)
   const about = () => ({ number: request.number, loadedBytes: reader?.loadedBytes ?? 0 })
   try {
     const answer = await answered(request)
@@ -57,4 +61,7 @@ self.onmessage = async ({ data: request }: { data: Request }) => {
     response = { ...about(), failure: { message, fields, ...(code !== undefined && { code }) } }
   }
   self.postMessage(response)
+  // A failure is reported by the query that needs the code.
+  if (reader !== undefined && navigator.onLine)
+    idle = setTimeout(() => void import('deferred:all').catch(() => {}), IDLE_MS)
 }

@@ -5,14 +5,14 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { type Browser, chromium, type Page } from 'playwright-core'
+import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { viewSnapshot } from '../../cluster-cli/view.ts'
 import { Database } from '../../server/library/alopex.ts'
 import { writeSnapshot } from '../../server/snapshot.ts'
 import { build } from '../../viewer/build.js'
+import { CHROMIUM, launchChromium } from '../support/chromium.ts'
 
-const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync)
 const TYPES: Readonly<Record<string, string>> = { '.js': 'text/javascript', '.html': 'text/html' }
 const folder = mkdtempSync(join(tmpdir(), 'alopex-viewer-'))
 const file = join(folder, 'shop.alopex')
@@ -80,7 +80,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     server = createServer(serve)
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-    browser = await chromium.launch({ executablePath: CHROMIUM!, args: ['--no-sandbox'] })
+    browser = await launchChromium()
     page = await browser.newPage()
     await page.goto(address)
   }, 180_000)
@@ -107,7 +107,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       { id: 2345, category: 'books', price: '45', tags: {}, at: new Date('2026-01-02T03:04:00Z') },
     ])
     expect(sent.snapshot).toBeLessThan(300_000)
-    expect([...sent.scripts.values()].reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(2 ** 20)
+    expect([...sent.scripts.values()].reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(900_000)
   }, 60_000)
 
   test('queries are those of a server', async () => {
@@ -132,6 +132,19 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       [{ count: 0 }],
     ])
   }, 60_000)
+
+  test.each([
+    ["SELECT to_char(date '2026-01-02', 'DD Mon')", '02 Jan'],
+    ["SELECT count(*) FROM products WHERE id < 5 AND tags @? '$.new'", '2'],
+    ["SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attname = 'embedding' LIMIT 1", 'vector(4)'],
+    ['EXPLAIN (COSTS OFF) SELECT 1', 'Result'],
+  ])(
+    'a first query has the code loaded that it lacks: %s',
+    async (text, value) => {
+      expect(await inPage(`return (await viewer.table(${JSON.stringify(text)})).rows`)).toEqual([[value]])
+    },
+    60_000,
+  )
 
   test('the nearest vectors, exactly', async () => {
     const found = await inPage(`return [

@@ -3,21 +3,20 @@
  * its files is asked for: the query that asked is run again, as for the snapshot's blocks.
  */
 import names from 'names:data'
-import { inflated } from './inflate.ts'
 import { bytesOf, type Pack } from './pack.ts'
 
 const files = new Map<string, string>()
 let isMissing = false
 let rest: Pack | undefined
 
-/** Packs are base64 of a deflated JSON object: names and texts. `first` is loaded now. */
+/** A pack holds a JSON object: names and texts. `first` is loaded now. */
 export async function openData(first: Pack, others: Pack): Promise<void> {
   await unpack(first)
   rest = others
 }
 
 async function unpack(pack: Pack): Promise<void> {
-  const texts = JSON.parse(new TextDecoder().decode(await inflated(await bytesOf(pack)))) as Record<
+  const texts = JSON.parse(new TextDecoder().decode(await bytesOf(pack))) as Record<
     string,
     string | (string | null)[][]
   >
@@ -40,9 +39,9 @@ export const data = {
     return isMissing
   },
   async load(): Promise<void> {
-    if (isMissing && rest !== undefined) await unpack(rest)
-    rest = undefined
     isMissing = false
+    if (rest !== undefined) await unpack(rest)
+    rest = undefined
   },
 }
 

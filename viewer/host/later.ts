@@ -23,10 +23,20 @@ export class Later<T> {
   }
 
   async load(): Promise<void> {
-    this.#value = await this.#load()
+    // First: without a network only the query that asked fails.
     this.isMissing = false
+    this.#value = await this.#load()
   }
 }
 
 const all: Later<unknown>[] = []
-export const laterParts: readonly Later<unknown>[] = all
+
+/** All of them, including those that a loaded part brings along. */
+export const laterParts = {
+  get isMissing(): boolean {
+    return all.some(({ isMissing }) => isMissing)
+  },
+  async load(): Promise<void> {
+    await Promise.all(all.filter(({ isMissing }) => isMissing).map((part) => part.load()))
+  },
+}

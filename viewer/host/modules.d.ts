@@ -27,3 +27,7 @@ declare module 'pack:*' {
   export default content
 }
 declare module '*.css'
+declare module 'deferred:all' {
+  const files: Readonly<Record<string, Readonly<Record<string, unknown>>>>
+  export default files
+}

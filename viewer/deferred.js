@@ -1,0 +1,76 @@
+/**
+ * Keeps what few queries need out of a page's first load. Whoever imports from a file listed here gets stand-ins (host/deferred.ts):
+ *
+ *     a function                  one that calls it, once it is loaded
+ *     a table of SQL functions    an empty one; the real one is installed when a query asks for a function that is not there
+ *
+ * An import of anything else is left alone, and its file comes with the first load.
+ */
+import { readFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+
+/** Beginnings of paths. None of their functions may be needed to open a snapshot. */
+const DEFERRED = [
+  'sql/binder/merge.ts',
+  'sql/binder/modify.ts',
+  'sql/binder/rules.ts',
+  'sql/catalog/functions/functions-',
+  'sql/catalog/print/',
+  'sql/catalog/system-tables/virtual',
+  'sql/planner/explain',
+  'sql/planner/modify.ts',
+  'sql/types/datetime/from-char.ts',
+  'sql/types/datetime/to-char.ts',
+  'sql/types/extension/trigram.ts',
+  'sql/types/geometry/areas.ts',
+  'sql/types/json/path/execute.ts',
+  'sql/types/json/path/parse.ts',
+]
+/** Of these only the tables wait. */
+const DEFERRED_TABLES = [
+  'sql/routines/',
+  'sql/session/functions/',
+  'sql/types/extension/',
+  'sql/types/geometry/',
+  'sql/types/json/populate.ts',
+  'sql/types/misc/hash',
+  'sql/types/misc/input-output.ts',
+  'sql/types/number/to-char.ts',
+  'sql/types/range-types/',
+  'sql/types/text/format.ts',
+  'sql/types/tsearch/',
+]
+
+const isAmong = (beginnings, name) => beginnings.some((beginning) => name.startsWith(beginning))
+const VALUE_IMPORT = /^import \{([^}]*)\} from '(\.[^']+\.ts)'$/gm
+
+/** A source's text with stand-ins, and the files that they stand for. */
+export function withStandIns(root, path, source) {
+  const files = []
+  if (isAmong(DEFERRED, relative(root, path))) return { text: source, files }
+  const text = source.replaceAll(VALUE_IMPORT, (statement, list, from) => {
+    const file = relative(root, join(dirname(path), from))
+    if (!isAmong([...DEFERRED, ...DEFERRED_TABLES], file)) return statement
+    const exporter = readFileSync(join(root, file), 'utf8')
+    const names = list.split(',').map((name) => name.trim()).filter((name) => name !== '' && !name.startsWith('type '))
+    const makers = names.map((name) => makerOf(file, exporter, name))
+    if (makers.includes(undefined)) return statement
+    files.push(file)
+    return names.map((name, i) => `const ${name} = standIns.${makers[i]}('${file}', '${name}');`).join('')
+  })
+  if (files.length === 0) return { text, files }
+  return { text: `import * as standIns from ${JSON.stringify(join(root, 'viewer/host/deferred.ts'))};${text}`, files }
+}
+
+function makerOf(file, exporter, name) {
+  if (exporter.includes(`export const ${name}: FunctionTable`)) return 'deferredTable'
+  const isFunction = new RegExp(`^export (function\\*? ${name}\\b|const ${name} = \\((\\s*\\w+:|\\)))`, 'm').test(exporter)
+  return isFunction && isAmong(DEFERRED, file) ? 'deferredFunction' : undefined
+}
+
+/** The module that holds them all, by their paths. */
+export function deferredModule(root, sources) {
+  const files = [...new Set(sources.flatMap((path) => withStandIns(root, path, readFileSync(path, 'utf8')).files))]
+  const imports = files.map((file, i) => `import * as part${i} from './${file}'`)
+  return `${imports.join('\n')}\nexport default { ${files.map((file, i) => `'${file}': part${i}`).join(', ')} }`
+}
