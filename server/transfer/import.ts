@@ -9,7 +9,8 @@ import { copyIn } from './copy-streams.ts'
 import { type FolderSchema, SCHEMA_FILE } from './export.ts'
 import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted } from './formats.ts'
 import { requireExported, runOne } from './from-files.ts'
-import type { Progress } from './progress.ts'
+import { describeJsonLines } from './json-lines.ts'
+import { counting, type Progress } from './progress.ts'
 import type { Schema, Table } from './schema.ts'
 
 export interface ImportOptions {
@@ -66,12 +67,13 @@ async function ofFolder(folder: string): Promise<Source> {
 
 async function ofFile(file: string): Promise<Source> {
   const format = formatOf(file)
-  if (format !== 'parquet') throw new ConfigError(`${basename(file)} does not say which table it is`)
-  const { metadata, columns } = await describeParquet(file)
+  if (format !== 'parquet' && format !== 'jsonl')
+    throw new ConfigError(`${basename(file)} does not say which table it is`)
+  const { metadata, columns } = await (format === 'parquet' ? describeParquet(file) : describeJsonLines(file))
   if (metadata !== undefined) return { schema: JSON.parse(metadata) as Schema, files: [file] }
   const table = {
     schema: 'public',
-    name: basename(file).replace(/\.parquet$/i, ''),
+    name: basename(file).replace(/\.\w+$/, ''),
     columns: columns.map(({ name }) => name),
   }
   const described = columns.map(({ name, type }) => `${quoted(name)} ${type}`)
@@ -107,13 +109,11 @@ async function load(client: pg.ClientBase, table: Table, file: string, progress:
   const format = formatOf(file)
   if (format === undefined) throw new ConfigError(`${file} is neither Parquet, CSV nor JSON lines`)
   progress.begin(`${table.schema}.${table.name}`, (await stat(file)).size)
-  async function* pieces(): AsyncGenerator<Buffer> {
-    for await (const piece of createReadStream(file, { highWaterMark: 1 << 18 }) as AsyncIterable<Buffer>) {
-      progress.add(piece.length)
-      yield piece
-    }
-  }
-  return await LOADS[format](client, table, pieces())
+  return await LOADS[format](
+    client,
+    table,
+    counting<Buffer>(createReadStream(file, { highWaterMark: 1 << 18 }), progress),
+  )
 }
 
 type Load = (client: pg.ClientBase, table: Table, pieces: AsyncIterable<Buffer>) => Promise<number>
@@ -123,11 +123,12 @@ const LOADS: Readonly<Record<FormatName, Load>> = {
   csv: (client, table, pieces) =>
     copyIn(client, `COPY ${nameOf(table)} ${listed(table)} FROM STDIN (${FORMATS.csv.options()})`, pieces),
   async jsonl(client, table, pieces) {
-    await client.query('CREATE TEMPORARY TABLE alopex_lines (line json) ON COMMIT DROP')
+    await client.query('CREATE TEMPORARY TABLE alopex_lines (line text) ON COMMIT DROP')
     await copyIn(client, `COPY pg_temp.alopex_lines FROM STDIN (${AS_IT_IS})`, pieces)
-    const names = table.columns.map(quoted).join(', ')
+    const names = table.columns.map((name) => `given.${quoted(name)}`).join(', ')
     const { rowCount } = await client.query(`INSERT INTO ${nameOf(table)} ${listed(table)} OVERRIDING SYSTEM VALUE
-      SELECT ${names} FROM pg_temp.alopex_lines, json_populate_record(NULL::${nameOf(table)}, line)`)
+      SELECT ${names} FROM (SELECT btrim(line, e' \\t\\uFEFF') AS line FROM pg_temp.alopex_lines) lines,
+        json_populate_record(NULL::${nameOf(table)}, nullif(lines.line, '')::json) given WHERE lines.line <> ''`)
     await client.query('DROP TABLE pg_temp.alopex_lines')
     return rowCount ?? 0
   },

@@ -9,8 +9,31 @@ export interface Progress {
 const EACH_MS = 100
 const WIDTH = 24
 
+export const QUIET: Progress = { begin() {}, add() {}, end() {} }
+
+/** The same pieces, counted as they pass. */
+export async function* counting<Piece extends Uint8Array>(
+  pieces: AsyncIterable<Piece>,
+  progress: Progress,
+): AsyncGenerator<Piece> {
+  for await (const piece of pieces) {
+    progress.add(piece.length)
+    yield piece
+  }
+}
+
+/** Shows the work's progress on stderr, and clears the line however the work ends. */
+export async function withProgress<T>(work: (progress: Progress) => Promise<T>): Promise<T> {
+  const progress = progressOn(process.stderr)
+  try {
+    return await work(progress)
+  } finally {
+    progress.end()
+  }
+}
+
 export function progressOn(terminal: NodeJS.WriteStream): Progress {
-  if (!terminal.isTTY) return { begin() {}, add() {}, end() {} }
+  if (!terminal.isTTY) return QUIET
   let what = ''
   let total: number | undefined
   let bytes = 0

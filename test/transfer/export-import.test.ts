@@ -1,6 +1,6 @@
 /** Tables out of a store into files and back into another one, with all that belongs to them. */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -86,4 +86,17 @@ test('one table is one file, and goes into a store that another process has open
     expect(stderr).toContain('duplicate key value violates unique constraint "docs_pkey"'),
   )
   expect(await db.query('SELECT count(*)::int AS rows FROM docs')).toEqual([{ rows: 3 }])
+})
+
+test('a file of JSON lines alone becomes a table', PATIENT, async () => {
+  const folder = temporaryFolder()
+  const lines = '\uFEFF{"line": 9007199254740993, "mixed": 1}\r\n\r\n{"name": "ü", "mixed": [true], "line": null}\r\n'
+  writeFileSync(join(folder, 'events.jsonl'), lines)
+  await cli(folder, 'import', 'events.jsonl', '--to', './data')
+  const db = await Database.open(join(folder, 'data'))
+  onTestFinished(() => db.close())
+  expect(await db.query('SELECT * FROM events ORDER BY line')).toEqual([
+    { line: '9007199254740993', mixed: 1, name: null },
+    { line: null, mixed: [true], name: 'ü' },
+  ])
 })

@@ -5,8 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { loadText, type Told, understand } from '../../server/transfer/delimited/load.ts'
-
-const QUIET = { begin() {}, add() {}, end() {} }
+import { QUIET } from '../../server/transfer/progress.ts'
 
 function fileOf(contents: string | Buffer): string {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-text-'))
@@ -106,4 +105,24 @@ test('other character sets have to be said', async () => {
   expect((await load(cyrillic, { encoding: 'windows-1251' })).rows).toEqual(['(Привет,1)'])
   const damaged = Buffer.concat([Buffer.from('name,n\nZoë,1\n'), Buffer.from([0xe9]), Buffer.from(',1\n')])
   await expect(load(damaged)).rejects.toThrow('line 3 has a byte that is no UTF-8')
+})
+
+test.each([
+  ['in a Markdown fence', '```csv\nid,name\n1,Ann\n2,"a,b"\n```\n'],
+  ['with full-width digits', 'id,name\n１,Ann\n２,"a,b"\n'],
+  ['with a blank after most separators', 'id, name\n1, Ann\n2,"a,b"\n'],
+])('a table %s', async (_, text) => {
+  expect(await load(text)).toEqual({ types: 'id integer, name text', rows: ['(1,Ann)', '(2,"a,b")'] })
+})
+
+test('a row of units is named as the reason for a text column', async () => {
+  const { columns } = await understand(fileOf('name,weight\n,kg\na,1\nb,2\nc,3\n'), {}, QUIET)
+  expect(columns.map(({ slip }) => slip)).toEqual([undefined, { text: 'kg', line: 2 }])
+})
+
+test("COPY's own CSV, without a header, goes into its table", async () => {
+  expect((await load('1,t\n2,f\n', {}, 'CREATE TABLE people (id int, active boolean)')).rows).toEqual([
+    '(1,t)',
+    '(2,f)',
+  ])
 })

@@ -17,6 +17,9 @@ const NOTHING = new Set(['', 'null', 'na', 'n/a', '#n/a', '-', '--', '–', 'non
 export const isNothing = (cell: string): boolean => NOTHING.has(cell.trim().toLowerCase())
 export const isNullText = (cell: string): boolean => cell === '' || cell === String.raw`\N`
 
+/** East Asian keyboards type digits and marks in full width: １２．５. */
+const narrowed = (cell: string): string => cell.replaceAll(/[！-～]+/g, (wide) => wide.normalize('NFKC'))
+
 const CURRENCY = /^[€$£¥]\s*|\s*(?:[€$£¥]|EUR|USD|GBP|CHF)$/gu
 const GROUPS = String.raw`\d{1,3}(?:[ \u00a0\u202f'’]\d{3})+`
 const NUMBERS: Readonly<Record<Decimal, RegExp>> = {
@@ -27,7 +30,7 @@ const NUMBERS: Readonly<Record<Decimal, RegExp>> = {
 /** As SQL writes it; undefined: it is no number. Codes are none: 007, +49 170 1234. */
 export function numberOf(cell: string, decimal: Decimal): string | undefined {
   if (/^\s*(?:nan|-?inf(?:inity)?)\s*$/i.test(cell)) return cell.trim()
-  let text = cell.trim().replaceAll(CURRENCY, '').replace('−', '-')
+  let text = narrowed(cell).trim().replaceAll(CURRENCY, '').replace('−', '-')
   if (/^\(.*\)$/.test(text)) text = `-${text.slice(1, -1)}`
   else if (/^\d.*-$/.test(text)) text = `-${text.slice(0, -1)}`
   text = text.replaceAll(CURRENCY, '')
@@ -61,7 +64,7 @@ export interface Moment {
 
 /** undefined: it is no date, or none that begins so. */
 export function momentOf(cell: string, days: DayOrder): Moment | undefined {
-  const text = cell.trim()
+  const text = narrowed(cell).trim()
   const last = YEAR_LAST.exec(text)?.groups
   if (last !== undefined) {
     // With points the day comes first wherever they are in use.

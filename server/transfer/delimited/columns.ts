@@ -11,7 +11,7 @@ export interface Cell {
 }
 export interface FoundColumn {
   readonly type: string
-  /** Why it is text, where all cells before this one were something else. */
+  /** Why it is text, where the cells before this one, or right after it, were something else. */
   readonly slip?: Cell
 }
 
@@ -34,12 +34,18 @@ class ColumnStudy {
   #hasDigits = false
   readonly #moments = new Set<string>()
   #agreed = 0
+  /** A cell that made it text too early to tell, and how many numbers or dates have followed it. */
+  #suspect: { readonly cell: Cell; followers: number } | undefined
 
   add(text: string, line: number): void {
     if (isNothing(text)) return
     this.cells++
     this.#hasDigits ||= /\d/.test(text)
-    if (this.possible.size === 0) return
+    if (this.possible.size === 0) this.#followSuspect(text)
+    else this.#narrow(text, line)
+  }
+
+  #narrow(text: string, line: number): void {
     const point = this.#number(text, '.')
     const comma = this.#number(text, ',')
     if (point !== undefined && comma !== undefined && point !== comma) this.doubtful.number ??= { text, line }
@@ -49,6 +55,14 @@ class ColumnStudy {
     if (this.possible.has('boolean') && truthOf(text) === undefined) this.possible.delete('boolean')
     if (this.possible.size > 0) this.#agreed++
     else if (this.#agreed >= AGREEING) this.slip = { text, line }
+    else this.#suspect = { cell: { text, line }, followers: 0 }
+  }
+
+  #followSuspect(text: string): void {
+    if (this.#suspect === undefined || this.slip !== undefined) return
+    const value = numberOf(text, '.') ?? numberOf(text, ',') ?? momentOf(text, 'dmy') ?? momentOf(text, 'mdy')
+    if (value === undefined) this.#suspect = undefined
+    else if (this.#agreed + ++this.#suspect.followers >= AGREEING) this.slip = this.#suspect.cell
   }
 
   #number(text: string, decimal: Decimal): string | undefined {

@@ -17,7 +17,11 @@ export interface Layout {
 const SEPARATORS = [',', ';', '\t', '|'] as const
 const SAMPLE_RECORDS = 200
 
-export const isEmpty = ({ fields }: TextRecord): boolean => fields.every((field) => field.trim() === '')
+/** Markdown's, around a table that was copied from a page. */
+const FENCE = /^```\w*$/
+
+export const isEmpty = ({ fields }: TextRecord): boolean =>
+  (fields.length === 1 && FENCE.test(fields[0]!)) || fields.every((field) => field.trim() === '')
 const filled = ({ fields }: TextRecord): number => fields.filter((field) => field.trim() !== '').length
 
 /** `text` is the file's beginning. */
@@ -40,7 +44,11 @@ export function layoutOf(
   const hasHeader = told.hasHeader ?? looksLikeHeader(top)
   return {
     separator,
-    isSpaced: records.every(({ fields }) => fields.slice(1).every((field) => field === '' || field.startsWith(' '))),
+    isSpaced:
+      width > 1 &&
+      (hasHeader ? [top] : records).every(({ fields }) =>
+        fields.slice(1).every((field) => field === '' || field.startsWith(' ')),
+      ),
     header: hasHeader ? top : undefined,
     firstLine: top.line,
     width: Math.max(width, top.fields.length - trailing(top)),

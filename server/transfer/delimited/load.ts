@@ -119,7 +119,7 @@ function conversion(
   if (/^(date|timestamp)/.test(type)) return { take: (cell) => momentOf(cell, days)?.text, what: 'date' }
   if (type === 'boolean')
     return {
-      take: (cell) => truthOf(cell) ?? ({ 0: 'false', 1: 'true' } as Record<string, string>)[cell.trim()],
+      take: (cell) => truthOf(cell) ?? /^[01tfyn]$/i.exec(cell.trim())?.[0],
       what: 'yes or no',
     }
   return undefined
@@ -148,9 +148,11 @@ export async function loadText(
     await client.query(
       `CREATE TABLE ${table} (${columns.map((column) => `${quoted(column.name)} ${column.type}`).join(', ')})`,
     )
-  const target = columns.map((column): TargetColumn => {
+  const target = columns.map((column, i): TargetColumn => {
     if (present.rows.length === 0) return column
-    const found = present.rows.find((each) => sqlName(each.name) === column.name)
+    const found =
+      present.rows.find((each) => sqlName(each.name) === column.name) ??
+      (layout.header === undefined ? present.rows[i] : undefined)
     if (found === undefined)
       throw new ConfigError(
         `table ${name} has no column ${column.name}; it has ${present.rows.map((each) => each.name).join(', ')}`,
