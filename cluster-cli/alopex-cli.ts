@@ -17,6 +17,7 @@
 import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import pg from 'pg'
+import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
 import { forgetChanges } from './backup/changes.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
@@ -108,7 +109,7 @@ function commands(): Command {
         const { followServer } = await import('./backup/follow.ts')
         await followServer(archive, connectionOf(server), say)
       }
-      const taken = await takeBackup(archive, connectionOf(server))
+      const taken = await withProgress((progress) => takeBackup(archive, connectionOf(server), progress))
       say(`backup ${taken.name}: ${size(taken.bytes)} in ${taken.files} files, ${size(taken.copiedBytes)} of it copied`)
       if (server.keep !== undefined) {
         const gone = await archive.keepNewest(server.keep)
@@ -123,7 +124,9 @@ function commands(): Command {
     .argument('<folder>')
     .option(...revision)
     .action(async (folder: string, { backup }: { readonly backup?: string }) => {
-      const { name, files, bytes } = await verifyBackup(new Archive(folder), backup)
+      const { name, files, bytes } = await withProgress((progress) =>
+        verifyBackup(new Archive(folder), backup, progress),
+      )
       say(`backup ${name} is whole: ${size(bytes)} in ${files} files`)
     })
 
@@ -148,13 +151,14 @@ function commands(): Command {
         throw new BackupError('say where the backups are, and where the data folder is to be: restore FOLDER DATA')
       const archive = new Archive(folder)
       const start = `Start it with: alopex-server --data ${quoted(data)}`
-      if (options.at !== undefined) {
+      const moment = options.at
+      if (moment !== undefined) {
         const { restoreAt } = await import('./backup/restore-at.ts')
-        const { name, at } = await restoreAt(archive, options.at, data)
+        const { name, at } = await withProgress((progress) => restoreAt(archive, moment, data, progress))
         say(`${data} is as the store was at ${at} (backup ${name}, and the changes after it). ${start}`)
         return
       }
-      const { name, bytes } = await restoreBackup(archive, options.backup, data)
+      const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
       say(`backup ${name} (${size(bytes)}) is in ${data}. ${start}`)
     })
 

@@ -9,6 +9,7 @@ import type pg from 'pg'
 import { Config } from '../server/library/config.ts'
 import { Database } from '../server/library/database.ts'
 import { writeSnapshot } from '../server/snapshot.ts'
+import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
 import { restoreBackup } from './backup/restore.ts'
 import { takeBackup, takeFrom } from './backup/take.ts'
@@ -31,10 +32,12 @@ export async function createSnapshot({
   try {
     const archive = new Archive(join(folder, 'backup'))
     if (typeof from === 'string') await takeOfFolder(archive, from)
-    else await takeBackup(archive, from)
-    await restoreBackup(archive, undefined, join(folder, 'data'))
+    else await withProgress((progress) => takeBackup(archive, from, progress))
+    await withProgress((progress) => restoreBackup(archive, undefined, join(folder, 'data'), progress))
     await rm(archive.folder, { recursive: true })
-    const made = await writeSnapshot(join(folder, 'data'), join(folder, 'snapshot'), choice)
+    const made = await withProgress((progress) =>
+      writeSnapshot(join(folder, 'data'), join(folder, 'snapshot'), choice, progress),
+    )
     await rename(join(folder, 'snapshot'), file)
     return made
   } finally {
@@ -48,7 +51,7 @@ async function takeOfFolder(archive: Archive, folder: string): Promise<void> {
   try {
     const client = await database.pool.connect()
     try {
-      await takeFrom(archive, client)
+      await withProgress((progress) => takeFrom(archive, client, progress))
     } finally {
       client.release()
     }

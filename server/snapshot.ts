@@ -15,6 +15,7 @@ import { clockMark } from '../storage/range/range.ts'
 import { Config } from './library/config.ts'
 import { Database } from './library/database.ts'
 import { dividedIndexes, type Instead } from './snapshot-cells.ts'
+import { type Progress, QUIET } from './transfer/progress.ts'
 
 export interface SnapshotChoice {
   readonly database: string
@@ -24,15 +25,17 @@ export interface SnapshotChoice {
 
 const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
-/** The folder's store is a copy: it is changed. Gives the number of rows, index entries among them. */
+/** The folder's store is a copy: it is changed. */
 export async function writeSnapshot(
   folder: string,
   file: string,
   choice: SnapshotChoice,
+  progress: Progress = QUIET,
 ): Promise<{ readonly bytes: number; readonly tables: number }> {
+  progress.begin('writing the snapshot')
   await forgetPrepared(folder)
   const tables = await keepOnly(folder, choice)
-  return { tables, bytes: await writeStore(folder, file) }
+  return { tables, bytes: await writeStore(folder, file, progress) }
 }
 
 /** Transactions that were prepared and never ended have written nothing that counts, and their locks would be in the way. */
@@ -67,10 +70,25 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   }
   const chosen = await Database.open(Config.default().path(folder).database(database).sessions(1))
   try {
-    return await dropTables(chosen, tables)
+    const kept = await dropTables(chosen, tables)
+    await forgetRemains(chosen)
+    return kept
   } finally {
     await chosen.close()
   }
+}
+
+/** Rows still hold the values of dropped columns, and statistics those of deleted rows. A volatile default has all rows rewritten. */
+async function forgetRemains(database: Database): Promise<void> {
+  const tables = await database.query<{ name: string }>(
+    `select distinct coalesce(pg_partition_root(c.oid), c.oid::regclass)::text as name
+     from pg_attribute join pg_class c on c.oid = attrelid where attisdropped and relkind = 'r' and reloftype = 0`,
+  )
+  for (const { name } of tables)
+    await database.execute(`set local session_replication_role = replica;
+      alter table ${name} add column alopex_rewriting boolean default nullif(random() < 0, false);
+      alter table ${name} drop column alopex_rewriting`)
+  await database.execute('analyze')
 }
 
 const dropLargeObjects = (database: Database): Promise<unknown> =>
@@ -83,10 +101,17 @@ async function dropSchemas(database: Database): Promise<void> {
   for (const { nspname } of schemas) await database.execute(`drop schema ${identifier(nspname)} cascade`)
 }
 
+interface Table {
+  readonly oid: number
+  readonly schema: string
+  readonly name: string
+  readonly kind: string
+}
+
 /** Gives the number of tables that stay. */
 async function dropTables(database: Database, patterns: readonly string[]): Promise<number> {
-  const all = await database.query<{ schema: string; name: string; kind: string }>(
-    `select n.nspname as schema, c.relname as name, c.relkind as kind from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  const all = await database.query<Table>(
+    `select c.oid, n.nspname as schema, c.relname as name, c.relkind as kind from pg_class c join pg_namespace n on n.oid = c.relnamespace
      where c.relkind in ('r', 'p', 'm') and n.nspname !~ '^pg_' and n.nspname <> 'information_schema'`,
   )
   if (patterns.length === 0) return all.length
@@ -94,12 +119,29 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
   await dropLargeObjects(database)
   const wanted = patterns.map((pattern) => ({ pattern, matches: matcher(pattern) }))
   for (const { pattern, matches } of wanted) if (!all.some(matches)) throw new Error(`no table is called ${pattern}`)
-  const kept = all.filter((table) => wanted.some(({ matches }) => matches(table)))
-  for (const { schema, name, kind } of all.filter((table) => !kept.includes(table))) {
+  const kept = await keepFamilies(
+    database,
+    all.filter((table) => wanted.some(({ matches }) => matches(table))),
+  )
+  for (const { schema, name, kind } of all.filter(({ oid }) => !kept.has(oid))) {
     const what = kind === 'm' ? 'materialized view' : 'table'
     await database.execute(`drop ${what} if exists ${identifier(schema)}.${identifier(name)} cascade`)
   }
-  return kept.length
+  return kept.size
+}
+
+/** A table's rows include its partitions' and heirs', which stay with it. One that stays without its parent is cut loose. */
+async function keepFamilies(database: Database, chosen: readonly Table[]): Promise<ReadonlySet<number>> {
+  const links = await database.query<{ child: number; parent: number; cut: string }>(
+    `select inhrelid as child, inhparent as parent, format(
+       case when relispartition then 'alter table %2$s detach partition %1$s' else 'alter table %s no inherit %s' end,
+       inhrelid::regclass, inhparent::regclass) as cut
+     from pg_inherits join pg_class c on c.oid = inhrelid`,
+  )
+  const kept = new Set(chosen.map(({ oid }) => oid))
+  for (const oid of kept) for (const { child, parent } of links) if (parent === oid) kept.add(child)
+  for (const { child, parent, cut } of links) if (kept.has(child) && !kept.has(parent)) await database.execute(cut)
+  return kept
 }
 
 function matcher(pattern: string): (table: { readonly schema: string; readonly name: string }) => boolean {
@@ -113,7 +155,7 @@ const PAGE_ROWS = 1024
 /** In the order of keys: a range's state, descriptors, sequences, statistics, rows. */
 const RAW_SPACES = ['\x02', '\x04'] as Key[]
 
-async function writeStore(folder: string, file: string): Promise<number> {
+async function writeStore(folder: string, file: string, progress: Progress): Promise<number> {
   const engine = openRocksEngine({ path: folder })
   const handle = await open(file, 'w')
   let bytes = 0
@@ -121,6 +163,7 @@ async function writeStore(folder: string, file: string): Promise<number> {
     const write = async (piece: Uint8Array): Promise<void> => {
       for (let at = 0; at < piece.length; ) at += (await handle.write(piece, at)).bytesWritten
       bytes += piece.length
+      progress.add(piece.length)
     }
     const instead = await dividedIndexes(engine)
     const newest = clockMark(engine, rangeId(1))

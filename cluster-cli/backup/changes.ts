@@ -74,13 +74,15 @@ interface Place {
   readonly sum: number
 }
 
-/** undefined: the file ends before it does. */
+/** undefined: the file ends before it does, or has only the zeros that a power cut leaves. */
 async function frameAt(file: FileHandle, at: number, size: number): Promise<Place | undefined> {
   const head = Buffer.alloc(HEAD_BYTES)
   if (at + HEAD_BYTES > size) return undefined
   await file.read(head, 0, HEAD_BYTES, at)
   const length = head.readUInt32LE(0)
-  return at + HEAD_BYTES + length > size ? undefined : { start: at + HEAD_BYTES, length, sum: head.readUInt32LE(4) }
+  return length === 0 || at + HEAD_BYTES + length > size
+    ? undefined
+    : { start: at + HEAD_BYTES, length, sum: head.readUInt32LE(4) }
 }
 
 async function checked(file: FileHandle, path: string, { start, length, sum }: Place): Promise<Buffer> {
@@ -122,22 +124,50 @@ export async function* changesAfter(
   until: Timestamp,
 ): AsyncGenerator<Frame> {
   let reached = after
+  let damage: BackupError | undefined
   for (const path of await filesOf(archive, store)) {
-    for await (const frame of framesOf(path)) {
-      if (frame.after > reached) return
-      if (frame.upTo !== undefined && frame.upTo <= reached) continue
-      yield frame
-      if (frame.upTo !== undefined) reached = frame.upTo
-      if (reached >= until) return
+    try {
+      for await (const frame of continuing(path, reached)) {
+        damage = undefined
+        yield frame
+        reached = frame.upTo ?? reached
+        if (reached >= until) return
+      }
+    } catch (error) {
+      // If it is a torn end, the next file has it again.
+      if (!(error instanceof BackupError)) throw error
+      damage = error
     }
+  }
+  if (damage !== undefined) throw damage
+}
+
+/** A file's frames beyond a moment, checked. Only the last frame of a stretch tells whether the stretch lies beyond it. */
+async function* continuing(path: string, from: Timestamp): AsyncGenerator<Frame> {
+  let reached = from
+  let stretch: Frame[] = []
+  for await (const frame of framesOf(path)) {
+    if (frame.after > reached) return
+    stretch.push(frame)
+    if (frame.upTo === undefined) continue
+    if (frame.upTo > reached) {
+      for (const each of stretch) await each.batch()
+      yield* stretch
+      reached = frame.upTo
+    }
+    stretch = []
   }
 }
 
-/** How far the changes go on from a moment. */
-export async function reachOf(archive: string, store: string, after: Timestamp): Promise<Timestamp> {
+/** How far the changes go on from a moment; what lies beyond `until` is not read. */
+export async function reachOf(
+  archive: string,
+  store: string,
+  after: Timestamp,
+  until = timestamp(Number.MAX_SAFE_INTEGER),
+): Promise<Timestamp> {
   let reached = after
-  for await (const { upTo } of changesAfter(archive, store, after, timestamp(Number.MAX_SAFE_INTEGER)))
-    if (upTo !== undefined) reached = upTo
+  for await (const { upTo } of changesAfter(archive, store, after, until)) if (upTo !== undefined) reached = upTo
   return reached
 }
 

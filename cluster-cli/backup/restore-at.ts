@@ -2,13 +2,14 @@
  * A store as it was at a moment: the newest backup from before, and on top of it what was committed up to then. A version names its
  * commit's moment, so a transaction is there as a whole or not at all.
  */
+import { type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import { COLUMN_FAMILIES } from '../../storage/engine/engine.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { endOfMillisecond } from '../../storage/keys/clock.ts'
 import { type Archive, type Backup, BackupError } from './archive.ts'
-import { changesAfter, reachOf } from './changes.ts'
+import { changesAfter, type Frame, reachOf } from './changes.ts'
 import { readMoment, showMoment } from './moment.ts'
 import { type Checked, restoreBackup } from './restore.ts'
 
@@ -18,10 +19,15 @@ export interface Restored extends Checked {
 }
 
 /** `text`: as PostgreSQL reads it. */
-export async function restoreAt(archive: Archive, text: string, data: string): Promise<Restored> {
+export async function restoreAt(
+  archive: Archive,
+  text: string,
+  data: string,
+  progress: Progress = QUIET,
+): Promise<Restored> {
   const until = endOfMillisecond(readMoment(text))
   const { name, after, store } = await newestBefore(archive, until)
-  const reached = await reachOf(archive.folder, store, after)
+  const reached = await reachOf(archive.folder, store, after, until)
   if (reached === after)
     throw new BackupError(
       `there are no changes after the backup ${name}: alopex-cli backup --follow keeps them. That backup alone: restore -b ${name}`,
@@ -30,7 +36,9 @@ export async function restoreAt(archive: Archive, text: string, data: string): P
     throw new BackupError(
       `${showMoment(until)} is later than the last change that was kept: after the backup ${name} they go until ${showMoment(reached)}`,
     )
-  const checked = await restoreBackup(archive, name, data, (folder) => replay(archive, store, after, until, folder))
+  const checked = await restoreBackup(archive, name, data, progress, (folder) =>
+    replay(changesAfter(archive.folder, store, after, until), until, folder, progress),
+  )
   return { ...checked, at: showMoment(until) }
 }
 
@@ -57,18 +65,20 @@ async function newestBefore(archive: Archive, until: Timestamp): Promise<Base> {
 }
 
 async function replay(
-  archive: Archive,
-  store: string,
-  after: Timestamp,
+  frames: AsyncIterable<Frame>,
   until: Timestamp,
   folder: string,
+  progress: Progress,
 ): Promise<void> {
+  progress.begin('replaying changes')
   const engine = openRocksEngine({ path: folder })
   try {
     const batch = engine.createBatch()
-    for await (const frame of changesAfter(archive.folder, store, after, until)) {
+    for await (const frame of frames) {
       batch.clear()
-      forEachOperation(await frame.batch(), (operation) => {
+      const changes = await frame.batch()
+      progress.add(changes.length)
+      forEachOperation(changes, (operation) => {
         if (operation.kind !== 'put') throw new BackupError('the changes hold what is no change')
         const { family, key, value } = operation
         if (family !== 0) {

@@ -4,6 +4,7 @@
  */
 import { mkdir, readdir, rename, rm, rmdir, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { type Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
 
 export interface Checked {
@@ -13,10 +14,19 @@ export interface Checked {
 }
 
 /** Reads everything again. Throws at the first file that is missing or damaged. */
-export async function verifyBackup(archive: Archive, name: string | undefined): Promise<Checked> {
+export async function verifyBackup(
+  archive: Archive,
+  name: string | undefined,
+  progress: Progress = QUIET,
+): Promise<Checked> {
   const found = await archive.read(name)
   let bytes = 0
-  for (const file of found.backup.files) for await (const piece of archive.contents(file)) bytes += piece.length
+  progress.begin(
+    'verifying',
+    found.backup.files.reduce((sum, file) => sum + file.bytes, 0),
+  )
+  for (const file of found.backup.files)
+    for await (const piece of counting(archive.contents(file), progress)) bytes += piece.length
   return { name: found.name, files: found.backup.files.length, bytes }
 }
 
@@ -25,6 +35,7 @@ export async function restoreBackup(
   archive: Archive,
   name: string | undefined,
   data: string,
+  progress: Progress = QUIET,
   finish?: (folder: string) => Promise<void>,
 ): Promise<Checked> {
   const found = await archive.read(name)
@@ -38,13 +49,14 @@ export async function restoreBackup(
   const { bavail, bsize } = await statfs(parent)
   if (bavail * bsize < bytes)
     throw new BackupError(`${parent} has room for ${bavail * bsize} bytes, and the backup has ${bytes}`)
+  progress.begin('restoring', bytes)
   const coming = join(parent, `.${basename(target)}.restoring-${process.pid}`)
   try {
     await mkdir(coming, { mode: 0o700 })
     for (const file of found.backup.files) {
       if (basename(file.name) !== file.name)
         throw new BackupError(`the backup names a file outside of it: ${file.name}`)
-      await writeWhole(join(coming, file.name), archive.contents(file))
+      await writeWhole(join(coming, file.name), counting(archive.contents(file), progress))
     }
     await finish?.(coming)
     if (there !== undefined) await rmdir(target)

@@ -3,6 +3,7 @@
  * never change, so those that the last backup of the same store has are not read again.
  */
 import pg from 'pg'
+import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
 
 export interface Taken {
@@ -27,20 +28,24 @@ const PIECE_BYTES = 4 << 20
 /** Written once, under a new name each time. */
 const isDataFile = (name: string): boolean => name.endsWith('.sst')
 
-export async function takeBackup(archive: Archive, connection: pg.ClientConfig): Promise<Taken> {
+export async function takeBackup(
+  archive: Archive,
+  connection: pg.ClientConfig,
+  progress: Progress = QUIET,
+): Promise<Taken> {
   const client = new pg.Client({ ...connection, application_name: 'alopex-cli backup' })
   // What breaks the connection is also thrown by the query that runs.
   client.on('error', () => {})
   await client.connect()
   try {
-    return await takeFrom(archive, client)
+    return await takeFrom(archive, client, progress)
   } finally {
     await client.end()
   }
 }
 
 /** Through a session that is there already. */
-export async function takeFrom(archive: Archive, client: pg.ClientBase): Promise<Taken> {
+export async function takeFrom(archive: Archive, client: pg.ClientBase, progress: Progress = QUIET): Promise<Taken> {
   // Not while the checkpoint is read, however long that lasts.
   await client.query("set statement_timeout = 0; set idle_session_timeout = 0; set client_encoding = 'UTF8'")
   const version = await client.query<{ version: string }>('select version()')
@@ -50,14 +55,19 @@ export async function takeFrom(archive: Archive, client: pg.ClientBase): Promise
   const known = await knownFiles(archive, store)
   const files: StoredFile[] = []
   let copiedBytes = 0
+  progress.begin(
+    'copying the store',
+    offered.rows.reduce((sum, { bytes }) => sum + Number(bytes), 0),
+  )
   for (const { name, bytes, modified_ms: modifiedMs } of offered.rows) {
     const size = Number(bytes)
     const same = known.get(name)
     if (same !== undefined && same.bytes === size && same.modifiedMs === modifiedMs && (await archive.has(same))) {
       files.push(same)
+      progress.add(size)
       continue
     }
-    const stored = await archive.store(piecesOf(client, name, size))
+    const stored = await archive.store(counting(piecesOf(client, name, size), progress))
     if (stored.bytes !== size) throw new BackupError(`${name} has ${stored.bytes} bytes instead of ${size}`)
     copiedBytes += size
     files.push({ name, bytes: size, modifiedMs, sha256: stored.sha256 })

@@ -21,8 +21,15 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
     create role clerk password 'xyzzy-password';
     create table kept (id int primary key, name text);
     insert into kept values (1, 'xyzzy-deleted'), (2, 'shown');
+    analyze kept;
     delete from kept where id = 1;
     update kept set name = 'shown at last' where id = 2;
+    alter table kept add column secret text;
+    update kept set secret = 'xyzzy-column';
+    alter table kept drop column secret;
+    create table parted (id int) partition by range (id);
+    create table part partition of parted for values from (0) to (10);
+    insert into parted values (7);
     create view seen as select name from kept;
     create table left_out as select 'xyzzy-table' as text;
     select lo_from_bytea(0, 'xyzzy-object')`)
@@ -32,13 +39,16 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
   client.release()
   await db.close()
   const file = join(folder, 'snapshot')
-  expect(await writeSnapshot(data, file, { database: 'alopex', tables: ['kept'] })).toMatchObject({ tables: 1 })
+  expect(await writeSnapshot(data, file, { database: 'alopex', tables: ['kept', 'parted'] })).toMatchObject({
+    tables: 3,
+  })
 
   const bytes = readFileSync(file)
   const source = { size: bytes.length, read: async (from: number, to: number) => bytes.subarray(from, to) }
   const reader = await SnapshotReader.open(source, codec)
   const rows = async (sql: string): Promise<unknown> => (await reader.query(sql)).rows
   expect(await rows('select * from kept')).toEqual([['2', 'shown at last']])
+  expect(await rows('select * from parted')).toEqual([['7']])
   expect(await rows('select * from seen')).toEqual([['shown at last']])
   expect(await rows("select datname from pg_database where not datistemplate and datname <> 'postgres'")).toEqual([
     ['alopex'],

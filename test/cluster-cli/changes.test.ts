@@ -1,0 +1,53 @@
+/** Which of the kept changes a restore replays, also after a power cut has left a file's end unwritten. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { ChangeWriter, changesAfter } from '../../cluster-cli/backup/changes.ts'
+import { timestamp } from '../../storage/keys/brand.ts'
+
+const STEP = 2 ** 30
+let archive: string
+beforeEach(() => {
+  archive = mkdtempSync(join(tmpdir(), 'alopex-changes-'))
+})
+afterEach(() => rmSync(archive, { recursive: true }))
+
+/** Gives the new file's path. */
+async function keep(...frames: [after: number, upTo: number, batch: string][]): Promise<string> {
+  const writer = new ChangeWriter(archive, 'store')
+  for (const [after, upTo, batch] of frames)
+    await writer.add(
+      Buffer.concat([Buffer.from(Float64Array.of(after * STEP, upTo * STEP).buffer), Buffer.from(batch)]),
+    )
+  await writer.close()
+  return join(archive, 'changes', readdirSync(join(archive, 'changes')).sort().at(-1)!)
+}
+
+async function replayed(after: number, until: number): Promise<string> {
+  let all = ''
+  for await (const frame of changesAfter(archive, 'store', timestamp(after * STEP), timestamp(until * STEP)))
+    all += (await frame.batch()).toString()
+  return all
+}
+
+test('no part of a large commit from before the backup is replayed over it', async () => {
+  await keep([1, 0, 'a'], [1, 2, 'b'], [2, 0, 'c'], [2, 3, 'd'])
+  expect(await replayed(1, 3)).toBe('abcd')
+  expect(await replayed(2, 3)).toBe('cd')
+})
+
+test('a damaged end is an error, unless the next file has it again', async () => {
+  const torn = await keep([1, 2, 'a'], [2, 3, 'b'])
+  const bytes = readFileSync(torn)
+  writeFileSync(torn, bytes.fill(0, bytes.length - 1))
+  await expect(replayed(1, 3)).rejects.toThrow('is damaged')
+  await keep([2, 4, 'bc'])
+  expect(await replayed(1, 4)).toBe('abc')
+})
+
+test('a file of nothing but zeros is passed over', async () => {
+  await keep([1, 2, 'a'])
+  writeFileSync(await keep([2, 3, 'b']), Buffer.alloc(64))
+  expect(await replayed(1, 2)).toBe('a')
+})
