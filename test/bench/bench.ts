@@ -6,6 +6,7 @@
  *     npm run bench -- copy insert    the steps whose names contain one of the words (and pgbench -i before them)
  *     npm run bench -- vector …       vector indexes beside pgvector (vector.ts says what may follow); docs/performance-vectors.md
  *     npm run bench -- replicated     three nodes beside PostgreSQL with two standbys and three of etcd (replicated.ts)
+ *     npm run bench -- embedded       the library, Parquet and the viewer beside their peers (embedded/)
  *     npm run bench -- only-alopex …  without PostgreSQL
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -14,6 +15,7 @@ import { join } from 'node:path'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { isPgvectorInstalled } from '../support/target.ts'
 import { contest, type Result } from './contest.ts'
+import { benchEmbedded } from './embedded/embedded.ts'
 import { benchReplicated } from './replicated.ts'
 import { report } from './report.ts'
 import { writeResults } from './results.ts'
@@ -54,4 +56,5 @@ async function bench(words: readonly string[]): Promise<void> {
 
 const words = process.argv.slice(2)
 if (words.includes('replicated')) await benchReplicated(words)
+else if (words.includes('embedded')) await benchEmbedded(words)
 else await (words.includes('vector') ? benchVectors(words) : bench(words))

@@ -5,6 +5,7 @@
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -15,6 +16,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { Client } from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -120,6 +122,49 @@ console.log(near[0]!.id)
   const required =
     "require('alopex').Database.open('./data').then((db) => db.query('SELECT id FROM docs')).then(console.log)"
   expect(execFileSync(process.execPath, ['-e', required], { cwd: home, encoding: 'utf8' })).toBe("[ { id: 'a' } ]\n")
+})
+
+function example(name: string, ...args: string[]): string {
+  cpSync(join(ROOT, 'docs/examples', name), join(home, name))
+  return execFileSync(process.execPath, [name, ...args], { cwd: home, encoding: 'utf8' })
+}
+
+test('the retrieval example puts the passage that answers first', () => {
+  writeFileSync(
+    join(home, 'facts.txt'),
+    'Bread rises with yeast.\n\nArctic foxes hunt lemmings.\n\nTides follow the moon.\n',
+  )
+  expect(example('rag.mjs', 'What do foxes hunt?', 'facts.txt').split('\n\n')[1]).toBe(
+    '[facts.txt] Arctic foxes hunt lemmings.',
+  )
+  expect(example('rag.mjs', 'What do tides follow?').split('\n\n')[1]).toBe('[facts.txt] Tides follow the moon.')
+})
+
+test('the notes example watches what another run of it adds', async () => {
+  expect(example('notes.mjs', 'add', 'feed the foxes')).toBe('1\tfeed the foxes\n')
+  const watcher = spawn(process.execPath, ['notes.mjs', 'watch'], { cwd: home })
+  const lines = createInterface({ input: watcher.stdout })[Symbol.asyncIterator]()
+  try {
+    expect((await lines.next()).value).toBe('1\tfeed the foxes')
+    const added = example('notes.mjs', 'add', 'buy bread')
+    await lines.next()
+    expect(`${(await lines.next()).value}\n`).toBe(added)
+  } finally {
+    watcher.kill('SIGKILL')
+  }
+  expect(example('notes.mjs', 'find', 'buying')).toMatch(/^\d+\tbuy bread\n$/)
+})
+
+test("a program's own tests open it under vitest", () => {
+  const program = `import { Database } from 'alopex'
+test('a query', async () => {
+  const db = await Database.open(':memory:')
+  expect(await db.query('SELECT $1::vector AS v', [new Float32Array([1, 2])])).toEqual([{ v: [1, 2] }])
+  await db.close()
+}, 0)`
+  writeFileSync(join(home, 'own.test.ts'), program)
+  const args = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals', '--reporter=json']
+  expect(JSON.parse(execFileSync(process.execPath, args, { cwd: home, encoding: 'utf8' })).numPassedTests).toBe(1)
 })
 
 test('a stranger who may write nothing but the store starts it, and all parts of it are there', async () => {
