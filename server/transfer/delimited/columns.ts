@@ -40,7 +40,7 @@ class ColumnStudy {
   add(text: string, line: number): void {
     if (isNothing(text)) return
     this.cells++
-    this.#hasDigits ||= /\d/.test(text)
+    this.#hasDigits ||= /[\d０-９]/.test(text)
     if (this.possible.size === 0) this.#followSuspect(text)
     else this.#narrow(text, line)
   }
