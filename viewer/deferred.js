@@ -54,7 +54,8 @@ export function withStandIns(root, path, source) {
     const exporter = readFileSync(join(root, file), 'utf8')
     const names = list.split(',').map((name) => name.trim()).filter((name) => name !== '' && !name.startsWith('type '))
     const makers = names.map((name) => makerOf(file, exporter, name))
-    if (makers.includes(undefined)) return statement
+    // An empty table will do for installing it, but not for looking into it.
+    if (makers.includes(undefined) || names.some((name) => source.includes(`${name}[`))) return statement
     files.push(file)
     return names.map((name, i) => `const ${name} = standIns.${makers[i]}('${file}', '${name}');`).join('')
   })

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type * as Library from '../../../server/library/alopex.ts'
 import { median } from '../contest.ts'
 
@@ -43,6 +44,15 @@ export function peer<T>(name: keyof typeof PEERS): T {
     execFileSync('npm', ['install', '--prefix', folder, '--no-audit'], { env, stdio: 'inherit' })
   }
   return createRequire(join(folder, 'package.json'))(name) as T
+}
+
+/** Resolves after a second in which this process did next to nothing; after a minute at the latest. */
+export async function untilIdle(): Promise<void> {
+  for (let seconds = 0; seconds < 60; seconds++) {
+    const before = process.cpuUsage()
+    await sleep(1000)
+    if (process.cpuUsage(before).user < 20_000) return
+  }
 }
 
 type Work = (round: number) => unknown

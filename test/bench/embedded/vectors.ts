@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Database } from '../../../server/library/alopex.ts'
 import { type DataSet, K, mixture, truthOf } from '../vector-data.ts'
-import { cli, counted, type Figure, inTurns, open, peer } from './measure.ts'
+import { cli, counted, type Figure, inTurns, open, peer, untilIdle } from './measure.ts'
 import { viewerFigures } from './viewer.ts'
 
 interface Hnswlib {
@@ -51,8 +51,9 @@ async function searches(db: Database, set: DataSet, queries: number[][], recallO
     return found
   }
   const other = (): number[][] => queries.map((query) => index.searchKnn(query, K).neighbors)
-  // Meanwhile our index measures itself and settles on its effort.
-  await inTurns(40, own, other)
+  await inTurns(20, own, other)
+  // Our index measures itself in the background, and then settles on its effort.
+  await untilIdle()
   const recall = recallOf(await own())
   // The least effort with which hnswlib comes within a hundredth of that.
   for (let effort = K; effort < EFFORT_MAX && recallOf(other()) < recall - 0.01; effort += 2) index.setEf(effort)
