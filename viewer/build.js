@@ -102,7 +102,7 @@ function* importedNames(file) {
   for (const source of ['sql', 'storage'].flatMap(sourcesIn)) {
     for (const [, names, from] of readFileSync(source, 'utf8').matchAll(/^import \{([^}]*)\} from '(node:[\w/]+)'/gm))
       if ((HOSTS[from] ?? 'node.ts') === file)
-        for (const name of names.split(',')) if (/\w/.test(name) && !/^\s*type /.test(name)) yield name.trim()
+        for (const name of names.split(',')) if (/\w/.test(name) && !/^\s*type /.test(name)) yield name.trim().split(' as ')[0]
   }
 }
 
