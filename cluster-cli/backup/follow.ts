@@ -46,10 +46,10 @@ export async function followServer(
   }
 }
 
-/** The server stops or starts, or nothing answers there. */
+/** The server stops or starts, nothing answers there, or it has let changes go and a new backup is due. */
 function isPassing(error: unknown): boolean {
   const { code, syscall, message } = error as NodeJS.ErrnoException
-  if (error instanceof pg.DatabaseError) return code?.startsWith('57P') === true
+  if (error instanceof pg.DatabaseError) return code?.startsWith('57P') === true || code === '55000'
   return (
     syscall === 'connect' || code === 'ECONNRESET' || code === 'EPIPE' || message.startsWith('Connection terminated')
   )

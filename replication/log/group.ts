@@ -237,6 +237,9 @@ export class Group {
   get #begun(): number {
     return Math.max(this.#handed, this.#store.loading)
   }
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
   get isChangingMembers(): boolean {
     return this.#raft.isChangingMembers
   }

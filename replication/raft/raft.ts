@@ -325,6 +325,8 @@ export class Raft {
 
   /** Called while the entry with that change is applied. */
   changeMembers(change: MembersChange): Members {
+    // This may be its last moment as the leader, and the others have to learn that the change is agreed.
+    if (this.#options.sendsTogether) this.sendDeferred()
     this.#setMembers(changeMembers(this.members, change))
     return this.members
   }

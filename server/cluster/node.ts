@@ -342,7 +342,7 @@ export class Node implements Cluster {
 
   #reopen(): Promise<void> {
     this.#turn = this.#turn.then(async () => {
-      if (this.#isClosing || this.#isCopying || this.#isOpen) return
+      if (this.#isClosing || this.#isCopying || this.#isOpen || this.#identity.isWitness === true) return
       await this.#closeDatabase()
       const role = this.#group.logRole.kind === 'leader' ? 'primary' : 'replica'
       this.#openedIn = this.#group.term

@@ -1,7 +1,9 @@
 /** Who is in the cluster, by its log, and who of them is there. */
+
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import type { Group } from '../../replication/log/group.ts'
 import type { Members } from '../../replication/raft/message.ts'
+import { countVotes } from '../../replication/raft/quorum.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { versionOf } from '../../replication/transport/version.ts'
 import { type ClusterNode, PIDS_PER_NODE } from '../../sql/session/cluster.ts'
@@ -75,8 +77,7 @@ export class Roster {
     return this.isOnlyVoter && this.group.role !== 'leader'
   }
   get canElect(): boolean {
-    const { voters } = this.group.members
-    return !this.isAlone && [...voters].filter((node) => this.isThere(node)).length > voters.size / 2
+    return !this.isAlone && countVotes(this.group.members, (node) => this.isThere(node)) === 'won'
   }
 
   isThere(node: NodeId): boolean {

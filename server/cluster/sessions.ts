@@ -40,7 +40,7 @@ export class Sessions {
   /** The other nodes that are connected. */
   get #others(): readonly NodeId[] {
     const { roster, mesh } = this.#options
-    if (roster.version < SESSIONS_VERSION) return []
+    if (roster.version < SESSIONS_VERSION || roster.group.isClosed) return []
     return [...roster.contacts().keys()].filter((node) => mesh.silence(node) !== undefined)
   }
 
@@ -67,6 +67,8 @@ export class Sessions {
   }
 
   receive(message: SessionsMessage, from: NodeId): void {
+    // Any message would count as a sign that this node takes part.
+    if (this.#options.roster.group.isClosed) return
     const database = this.#options.database()
     if (message.kind === 'signal') database?.signal(message.signal)
     else if (message.kind === 'sessions-answer') this.#waiting.get(message.question)?.(message.sessions)

@@ -112,7 +112,7 @@ export class Backups {
   async changes(pid: number, name: string, after: number | null): Promise<Buffer> {
     if (this.#folder === undefined) throw sqlError('0A000', 'this store is in memory and has no files to back up')
     let open = this.#readers.get(pid)
-    if (open === undefined || open.name !== name || open.reader.after !== after) {
+    if (open === undefined || open.name !== name || open.reader.after !== after || !open.reader.isHeld) {
       this.#leave(pid)
       // A restored store has the holds of the one it was, and another history.
       const reader = await this.#kv.readChanges(`${name}/${this.store}`, after === null ? undefined : timestamp(after))

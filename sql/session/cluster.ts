@@ -21,9 +21,9 @@ export interface Activity {
   readonly isPassedOn: boolean
 }
 
-/** Whoever sends it has checked the right to; a client's own request brings the session's secret instead. */
+/** Whoever sends it has checked the right to signal sessions of `login`; a client's own request brings the session's secret instead. */
 export type Signal =
-  | { readonly kind: 'cancel' | 'terminate'; readonly pid: number }
+  | { readonly kind: 'cancel' | 'terminate'; readonly pid: number; readonly login: Oid }
   | { readonly kind: 'request'; readonly pid: number; readonly secret: number }
 
 /** The session for which another one is opened elsewhere. */

@@ -10,7 +10,14 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Counters, CountersThen, FunctionCounts, RelationCounters } from '../executor/counters.ts'
 import type { Activity } from './cluster.ts'
 
+interface SessionsSeen {
+  readonly queryStart: number
+  answer: readonly Activity[] | Promise<void>
+  state: 'asked' | 'answered' | 'cleared'
+}
+
 interface Asking {
+  readonly queryStart: number
   readonly counters: Counters
   readonly settings: { get(name: string): string }
   readonly hooks: { readonly ended: ((committed: boolean) => void)[] }
@@ -21,7 +28,7 @@ export class StatisticsSeen {
   #all: CountersThen | undefined
   readonly #relations = new Map<Oid, RelationCounters | undefined>()
   readonly #functions = new Map<Oid, FunctionCounts | undefined>()
-  #sessions: readonly Activity[] | Promise<void> | undefined
+  #sessions: SessionsSeen | undefined
   #isKept = false
 
   constructor(session: Asking) {
@@ -46,14 +53,26 @@ export class StatisticsSeen {
     return this.#seen(this.#functions, fn, (all) => all.functions, now)
   }
 
-  /** The sessions of other nodes, or a promise after which they are known. */
+  /**
+   * The sessions of other nodes, or a promise after which they are known. A statement waits for them once: it runs again afterwards,
+   * and would clear them again. From then on it has the last answer while the next is on its way.
+   */
   sessions(ask: () => Promise<readonly Activity[]>): readonly Activity[] | Promise<void> {
-    if (this.#sessions !== undefined) return this.#sessions
+    const last = this.#sessions
+    if (last !== undefined && last.state !== 'cleared') return last.answer
     this.#keep()
+    const { queryStart } = this.#session
     const asked = ask().then((sessions) => {
-      if (this.#sessions === asked) this.#sessions = sessions
+      seen.answer = sessions
+      seen.state = 'answered'
     })
-    return (this.#sessions = asked)
+    const seen: SessionsSeen = {
+      queryStart,
+      answer: last?.queryStart === queryStart ? last.answer : asked,
+      state: 'asked',
+    }
+    this.#sessions = seen
+    return seen.answer
   }
 
   /** Until the transaction ends. */
@@ -62,6 +81,7 @@ export class StatisticsSeen {
       this.#isKept = true
       this.#session.hooks.ended.push(() => {
         this.#isKept = false
+        this.#sessions = undefined
         this.clear()
       })
     }
@@ -82,7 +102,7 @@ export class StatisticsSeen {
   }
 
   clear(): void {
-    this.#sessions = undefined
+    if (this.#sessions?.state === 'answered') this.#sessions.state = 'cleared'
     this.#all = undefined
     this.#relations.clear()
     this.#functions.clear()

@@ -9,7 +9,7 @@
 import type { Batch, Engine } from '../engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, rowValue, valueBytes } from '../engine/page.ts'
 import { type Key, type Timestamp, timestamp } from '../keys/brand.ts'
-import { type Clock, millisecondsOf } from '../keys/clock.ts'
+import type { Clock } from '../keys/clock.ts'
 import {
   indexPrefixLength,
   type KeySpan,
@@ -99,7 +99,8 @@ export class ChangeReader {
   readonly #unfollow: readonly (() => void)[]
   /** Everything up to there has been given. */
   after: Timestamp
-  #renewed: Timestamp
+  /** By the steady clock: an idle store makes no new timestamps. */
+  #renewedAt = performance.now()
   /** Commits since `after`, unless `#isBehind`. */
   #fresh: Batch
   #isBehind = true
@@ -113,7 +114,7 @@ export class ChangeReader {
     this.#range = range
     this.#holds = holds
     this.#name = name
-    this.after = this.#renewed = after
+    this.after = after
     this.#fresh = engine.createBatch()
     this.#unfollow = VERSIONED_SPANS.map(({ from }) =>
       range.feed.follow(from, (at, changes) => {
@@ -136,11 +137,16 @@ export class ChangeReader {
     this.#fresh = this.#engine.createBatch()
   }
 
+  /** False: nobody has asked for so long that changes may be gone. */
+  get isHeld(): boolean {
+    return this.#holds.of(this.#name) !== undefined
+  }
+
   /** The next piece; without any for `waitMs`, an empty one. Call it again when it has resolved. */
   async next(waitMs: number): Promise<Piece> {
-    if (millisecondsOf(this.after) - millisecondsOf(this.#renewed) > RENEW_MS) {
+    if (performance.now() - this.#renewedAt > RENEW_MS) {
       await this.#holds.renew(this.#name, this.after)
-      this.#renewed = this.after
+      this.#renewedAt = performance.now()
     }
     if (this.#reading === undefined && !this.#isBehind && this.#fresh.count === 0) await this.#change(waitMs)
     this.#reading ??= this.#read()

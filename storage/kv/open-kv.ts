@@ -380,6 +380,7 @@ export class LocalKv implements Kv {
 
   async changeLog(openLog: OpenLog): Promise<void> {
     await this.range.changeLog(openLog)
+    if (!this.range.isReplicated) await this.vacuum.markAll()
     // What a rewriting removes is in no log: a replica that was copied before its end would keep it for ever.
     await this.vacuum.rewritten()
   }

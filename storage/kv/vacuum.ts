@@ -193,7 +193,14 @@ export class Vacuum {
 
   /** Tells followers which of their readers would miss something. */
   #mark(batch: Batch, watermark: Timestamp): void {
-    if (this.#range.isReplicated) batch.putRaw('state', GARBAGE_MARK, doubleBytes(watermark))
+    if (!this.#range.isReplicated) return
+    const before = this.#engine.getRaw('state', GARBAGE_MARK)?.readDoubleLE(0) ?? 0
+    batch.putRaw('state', GARBAGE_MARK, doubleBytes(Math.max(before, watermark)))
+  }
+
+  /** Without followers the mark is not kept up: whatever was committed so far may go unmarked. */
+  markAll(): Promise<void> {
+    return this.#write((batch) => batch.putRaw('state', GARBAGE_MARK, doubleBytes(this.#range.visible)))
   }
 
   #hasWork(): boolean {

@@ -11,7 +11,10 @@ test(
     const first = await start('first', '--mode', 'primary')
     const second = await start('second', '--mode', 'replica', ...following(first))
     const third = await start('third', '--mode', 'replica', ...following(first))
-    await ask(first, 'create role nobody login; create table held (id int primary key); insert into held values (1)')
+    await ask(
+      first,
+      'create role nobody login replication; create table held (id int primary key); insert into held values (1)',
+    )
     const client = await connect(second)
     const pidOf = async () => (await client.query('select pg_backend_pid() as pid')).rows[0].pid
     const pid = await pidOf()
@@ -49,6 +52,8 @@ test(
     await stranger.query('commit; create table copied as select * from sessions')
     await stranger.query('explain analyze select * from sessions')
     await stranger.query('set role nobody')
+    await stranger.query('select pg_stat_clear_snapshot(), (select count(*) from pg_stat_activity)')
+    await expect(stranger.query('select alopex_node_invite()')).rejects.toMatchObject({ code: '42501' })
     expect((await stranger.query(seen)).rows).toEqual([{ state: null, query: '<insufficient privilege>' }])
     await expect(stranger.query(`select pg_terminate_backend(${pid})`)).rejects.toMatchObject({ code: '42501' })
 

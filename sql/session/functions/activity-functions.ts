@@ -138,15 +138,20 @@ function* activityRows(session: Backend, pid: number | null): Iterable<readonly 
 /** False: it is for no session of this node. */
 export function obey(server: Server, signal: Signal): boolean {
   const backend = server.backends.get(signal.pid)
-  if (backend === undefined || (signal.kind === 'request' && signal.secret !== backend.secret)) return false
+  if (backend === undefined) return false
+  if (signal.kind === 'request' ? signal.secret !== backend.secret : signal.login !== loginOf(backend)) return false
   if (signal.kind === 'terminate') backend.terminate()
   // A statement that was passed on gets a cancel from SQL directly; a second one might hit the next statement.
   else if (signal.kind === 'request' || backend.running) backend.cancel()
   return true
 }
 
-function send(session: Backend, signal: Signal, verbs: readonly [superuser: string, member: string]): boolean {
-  const { pid } = signal
+function send(
+  session: Backend,
+  kind: 'cancel' | 'terminate',
+  pid: number,
+  verbs: readonly [superuser: string, member: string],
+): boolean {
   const remote = elsewhere(session).find((each) => each.pid === pid)
   const backend = session.server.backends.get(pid)
   const owner = backend === undefined ? remote?.login : loginOf(backend)
@@ -165,8 +170,9 @@ function send(session: Backend, signal: Signal, verbs: readonly [superuser: stri
     if (!mine.has(owner) && !mine.has(SIGNAL_BACKEND))
       throw sqlError('42501', `must be a member of the role whose ${verbs[1]} or member of pg_signal_backend`)
   }
+  const signal = { kind, pid, login: owner }
   obey(session.server, signal)
-  if (remote === undefined || remote.login === owner) session.server.cluster?.signalElsewhere(signal)
+  session.server.cluster?.signalElsewhere(signal)
   // To itself: the statement that asked for it ends here.
   session.checkInterrupts()
   return true
@@ -184,11 +190,11 @@ export const ACTIVITY_FUNCTIONS: FunctionTable = {
   ...rowsOfSession('pg_stat_get_activity', activityRows),
   ...rowsOfSession('pg_prepared_xact', ({ server }) => server.prepared.rows()),
   pg_cancel_backend: ofSession((session, pid: number) =>
-    send(session, { kind: 'cancel', pid }, ['cancel superuser query', 'query is being canceled']),
+    send(session, 'cancel', pid, ['cancel superuser query', 'query is being canceled']),
   ),
   pg_terminate_backend: ofSession((session, pid: number, timeout: Int64) => {
     if (Number(timeout) < 0) throw sqlError('22003', '"timeout" must not be negative')
-    return send(session, { kind: 'terminate', pid }, ['terminate superuser process', 'process is being terminated'])
+    return send(session, 'terminate', pid, ['terminate superuser process', 'process is being terminated'])
   }),
   pg_stat_get_backend_idset: valuesOfSession((session) => [...session.server.backends.keys()].map((_, i) => i + 1)),
   pg_stat_get_backend_pid: byId((backend) => backend.pid),

@@ -9,19 +9,16 @@ import { ofSession, rowsOfSession } from './session-function.ts'
 
 const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)
 
-function checkRight(session: Backend): void {
-  if (!session.isSuperuser && session.catalog.role(session.userOid)?.replication !== true)
-    throw sqlError('42501', 'must be superuser or replication role to change the nodes of a cluster')
-}
-
 /** What takes a node in makes a server on its own a primary first. */
 function takeIn(session: Backend, how: (cluster: Cluster) => string | Promise<string>): string {
-  checkRight(session)
+  // A node learns the cluster's secret, with which it acts as any user.
+  if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to add a node to a cluster')
   return session.suspend(() => session.server.foundCluster().then(how), 'IPC') as string
 }
 
 function clusterOf(session: Backend): Cluster {
-  checkRight(session)
+  if (!session.isSuperuser && session.catalog.role(session.userOid)?.replication !== true)
+    throw sqlError('42501', 'must be superuser or replication role to change the nodes of a cluster')
   const { cluster } = session.server
   if (cluster !== undefined) return cluster
   throw alone()
