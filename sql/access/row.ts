@@ -1,7 +1,7 @@
 /**
  * A stored row, written once and read in place:
  *
- *     u16 n | null bits, ceil(n/8) bytes | slots in attribute order | variable part
+ *     u16 n | null bits, ceil(n/8) bytes | slots in attribute order | variable part | stamp (stamp.ts)
  *
  *     slot    bool 1 · int16 2 · int32, float32, date 4 · int64, float64, timestamp 8 · variable 4: where it ends in the
  *             variable part, and in bit 31 whether it is plain ASCII text
@@ -119,6 +119,15 @@ export function droppedColumn(column: ColumnRow, types: TypeLookup): ColumnRow {
 }
 
 // ---- reading
+
+/** Where the columns of the row at `at` end. */
+export function rowEnd({ slots, widths }: RowLayout, buffer: Buffer, at: number): number {
+  const count = buffer.readUInt16LE(at)
+  const base = at + 2 + ((count + 7) >> 3)
+  const last = slots[count - 1]
+  const variable = last === undefined ? -1 : isVariable(last.kind) ? last.offset : last.before
+  return base + widths[count]! + (variable < 0 ? 0 : buffer.readInt32LE(base + variable) & LENGTH)
+}
 
 /** What generated readers call. */
 const readers = {
@@ -269,7 +278,7 @@ class Bindings {
   }
 }
 
-/** System columns a scan can give: tableoid. */
+/** The attribute number of tableoid. */
 export const TABLE_OID = -6
 
 /** The wanted columns of the row that lies at `at`. */

@@ -3,10 +3,9 @@
  * no field for may be a function that takes it: `person.full_name` is `full_name(person)`.
  */
 import type { ColumnRef } from '@pgsql/types'
-import type { Oid } from '../../storage/keys/brand.ts'
+import { isVersionColumn, SYSTEM_COLUMNS } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
-import { notSupported, SqlError } from '../types/error.ts'
-import { OID } from '../types/oids.ts'
+import { SqlError } from '../types/error.ts'
 import { containers } from './containers.ts'
 import { type BindContext, errorAt, located, routineParameter } from './context.ts'
 import { bindField, noteShape, rowFields } from './row.ts'
@@ -62,7 +61,7 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       if (column !== undefined) return column
       const item = findItem(b, scope, undefined, name, node.location)
       if (item !== undefined) return wholeRow(item.item, item.level)
-      const system = systemColumn(scope, undefined, name)
+      const system = systemColumn(b, scope, undefined, name, node.location)
       if (system !== undefined) return system
       const parameter = routineParameter(b, undefined, name)
       if (parameter !== undefined) return parameter
@@ -87,7 +86,7 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       const matches = found.item.columns.filter((column) => column.name === name)
       if (matches.length > 1) throw errorAt(b, '42702', `column reference "${name}" is ambiguous`, node.location)
       if (matches[0] !== undefined) return raise(matches[0].expression, found.level)
-      const system = systemColumn(scope, alias, name)
+      const system = systemColumn(b, scope, alias, name, node.location)
       if (system !== undefined) return system
       const method = containers().method(b, scope, wholeRow(found.item, found.level), name, node.location)
       if (method !== undefined) return method
@@ -128,23 +127,54 @@ function parameterOf(b: BindContext, first: string, second: string, location?: n
   return row && bindField(b, row, second, location)
 }
 
-const SYSTEM_COLUMNS: Readonly<Record<string, { readonly number: number; readonly type: Oid }>> = {
-  tableoid: { number: -6, type: OID.oid },
-}
-
-const UNSUPPORTED_SYSTEM_COLUMNS = new Set(['ctid', 'xmin', 'xmax', 'cmin', 'cmax'])
-
-function systemColumn(scope: Scope, alias: string | undefined, name: string): Expression | undefined {
-  const column = SYSTEM_COLUMNS[name]
-  if (column === undefined && !UNSUPPORTED_SYSTEM_COLUMNS.has(name)) return undefined
+function systemColumn(
+  b: BindContext,
+  scope: Scope,
+  alias: string | undefined,
+  name: string,
+  location?: number,
+): Expression | undefined {
+  const column = SYSTEM_COLUMNS.find((each) => each.name === name)
+  if (column === undefined) return undefined
   let level = 0
   for (let s: Scope | undefined = scope; s !== undefined; s = s.parent, level++) {
-    for (const item of s.items) {
-      if (alias !== undefined && item.alias !== alias) continue
-      if (item.relation < 0 || s.relations[item.relation]?.kind !== 'table') continue
-      if (column === undefined) throw notSupported(`system column "${name}"`)
-      return { kind: 'var', level, relation: item.relation, column: column.number, type: column.type, typmod: -1 }
+    const { relations } = s
+    const named = s.items.filter((item) => alias === undefined || item.alias === alias)
+    const [item, other] = named.filter(({ relation }) => relations[relation]?.kind === 'table')
+    if (item === undefined) {
+      if (alias !== undefined && named.length > 0) return undefined
+      continue
     }
+    if (isVersionColumn(column.number)) {
+      if (other !== undefined) throw errorAt(b, '42702', `column reference "${name}" is ambiguous`, location)
+      const refusal = refusalIn(s.clause, name)
+      if (refusal !== undefined) throw errorAt(b, ...refusal, location)
+    }
+    return { kind: 'var', level, relation: item.relation, column: column.number, type: column.type, typmod: -1 }
   }
   return undefined
+}
+
+/** Expressions that are computed from a row's values alone cannot read its version. */
+function refusalIn(clause: Scope['clause'], name: string): [code: string, message: string] | undefined {
+  switch (clause) {
+    case 'check':
+      return ['42P10', `system column "${name}" reference in check constraint is invalid`]
+    case 'generated':
+      return ['42P10', `cannot use system column "${name}" in column generation expression`]
+    case 'merge when':
+      return ['42P10', `cannot use system column "${name}" in MERGE WHEN condition`]
+    case 'index expression':
+    case 'index predicate':
+      return ['0A000', 'index creation on system columns is not supported']
+    case 'statistics':
+      return ['0A000', 'statistics creation on system columns is not supported']
+    case 'policy':
+    case 'trigger when':
+    case 'copy where':
+    case 'alter using':
+      return ['0A000', `system column "${name}" in ${clause.toUpperCase()} is not supported`]
+    default:
+      return undefined
+  }
 }

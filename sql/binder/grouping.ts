@@ -2,6 +2,8 @@
  * What GROUP BY asks of everything above it: a column outside of aggregates is a grouping key, or belongs to a table whose
  * primary key is grouped (parse_agg.c's check_ungrouped_columns and finalize_grouping_exprs).
  */
+
+import { systemColumn } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { GroupKey, Query, Target } from '../plan/query.ts'
 import { ExpressionList, sameExpression } from '../plan/walk.ts'
@@ -139,7 +141,7 @@ function checkColumn(c: Check, e: Expression & { kind: 'var' }, depth: number, d
   }
   if (known) return
   const relation = c.scope.relations[e.relation]!
-  const name = `${relation.alias}.${e.column === 0 ? '*' : (relation.columns[e.column - 1]?.name ?? 'tableoid')}`
+  const name = `${relation.alias}.${e.column === 0 ? '*' : (relation.columns[e.column - 1]?.name ?? systemColumn(e.column).name)}`
   throw errorAt(
     c.b,
     '42803',

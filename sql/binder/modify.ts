@@ -11,6 +11,7 @@ import type {
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { domainDefault } from '../catalog/domains.ts'
+import { SYSTEM_COLUMNS } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import { type ColumnInfo, EMPTY_QUERY, type OnConflict, type Query, type Relation, type Target } from '../plan/query.ts'
 import { sameExpression } from '../plan/walk.ts'
@@ -608,6 +609,8 @@ export function bindAssignments(
   for (const node of nodes) {
     if (!('ResTarget' in node)) throw notSupported('this assignment')
     const { name, val, indirection, location } = node.ResTarget
+    if (row.kind === 'r' && SYSTEM_COLUMNS.some((each) => each.name === name))
+      throw errorAt(b, '0A000', `cannot assign to system column "${name}"`, location)
     const column = findTargetColumn(b, row, name!, location)
     const value = within(scope, 'update', () => assignedValue(b, scope, val!))
     const steps = indirection ?? []

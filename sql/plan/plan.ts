@@ -68,7 +68,7 @@ export interface IndexQuestion {
 export interface RowSource {
   readonly table: Oid
   readonly alias: string
-  /** Attribute numbers of the columns wanted, in output order. -6 is tableoid. */
+  /** Attribute numbers of the columns wanted, in output order. Negative ones are system columns. */
   readonly wanted: readonly number[]
   /** Over the output row. */
   readonly filter: Expression | undefined
@@ -345,6 +345,8 @@ export interface InsertPlan {
       }
   /** Over the new row's live columns, behind which a partitioned table has the partition's oid; empty: no output rows, only a count. */
   readonly returning: readonly Expression[] | undefined
+  /** The row that RETURNING reads begins with the VERSION_COLUMNS of what was written. */
+  readonly versions?: true
   readonly checks: readonly ViewCheck[]
   readonly policies: readonly PolicyCheck[]
 }
@@ -361,6 +363,8 @@ export interface UpdatePlan {
   readonly assignments: readonly { readonly column: number; readonly value: Expression }[]
   /** Over: the new row's live columns, then the rest of the input row after the old row's columns. */
   readonly returning: readonly Expression[] | undefined
+  /** The row that RETURNING reads begins with the VERSION_COLUMNS of what was written. */
+  readonly versions?: true
   readonly checks: readonly ViewCheck[]
   readonly policies: readonly PolicyCheck[]
   readonly recheck: Recheck

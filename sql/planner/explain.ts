@@ -17,6 +17,7 @@ import { type NameScope, quoteIdentifier } from '../catalog/names.ts'
 import { direction, functionName, printExpression } from '../catalog/print/deparse-expression.ts'
 import { printQuery } from '../catalog/print/deparse-query.ts'
 import { type Level, Printer } from '../catalog/print/printer.ts'
+import { systemColumn } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import type {
   BitmapSource,
@@ -466,7 +467,7 @@ class Builder {
     this.#target(node, row, name)
     const alias = quoteIdentifier(name)
     const column = (number: number): Entry =>
-      this.#column(node, alias, number < 0 ? 'tableoid' : (row?.columns[number - 1]?.name ?? '?'))
+      this.#column(node, alias, number < 0 ? systemColumn(number).name : (row?.columns[number - 1]?.name ?? '?'))
     const entries = plan.wanted.map(column)
     if (plan.withKey) entries.push(this.#column(node, alias, 'ctid'))
     const filtered = conditions?.(node, entries, column) ?? entries

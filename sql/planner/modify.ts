@@ -14,7 +14,7 @@ import { infoOf, layoutOf, ROW_KEY } from './layout.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { partnersOf, planRecheck } from './recheck.ts'
 import { planRows } from './select.ts'
-import { liveColumns, tableOidOf, varOf, wholeRows } from './whole-row.ts'
+import { liveColumns, readsVersion, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
 import { planCtes, withCtes } from './with.ts'
 
 export function planModify(level: Level, query: Query, planQuery: QueryPlanner): Plan {
@@ -65,7 +65,9 @@ function planInsert(level: Level, query: Query, modify: Modify, row: RelationRow
       ? { ...path.plan, targets: values, columns, estimate: path.plan.estimate }
       : { kind: 'project', input: path.plan, targets: values, columns, estimate: path.plan.estimate }
   const isPartitioned = row.partitioning !== undefined
+  const versions = readsVersion([modify.returning, modify.onConflict], modify.relation)
   const target = layoutOf([
+    ...(versions ? versionOf(modify.relation) : []),
     ...live.map((column) => varOf(modify.relation, column)),
     ...(isPartitioned ? [tableOidOf(modify.relation)] : []),
   ])
@@ -83,6 +85,7 @@ function planInsert(level: Level, query: Query, modify: Modify, row: RelationRow
       alias: query.relations[modify.relation]!.alias,
       input,
       conflict,
+      ...(versions ? { versions } : {}),
       returning,
       checks: planChecks(level, modify, row),
       policies: planPolicies(level, modify, row),
@@ -102,6 +105,7 @@ function defaultOf(level: Level, column: RelationRow['columns'][number]): Expres
 
 /** WITH CHECK OPTION, over the new row. */
 function planChecks(level: Level, modify: Modify, row: RelationRow): ViewCheck[] {
+  if (readsVersion(modify.checks ?? [], modify.relation)) throw notSupported('WITH CHECK OPTION over system columns')
   const layout = layoutOf(liveColumns(row).map((column) => varOf(modify.relation, column)))
   return (modify.checks ?? []).map(({ view, condition }) => ({
     view,
@@ -130,6 +134,7 @@ function planConflict(
   const layout = layoutOf([
     ...live.map((column) => varOf(modify.relation, column)),
     ...live.map((column) => varOf(given.excluded, column)),
+    ...versionOf(modify.relation),
   ])
   const lower = (e: Expression): Expression =>
     level.shared.fold(level.lower(wholeRows(wholeRows(e, modify.relation, row), given.excluded, row), layout))
@@ -182,8 +187,8 @@ function planChange(level: Level, query: Query, modify: Modify, row: RelationRow
         estimate: path.plan.estimate,
       }
   const layout = layoutOf(entries)
-  const lower = (e: Expression): Expression =>
-    level.shared.fold(level.lower(wholeRows(e, modify.relation, row, inherited), layout))
+  const lower = (e: Expression, over = layout): Expression =>
+    level.shared.fold(level.lower(wholeRows(e, modify.relation, row, inherited), over))
   const alias = query.relations[modify.relation]!.alias
   const recheck = () => (row.kind === 'v' ? { row: [], holds: undefined } : planRecheck(level, planned, entries, [row]))
   if (query.command === 'merge') {
@@ -206,8 +211,12 @@ function planChange(level: Level, query: Query, modify: Modify, row: RelationRow
       input,
     )
   }
+  const versions = query.command === 'update' && readsVersion(planned.modify!.returning, modify.relation)
+  const returned = versions ? layoutOf([...versionOf(modify.relation), ...entries]) : layout
   const returning =
-    planned.modify!.returning.length === 0 ? undefined : planned.modify!.returning.map((each) => lower(each.expression))
+    planned.modify!.returning.length === 0
+      ? undefined
+      : planned.modify!.returning.map((each) => lower(each.expression, returned))
   if (query.command === 'delete')
     return finish(
       { kind: 'delete', table: row.oid, alias, input, returning, recheck: recheck(), inherited },
@@ -224,6 +233,7 @@ function planChange(level: Level, query: Query, modify: Modify, row: RelationRow
       alias,
       input,
       assignments,
+      ...(versions ? { versions } : {}),
       returning,
       checks,
       policies,

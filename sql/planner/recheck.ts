@@ -18,7 +18,7 @@ import { replaceVars } from '../plan/walk.ts'
 import { conjunction, conjuncts, relationsIn } from './conditions.ts'
 import { layoutOf, ROW_KEY } from './layout.ts'
 import type { Level } from './level.ts'
-import { liveColumns, tableOidOf, varOf, wholeRows } from './whole-row.ts'
+import { liveColumns, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
 
 /** The relations whose rows a query locks or changes. */
 export const lockedRelations = (query: Query): readonly number[] =>
@@ -87,7 +87,10 @@ export function planRecheck(
 ): Recheck {
   const relations = lockedRelations(query)
   const { conditions, padded } = questionsOf(query, relations)
-  const newest = relations.flatMap((relation, i) => liveColumns(tables[i]!).map((column) => varOf(relation, column)))
+  const newest = relations.flatMap((relation, i) => [
+    ...liveColumns(tables[i]!).map((column) => varOf(relation, column)),
+    ...versionOf(relation),
+  ])
   const isOld = (e: Expression): boolean =>
     !(e.kind === 'var' && (e.column === ROW_KEY || e.column === TABLE_OID)) &&
     [...relationsIn(e)].some((relation) => relations.includes(relation))

@@ -9,6 +9,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import type { Catalog, IndexRow, RelationRow } from '../catalog/catalog.ts'
 import { hasByteEquality, hasKeyOrder } from '../catalog/collations.ts'
+import { systemColumn } from '../catalog/system-columns.ts'
 import { collationOf, commonCollation } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { IndexBounds } from '../plan/plan.ts'
@@ -121,7 +122,7 @@ const READ_BY_KEY: ReadonlySet<string> = new Set(['btree', 'hash'])
 
 export function entriesOf(relation: Relation, at: number, wanted: readonly number[], withKey: boolean): Expression[] {
   const entries = wanted.map((column): Expression => {
-    if (column < 0) return { kind: 'var', level: 0, relation: at, column, type: OID.oid, typmod: -1 }
+    if (column < 0) return { kind: 'var', level: 0, relation: at, column, type: systemColumn(column).type, typmod: -1 }
     const info = relation.columns[column - 1]!
     return {
       kind: 'var',

@@ -1,5 +1,6 @@
 /** A table's columns as expressions of a query, one by one or together as its row. */
 import type { RelationRow } from '../catalog/catalog.ts'
+import { isVersionColumn, VERSION_COLUMNS } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import { replaceVars } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
@@ -25,4 +26,16 @@ export function wholeRows<T>(tree: T, relation: number, row: RelationRow, severa
     const fields = live.map((each) => varOf(relation, each))
     return { kind: 'row', fields, names: live.map((each) => each.name), type: original.type, typmod: -1 }
   })
+}
+
+/** ctid, xmin and their kin. */
+export const versionOf = (relation: number): Expression[] => VERSION_COLUMNS.map((column) => varOf(relation, column))
+
+export function readsVersion(tree: unknown, relation: number): boolean {
+  let reads = false
+  replaceVars(tree, (at, column) => {
+    reads ||= at === relation && isVersionColumn(column)
+    return undefined
+  })
+  return reads
 }

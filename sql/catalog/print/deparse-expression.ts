@@ -22,6 +22,7 @@ import {
   quoteIdentifier,
   quoteQualified,
 } from '../names.ts'
+import { systemColumn } from '../system-columns.ts'
 import type { Printer } from './printer.ts'
 
 /** Values in catalogs print as with PostgreSQL's default settings. */
@@ -289,27 +290,18 @@ function relationOf(p: Printer, e: Extract<Expression, { kind: 'var' }>) {
   return level
 }
 
-const SYSTEM_COLUMNS: Readonly<Record<number, string>> = {
-  [-1]: 'ctid',
-  [-2]: 'xmin',
-  [-3]: 'cmin',
-  [-4]: 'xmax',
-  [-5]: 'cmax',
-  [-6]: 'tableoid',
-}
-
 /** 'p.id'; of a whole row 'p.*'. `bare`: the column's name alone. */
 export function varName(p: Printer, e: Extract<Expression, { kind: 'var' }>, bare: boolean): string {
   const level = relationOf(p, e)
   if (level.kind === 'none') return 'VALUE'
   if (level.kind === 'table') {
     if (e.column === 0) return `${quoteIdentifier(level.row.name)}.*`
-    return quoteIdentifier(e.column < 0 ? SYSTEM_COLUMNS[e.column]! : level.row.columns[e.column - 1]!.name)
+    return quoteIdentifier(e.column < 0 ? systemColumn(e.column).name : level.row.columns[e.column - 1]!.name)
   }
   const relation = level.query.relations[e.relation]!
   const refname = quoteIdentifier(level.names[e.relation]!)
   if (e.column === 0) return `${refname}.*`
-  const column = e.column < 0 ? SYSTEM_COLUMNS[e.column]! : relation.columns[e.column - 1]!.name
+  const column = e.column < 0 ? systemColumn(e.column).name : relation.columns[e.column - 1]!.name
   return bare || !level.prefix || refname === '""' ? quoteIdentifier(column) : `${refname}.${quoteIdentifier(column)}`
 }
 

@@ -119,10 +119,12 @@ function* inserted(insert: Insert, x: Execution): Steps {
       yield step
       continue
     }
+    const versions: number[][] | undefined = (queue.versions = plan.versions && [])
     const kept = upserting === undefined ? yield* insertRows(run, step, x) : yield* upserting(step)
     x.affected += kept.length
     if (queue.pending >= EVENTS_MAX) yield* queue.early(table)
-    if (returning !== undefined && kept.length > 0) yield kept.map(returning)
+    if (returning !== undefined && kept.length > 0)
+      yield kept.map(versions === undefined ? returning : (row, i) => returning([...versions[i]!, ...row]))
     if (x.sliceOver()) yield SLICE_OVER
   }
   yield* queue.finish(run, ...(conflict.kind === 'update' ? (['update', 'insert'] as const) : (['insert'] as const)))
@@ -281,6 +283,7 @@ class Conflicts {
   readonly #run: TableRun
   readonly #x: Execution
   readonly #byKey: boolean
+  readonly #readsVersion: boolean
   readonly #indexes: readonly IndexRun[]
   /** How the table that was named has its rows, when they are a partition's. */
   readonly #place: Destination | undefined
@@ -302,6 +305,7 @@ class Conflicts {
       conflict.indexes.length === 0 || indexLine(catalog, oid).some((index) => conflict.indexes.includes(index))
     this.#run = run
     this.#place = place
+    this.#readsVersion = insert.plan.versions === true
     this.#x = x
     this.#byKey = run.writer.primary !== undefined && asked(run.writer.primary.relation.oid)
     this.#indexes = run.indexes.filter(({ writer }) => writer.meets && asked(writer.relation.oid))
@@ -472,6 +476,7 @@ class Conflicts {
     const place = this.#place
     const both: Value[] =
       place === undefined ? old.concat(proposed) : place.outside(old).concat(place.outside(proposed))
+    if (this.#readsVersion) both.push(...this.#run.versionAt(key))
     txn.noteRead(key)
     const { written } = txn
     // Before WHERE, whose functions could tell what is in the row.
@@ -503,6 +508,7 @@ class Conflicts {
       invariant(wait !== CHANGED, 'the row is locked')
       yield new Pause(wait)
     }
+    this.#run.noteUpserted()
     return next
   }
 }

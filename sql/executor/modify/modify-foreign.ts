@@ -60,6 +60,8 @@ const VERIFIED_MAX = 10_000
 export const EVENTS_MAX = 1024
 
 export class ForeignQueue {
+  /** When RETURNING reads them: the VERSION_COLUMNS of the rows that are written, in order. */
+  versions: number[][] | undefined
   readonly #x: Execution
   #env: CompileEnv
   readonly #tables = new Map<Oid, TableRun>()

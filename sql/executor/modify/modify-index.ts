@@ -9,8 +9,9 @@ import type { Key } from '../../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Page } from '../../../storage/kv/kv.ts'
 import { SortedRuns } from '../../access/index-build.ts'
 import { keyWriter, nextRowNumber, numberedKey, rowSpan } from '../../access/keys.ts'
-import { layoutOf, partialRowReader, viewOf, wholeRowReader } from '../../access/row.ts'
+import { layoutOf, partialRowReader, rowEnd, viewOf, wholeRowReader } from '../../access/row.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { createByteWriter } from '../../types/bytes.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -162,6 +163,7 @@ export function* rewriteTable(
       primary!.positions.map((at) => values[at]!),
     )
   })
+  const copy = createByteWriter(1024)
   const read = convert === undefined && isSameLayout(from, to) ? checkedColumns(target, to, x) : undefined
   let count = 0
   for (const page of newestPages(x, from)) {
@@ -174,7 +176,10 @@ export function* rewriteTable(
       if (checked !== undefined) {
         const key =
           primaryKey === undefined ? numberedKey(target.prefix, nextRowNumber(x.txn.snapshot)) : primaryKey(checked)
-        runs.addBytes(key, buffer.subarray(at, o), o - at)
+        copy.reset()
+        copy.bytes(buffer.subarray(at, rowEnd(source.layout, buffer, at)))
+        target.stamps.write(copy, key, x.txn)
+        runs.addBytes(key, copy.buffer, copy.length)
         count++
         continue
       }
@@ -183,6 +188,7 @@ export function* rewriteTable(
       const key =
         primaryKey === undefined ? numberedKey(target.prefix, nextRowNumber(x.txn.snapshot)) : primaryKey(next)
       const encoded = target.write(next)
+      target.stamps.write(encoded, key, x.txn)
       runs.addBytes(key, encoded.buffer, encoded.length)
       count++
     }

@@ -20,6 +20,7 @@ import { createKeyEncoder } from '../../../storage/keys/encode.ts'
 import type { LockStrength, Txn } from '../../../storage/kv/kv.ts'
 import { columnByte, type KeyWriter, keyWriter, nextRowNumber, numberedKey } from '../../access/keys.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { VERSION_COLUMNS } from '../../catalog/system-columns.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { VectorEntry } from '../../vector/entry.ts'
@@ -335,8 +336,7 @@ export class TableRun {
         // Nobody else has the number, but others may wait for the row.
         void this.#txn.lockNew(key)
       }
-      const encoded = this.writer.write(row)
-      this.#txn.put(key, encoded.buffer, encoded.length)
+      this.#store(key, row)
       this.#stage = 1
     }
     while (this.#stage <= this.indexes.length) {
@@ -347,8 +347,27 @@ export class TableRun {
     this.#stage = 0
     this.key = key
     this.#change.insert()
+    this.#queue.versions?.push(this.versionAt(key))
     if (this.#watched) this.#queue.inserted(this.writer, key, row)
     return undefined
+  }
+
+  #store(key: Key, row: Row): void {
+    const encoded = this.writer.write(row)
+    this.writer.stamps.write(encoded, key, this.#txn)
+    this.#txn.put(key, encoded.buffer, encoded.length)
+  }
+
+  /** The VERSION_COLUMNS of a row that is locked or just written. */
+  versionAt(key: Key): number[] {
+    const { buffer, start, end } = this.#txn.getNewest(key)!
+    return this.writer.stamps.columns(key, buffer, start, end)
+  }
+
+  /** The row just written was locked by ON CONFLICT, which RETURNING shows as its xmax. */
+  noteUpserted(): void {
+    const version = this.#queue.versions?.at(-1)
+    if (version !== undefined) version[VERSION_COLUMNS.findIndex(({ name }) => name === 'xmax')] = this.#txn.id >>> 0
   }
 
   /** An insert that has waited is given up; whoever does so undoes what it has written. */
@@ -501,8 +520,7 @@ export class TableRun {
         this.#txn.remove(key)
         this.#txn.noteNewRow(newKey, key)
       }
-      const encoded = this.writer.write(row)
-      this.#txn.put(newKey, encoded.buffer, encoded.length)
+      this.#store(newKey, row)
       this.key = newKey
       this.#stage = 1
     }
@@ -518,6 +536,7 @@ export class TableRun {
     }
     this.#stage = 0
     this.#change.update()
+    this.#queue.versions?.push(this.versionAt(newKey))
     if (this.#watched) this.#queue.updated(this.writer, key, old, newKey, row, this.#isOwn)
     return undefined
   }

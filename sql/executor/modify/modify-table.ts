@@ -18,6 +18,7 @@ import {
   rowWriter,
   wholeRowReader,
 } from '../../access/row.ts'
+import { Stamps } from '../../access/stamp.ts'
 import { isVectorIndex, vectorIndexSpec } from '../../access/vector-spec.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
@@ -73,6 +74,7 @@ export interface TableWriter {
   readonly prefix: Key
   readonly read: RowReader
   readonly write: RowWriter
+  readonly stamps: Stamps
   /** The clustered primary key. */
   readonly primary:
     | {
@@ -128,6 +130,7 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
     prefix: rowPrefix(catalog.databaseOid, table),
     read: wholeRowReader(layout),
     write: rowWriter(layout),
+    stamps: new Stamps(table, env.catalog),
     primary: primary && {
       relation: primary,
       space: {

@@ -9,6 +9,7 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import { type Found, type LockStrength, OTHER_PARTITION, type Txn } from '../../../storage/kv/kv.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { VERSION_COLUMNS } from '../../catalog/system-columns.ts'
 import type { Recheck } from '../../plan/plan.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
@@ -54,10 +55,11 @@ export function compileRecheck(
           if (found !== undefined) {
             const stored = writer.read(found.buffer, found.start)
             whole.push(...(to?.outside(stored) ?? stored))
+            whole.push(...writer.stamps.columns(place!, found.buffer, found.start, found.end))
           } else if (old !== null) {
             x.txn.unlock(old)
             return undefined
-          } else for (let i = 0; i < writer.live.length; i++) whole.push(null)
+          } else for (let i = 0; i < writer.live.length + VERSION_COLUMNS.length; i++) whole.push(null)
           places.push(place ?? null)
         }
         whole.push(...row)

@@ -37,6 +37,7 @@ interface Update {
   readonly env: CompileEnv
   readonly table: RelationRow
   readonly live: number
+  readonly returnsVersions: boolean
   readonly target: Target
   readonly values: Compiled<MutableRow>
   readonly returning: Compiled<MutableRow> | undefined
@@ -60,6 +61,7 @@ export function compileUpdate(plan: UpdatePlan, env: CompileEnv): Operator {
     env,
     table,
     live: table.columns.filter((column) => !column.dropped).length,
+    returnsVersions: plan.versions === true,
     target: targetRows(plan.input, table, mayChangeKey || mayRead ? undefined : 'no-key-update', env),
     values: compileRow(withAssignments(table, plan.assignments), env),
     returning: plan.returning && compileRow(plan.returning, env),
@@ -83,6 +85,7 @@ export function compileUpdate(plan: UpdatePlan, env: CompileEnv): Operator {
 function* updated(update: Update, x: Execution): Steps {
   beginModification(x)
   const queue = new ForeignQueue(x, update.env)
+  if (update.returnsVersions) queue.versions = []
   const run = queue.table(update.table)
   const values = update.values.bind(x)
   const returning = update.returning?.bind(x)
@@ -172,6 +175,7 @@ function* updated(update: Update, x: Execution): Steps {
       if (pace.over()) yield SLICE_OVER
       if (returning === undefined) continue
       for (let i = next.length; i < from.length - 1; i++) next.push(from[i]!)
+      if (queue.versions !== undefined) next = [...queue.versions.pop()!, ...next]
       out.push(returning(next))
     }
     if (out.length > 0) yield out

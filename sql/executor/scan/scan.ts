@@ -43,7 +43,9 @@ import {
   TABLE_OID,
   viewOf,
 } from '../../access/row.ts'
+import { Stamps } from '../../access/stamp.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { isVersionColumn } from '../../catalog/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { sqlError } from '../../types/error.ts'
@@ -266,8 +268,9 @@ class ScanSource {
     this.table = table
     this.layout = layoutOf(table, env.catalog)
     this.index = plan.kind === 'index-scan' ? indexSource(plan, table, env) : undefined
-    this.#env = env
     this.#often = env.mode === 'often' ? env : { ...env, mode: 'often' }
+    // Only generated code reads stamps.
+    this.#env = plan.wanted.some(isVersionColumn) ? this.#often : env
   }
 
   /** Of the index it reads, or of the table. */
@@ -362,10 +365,11 @@ class ScanSource {
       column: (i) => {
         const attribute = plan.wanted[i]
         if (attribute === undefined) return keySource
+        if (isVersionColumn(attribute))
+          return `${bind(new Stamps(table, this.#env.catalog))}.column(${attribute}, ${keySource}, b, at, next)`
         return attribute === TABLE_OID ? String(table.oid) : columnSource(layout, attribute, bind)
       },
-      notNull: (i) =>
-        plan.wanted[i] === undefined || plan.wanted[i] === TABLE_OID || isNeverNull(layout, plan.wanted[i]!),
+      notNull: (i) => plan.wanted[i] === undefined || plan.wanted[i]! < 0 || isNeverNull(layout, plan.wanted[i]!),
       ...(paged ? { stored: (i: number) => storedSource(layout, plan.wanted[i] ?? TABLE_OID) } : {}),
     })
     if (plan.wanted.some((attribute) => attribute > 0)) w.lines.push(rowPrelude(layout, bind))
@@ -409,7 +413,8 @@ class ScanSource {
   ): (x: Execution, point: (x: Execution) => Key | undefined, get?: GetKey) => MutableRow | undefined {
     let made: ((x: Execution) => RecordReader) | undefined
     const clustered = this.index!.clustered
-    const make = () => (env.mode === 'often' ? this.#generatedSingle(targets) : this.#walkedSingle())
+    const make = () =>
+      env.mode === 'often' || this.#env.mode === 'often' ? this.#generatedSingle(targets) : this.#walkedSingle()
     return (x, point, get) => {
       const counted = this.counted(x)
       counted.scans++
@@ -424,7 +429,7 @@ class ScanSource {
       if (found === undefined) return undefined
       counted.rowsRead++
       counted.rowsFetched++
-      const row = (made ??= make())(x)(found.buffer, found.start, key)
+      const row = (made ??= make())(x)(found.buffer, found.start, key, found.end)
       if (x.instruments !== undefined && row === undefined) countRemoved(x, this.plan, 1)
       return row
     }
@@ -448,7 +453,7 @@ class ScanSource {
     const w = this.#writer('key', false)
     if (this.plan.filter !== undefined) w.condition(this.plan.filter, 'return undefined')
     const row = this.#row(w, targets)
-    return built(w, `(b, at, key) => { const v = ${w.bind(viewOf)}(b); ${w.lines.join('\n')}\nreturn ${row} }`)
+    return built(w, `(b, at, key, next) => { const v = ${w.bind(viewOf)}(b); ${w.lines.join('\n')}\nreturn ${row} }`)
   }
 }
 
@@ -458,7 +463,7 @@ interface PageLoop<S> {
   readonly countOnly: boolean
 }
 type PageReader = (page: Page, out: RowBatch) => void
-type RecordReader = (buffer: Buffer, at: number, key: Key) => MutableRow | undefined
+type RecordReader = (buffer: Buffer, at: number, key: Key, end: number) => MutableRow | undefined
 interface Reading {
   read: PageReader
   /** Rows until code is made. */

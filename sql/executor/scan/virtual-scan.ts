@@ -2,6 +2,7 @@
 import type { Txn } from '../../../storage/kv/kv.ts'
 import { objects, pages } from '../../access/large-objects.ts'
 import type { Catalog, VirtualContext } from '../../catalog/catalog.ts'
+import { CTID, XMIN } from '../../catalog/system-columns.ts'
 import { aclValue } from '../../catalog/system-tables/virtual-source.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { notSupported } from '../../types/error.ts'
@@ -14,6 +15,8 @@ import { BATCH_ROWS, type Operator, type RowBatch, SLICE_OVER } from '../operato
 type VirtualScan = Extract<Plan, { kind: 'virtual-scan' }>
 
 const TABLE_OID = -6
+/** The xmin of catalog rows. Its age() is always 0, so tools that ask for what has changed lately miss nothing. */
+const AGELESS = 3
 /** The session's context. Without a session there are catalogs, and no sequences. */
 const virtualContext = (context: CallContext): VirtualContext => context as CallContext & VirtualContext
 
@@ -31,11 +34,12 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
   const wanted = plan.wanted.map((attribute) => {
     if (attribute > 0) return (row: Row): Value => row[attribute - 1] ?? null
     if (attribute === TABLE_OID) return (): Value => plan.table
-    throw notSupported(`system column ${attribute} of a system catalog`)
+    return (_: Row, place: number): Value => (attribute === CTID ? place : attribute === XMIN ? AGELESS : 0)
   })
   if (plan.withKey) throw notSupported('changing or locking rows of a system catalog')
   const column = plan.lookup?.column ?? 0
-  const value = plan.lookup && compileValue(plan.lookup.value, env)
+  // A row's ctid is its place among all rows.
+  const value = plan.wanted.includes(CTID) ? undefined : plan.lookup && compileValue(plan.lookup.value, env)
   return {
     *run(x) {
       const holds = filter.bind(x)
@@ -46,9 +50,11 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
       let out: RowBatch = []
       const stored = LARGE_OBJECTS[plan.table]
       const rows = stored?.(x.txn, x.catalog) ?? x.catalog.virtualRows(plan.table, virtualContext(x.context), lookup)
+      let place = 0
       for (const full of rows) {
+        place++
         const row = new Array<Value>(wanted.length)
-        for (let i = 0; i < wanted.length; i++) row[i] = wanted[i]!(full)
+        for (let i = 0; i < wanted.length; i++) row[i] = wanted[i]!(full, place)
         if (!holds(row)) continue
         out.push(row)
         if (out.length < BATCH_ROWS) continue
