@@ -24,6 +24,7 @@ const FIRST = /^(pg_(aggregate|am|amop|amproc|authid|cast|class|collation|namesp
 const REPLACED = {
   'sql/parser/library.ts': 'grammar.ts',
   'sql/ddl/ddl.ts': 'ddl.ts',
+  'sql/types/rare.ts': 'rare.ts',
   'sql/types/tsearch/snowball/stemmers.js': 'stemmers.ts',
   'sql/types/vector/kernel-bytes.ts': 'kernel-bytes.ts',
   'sql/types/tsearch/stop-words.ts': 'stop-words.ts',

@@ -45,6 +45,7 @@ export function resolveTypeName(b: BindContext, node: TypeName): ResolvedType {
       node.location,
     )
   }
+  if (row.isShell === true) throw errorAt(b, '42704', `type "${names.join('.')}" is only a shell`, node.location)
   const typmod = typmodOf(b, row, node)
   if ((node.arrayBounds?.length ?? 0) > 0) {
     const array = arrayTypeOf(b, row.oid)

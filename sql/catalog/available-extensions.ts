@@ -7,6 +7,7 @@ export interface AvailableExtension {
   readonly name: string
   readonly version: string
   readonly comment: string
+  readonly requires?: readonly string[]
 }
 
 /** With those that folders have as scripts. */
@@ -18,9 +19,4 @@ export function allExtensions(path: string): readonly AvailableExtension[] {
 
 /** Those that are built in. */
 export const availableExtensions = (): readonly AvailableExtension[] =>
-  [...builtinExtensions().filter(({ name }) => !UNSERVED.has(name)), ...FUNCTION_EXTENSIONS].sort((a, b) =>
-    a.name < b.name ? -1 : 1,
-  )
-
-/** Declared in data/extensions, but without bodies yet. */
-const UNSERVED: ReadonlySet<string> = new Set(['intarray'])
+  [...builtinExtensions(), ...FUNCTION_EXTENSIONS].sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -6,6 +6,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { arrayType } from '../types/array/array.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { multirangeType, type RangeType, rangeType } from '../types/range-types/range-type.ts'
+import { rareType } from '../types/rare.ts'
 import { type CompositeColumn, compositeType, type StoredAttribute } from '../types/record/composite.ts'
 import { enumType } from '../types/record/enum.ts'
 import { builtinTypes } from '../types/registry.ts'
@@ -43,6 +44,8 @@ export function behaviourOf(oid: Oid, source: TypeSource): Type {
   }
   if (row.range !== undefined) return rangeType({ oid, name: row.name, bounds: source.type(row.range.subtype) })
   if (row.rangeType !== undefined) return multirangeType(oid, row.name, source.type(row.rangeType) as RangeType)
+  const rare = rareType(oid)
+  if (rare !== undefined) return rare
   throw notSupported(`type ${row.name}`)
 }
 

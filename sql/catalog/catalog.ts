@@ -12,6 +12,8 @@ import type { Query } from '../plan/query.ts'
 import type { CollationLocale } from '../types/text/collator.ts'
 import type { RowStorage, Type, TypeLookup } from '../types/type.ts'
 import type { Int64, Value } from '../types/value.ts'
+import type { RowOf } from './objects.ts'
+import type { ConfigurationRow, DictionaryRow } from './text-search.ts'
 
 export interface Catalog extends TypeLookup {
   /** Grows with every committed change; plans remember the version they were made with. */
@@ -82,6 +84,9 @@ export interface Catalog extends TypeLookup {
   extensions(): Iterable<ExtensionRow>
   eventTriggers(): Iterable<EventTriggerRow>
   publications(): Iterable<PublicationRow>
+  /** Descriptors of this database, without what is built in. */
+  own<K extends DescriptorKind>(kind: K, oid: Oid): RowOf[K] | undefined
+  ownAll<K extends DescriptorKind>(kind: K): Iterable<RowOf[K]>
 
   /** COMMENT ON: by (catalog class oid, object oid, column number or 0). */
   comment(classOid: Oid, object: Oid, subobject: number): string | undefined
@@ -124,6 +129,8 @@ export type Descriptor =
   | DefaultAclRow
   | EventTriggerRow
   | PublicationRow
+  | ConfigurationRow
+  | DictionaryRow
 export type DescriptorKind =
   | 'namespace'
   | 'relation'
@@ -140,6 +147,8 @@ export type DescriptorKind =
   | 'default-acl'
   | 'event-trigger'
   | 'publication'
+  | 'search-configuration'
+  | 'search-dictionary'
 
 /** The catalog of a transaction with DDL. Reads see its own changes at once. */
 export interface CatalogEditor extends Catalog {
@@ -482,6 +491,8 @@ export interface SequenceRow {
 }
 
 export interface TypeRow {
+  /** Only its name is declared yet. */
+  readonly isShell?: true
   readonly oid: Oid
   readonly name: string
   readonly namespace: Oid

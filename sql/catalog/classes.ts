@@ -58,6 +58,8 @@ export const CLASS_OF: Readonly<Record<DescriptorKind, Oid>> = {
   'default-acl': CLASS.defaultAcl,
   'event-trigger': CLASS.eventTrigger,
   publication: CLASS.publication,
+  'search-configuration': CLASS.tsConfig,
+  'search-dictionary': CLASS.tsDict,
 }
 export const KIND_OF: ReadonlyMap<Oid, DescriptorKind> = new Map(
   Object.entries(CLASS_OF).map(([kind, classOid]) => [classOid, kind as DescriptorKind]),

@@ -42,6 +42,8 @@ const UNIQUE: Partial<Record<DescriptorKind, { readonly index: string; readonly 
   database: { index: 'pg_database_datname_index', key: '(datname)' },
   'event-trigger': { index: 'pg_event_trigger_evtname_index', key: '(evtname)' },
   publication: { index: 'pg_publication_pubname_index', key: '(pubname)' },
+  'search-configuration': { index: 'pg_ts_config_cfgname_index', key: '(cfgname, cfgnamespace)' },
+  'search-dictionary': { index: 'pg_ts_dict_dictname_index', key: '(dictname, dictnamespace)' },
   extension: { index: 'pg_extension_name_index', key: '(extname)' },
   collation: { index: 'pg_collation_name_enc_nsp_index', key: '(collname, collencoding, collnamespace)' },
 }

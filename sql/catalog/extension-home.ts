@@ -14,6 +14,7 @@ export interface BuiltinExtension {
   readonly name: string
   readonly version: string
   readonly comment: string
+  readonly requires?: readonly string[]
   /** Its objects have oids from `first` on and before `end`. */
   readonly first: number
   readonly end: number
@@ -37,6 +38,7 @@ export function builtinExtensions(): readonly BuiltinExtension[] {
       name: row.text('name'),
       version: row.text('version'),
       comment: row.text('comment'),
+      requires: row.nullable('requires')?.split(' ') ?? [],
       first: row.number('first'),
       end: rows[i + 1]?.number('first') ?? CONTRIB_END,
       isAlwaysThere: false,
@@ -155,4 +157,6 @@ const KINDS: ReadonlyMap<Oid, HomedKind> = new Map([
   [CLASS.function, 'function'],
   [CLASS.operator, 'operator'],
   [CLASS.opclass, 'opclass'],
+  [CLASS.tsDict, 'part'],
+  [CLASS.tsTemplate, 'part'],
 ])

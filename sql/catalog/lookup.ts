@@ -7,6 +7,7 @@ import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { NameLookup } from '../types/type.ts'
 import type { FunctionRow, OperatorRow } from './catalog.ts'
+import { NAMED, type NamedKind, namedByOid, namedIn, shownNamed } from './named-objects.ts'
 import {
   collationName,
   formatType,
@@ -19,7 +20,6 @@ import {
   quoteQualified,
   relationName,
 } from './names.ts'
-import { dataTable, fields } from './tsv.ts'
 
 /** 'a."B c"' to ['a', 'B c']; unquoted parts in lower case. Throws 42602 for what is no name. */
 function splitQualified(text: string): string[] {
@@ -241,22 +241,19 @@ function found<T extends { readonly oid: Oid }>(row: T | undefined, code: string
   return row.oid
 }
 
-/** Text search objects are the data's alone: oid, name, schema come first in their tables. */
-function findSearchObject(scope: NameScope, table: string, kind: string, text: string): Oid {
+function findNamed(scope: NameScope, kind: NamedKind, text: string): Oid {
   const name = qualified(scope, text)
-  const namespaces = namespacesOf(scope, name).map(String)
-  const row = dataTable(table)
-    .lines.map(fields)
-    .find((each) => each[1] === name.name && namespaces.includes(each[2]!))
-  if (row === undefined) throw sqlError('42704', `${kind} "${text}" does not exist`)
-  return oid(Number(row[0]))
+  const row = namedIn(scope.catalog, kind, namespacesOf(scope, name), name.name)
+  return found(row, '42704', `${NAMED[kind].word} "${text}" does not exist`)
 }
-function searchObjectName(scope: NameScope, table: string, wanted: Oid): string | undefined {
-  const line = dataTable(table).lines.find((each) => each.startsWith(`${wanted}\t`))
-  if (line === undefined) return undefined
-  const [, name, namespace] = fields(line)
-  const schema = oid(Number(namespace))
-  return quoteQualified(namespaceUnless(scope, scope.searchPath.includes(schema), schema), name!)
+
+/** The name of a text search configuration with its schema; undefined when there is none. */
+export function qualifiedConfiguration(scope: NameScope, text: string): string | undefined {
+  const { catalog } = scope
+  const { schema, name } = qualified(scope, text)
+  const namespaces = schema === undefined ? scope.searchPath : [catalog.namespaceByName(schema)?.oid ?? oid(0)]
+  const row = namedIn(catalog, 'search-configuration', namespaces, name)
+  return row && quoteQualified(catalog.namespace(row.namespace)?.name, name)
 }
 
 /** `scope` is asked anew at each call: its search path and catalog may change during the session. */
@@ -279,10 +276,12 @@ export function nameLookup(scope: NameScope): NameLookup {
       const row = first(namespacesOf(scope, name), (ns) => scope.catalog.collationByName(ns, name.name))
       return found(row, '42704', `collation "${text}" for encoding "UTF8" does not exist`)
     },
-    findConfig: (text) => findSearchObject(scope, 'pg_ts_config', 'text search configuration', text),
-    findDictionary: (text) => findSearchObject(scope, 'pg_ts_dict', 'text search dictionary', text),
-    configName: (wanted) => searchObjectName(scope, 'pg_ts_config', wanted),
-    dictionaryName: (wanted) => searchObjectName(scope, 'pg_ts_dict', wanted),
+    findConfig: (text) => findNamed(scope, 'search-configuration', text),
+    findDictionary: (text) => findNamed(scope, 'search-dictionary', text),
+    configName: (wanted) => shownNamed(scope, 'search-configuration', wanted),
+    dictionaryName: (wanted) => shownNamed(scope, 'search-dictionary', wanted),
+    searchConfiguration: (wanted) => namedByOid(scope.catalog, 'search-configuration', wanted),
+    searchDictionary: (wanted) => namedByOid(scope.catalog, 'search-dictionary', wanted),
     relationName: (wanted) => {
       const row = scope.catalog.relation(wanted)
       return row === undefined ? undefined : relationName(scope, row)

@@ -24,6 +24,7 @@ import type {
   TypeRow,
 } from './catalog.ts'
 import { LayeredMap, type MapState } from './layered-map.ts'
+import type { ConfigurationRow, DictionaryRow } from './text-search.ts'
 
 export interface RowOf {
   namespace: NamespaceRow
@@ -41,6 +42,8 @@ export interface RowOf {
   'default-acl': DefaultAclRow
   'event-trigger': EventTriggerRow
   publication: PublicationRow
+  'search-configuration': ConfigurationRow
+  'search-dictionary': DictionaryRow
 }
 
 /** How a descriptor is found other than by oid. */
@@ -59,6 +62,8 @@ const NAME: { readonly [K in DescriptorKind]: (row: RowOf[K]) => string } = {
   collation: (row) => qualified(row.namespace, row.name),
   'event-trigger': (row) => row.name,
   publication: (row) => row.name,
+  'search-configuration': (row) => qualified(row.namespace, row.name),
+  'search-dictionary': (row) => qualified(row.namespace, row.name),
   'default-acl': (row) => `${row.role} ${row.namespace} ${row.objects}`,
 }
 export const DESCRIPTOR_KINDS = Object.keys(NAME) as readonly DescriptorKind[]

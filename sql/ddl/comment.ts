@@ -3,7 +3,7 @@ import type { CommentStmt, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { findType, namesOf, resolveTypeName, typeName } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
-import { CLASS } from '../catalog/classes.ts'
+import { CLASS, CLASS_OF } from '../catalog/classes.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { requireCast } from './casts.ts'
 import { ownCollation } from './collations.ts'
@@ -25,6 +25,7 @@ import {
 import { requireEventTrigger } from './event-triggers.ts'
 import { findColumn } from './index-make.ts'
 import { objectNumber, requireObjectOwner } from './large-objects.ts'
+import { NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
 import { ownOperator } from './operators.ts'
 import { ownPublication } from './publications.ts'
 import { requireRoutine } from './routine-names.ts'
@@ -73,6 +74,8 @@ async function resolve(ddl: Ddl, node: CommentStmt): Promise<readonly [Oid, Oid,
     requireRelationOwner(ddl, row)
     return [CLASS.relation, row.oid, 0]
   }
+  const kind = NAMED_TYPES[type]
+  if (kind !== undefined) return [CLASS_OF[kind], ownNamed(ddl, kind, partsOf(object)).oid, 0]
   switch (type) {
     case 'OBJECT_COLUMN': {
       const names = itemsOf(object)

@@ -28,6 +28,7 @@ import { registerSequences } from './sequences.ts'
 import { registerStatistics } from './statistics.ts'
 import { registerTableAs } from './table-as.ts'
 import { registerCreateTable } from './table-create.ts'
+import { registerTextSearchStatements } from './text-search.ts'
 import { registerTriggers } from './triggers.ts'
 import { registerTruncate } from './truncate.ts'
 import { registerTypes } from './type-statements.ts'
@@ -51,6 +52,7 @@ export function registerDdl(): void {
   registerTypes()
   registerDomains()
   registerCollations()
+  registerTextSearchStatements()
   registerDefinitions()
   registerOperators()
   registerCasts()

@@ -4,6 +4,8 @@ import { createAggregate } from './aggregates.ts'
 import { createCollation } from './collations.ts'
 import { type Ddl, defineDdl } from './context.ts'
 import { createOperator } from './operators.ts'
+import { createConfiguration, createDictionary } from './text-search.ts'
+import { createShellType } from './types.ts'
 import { refusedDefinition } from './unsupported.ts'
 
 const KINDS: Readonly<
@@ -12,6 +14,9 @@ const KINDS: Readonly<
   OBJECT_COLLATION: { tag: 'CREATE COLLATION', create: createCollation },
   OBJECT_OPERATOR: { tag: 'CREATE OPERATOR', create: createOperator },
   OBJECT_AGGREGATE: { tag: 'CREATE AGGREGATE', create: createAggregate },
+  OBJECT_TYPE: { tag: 'CREATE TYPE', create: createShellType },
+  OBJECT_TSCONFIGURATION: { tag: 'CREATE TEXT SEARCH CONFIGURATION', create: createConfiguration },
+  OBJECT_TSDICTIONARY: { tag: 'CREATE TEXT SEARCH DICTIONARY', create: createDictionary },
 }
 
 export function registerDefinitions(): void {

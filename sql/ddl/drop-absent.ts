@@ -40,7 +40,8 @@ export function absent(ddl: Ddl, type: ObjectType, object: Node, ifExists: boole
   if (kind !== undefined) {
     const { schema, name } = qualifiedName('List' in object ? itemsOf(object) : [object])
     if (schema !== undefined && ifExists && schemaNamed(ddl, schema) === undefined) return noSchema(schema)
-    if (kind.builtIn !== undefined && has(kind.builtIn, name)) return required(`${kind.word} ${name}`)
+    if (kind.builtIn !== undefined && (schema ?? 'pg_catalog') === 'pg_catalog' && has(kind.builtIn, name))
+      return required(`${kind.word} ${name}`)
     return missing(`${kind.word} "${schema === undefined ? '' : `${schema}.`}${name}"`)
   }
   switch (type) {

@@ -6,7 +6,7 @@ import { droppedColumn } from '../access/row.ts'
 import { findType, namesOf, typeName } from '../binder/binder.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { ExtensionRow, FunctionRow, RelationRow, TypeRow } from '../catalog/catalog.ts'
-import { CLASS, KIND_OF } from '../catalog/classes.ts'
+import { CLASS, CLASS_OF, KIND_OF } from '../catalog/classes.ts'
 import { ownedBy } from '../catalog/privileges.ts'
 import type { MutableRow } from '../executor/operator.ts'
 import { preventInBlock } from '../session/control.ts'
@@ -39,6 +39,7 @@ import { dependencyGraph, type Graph } from './dependency-graph.ts'
 import { absent } from './drop-absent.ts'
 import { eventTriggerNamed } from './event-triggers.ts'
 import { requireNotInUse } from './in-use.ts'
+import { findNamed, NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
 import { findOperator, forgetOperator } from './operators.ts'
 import { tableOfPolicy, withoutPolicy } from './policies.ts'
 import { forgetMember, ownPublication, publicationNamed } from './publications.ts'
@@ -351,6 +352,9 @@ async function resolve(
     if (error.code === '2BP01') throw error
     return skip(error.code, error.message)
   }
+  const kind = NAMED_TYPES[type]
+  if (kind !== undefined && (findNamed(ddl, kind, partsOf(object))?.oid ?? 0) >= FIRST_USER_OID)
+    return { classOid: CLASS_OF[kind], object: ownNamed(ddl, kind, partsOf(object)).oid, sub: 0 }
   switch (type) {
     case 'OBJECT_TYPE':
     case 'OBJECT_DOMAIN': {

@@ -27,7 +27,7 @@ import {
 } from './context.ts'
 import { runScripts } from './extension-scripts.ts'
 
-const PLPGSQL = { name: 'plpgsql', version: '1.0', comment: 'PL/pgSQL procedural language' }
+const PLPGSQL = { name: 'plpgsql', version: '1.0', comment: 'PL/pgSQL procedural language', requires: [] }
 
 export function registerExtensions(): void {
   defineDdl('CreateExtensionStmt', 'CREATE EXTENSION', async (ddl, node) => {
@@ -95,7 +95,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
     throw notSupported(`the extension ${name}`, {
       detail: 'Its functions are in a library, which this server cannot load.',
     })
-  const requires = await createRequired(ddl, files?.requires ?? [], options, cascade)
+  const requires = await createRequired(ddl, available.requires ?? [], options, cascade)
   const namespace = homeFor(ddl, name, options.get('schema'), files?.schema)
   const row: ExtensionRow = {
     oid: ddl.editor.nextOid(),

@@ -6,6 +6,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { parseAclItem } from '../catalog/acl.ts'
 import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../catalog/classes.ts'
+import { NAMED_KINDS } from '../catalog/named-objects.ts'
 import { memberships } from '../catalog/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { current, type Ddl, defineDdl, roleFrom, roleOf, update } from './context.ts'
@@ -77,6 +78,8 @@ function ownedBy(ddl: Ddl, role: Oid): ObjectAddress[] {
   for (const row of editor.ownAll('type'))
     if (row.owner === role && standsAlone.type(row, ddl)) add(CLASS.type, row.oid)
   for (const row of editor.ownAll('function')) if (row.owner === role) add(CLASS.function, row.oid)
+  for (const kind of ['collation', ...NAMED_KINDS] as const)
+    for (const row of editor.ownAll(kind)) if (row.owner === role) add(CLASS_OF[kind], row.oid)
   return found
 }
 
@@ -92,6 +95,9 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
     changeType(ddl, row.oid, { owner })
   }
   for (const row of [...editor.ownAll('function')]) if (row.owner === role) editor.put('function', owned(row, owner))
+  for (const kind of ['collation', ...NAMED_KINDS] as const)
+    for (const row of [...editor.ownAll(kind)])
+      if (row.owner === role) editor.put(kind, owned({ ...row, owner: role }, owner))
   for (const row of [...editor.databases()]) if (row.owner === role) editor.put('database', owned(row, owner))
 }
 

@@ -33,6 +33,7 @@ import { renameDomainConstraint } from './domains.ts'
 import { requireEventTrigger } from './event-triggers.ts'
 import { moveExtension } from './extensions.ts'
 import { changeLargeObject, lockLargeObject, objectNumber, requireObjectOwner } from './large-objects.ts'
+import { NAMED_TYPES, ownNamed, partsOf, placeNamed } from './named-objects.ts'
 import { moveOperator, ownOperator } from './operators.ts'
 import { aclOwner, owned } from './owned-rows.ts'
 import { renamePolicy } from './policies.ts'
@@ -130,6 +131,7 @@ export function registerOwners(): void {
 const word = (type: string | undefined): string =>
   (type ?? 'OBJECT_TABLE')
     .replace('STATISTIC_EXT', 'STATISTICS')
+    .replace('OBJECT_TS', 'TEXT SEARCH ')
     .replace('OBJECT_', '')
     .replace('LARGEOBJECT', 'LARGE OBJECT')
     .replace('MATVIEW', 'MATERIALIZED VIEW')
@@ -138,6 +140,13 @@ const word = (type: string | undefined): string =>
 function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
   const owner = roleFrom(ddl, node.newowner!)
   const { editor } = ddl
+  const kind = NAMED_TYPES[node.objectType!]
+  if (kind !== undefined) {
+    const row = ownNamed(ddl, kind, partsOf(node.object))
+    checkNewOwner(ddl, owner, row.namespace || undefined)
+    editor.put(kind, owned(row, owner))
+    return
+  }
   switch (node.objectType!) {
     case 'OBJECT_SCHEMA': {
       const row = requireSchema(ddl, stringNode(node.object)!)
@@ -246,6 +255,14 @@ async function alterSchema(ddl: Ddl, node: AlterObjectSchemaStmt): Promise<void>
     moveExtension(ddl, stringNode(node.object)!, node.newschema!)
     return
   }
+  const kind = NAMED_TYPES[type]
+  if (kind !== undefined) {
+    const row = ownNamed(ddl, kind, partsOf(node.object))
+    const target = requireSchema(ddl, node.newschema!)
+    checkMove(ddl, row.namespace, target)
+    if (target.oid !== row.namespace) placeNamed(ddl, kind, { ...row, namespace: target.oid })
+    return
+  }
   if (type === 'OBJECT_COLLATION') {
     const row = ownCollation(ddl, node.object)
     const target = requireSchema(ddl, node.newschema!)
@@ -343,6 +360,8 @@ function renameTag(node: RenameStmt): string {
 async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
   const name = node.newname!
   const { editor } = ddl
+  const kind = NAMED_TYPES[node.renameType!]
+  if (kind !== undefined) return placeNamed(ddl, kind, { ...ownNamed(ddl, kind, partsOf(node.object)), name })
   switch (node.renameType!) {
     case 'OBJECT_TABLE':
     case 'OBJECT_VIEW':

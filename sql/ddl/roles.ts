@@ -3,7 +3,8 @@ import type { Node, VariableSetStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { objects } from '../access/large-objects.ts'
 import type { RoleRow } from '../catalog/catalog.ts'
-import { CLASS } from '../catalog/classes.ts'
+import { CLASS, CLASS_OF } from '../catalog/classes.ts'
+import { NAMED_KINDS } from '../catalog/named-objects.ts'
 import { memberships } from '../catalog/privileges.ts'
 import { listText } from '../session/control.ts'
 import { isMd5Verifier, makeMd5Verifier, makeScramVerifier, parseScramVerifier } from '../session/scram-verifier.ts'
@@ -319,6 +320,7 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
     ['relation', CLASS.relation],
     ['type', CLASS.type],
     ['function', CLASS.function],
+    ...NAMED_KINDS.map((kind) => [kind, CLASS_OF[kind]] as const),
   ] as const
   for (const [kind, classOid] of kinds) {
     for (const row of ddl.editor.ownAll(kind)) {
@@ -332,6 +334,8 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
       }
     }
   }
+  for (const row of ddl.editor.ownAll('collation'))
+    if (row.owner === role) out.push(`owner of ${describe(ddl, CLASS.collation, row.oid)}`)
   for (const [object, row] of objects(ddl.session.transaction.ensure(), ddl.session.databaseOid)) {
     if (row.owner === role) out.push(`owner of large object ${object}`)
     else if (has(row.acl)) out.push(`privileges for large object ${object}`)

@@ -2,10 +2,12 @@
  * The types that come with relations: each table, view and composite type has a row type of its name, and an array type
  * of that. When another type's array type has taken the name, that one moves out of the way.
  */
+import type { DefineStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { RelationRow, TypeRow } from '../catalog/catalog.ts'
-import { sqlError } from '../types/error.ts'
+import { notSupported, sqlError } from '../types/error.ts'
 import type { Ddl } from './context.ts'
+import { creationNamespace, lockName, qualifiedName, roleOf } from './context.ts'
 import { arrayTypeName } from './names.ts'
 
 type Base = Pick<TypeRow, 'oid' | 'name' | 'namespace' | 'owner'>
@@ -27,10 +29,14 @@ const plain = (base: Base): Omit<TypeRow, 'kind' | 'category' | 'array'> => ({
   collation: oid(0),
 })
 
-/** Frees the name: an array type made by the system gets another; 42710 when a real type has it. */
+/** Frees the name: an array type made by the system gets another, a shell gives way; 42710 when a real type has it. */
 export function freeTypeName(ddl: Ddl, namespace: Oid, name: string, forRelation: boolean): void {
   const taken = ddl.editor.typeByName(namespace, name)
   if (taken === undefined) return
+  if (taken.isShell === true && taken.owner === roleOf(ddl)) {
+    ddl.editor.remove('type', taken.oid)
+    return
+  }
   if (taken.isArray && taken.element !== 0) {
     ddl.editor.put('type', { ...taken, name: arrayTypeName(ddl.editor, namespace, name) })
     return
@@ -41,6 +47,28 @@ export function freeTypeName(ddl: Ddl, namespace: Oid, name: string, forRelation
           hint: "A relation has an associated type of the same name, so you must use a name that doesn't conflict with any existing type.",
         }
       : {}),
+  })
+}
+
+/** CREATE TYPE name: holds the name until the type is defined. Nothing can use it meanwhile. */
+export async function createShellType(ddl: Ddl, node: DefineStmt): Promise<void> {
+  if (!ddl.session.isSuperuser) throw sqlError('42501', 'must be superuser to create a base type')
+  if (node.definition !== undefined) throw notSupported('CREATE TYPE of a base type')
+  const { schema, name } = qualifiedName(node.defnames ?? [])
+  const namespace = creationNamespace(ddl, schema).oid
+  await lockName(ddl, 'type', { name, namespace })
+  if (ddl.editor.typeByName(namespace, name)?.isShell === true) throw sqlError('42710', `type "${name}" already exists`)
+  freeTypeName(ddl, namespace, name, false)
+  ddl.editor.put('type', {
+    ...plain({ oid: ddl.editor.nextOid(), name, namespace, owner: roleOf(ddl) }),
+    isShell: true,
+    kind: 'p',
+    category: 'P',
+    length: 4,
+    byValue: true,
+    align: 'i',
+    storage: 'p',
+    array: oid(0),
   })
 }
 

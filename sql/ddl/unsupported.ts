@@ -25,8 +25,6 @@ const NAMES = {
   AlterSubscriptionStmt: 'ALTER SUBSCRIPTION',
   CreateTableSpaceStmt: 'CREATE TABLESPACE',
   AlterTableSpaceOptionsStmt: 'ALTER TABLESPACE',
-  AlterTSConfigurationStmt: 'ALTER TEXT SEARCH CONFIGURATION',
-  AlterTSDictionaryStmt: 'ALTER TEXT SEARCH DICTIONARY',
   AlterObjectDependsStmt: 'ALTER ... DEPENDS ON EXTENSION',
   AlterExtensionContentsStmt: 'ALTER EXTENSION ... ADD or DROP',
   AlterTableMoveAllStmt: 'ALTER TABLE ALL IN TABLESPACE',
@@ -36,11 +34,8 @@ const NAMES = {
 } as const
 
 const DEFINED: Readonly<Record<string, string>> = {
-  OBJECT_TYPE: 'CREATE TYPE of a base type',
   OBJECT_TSPARSER: 'CREATE TEXT SEARCH PARSER',
-  OBJECT_TSDICTIONARY: 'CREATE TEXT SEARCH DICTIONARY',
   OBJECT_TSTEMPLATE: 'CREATE TEXT SEARCH TEMPLATE',
-  OBJECT_TSCONFIGURATION: 'CREATE TEXT SEARCH CONFIGURATION',
 }
 
 export function registerUnsupported(): void {

@@ -25,6 +25,7 @@ import { parserReady } from '../parser/parser.ts'
 import { registerDo } from '../routines/do.ts'
 import { runProcedure } from '../routines/procedures.ts'
 import { callEventTrigger, callFunction, callTrigger, runFunction } from '../routines/routines.ts'
+import { SEARCH_QUERY_FUNCTIONS } from '../routines/search-queries.ts'
 import { TABLEFUNC_FUNCTIONS } from '../routines/tablefunc.ts'
 import type { Backend, CountedSizes, Identity, Server } from '../session/backend.ts'
 import { type BackupPlace, Backups } from '../session/backups.ts'
@@ -130,6 +131,7 @@ function register(): void {
   registerSessionUtilities()
   registerDo()
   install(TABLEFUNC_FUNCTIONS)
+  install(SEARCH_QUERY_FUNCTIONS)
   registerCopy()
   registerDdl()
 }

@@ -1,5 +1,5 @@
 /** What a plan's nodes hold: their inputs, their expressions, and which outer slots a whole plan reads but does not set. */
-import type { Catalog } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { valuesIn } from '../catalog/prune.ts'
 import type { Expression, SortKey } from '../plan/expression.ts'
 import type { BitmapSource, IndexBounds, IndexQuestion, Plan, PlanSortKey } from '../plan/plan.ts'
@@ -175,7 +175,8 @@ export function freeSlots(plan: Plan): ReadonlySet<number> {
 
 /** Whether something in it runs statements: it may have to wait in the middle. */
 export const mayStop = (e: Expression, catalog: Catalog): boolean =>
-  some(
-    e,
-    (node) => node.kind === 'subplan' || (node.kind === 'call' && catalog.function(node.function)?.body !== undefined),
-  )
+  some(e, (node) => node.kind === 'subplan' || (node.kind === 'call' && runsQueries(catalog.function(node.function))))
+const runsQueries = (row: FunctionRow | undefined): boolean =>
+  row !== undefined && (row.body !== undefined || QUERYING.has(row.source))
+/** Built-in functions of one value that run a query. */
+const QUERYING: ReadonlySet<string> = new Set(['tsquery_rewrite_query', 'query_to_xml', 'table_to_xml'])

@@ -1,6 +1,6 @@
 /**
  * Trigger functions that PostgreSQL brings along: tsvector_update_trigger (manual, 12.4.3) and suppress_redundant_updates_trigger
- * (9.28). Written in C there, they say with XX000 what they were wrongly used for.
+ * (9.28), and the extension moddatetime. Written in C there, they say with XX000 what they were wrongly used for.
  */
 import { oid } from '../../storage/keys/brand.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
@@ -18,6 +18,7 @@ type BuiltinTrigger = (session: Backend, event: TriggerEvent) => Row | undefined
 
 export const BUILTIN_TRIGGERS: Readonly<Record<string, BuiltinTrigger>> = {
   suppress_redundant_updates_trigger: suppressRedundant,
+  moddatetime: stampTime,
   tsvector_update_trigger: (session, event) => updateVector(session, event, false),
   tsvector_update_trigger_column: (session, event) => updateVector(session, event, true),
 }
@@ -91,4 +92,22 @@ function updateVector(session: Backend, event: TriggerEvent, byColumn: boolean):
   }
   if (!isNeeded) return row
   return row.with(into, vectorOfTexts(configuration as number, texts, session.context))
+}
+
+/** Its argument names the column that is set to the transaction's time. */
+function stampTime(session: Backend, event: TriggerEvent): Row {
+  const refuse = (message: string) => sqlError('XX000', `moddatetime: ${message}`)
+  const { level, timing, operation, args } = event.on
+  if (level !== 'row') throw refuse('must be fired for row')
+  if (timing !== 'before') throw refuse('must be fired before event')
+  if (operation !== 'update') throw refuse(`cannot process ${operation.toUpperCase()} events`)
+  const table = session.catalog.relation(event.on.table)!.name
+  if (args.length !== 1) throw sqlError('XX000', `moddatetime (${table}): A single argument was expected`)
+  const columns = liveColumns(session, event)
+  const at = columns.findIndex(({ name }) => name === args[0])
+  if (at < 0) throw sqlError('09000', `"${table}" has no attribute "${args[0]}"`)
+  const { type } = columns[at]!
+  if (type !== OID.timestamp && type !== OID.timestamptz)
+    throw sqlError('09000', `attribute "${args[0]}" of "${table}" must be type TIMESTAMP or TIMESTAMPTZ`)
+  return event.new!.with(at, session.context.type(type).input('now', -1, session.context))
 }

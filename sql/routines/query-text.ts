@@ -14,8 +14,9 @@ import type { SessionCallContext } from '../session/call-context.ts'
 import type { Field } from '../session/session.ts'
 import { withInterludes } from '../types/deadline.ts'
 import { notSupported } from '../types/error.ts'
-import { type CallInfo, type FunctionBody, set } from '../types/function.ts'
+import { bound, type CallInfo, type FunctionBody, set } from '../types/function.ts'
 import type { Row, Value } from '../types/value.ts'
+import { answered } from './call.ts'
 import { generationOf } from './plpgsql/generation.ts'
 import { type Asking, dynamic, type Planned, queryRows } from './plpgsql/queries.ts'
 
@@ -44,6 +45,23 @@ export const givesRows = <A extends Value[]>(
         for (const rows of open) rows.close()
       }
     }
+  })
+
+/** The same for a function with one value. */
+export const givesValue = <A extends Value[]>(
+  run: (ask: Ask, call: CallInfo, ...args: A) => Generator<Pause, Value, undefined>,
+): FunctionBody =>
+  bound<A>((call) => {
+    const session = (call.context as SessionCallContext).host as Backend
+    return (...args) =>
+      answered(session, function* () {
+        const open = new Set<RowStore>()
+        try {
+          return yield* run((text) => answerOf(session, text, open), call, ...args)
+        } finally {
+          for (const rows of open) rows.close()
+        }
+      }) as Value
   })
 
 function* answerOf(session: Backend, text: string, open: Set<RowStore>): Generator<Pause, Answer, undefined> {

@@ -66,7 +66,7 @@ export function* callTrigger(
 ): Generator<Pause, Row | undefined, undefined> {
   const row = session.catalog.function(fn)
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for function ${fn}`)
-  const builtin = row.language === LANGUAGE.internal ? BUILTIN_TRIGGERS[row.name] : undefined
+  const builtin = row.body === undefined ? BUILTIN_TRIGGERS[row.name] : undefined
   if (builtin !== undefined) return builtin(session, event)
   if (row.language !== LANGUAGE.plpgsql) throw notSupported(`the trigger function ${row.name}`)
   const steps = inStretches(session, row, plpgsqlTrigger(session, row, event))

@@ -10,6 +10,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Kv, ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
+import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import { type Counters, RowChanges } from '../executor/counters.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
@@ -322,6 +323,7 @@ export abstract class Backend implements ContextHost {
     this.changes = new RowChanges(() => server.kv.cleanings)
     this.transaction.marked.push(this.deferred, this.changes)
     settings.identityChanged = () => this.#become()
+    settings.resolveSearchConfig = (name) => qualifiedConfiguration(this.context, name)
     settings.onReport((name, before) => {
       if (!this.#toReport.has(name)) this.#toReport.set(name, before)
     })

@@ -7,6 +7,7 @@
  * SET inside a transaction is undone when it rolls back; SET LOCAL always ends with it.
  */
 
+import { builtinConfigurations } from '../catalog/text-search.ts'
 import { dataTable, fields } from '../catalog/tsv.ts'
 import { parseDateStyle, parseIntervalStyle, parseTimeZone, printDateStyle } from '../types/datetime/session.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
@@ -397,9 +398,8 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
   },
   default_text_search_config: (value) => {
     const name = value.replace(/^"?pg_catalog"?\./, '').replaceAll('"', '')
-    if (!dataTable('pg_ts_config').lines.some((line) => fields(line)[1] === name))
-      throw sqlError('22023', `invalid value for parameter "default_text_search_config": "${value}"`)
-    return `pg_catalog.${name}`
+    // One of a user's can only be checked in its database: see `resolveSearchConfig`.
+    return builtinConfigurations().some((row) => row.name === name) ? `pg_catalog.${name}` : value
   },
   client_min_messages: (value) => {
     const word = value.toLowerCase()
@@ -614,6 +614,8 @@ export class SessionSettings {
 
   /** Called when `role` or `session_authorization` has another value: set, or as it was before. */
   identityChanged: () => void = () => {}
+  /** The qualified name of a text search configuration in the session's database, if there is one. */
+  resolveSearchConfig: (name: string) => string | undefined = (name) => name
   /** `before`: its value until now. */
   onReport(listener: (name: string, before: string) => void): void {
     this.#onReport = listener
@@ -691,7 +693,11 @@ export class SessionSettings {
       computed.set(value === undefined ? definition.boot : canonical(definition, value, this.live))
       return
     }
-    const text = value === undefined ? undefined : canonical(definition, value, this.live)
+    let text = value === undefined ? undefined : canonical(definition, value, this.live)
+    if (value !== undefined && definition.name === 'default_text_search_config') {
+      text = this.resolveSearchConfig(value)
+      if (text === undefined) throw sqlError('22023', `invalid value for parameter "${definition.name}": "${value}"`)
+    }
     this.#remember(definition.name, this.#values.get(definition.name), local)
     const before = this.get(definition.name)
     if (text === undefined) this.#values.delete(definition.name)

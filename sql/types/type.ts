@@ -46,6 +46,18 @@ export interface NameLookup {
   collationName(oid: Oid): string | undefined
   configName(oid: Oid): string | undefined
   dictionaryName(oid: Oid): string | undefined
+  searchConfiguration(oid: Oid): SearchConfiguration | undefined
+  searchDictionary(oid: Oid): SearchDictionary | undefined
+}
+
+export interface SearchConfiguration {
+  /** By token type: the dictionaries that are asked, in order. */
+  readonly mapping: Readonly<Record<number, readonly Oid[]>>
+}
+export interface SearchDictionary {
+  readonly template: Oid
+  /** `language = 'english', stopwords = 'english'` */
+  readonly options: string
 }
 
 /** Appends big-endian numbers and bytes to a growing buffer. Implemented once, in sql/types/bytes.ts. */

@@ -208,7 +208,7 @@ export class MultirangeValue {
  * the centre and the radius; of a line the A, B and C of A x + B y + C = 0.
  */
 export class Figure {
-  readonly kind: 'point' | 'lseg' | 'line' | 'box' | 'open path' | 'closed path' | 'polygon' | 'circle'
+  readonly kind: 'point' | 'lseg' | 'line' | 'box' | 'open path' | 'closed path' | 'polygon' | 'circle' | 'cube'
   readonly numbers: readonly number[]
   constructor(kind: Figure['kind'], numbers: readonly number[]) {
     this.kind = kind

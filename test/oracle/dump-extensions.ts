@@ -24,8 +24,11 @@ const FIRST_OIDS: Readonly<Record<string, number>> = {
   tablefunc: 14640,
   btree_gin: 14750,
   btree_gist: 14920,
+  cube: 15220,
+  earthdistance: 15300,
+  moddatetime: 15330,
 }
-const END = 15220
+const END = 15340
 
 /** Objects with names: one number each. Operators and functions of families are counted for themselves, from the same number. */
 const OBJECTS = [

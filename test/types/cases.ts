@@ -198,6 +198,8 @@ export const CONTEXT: CallContext = {
     findDictionary: refuse,
     configName: refuse,
     dictionaryName: refuse,
+    searchConfiguration: refuse,
+    searchDictionary: refuse,
     relationName: refuse,
     functionName: refuse,
     operatorName: refuse,

@@ -4,8 +4,11 @@
  */
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
 import { hasKeyOrder } from '../../catalog/collations.ts'
+import { OID } from '../../types/oids.ts'
+import { CUBES } from './cubes.ts'
 import { FIGURES, POINTS } from './figures.ts'
 import { arrayClass, JSONB, JSONB_PATH, TSVECTOR } from './gin.ts'
+import { integersClass } from './integers.ts'
 import { NETWORKS } from './networks.ts'
 import { COMPARISONS, EQUALITY, type Meaning, orderedClass, TEXT_COMPARISONS } from './ordered.ts'
 import { PAIRS } from './pairs.ts'
@@ -22,6 +25,7 @@ const ordered =
     const byBytes = hasKeyOrder(catalog, key.type, key.collation === 0 ? undefined : key.collation)
     return orderedClass(catalog.type(key.type), meanings, byBytes)
   }
+const integers: ClassMaker = (_, catalog) => integersClass(catalog.type(OID.int4))
 const always =
   (made: TermClass): ClassMaker =>
   () =>
@@ -36,6 +40,7 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^jsonb_path_ops$/, always(JSONB_PATH)],
     [/^gin_trgm_ops$/, always(TRIGRAMS)],
     [/^gin_hstore_ops$/, always(PAIRS)],
+    [/^gin__int_ops$/, integers],
     // btree_gin
     [/^(?!gin_)\w+_ops$/, ordered(COMPARISONS)],
   ],
@@ -49,6 +54,8 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^gist_hstore_ops$/, always(PAIRS)],
     [/^gist_ltree_ops$/, always(PATHS)],
     [/^gist__ltree_ops$/, always(ARRAYS_OF_PATHS)],
+    [/^gist__int(big)?_ops$/, integers],
+    [/^gist_cube_ops$/, always(CUBES)],
     // btree_gist
     [/^gist_(?!_)\w+_ops$/, ordered(COMPARISONS)],
   ],

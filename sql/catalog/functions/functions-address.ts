@@ -7,7 +7,8 @@ import type { FunctionTable } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
 import type { RelationRow } from '../catalog.ts'
-import { CLASS } from '../classes.ts'
+import { CLASS, CLASS_OF } from '../classes.ts'
+import { NAMED_KINDS, namedByOid } from '../named-objects.ts'
 import { formatType } from '../names.ts'
 import { columnOf, dataTable, fields } from '../tsv.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
@@ -139,8 +140,13 @@ const ADDRESSES: ReadonlyMap<Oid, AddressOf> = new Map<Oid, AddressOf>([
   [CLASS.accessMethod, fromData('pg_am', 'amname')],
   [CLASS.tablespace, fromData('pg_tablespace', 'spcname')],
   [CLASS.conversion, fromData('pg_conversion', 'conname', 'connamespace')],
-  [CLASS.tsConfig, fromData('pg_ts_config', 'cfgname', 'cfgnamespace')],
-  [CLASS.tsDict, fromData('pg_ts_dict', 'dictname', 'dictnamespace')],
+  ...NAMED_KINDS.map((kind): [Oid, AddressOf] => [
+    CLASS_OF[kind],
+    (c, object) => {
+      const row = namedByOid(c.catalog, kind, object)
+      return row && { names: [c.catalog.namespace(row.namespace)?.name ?? [], row.name].flat() }
+    },
+  ]),
   [CLASS.tsParser, fromData('pg_ts_parser', 'prsname', 'prsnamespace')],
   [CLASS.tsTemplate, fromData('pg_ts_template', 'tmplname', 'tmplnamespace')],
 ])

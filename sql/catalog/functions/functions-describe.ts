@@ -4,8 +4,9 @@ import type { FunctionTable } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Value } from '../../types/value.ts'
 import type { ColumnRow, RelationRow } from '../catalog.ts'
-import { CLASS } from '../classes.ts'
+import { CLASS, CLASS_OF } from '../classes.ts'
 import { seenSchema } from '../extension-home.ts'
+import { NAMED, NAMED_KINDS, namedByOid, shownNamed } from '../named-objects.ts'
 import {
   formatType,
   functionSignature,
@@ -322,14 +323,22 @@ const CLASSES: ReadonlyMap<Oid, Describe> = new Map<Oid, Describe>([
   [CLASS.accessMethod, fromData('pg_am', 'access method', 'access method', 'amname')],
   [CLASS.tablespace, fromData('pg_tablespace', 'tablespace', 'tablespace', 'spcname')],
   [CLASS.conversion, fromData('pg_conversion', 'conversion', 'conversion', 'conname', 'connamespace')],
-  [
-    CLASS.tsConfig,
-    fromData('pg_ts_config', 'text search configuration', 'text search configuration', 'cfgname', 'cfgnamespace'),
-  ],
-  [
-    CLASS.tsDict,
-    fromData('pg_ts_dict', 'text search dictionary', 'text search dictionary', 'dictname', 'dictnamespace'),
-  ],
+  ...NAMED_KINDS.map((kind): [Oid, Describe] => [
+    CLASS_OF[kind],
+    (c, object) => {
+      const row = namedByOid(c.catalog, kind, object)
+      if (row === undefined) return undefined
+      const { word } = NAMED[kind]
+      if (row.namespace === 0) return plain(word, word, row.name)
+      return {
+        text: `${word} ${shownNamed(c, kind, object)}`,
+        type: word,
+        schema: namespaceName(c, row.namespace),
+        name: quoteIdentifier(row.name),
+        identity: qualify(c, row.namespace, row.name),
+      }
+    },
+  ]),
   [CLASS.tsParser, fromData('pg_ts_parser', 'text search parser', 'text search parser', 'prsname', 'prsnamespace')],
   [
     CLASS.tsTemplate,

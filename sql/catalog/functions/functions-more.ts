@@ -3,10 +3,11 @@ import { oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import { type FunctionTable, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
-import { configuration, currentConfiguration, dictionaryName, withoutSchema } from '../../types/tsearch/dictionaries.ts'
+import { currentConfiguration, dictionary } from '../../types/tsearch/dictionaries.ts'
 import { TokenParser } from '../../types/tsearch/token-parser.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
 import { formatType } from '../names.ts'
+import { DEFAULT_PARSER } from '../text-search.ts'
 import { dataTable, fields } from '../tsv.ts'
 import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
 
@@ -39,24 +40,20 @@ const TOKEN_TYPES: readonly (readonly [alias: string, description: string])[] = 
 const TOKEN_FIELDS = [OID.int4, OID.text, OID.text]
 const tokenTypes = (): Value[] =>
   TOKEN_TYPES.map(([alias, description], i) => new RecordValue([i + 1, alias, description], TOKEN_FIELDS))
-const DEFAULT_PARSER = 3722
 
 const DEBUG_FIELDS = [OID.text, OID.text, OID.text, oid(3770), oid(3769), OID.textArray]
 /** ts_debug: every token with the dictionary that its type goes to and what that makes of it. */
 function* debugged(c: CatalogCallContext, config: number, text: string): Iterable<Value> {
-  const map = configuration(config, c)
-  const name = withoutSchema(c.names?.configName(oid(config)) ?? '')
+  const mapping = c.names?.searchConfiguration(oid(config))?.mapping
+  if (mapping === undefined) return
   const parser = new TokenParser(text)
   for (let token = parser.next(); token !== undefined; token = parser.next()) {
     const [alias, description] = TOKEN_TYPES[token.type - 1]!
-    const asked = dictionaryName(name, token.type)
-    const id = asked === undefined ? null : c.names!.findDictionary(`pg_catalog.${asked}`)
-    const lexemes = map[token.type]?.(token.text)
-    const found = lexemes === undefined ? null : ArrayValue.of(lexemes)
-    yield new RecordValue(
-      [alias, description, token.text, ArrayValue.of(id === null ? [] : [id]), id, found],
-      DEBUG_FIELDS,
-    )
+    const asked = mapping[token.type] ?? []
+    const word = token.text
+    const id = asked.find((each) => dictionary(each, c)(word) !== undefined) ?? null
+    const found = id === null ? null : ArrayValue.of(dictionary(id, c)(word)!)
+    yield new RecordValue([alias, description, token.text, ArrayValue.of(asked), id, found], DEBUG_FIELDS)
   }
 }
 

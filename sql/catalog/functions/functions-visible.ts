@@ -1,6 +1,7 @@
 /** pg_table_is_visible and its kin: would the name alone, without a schema, find this object? */
 import { oid } from '../../../storage/keys/brand.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
+import { isNamedVisible, type NamedKind, namedByOid } from '../named-objects.ts'
 import { collationVisible, functionVisible, operatorVisible, relationVisible, typeVisible } from '../names.ts'
 import { columnOf, dataTable, fields } from '../tsv.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
@@ -28,6 +29,12 @@ const inData = (table: string, namespaceColumn: string): FunctionBody =>
     (c, namespace) => c.searchPath.includes(namespace),
   )
 
+const named = (kind: NamedKind): FunctionBody =>
+  visible(
+    (c, object) => namedByOid(c.catalog, kind, object),
+    (c, row) => isNamedVisible(c, kind, row),
+  )
+
 export const VISIBLE_FUNCTIONS: FunctionTable = {
   pg_table_is_visible: visible((c, object) => c.catalog.relation(oid(object)), relationVisible),
   pg_type_is_visible: visible((c, object) => c.catalog.typeRow(oid(object)), typeVisible),
@@ -43,8 +50,8 @@ export const VISIBLE_FUNCTIONS: FunctionTable = {
     (c, { namespace }) => c.searchPath.includes(namespace),
   ),
   pg_conversion_is_visible: inData('pg_conversion', 'connamespace'),
-  pg_ts_config_is_visible: inData('pg_ts_config', 'cfgnamespace'),
-  pg_ts_dict_is_visible: inData('pg_ts_dict', 'dictnamespace'),
+  pg_ts_config_is_visible: named('search-configuration'),
+  pg_ts_dict_is_visible: named('search-dictionary'),
   pg_ts_parser_is_visible: inData('pg_ts_parser', 'prsnamespace'),
   pg_ts_template_is_visible: inData('pg_ts_template', 'tmplnamespace'),
   pg_statistics_obj_is_visible: visible(statisticsObject, (c, { object }) => c.searchPath.includes(object.namespace)),

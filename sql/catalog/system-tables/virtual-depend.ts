@@ -7,6 +7,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { AggregateDefinition, FunctionRow, RelationRow, TypeRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
 import { isMember, membersOf } from '../extension-home.ts'
+import { NAMED_KINDS, type NamedKind } from '../named-objects.ts'
 import type { RowOf } from '../objects.ts'
 import { isReferencedPart } from '../partitions.ts'
 import type { CatalogView } from '../view.ts'
@@ -80,8 +81,8 @@ function walk(
     // A view is used as it stands: what it is made of is its own dependency.
     add(address(CLASS.relation, record['viewOid'] as Oid))
     return
-  } else if (kind === 'const' && record['type'] === REGCLASS && typeof record['value'] === 'number') {
-    add(address(CLASS.relation, oid(record['value'])))
+  } else if (kind === 'const' && NAMING_TYPES.has(record['type']) && typeof record['value'] === 'number') {
+    add(address(NAMING_TYPES.get(record['type'])!, oid(record['value'])))
   }
   if (kind === 'relabel' && record['collation'] !== undefined) add(address(CLASS.collation, record['collation'] as Oid))
   const { operator } = record
@@ -102,7 +103,12 @@ function walk(
   for (const [key, value] of Object.entries(record))
     if (!isRelation || key !== 'columns') walk(view, value, inner, table, add)
 }
-const REGCLASS = oid(2205)
+/** regclass, regconfig and regdictionary: what their constants name. */
+const NAMING_TYPES = new Map<unknown, Oid>([
+  [2205, CLASS.relation],
+  [3734, CLASS.tsConfig],
+  [3769, CLASS.tsDict],
+])
 
 /** The functions that CREATE TYPE … AS RANGE makes: parts of their type. */
 const RANGE_CONSTRUCTORS = /^(?:multi)?range_constructor\d$/
@@ -129,6 +135,17 @@ const NEEDS: { readonly [K in DependentKind]: (view: CatalogView, row: RowOf[K])
     if (mayGo(CLASS.function, row.function)) yield { from, to: address(CLASS.function, row.function), type: 'n' }
   },
   collation: (_, row) => inNamespace(address(CLASS.collation, row.oid), row.namespace),
+  *'search-configuration'(_, row) {
+    const from = address(CLASS.tsConfig, row.oid)
+    yield* inNamespace(from, row.namespace)
+    for (const to of new Set(Object.values(row.mapping).flat()))
+      if (mayGo(CLASS.tsDict, to)) yield { from, to: address(CLASS.tsDict, to), type: 'n' }
+  },
+  *'search-dictionary'(_, row) {
+    const from = address(CLASS.tsDict, row.oid)
+    yield* inNamespace(from, row.namespace)
+    if (mayGo(CLASS.tsTemplate, row.template)) yield { from, to: address(CLASS.tsTemplate, row.template), type: 'n' }
+  },
   *'default-acl'(_, row) {
     if (row.namespace !== 0)
       yield { from: address(CLASS.defaultAcl, row.oid), to: address(CLASS.namespace, row.namespace), type: 'a' }
@@ -169,6 +186,7 @@ export type DependentKind =
   | 'default-acl'
   | 'event-trigger'
   | 'publication'
+  | NamedKind
   | 'extension'
 export const DEPENDENT_KINDS = Object.keys(NEEDS) as readonly DependentKind[]
 
@@ -382,7 +400,7 @@ function* dependRows(view: CatalogView): Iterable<RowRecord> {
 /** Owners and grantees other than the bootstrap superuser. */
 function* sharedRows(view: CatalogView): Iterable<RowRecord> {
   const BOOTSTRAP = 10
-  for (const kind of ['relation', 'type', 'function', 'namespace'] as const) {
+  for (const kind of ['relation', 'type', 'function', 'namespace', ...NAMED_KINDS] as const) {
     for (const row of userRows(view, kind, undefined)) {
       // Array and row types, indexes and the like belong to their object.
       if (kind === 'type' && 'isArray' in row && (row.isArray || row.relation !== 0)) continue

@@ -4,6 +4,7 @@ import type { FunctionRow, TypeRow } from '../catalog.ts'
 import { isSharedClass } from '../classes.ts'
 import { defaultText, expressionText, storedText, systemScope } from '../print/deparse.ts'
 import { isStandard } from '../print/routine-text.ts'
+import { DEFAULT_PARSER } from '../text-search.ts'
 import type { CatalogView } from '../view.ts'
 import { aclValue, numberArray, type RowRecord, type RowSource, textArray, userRows, vector } from './virtual-source.ts'
 
@@ -41,7 +42,7 @@ function typeRecord(view: CatalogView, row: TypeRow): RowRecord {
     typtype: row.kind,
     typcategory: row.category,
     typispreferred: row.preferred,
-    typisdefined: true,
+    typisdefined: row.isShell !== true,
     typdelim: row.delimiter,
     typrelid: row.relation,
     typsubscript: row.isArray ? ARRAY_SUBSCRIPT : 0,
@@ -411,4 +412,29 @@ export const OBJECT_ROWS: Readonly<Record<string, RowSource>> = {
   pg_description: descriptionRows,
   pg_shdescription: sharedDescriptionRows,
   pg_extension: extensionRows,
+  *pg_ts_config(view) {
+    for (const { oid, name, namespace, owner } of view.ownAll('search-configuration'))
+      yield { oid, cfgname: name, cfgnamespace: namespace, cfgowner: owner, cfgparser: DEFAULT_PARSER }
+  },
+  *pg_ts_config_map(view) {
+    for (const row of view.ownAll('search-configuration'))
+      for (const [type, dictionaries] of Object.entries(row.mapping))
+        yield* dictionaries.map((mapdict, i) => ({
+          mapcfg: row.oid,
+          maptokentype: Number(type),
+          mapseqno: i + 1,
+          mapdict,
+        }))
+  },
+  *pg_ts_dict(view) {
+    for (const row of view.ownAll('search-dictionary'))
+      yield {
+        oid: row.oid,
+        dictname: row.name,
+        dictnamespace: row.namespace,
+        dictowner: row.owner,
+        dicttemplate: row.template,
+        dictinitoption: row.options || null,
+      }
+  },
 }

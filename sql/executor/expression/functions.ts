@@ -13,6 +13,7 @@ import { withoutImplicit } from '../../plan/walk.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { type CallContext, type CallInfo, type FunctionBody, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
+import { rareBody } from '../../types/rare.ts'
 import { asksForCollation, collatedBody } from '../../types/text/collator.ts'
 import type { Value } from '../../types/value.ts'
 
@@ -112,7 +113,8 @@ const COMPARES_PARTS: ReadonlySet<string> = new Set(
 /** A user's function is run by the session, which plans its statements. */
 function bodyOf(row: FunctionRow): FunctionBody | undefined {
   const { oid, body, returnsSet } = row
-  if (body === undefined || oid < FIRST_USER_OID) return functionBodies.get(row.source)
+  if (body === undefined || oid < FIRST_USER_OID)
+    return functionBodies.get(row.source) ?? (row.kind === 'f' ? rareBody(row.source) : undefined)
   if (returnsSet)
     return {
       kind: 'set',

@@ -6,11 +6,9 @@ import { install, installAggregates } from '../function.ts'
 import { registerTypes } from '../registry.ts'
 import { BTREE_GIST_FUNCTIONS } from './btree-gist.ts'
 import { CITEXT_AGGREGATES, CITEXT_FUNCTIONS, citextType } from './citext.ts'
-import { FUZZYSTRMATCH_FUNCTIONS } from './fuzzystrmatch.ts'
 import { HSTORE_FUNCTIONS, hstoreType } from './hstore.ts'
 import { LTREE_FUNCTIONS, ltreeTypes } from './ltree.ts'
 import { PG_TRGM_FUNCTIONS } from './pg-trgm.ts'
-import { PGCRYPTO_FUNCTIONS } from './pgcrypto.ts'
 import { UNACCENT_FUNCTIONS } from './unaccent.ts'
 import { UUID_OSSP_FUNCTIONS } from './uuid-ossp.ts'
 
@@ -94,12 +92,10 @@ export const FUNCTION_EXTENSIONS: readonly FunctionExtension[] = [
 
 export function registerExtensionFunctions(): void {
   install(UUID_OSSP_FUNCTIONS)
-  install(PGCRYPTO_FUNCTIONS)
   install(PG_TRGM_FUNCTIONS)
   registerTypes([citextType()])
   install(CITEXT_FUNCTIONS)
   installAggregates(CITEXT_AGGREGATES)
-  install(FUZZYSTRMATCH_FUNCTIONS)
   registerTypes([hstoreType])
   install(HSTORE_FUNCTIONS)
   registerTypes(ltreeTypes())

@@ -2,6 +2,7 @@
  * PostgreSQL's extension fuzzystrmatch (manual, appendix F.16): the changes that lead from one text to another, and codes that
  * English words of the same sound share. Double Metaphone is missing.
  */
+import { doubleMetaphone } from 'double-metaphone'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { metaphone } from './metaphone.ts'
@@ -82,4 +83,6 @@ export const FUZZYSTRMATCH_FUNCTIONS: FunctionTable = {
   soundex: scalar(soundex),
   difference: scalar(difference),
   metaphone: scalar(checkedMetaphone),
+  dmetaphone: scalar((text: string) => doubleMetaphone(text)[0].slice(0, 4)),
+  dmetaphone_alt: scalar((text: string) => doubleMetaphone(text)[1].slice(0, 4)),
 }

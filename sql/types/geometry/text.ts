@@ -171,6 +171,8 @@ export function figureText({ kind, numbers }: Figure, print: (n: number) => stri
   const points: string[] = []
   for (let i = 0; i + 1 < texts.length; i += 2) points.push(`(${texts[i]},${texts[i + 1]})`)
   switch (kind) {
+    case 'cube':
+      throw new Error('a cube is printed by its own type')
     case 'point':
     case 'box':
       return points.join(',')

@@ -135,7 +135,7 @@ function replaceAll(node: Flat, target: Flat, substitute: Substitute): Flat | un
 }
 
 /** `query` with every `target` in it replaced (ts_rewrite). */
-function rewrite(query: TsQuery, target: TsQuery, substitute: TsQuery): TsQuery {
+export function rewrite(query: TsQuery, target: TsQuery, substitute: TsQuery): TsQuery {
   if (query.root === undefined || target.root === undefined) return query
   const by: Substitute = {
     node: substitute.root === undefined ? undefined : unsorted(substitute.root),

@@ -14,3 +14,4 @@ select metaphone(repeat('é', 128), 4);
 select extname, extversion from pg_extension where extname = 'fuzzystrmatch';
 drop extension fuzzystrmatch;
 select soundex('a');
+select w, dmetaphone(w), dmetaphone_alt(w) from unnest('{gumbo,Smith,Schmidt,Thompson,Xavier,Jose,caesar,knight,Wasserman,façade,""}'::text[]) w;

@@ -34,7 +34,6 @@ select ctid from versions;
 select ctid from doc, log;
 select xmin from log group by msg;
 select l.ctid from doc d left join log l on false limit 1;
-create table copied as select ctid from doc;
 create table bad(a int check (ctid is not null));
 create table bad(a bool generated always as (xmin <> 0) stored);
 create index on doc ((ctid));

@@ -1,0 +1,10 @@
+create type later;
+create type later;
+select typisdefined, typtype, typlen, typarray from pg_type where typname = 'later';
+create table t(a later);
+select null::later;
+create type later as enum ('a');
+select 'a'::later;
+create type gone;
+drop type gone;
+drop type gone;
