@@ -67,6 +67,7 @@ import { expandRow, type StarColumn } from './row.ts'
 import type { OwnExpression } from './rules.ts'
 import { findItem, missingItem, raise, type Scope } from './scope.ts'
 import { namesOf, resolveTypeName, warnOfPrecision } from './typename.ts'
+import { bindXml, bindXmlSerialize } from './xml.ts'
 
 type Intersect<U> = (U extends unknown ? (k: U) => void : never) extends (k: infer I) => void ? I : never
 
@@ -88,8 +89,6 @@ export function bindExpression(b: BindContext, scope: Scope, node: Node): Expres
 }
 
 const FEATURES: Readonly<Record<string, string>> = {
-  XmlExpr: 'XML',
-  XmlSerialize: 'XML',
   JsonFuncExpr: 'SQL/JSON query function',
   JsonObjectConstructor: 'SQL/JSON constructor',
   JsonArrayConstructor: 'SQL/JSON constructor',
@@ -131,6 +130,8 @@ const HANDLERS: Handlers = {
     })
   },
   CaseExpr: bindCase,
+  XmlExpr: (b, scope, node) => bindXml(b, node, (each) => bindExpression(b, scope, each)),
+  XmlSerialize: (b, scope, node) => bindXmlSerialize(b, node, (each) => bindExpression(b, scope, each)),
   SubLink: bindSubLink,
   A_Indirection: bindIndirection,
   NullTest: (b, scope, node) => {

@@ -9,6 +9,7 @@ import type {
   Node,
   RangeFunction,
   RangeSubselect,
+  RangeTableFunc,
   RangeTableSample,
   RangeVar,
 } from '@pgsql/types'
@@ -29,6 +30,7 @@ import { outColumns, rowFields } from './row.ts'
 import { createScope, findCte, type Item, itemOf, type Scope, within } from './scope.ts'
 import { namesOf, resolveTypeName } from './typename.ts'
 import { readThrough } from './view-options.ts'
+import { bindXmlTable } from './xml.ts'
 
 /** Bound by select.ts; views and subqueries need it. */
 export type QueryBinder = (b: BindContext, parent: Scope | undefined, node: Node) => Query
@@ -87,7 +89,7 @@ function bindFromItem(b: BindContext, scope: Scope, node: Node, binders: FromBin
   }
   if ('JoinExpr' in node) return bindJoin(b, scope, node.JoinExpr, binders)
   if ('RangeTableSample' in node) return bindSample(b, scope, node.RangeTableSample, binders)
-  if ('RangeTableFunc' in node) throw notSupported('XMLTABLE')
+  if ('RangeTableFunc' in node) return bindTableFunction(b, scope, node.RangeTableFunc)
   if ('JsonTable' in node) throw notSupported('JSON_TABLE')
   throw notSupported('this FROM item')
 }
@@ -429,6 +431,23 @@ function bindFunction(b: BindContext, scope: Scope, node: RangeFunction): Bound 
       : oid(0)
   const value = calls.length === 1 && !calls[0]!.composite && !ordinality
   return single(scope, relation, (index) => itemOf(index, relation, { rowType, ...(value && { single: true }) }))
+}
+
+function bindTableFunction(b: BindContext, scope: Scope, node: RangeTableFunc): Bound {
+  const { call, columns } = within(scope, 'function in from', () =>
+    bindXmlTable(b, node, (each) => bindExpression(b, scope, each)),
+  )
+  const alias = node.alias?.aliasname ?? 'xmltable'
+  const relation: Relation = {
+    kind: 'function',
+    calls: [{ call, columns: columns.length, composite: true }],
+    ordinality: false,
+    alias,
+    aliased: node.alias !== undefined,
+    columns: renamed(b, columns, node.alias, alias),
+    lateral: true,
+  }
+  return single(scope, relation, (index) => itemOf(index, relation, { rowType: oid(0) }))
 }
 
 /** unnest(a, b) in FROM is ROWS FROM (unnest(a), unnest(b)). */

@@ -290,6 +290,9 @@ function figureName(node: Node): Figured | undefined {
   if ('RowExpr' in node) return strong('row')
   if ('JsonParseExpr' in node) return strong('json')
   if ('CoalesceExpr' in node) return strong('coalesce')
+  if ('XmlSerialize' in node) return strong('xmlserialize')
+  if ('XmlExpr' in node && node.XmlExpr.op !== 'IS_DOCUMENT')
+    return strong(node.XmlExpr.op!.slice('IS_'.length).toLowerCase())
   if ('MinMaxExpr' in node) return strong(node.MinMaxExpr.op === 'IS_LEAST' ? 'least' : 'greatest')
   if ('SQLValueFunction' in node) {
     return strong(

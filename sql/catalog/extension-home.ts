@@ -47,7 +47,7 @@ export function builtinExtensions(): readonly BuiltinExtension[] {
   ])
 }
 /** What follows is this server's own. */
-const CONTRIB_END = 15_900
+const CONTRIB_END = 15_880
 
 const oids = (rows: readonly { readonly oid: number }[]): ReadonlySet<number> => new Set(rows.map((row) => row.oid))
 

@@ -1,6 +1,7 @@
 /** Built-in objects that PostgreSQL itself does not have, as lines that follow those of its data files: the vector types, hybrid search, views, collations of the C library. */
 import { pg_proc as searchFunctions } from '../types/tsearch/catalog-rows.ts'
 import * as vector from '../types/vector/catalog-rows.ts'
+import { pg_proc as xmlFunctions } from '../types/xml/catalog-rows.ts'
 import { pg_collation } from './system-locales.ts'
 import { ownRows } from './system-tables/own-views.ts'
 
@@ -12,7 +13,7 @@ const TABLES: Readonly<Record<string, readonly object[]>> = {
   pg_init_privs: ownRows('pg_init_privs'),
   pg_rewrite: ownRows('pg_rewrite'),
   pg_type: [...vector.pg_type, ...ownRows('pg_type')],
-  pg_proc: [...vector.pg_proc, ...searchFunctions, ...ownRows('pg_proc')].map((row) => ({
+  pg_proc: [...vector.pg_proc, ...searchFunctions, ...xmlFunctions, ...ownRows('pg_proc')].map((row) => ({
     prosupport: 0,
     prosecdef: false,
     proleakproof: false,

@@ -27,6 +27,7 @@ import { runProcedure } from '../routines/procedures.ts'
 import { callEventTrigger, callFunction, callTrigger, runFunction } from '../routines/routines.ts'
 import { SEARCH_QUERY_FUNCTIONS } from '../routines/search-queries.ts'
 import { TABLEFUNC_FUNCTIONS } from '../routines/tablefunc.ts'
+import { XML_QUERY_FUNCTIONS } from '../routines/xml-queries.ts'
 import type { Backend, CountedSizes, Identity, Server } from '../session/backend.ts'
 import { type BackupPlace, Backups } from '../session/backups.ts'
 import { clockMicros } from '../session/call-context.ts'
@@ -50,7 +51,7 @@ import { registerArrays } from '../types/array/array.ts'
 import { registerDatetime } from '../types/datetime/datetime.ts'
 import { sqlError } from '../types/error.ts'
 import { registerExtensionFunctions } from '../types/extension/extensions.ts'
-import { install } from '../types/function.ts'
+import { install, installAggregates } from '../types/function.ts'
 import { registerGeometry } from '../types/geometry/geometry.ts'
 import { registerJson } from '../types/json/json.ts'
 import { registerMisc } from '../types/misc/misc.ts'
@@ -60,6 +61,7 @@ import { registerRecords } from '../types/record/record.ts'
 import { registerText } from '../types/text/text.ts'
 import { registerTextSearch } from '../types/tsearch/tsearch.ts'
 import { registerVector } from '../types/vector/vector.ts'
+import { XML_AGGREGATES } from '../types/xml/markup.ts'
 import { openGraphs } from '../vector/graphs.ts'
 import type { Graphs } from '../vector/index-graph.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
@@ -132,6 +134,8 @@ function register(): void {
   registerDo()
   install(TABLEFUNC_FUNCTIONS)
   install(SEARCH_QUERY_FUNCTIONS)
+  install(XML_QUERY_FUNCTIONS)
+  installAggregates(XML_AGGREGATES)
   registerCopy()
   registerDdl()
 }

@@ -24,7 +24,7 @@ const WORKS: ReadonlySet<string> = new Set(
    session_replication_role shared_buffers ssl ssl_ca_file ssl_cert_file ssl_key_file statement_timeout
    superuser_reserved_connections tcp_keepalives_idle temp_file_limit transaction_deferrable
    transaction_isolation transaction_read_only transform_null_equals unix_socket_directories
-   unix_socket_permissions work_mem`.split(/\s+/),
+   unix_socket_permissions work_mem xmlbinary xmloption`.split(/\s+/),
 )
 
 /** What one that works leaves out. */

@@ -492,6 +492,7 @@ const OF_LITERALS: ReadonlySet<string> = new Set([
   'IntervalStyle',
   'array_nulls',
   'transform_null_equals',
+  'xmloption',
 ])
 /** Settings that plans are chosen by. */
 const isOfPlans = (name: string): boolean => name.startsWith('enable_')
@@ -833,6 +834,12 @@ export class SessionSettings {
         break
       case 'session_replication_role':
         this.live.checksForeignKeys = this.get(name) !== 'replica'
+        break
+      case 'xmloption':
+        this.live.xmlOption = this.get(name)
+        break
+      case 'xmlbinary':
+        this.live.xmlBinary = this.get(name)
         break
       case 'array_nulls':
         this.live.arrayNulls = this.bool(name)

@@ -16,6 +16,7 @@ const oids = {
   tid: 27,
   xid: 28,
   cid: 29,
+  xml: 142,
   oidvector: 30,
   json: 114,
   float4: 700,

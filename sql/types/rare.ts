@@ -8,14 +8,18 @@ import { PGCRYPTO_FUNCTIONS } from './extension/pgcrypto.ts'
 import { intQueryType } from './extension/query-int.ts'
 import type { FunctionBody } from './function.ts'
 import type { Type } from './type.ts'
+import { XPATH_FUNCTIONS } from './xml/paths.ts'
+import { XML_FUNCTIONS, xmlType } from './xml/xml.ts'
 
-const TYPES = [cubeType, intQueryType]
+const TYPES = [cubeType, intQueryType, xmlType]
 const FUNCTIONS = [
   CUBE_FUNCTIONS,
   EARTHDISTANCE_FUNCTIONS,
   FUZZYSTRMATCH_FUNCTIONS,
   INTARRAY_FUNCTIONS,
   PGCRYPTO_FUNCTIONS,
+  XML_FUNCTIONS,
+  XPATH_FUNCTIONS,
 ]
 
 export const rareType = (oid: number): Type | undefined => TYPES.find((type) => type.oid === oid)

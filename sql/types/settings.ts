@@ -17,6 +17,10 @@ export interface Settings {
   readonly arrayNulls: boolean
   /** transform_null_equals: `x = NULL` is read as `x IS NULL`. */
   readonly nullEquals: boolean
+  /** xmloption: 'content' or 'document'. */
+  readonly xmlOption: string
+  /** xmlbinary: 'base64' or 'hex'. */
+  readonly xmlBinary: string
   /** pg_trgm's: how similar texts have to be for its operators. */
   readonly trigramThresholds: { readonly similarity: number; readonly word: number; readonly strictWord: number }
 }
@@ -33,5 +37,7 @@ export const DEFAULT_SETTINGS: Settings = {
   checksForeignKeys: true,
   arrayNulls: true,
   nullEquals: false,
+  xmlOption: 'content',
+  xmlBinary: 'base64',
   trigramThresholds: { similarity: 0.3, word: 0.6, strictWord: 0.5 },
 }

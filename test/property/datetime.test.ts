@@ -85,6 +85,8 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   checksForeignKeys: fc.constant(true),
   arrayNulls: fc.constant(true),
   nullEquals: fc.constant(false),
+  xmlOption: fc.constant('content'),
+  xmlBinary: fc.constant('base64'),
   trigramThresholds: fc.constant(DEFAULT_SETTINGS.trigramThresholds),
 })
 

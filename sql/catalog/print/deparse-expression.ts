@@ -11,6 +11,7 @@ import { OID } from '../../types/oids.ts'
 import { DEFAULT_SETTINGS } from '../../types/settings.ts'
 import type { TypeContext } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
+import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
 import { nameLookup } from '../lookup.ts'
 import {
   collationName,
@@ -24,6 +25,7 @@ import {
 } from '../names.ts'
 import { systemColumn } from '../system-columns.ts'
 import type { Printer } from './printer.ts'
+import { type Pieces, xmlPieces } from './xml-text.ts'
 
 /** Values in catalogs print as with PostgreSQL's default settings. */
 export function valueText(scope: Printer['scope'], type: Oid, value: Value): string {
@@ -396,6 +398,11 @@ function printCall(p: Printer, e: Call, implicit: boolean): void {
     })
     return
   }
+  const form = xmlFormOf(e.function)
+  if (form !== undefined) {
+    printPieces(p, xmlPieces(form, e.args))
+    return
+  }
   const row = p.scope.catalog.function(e.function)
   const special = e.display === 'syntax' && row?.namespace === PG_CATALOG ? SQL_SYNTAX[row.name] : undefined
   if (special?.(p, e) === true) return
@@ -409,6 +416,14 @@ function printCall(p: Printer, e: Call, implicit: boolean): void {
     })
   p.text += ')'
 }
+
+export function printPieces(p: Printer, pieces: Pieces): void {
+  for (const piece of pieces) {
+    if (typeof piece === 'string') p.text += piece
+    else printExpression(p, piece, true)
+  }
+}
+
 const PG_CATALOG = oid(11)
 const looksLikeFunction = (e: Call): boolean => e.display === 'function' || e.display === 'syntax'
 
@@ -449,6 +464,10 @@ const formOf = (e: Call, before: string): string[] =>
 
 /** Functions whose SQL has a grammar of its own. False: print it as a plain call after all. */
 const SQL_SYNTAX: Readonly<Record<string, (p: Printer, e: Call) => boolean>> = {
+  xmlexists(p, { args }) {
+    printPieces(p, ['XMLEXISTS((', args[0]!, ') PASSING (', args[1]!, '))'])
+    return true
+  },
   timezone: (p, e) => {
     if (e.args.length !== 2) return false
     p.text += '('

@@ -5,9 +5,18 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Cte, FromItem, Query, Relation, Sample, SetOperation } from '../../plan/query.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
 import { collationName, formatType, quoteIdentifier, relationName } from '../names.ts'
-import { direction, printExpression, printSortExpression, printWindow, varName } from './deparse-expression.ts'
+import {
+  direction,
+  printExpression,
+  printPieces,
+  printSortExpression,
+  printWindow,
+  varName,
+} from './deparse-expression.ts'
 import { INDENT_JOIN, INDENT_STANDARD, type Level, type Printer } from './printer.ts'
+import { xmlPieces } from './xml-text.ts'
 
 const STANDARD = INDENT_STANDARD
 
@@ -390,6 +399,21 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
   const defines = calls.map(({ call }) => needsDefinition(p, call))
   const isAlone = calls.length === 1 && !(defines[0] && ordinality)
   const names = columns.map((column) => quoteIdentifier(column.name)).join(', ')
+  const first = calls[0]!.call
+  if (first.kind === 'call' && xmlFormOf(first.function) === 'table') {
+    printPieces(
+      p,
+      xmlPieces(
+        'table',
+        first.args,
+        columns.map(({ type, typmod }) => formatType(p.scope, type, typmod)),
+      ),
+    )
+    const declared = first.args.slice(-4 * columns.length)
+    const isRenamed = declared.some((e, i) => i % 4 === 0 && e.kind === 'const' && e.value !== columns[i / 4]!.name)
+    if (relation.aliased || name !== 'xmltable') p.text += ` ${quoteIdentifier(name)}${isRenamed ? `(${names})` : ''}`
+    return
+  }
   if (isAlone) printExpression(p, calls[0]!.call, true)
   else if (calls.every(({ call }) => call.kind === 'call' && call.function === UNNEST)) {
     p.text += 'UNNEST('

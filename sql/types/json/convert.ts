@@ -43,7 +43,7 @@ function kindOf(type: Oid, context: TypeContext): Kind {
 const isJsonNumber = (text: string) => /^-?\d/.test(text)
 
 /** The context with ISO dates, for what JSON calls a date. */
-const isoContext = (context: TypeContext): TypeContext => ({
+export const isoContext = (context: TypeContext): TypeContext => ({
   type: (of) => context.type(of),
   settings: { ...(context.settings ?? DEFAULT_SETTINGS), dateStyle: 'ISO' },
   transactionTimestamp: context.transactionTimestamp,
@@ -51,7 +51,7 @@ const isoContext = (context: TypeContext): TypeContext => ({
 })
 
 /** XSD's form: a T between date and time, minutes in every offset. */
-const xsd = (text: string) => text.replace(' ', 'T').replace(/([+-]\d\d)(?=$| BC)/, '$1:00')
+export const xsd = (text: string) => text.replace(' ', 'T').replace(/([+-]\d\d)(?=$| BC)/, '$1:00')
 
 /** The text JSON puts in quotes for scalars, and as an object's key. */
 function scalarText(type: Oid, kind: Kind, context: TypeContext): (value: Value) => string {

@@ -1,0 +1,59 @@
+/**
+ * Whether a text is well-formed XML, and its tree. The parser reads nothing but the text: an external DTD is ignored, an external
+ * entity stands for nothing, and entities that expand a text out of proportion are an error.
+ */
+import type { Document } from 'slimdom'
+import { sqlError } from '../error.ts'
+import { dom } from './libraries.cjs'
+import { declared } from './markup.ts'
+
+export const NODE = { element: 1, attribute: 2, text: 3, cdata: 4, instruction: 7, comment: 8, document: 9 } as const
+
+/** The libraries' messages go on to quote the input. */
+export const reasonOf = (error: unknown): string => (error as Error).message.split('\n', 1)[0]!
+
+/** What is wrong with it; undefined when nothing is. As in PostgreSQL, prefixes need not be declared. */
+export function flawOf(xml: string, isDocument: boolean): string | undefined {
+  const { body } = declared(xml)
+  const { parseXmlDocument, parseXmlFragment } = dom()
+  if (/^<\?xml\s/.test(body)) return 'invalid XML declaration'
+  try {
+    if (hasDoctype(body)) {
+      parseXmlDocument(body)
+      return undefined
+    }
+    const { childNodes, childElementCount } = parseXmlFragment(body, {
+      resolveNamespacePrefix: (prefix) => prefix || undefined,
+    })
+    const hasText = childNodes.some(
+      ({ nodeType, nodeValue }) => nodeType === NODE.cdata || (nodeType === NODE.text && /\S/.test(nodeValue!)),
+    )
+    return isDocument && (hasText || childElementCount !== 1) ? 'A document has exactly one root element.' : undefined
+  } catch (error) {
+    return reasonOf(error)
+  }
+}
+
+function hasDoctype(body: string): boolean {
+  let at = 0
+  for (const [skipped] of body.matchAll(/\s+|<!--.*?-->|<\?.*?\?>/gsy)) at += skipped.length
+  return body.startsWith('<!DOCTYPE', at)
+}
+
+/** The text itself. Throws 2200M, 2200N. */
+export function wellFormed(xml: string, isDocument: boolean): string {
+  const detail = flawOf(xml, isDocument)
+  if (detail === undefined) return xml
+  throw isDocument
+    ? sqlError('2200M', 'invalid XML document', { detail })
+    : sqlError('2200N', 'invalid XML content', { detail })
+}
+
+export function documentOf(xml: string): Document {
+  const { parseXmlDocument } = dom()
+  try {
+    return parseXmlDocument(declared(xml).body)
+  } catch (error) {
+    throw sqlError('2200M', 'could not parse XML document', { detail: reasonOf(error) })
+  }
+}
