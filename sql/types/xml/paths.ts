@@ -67,12 +67,16 @@ function numbered(document: Node): ReadonlyMap<Node, number> {
   const visit = (node: Node): void => {
     places.set(node, places.size)
     node.compareDocumentPosition = compare
-    if (node.nodeType === NODE.element)
-      Object.assign((node as Element).attributes, { item: Array.prototype.at }).forEach(visit)
+    if (node.nodeType === NODE.element) Object.assign((node as Element).attributes, { item }).forEach(visit)
     node.childNodes.forEach(visit)
   }
   visit(document)
   return places
+}
+
+/** To XPath a namespace declaration is no attribute: it gets something that no test matches. */
+function item(this: Element['attributes'], at: number): object {
+  return this[at]!.namespaceURI === 'http://www.w3.org/2000/xmlns/' ? {} : this[at]!
 }
 
 function markupOf(node: Node): string {
