@@ -25,7 +25,7 @@ const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
 const MAPS = process.env.ALOPEX_SOURCE_MAPS === '1'
 /** What a server needs has run by then. */
 const SETTLED_MS = 10_000
-const HEAP_GROWTH_PERCENT = 150
+const HEAP_GROWTH_PERCENT = 100
 /** 0: V8 decides. */
 let heapGrowthPercent = 0
 

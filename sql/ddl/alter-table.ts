@@ -538,8 +538,10 @@ async function dropConstraint(ddl: Ddl, table: RelationRow, command: AlterTableC
     return notice(ddl, `${message}, skipping`)
   }
   // A foreign key's triggers go from the other table, too.
-  if (constraint.foreignKey !== undefined)
+  if (constraint.foreignKey !== undefined) {
+    await lockRelation(ddl, constraint.foreignKey.table, 'access-exclusive')
     requireNotInUse(ddl, current(ddl, constraint.foreignKey.table), 'ALTER TABLE')
+  }
   await drop(ddl, [{ classOid: CLASS.constraint, object: constraint.oid, sub: 0 }], command.behavior === 'DROP_CASCADE')
   if (constraint.type !== 'c' || constraint.noInherit === true) return
   for (const { oid: child } of await childrenOf(ddl, table)) {

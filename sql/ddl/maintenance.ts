@@ -222,9 +222,9 @@ async function tablesOf(ddl: Ddl, node: VacuumStmt, command: string, skipLocked:
     }
     return out
   }
-  for (const each of node.rels) {
-    if (!('VacuumRelation' in each)) continue
-    const { relation, va_cols } = each.VacuumRelation
+  const named = node.rels.flatMap((each) => ('VacuumRelation' in each ? [each.VacuumRelation] : []))
+  for (const { relation } of named) if (lookUpRelation(ddl, relation!) === undefined) throw noRelation(relation!)
+  for (const { relation, va_cols } of named) {
     const found = lookUpRelation(ddl, relation!)
     if (found !== undefined && !mine(found)) {
       refused(found)
@@ -232,7 +232,10 @@ async function tablesOf(ddl: Ddl, node: VacuumStmt, command: string, skipLocked:
     }
     if (skipLocked && found !== undefined && !(await lock(found))) continue
     const row = await openRelation(ddl, relation!, 'share-update-exclusive')
-    if (row === undefined) throw noRelation(relation!)
+    if (row === undefined) {
+      warning(ddl, '42P01', `skipping ${verb} of "${relation!.relname}" --- relation no longer exists`)
+      continue
+    }
     if (row.kind !== 'r' && row.kind !== 'm' && row.kind !== 't') {
       warning(ddl, '01000', `skipping "${row.name}" --- cannot ${verb} non-tables or special system tables`)
       continue

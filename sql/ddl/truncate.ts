@@ -4,7 +4,6 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { ownedBy } from '../catalog/privileges.ts'
 import { sqlError } from '../types/error.ts'
-import { childrenOf } from './alter-family.ts'
 import {
   current,
   type Ddl,
@@ -69,9 +68,13 @@ export function registerTruncate(): void {
   })
 }
 
-/** The right to empty a table is one to empty those that inherit from it. */
+/** The right to empty a table is one to empty those that inherit from it, but for other sessions' temporary ones. */
 async function addChildren(ddl: Ddl, table: RelationRow, tables: Map<Oid, RelationRow>): Promise<void> {
-  for (const child of await childrenOf(ddl, table)) {
+  for (const { oid, session } of ddl.editor.children(table.oid)) {
+    if (session !== undefined && session !== ddl.session.pid) continue
+    await lockRelation(ddl, oid, 'access-exclusive')
+    const child = ddl.editor.relation(oid)
+    if (child === undefined) continue
     tables.set(child.oid, child)
     await addChildren(ddl, child, tables)
   }

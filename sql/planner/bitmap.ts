@@ -38,6 +38,10 @@ export function bitmapPaths(
     .filter((index) => index?.index !== undefined && holdsTerms(index.index.method))
     .filter((index): index is RelationRow => index!.index!.valid && !index!.index!.unread && serves(r, index!))
   if (indexes.length === 0) return []
+  // PostgreSQL reads these two kinds by plain index scans as well.
+  const isPlain = indexes.some(({ index }) => index!.method === 'gist' || index!.method === 'spgist')
+  const isEnabled =
+    r.level.shared.enabled('enable_bitmapscan') || (isPlain && r.level.shared.enabled('enable_indexscan'))
   const ways: { readonly answered: Answered; readonly conditions: readonly Expression[] }[] = []
   for (const index of indexes) {
     const conditions = r.conditions.filter((e) => questionOf(r, index, e, lower) !== undefined)
@@ -53,7 +57,7 @@ export function bitmapPaths(
     const share = (list: readonly Expression[]): number =>
       list.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
     const found = Math.max(1, total * share(conditions))
-    const disabled = r.level.shared.enabled('enable_bitmapscan') ? 0 : DISABLED
+    const disabled = isEnabled ? 0 : DISABLED
     const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + r.conditions.length * COST.operator
     const cost = disabled + 2 * COST.seek * answered.searches + found * perRow
     return pathOf(

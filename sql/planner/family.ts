@@ -28,7 +28,13 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
   const tests = row.partitioning === undefined ? [] : partitionTests(r)
   const kept = tests.length === 0 ? undefined : keptByConstants(r, row, tests)
   const all = relation.only ? [] : membersOf(catalog, row)
-  const members = kept === undefined ? all : all.filter(({ table }) => kept.has(table.oid))
+  const members = all.filter(
+    ({ table }) =>
+      kept?.has(table.oid) !== false &&
+      (table.session === undefined ||
+        table.session === row.session ||
+        table.namespace === r.level.shared.tempNamespace),
+  )
   const wanted = [...r.wanted].filter((column) => column !== ROW_KEY).sort((x, y) => x - y)
   const entries = entriesOf(relation, r.relation, wanted, r.wanted.has(ROW_KEY))
   const inside = new Set([r.relation])

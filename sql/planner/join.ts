@@ -288,6 +288,9 @@ function joinPool(
   // Constant conditions are checked at the top; those of one member inside it.
   const floating = conditions.filter((e) => within(e, available))
   const volatile = conditions.filter((e) => !floating.includes(e) && relationsIn(e).size > 0 && isVolatileCall(c, e))
+  // A subquery locks rows only for those that have passed the other conditions.
+  if (volatile.length > 0)
+    volatile.push(...conditions.filter((e) => !floating.includes(e) && !volatile.includes(e) && locksRows(e)))
   const usable = conditions.filter((e) => !floating.includes(e) && !volatile.includes(e))
   const own = (member: Member): Expression[] =>
     usable.filter(
@@ -322,6 +325,9 @@ function joinPool(
   const top = [...floating, ...volatile]
   return top.length === 0 ? paths : paths.map((path) => filtered(c, path, top, slotOf))
 }
+
+const locksRows = (e: Expression): boolean =>
+  some(e, (node) => node.kind === 'subquery' && node.query.rowLocks.length > 0)
 
 /** Volatile functions (not mere subqueries) must see each joined row once. */
 const isVolatileCall = (c: JoinContext, e: Expression): boolean =>

@@ -41,6 +41,8 @@ export interface Shared {
   fold(e: Expression): Expression
   /** The session's, for what constants mean to partitions. */
   readonly context: CallContext
+  /** The session's own: other sessions' temporary tables are not read through their parents. */
+  readonly tempNamespace: Oid | undefined
   /** False switches a join method off (enable_hashjoin …). */
   enabled(name: string): boolean
 }

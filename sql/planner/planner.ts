@@ -24,6 +24,7 @@ export interface PlannerOptions {
   readonly peek?: Peek
   fold(e: Expression): Expression
   readonly context: CallContext
+  readonly tempNamespace?: Oid
   enabled(name: string): boolean
 }
 
@@ -41,6 +42,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     rowLocks: new Set<Oid>(),
     fold: options.fold,
     context: options.context,
+    tempNamespace: options.tempNamespace,
     enabled: options.enabled,
   }
   const root = planQuery(new Level(undefined, shared, planQuery), query)

@@ -437,7 +437,7 @@ export abstract class Backend implements ContextHost {
       cache: statementCache(
         this.databaseOid,
         path,
-        catalog.hasRowSecurity ? `${this.settings.planning}|${this.userOid}` : this.settings.planning,
+        `${this.settings.planning}|${this.tempNamespace}|${catalog.hasRowSecurity ? this.userOid : ''}`,
       ),
     }
     return this.#known
@@ -821,11 +821,14 @@ export abstract class Backend implements ContextHost {
     clearTimeout(this.#idleTimer)
     for (const portal of [...this.portals.values()]) this.extended.closePortalNow(portal)
     if (this.transaction.block !== 'idle' || this.transaction.txn !== undefined) this.transaction.rollback()
-    this.kv.unlockSessionAll(this.pid)
     this.counters.sessionMs += (clockMicros() - this.startedAt) / 1000
     if (this.#terminated !== undefined) this.counters.killed++
     for (const hook of this.onEnd) hook()
-    const finish = (): void => this.server.ended(this)
+    // Whoever waits for an advisory lock of the session finds its temporary objects gone.
+    const finish = (): void => {
+      this.kv.unlockSessionAll(this.pid)
+      this.server.ended(this)
+    }
     const dropped = this.onClose?.()
     if (dropped instanceof Promise) return dropped.then(finish, finish)
     finish()

@@ -42,6 +42,7 @@ import {
   refuseGiven,
   type Statement,
   sameFields,
+  waitsInPlace,
 } from './statement.ts'
 import { Suspensions } from './suspend.ts'
 import { utilityFor } from './utility.ts'
@@ -70,7 +71,8 @@ function* keptRows(store: RowStore, failure: { readonly error: unknown } | undef
 }
 
 /** Statements whose rows must be held back until they are complete. */
-const mayRestart = (prepared: PreparedQuery): boolean => prepared.suspends
+const mayRestart = ({ prepared, cursor }: Portal, session: Backend): boolean =>
+  prepared!.suspends && (cursor === undefined || session.mustAnswer || !waitsInPlace(prepared!, session.catalog))
 
 export class Runner implements Runs {
   readonly #session: Backend
@@ -320,7 +322,7 @@ export class Runner implements Runs {
     txn.beginStatement()
     this.#suspensions = new Suspensions()
     portal.execution = this.newExecution(txn, planned.outerSlots, portal.parameters, portal.instruments)
-    if (planned.writes.length > 0 || mayRestart(portal.prepared!)) return this.#toEnd(portal, maxRows, sink, ended)
+    if (planned.writes.length > 0 || mayRestart(portal, this.#session)) return this.#toEnd(portal, maxRows, sink, ended)
     portal.steps = runPlan(portal.prepared!.operator, portal.execution)
     return this.#rows(portal, maxRows, sink)
   }

@@ -4,6 +4,7 @@
  *
  *     text → parse → bind → plan → compile        each step at most once while the catalog stays the same
  */
+
 import type { Node } from '@pgsql/types'
 import { LRUCache } from 'lru-cache'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
@@ -17,6 +18,7 @@ import { tagOf } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { PlannedStatement, TableLock } from '../plan/plan.ts'
 import type { ColumnInfo, Query } from '../plan/query.ts'
+import { some } from '../plan/walk.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { plan } from '../planner/planner.ts'
 import { withInterludes } from '../types/deadline.ts'
@@ -96,6 +98,7 @@ export interface StatementHost {
   readonly settings: SessionSettings
   readonly context: SessionContext
   readonly sizes: TableSizes
+  readonly tempNamespace: Oid
 }
 
 const CACHE_STATEMENTS = 2000
@@ -336,6 +339,7 @@ export function planOnly(
 ): PlannedStatement {
   return plan(query, host.catalog, {
     sizes: host.sizes,
+    tempNamespace: host.tempNamespace,
     ...(peek === undefined ? {} : { peek: (parameter: number) => peek[parameter - 1] }),
     context: host.context,
     fold: (e) => constantFold(e, host.catalog, host.context, onConstantError),
@@ -405,6 +409,13 @@ const WAITING: ReadonlySet<number> = new Set([
   ...Object.values(BACKUP_FUNCTION_OIDS),
   ...Object.values(CLUSTER_FUNCTION_OIDS),
 ])
+
+/** Whether only the select list waits, which can stop at a row and go on there: the statement never has to begin anew. */
+export function waitsInPlace({ query, planned }: PreparedQuery, catalog: Catalog): boolean {
+  const top = planned.plan.kind === 'limit' ? planned.plan.input : planned.plan
+  if (top.kind !== 'project' || callsRoutine(query, catalog) !== undefined || callsOne(top.input, WAITING)) return false
+  return !top.targets.some((target) => some(target, (node) => node.kind === 'subplan'))
+}
 
 /** Whether users' functions are called: a volatile one may write and wait, so that the statement may have to run again. */
 function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | undefined {

@@ -14,6 +14,15 @@ const withoutKeys = (answer: string): string => answer.replaceAll(/DETAIL: Key .
 export const ACCEPTED: readonly Accepted[] = [
   {
     reason:
+      'A row is free as soon as the savepoint around its change is rolled back; when an inner savepoint was released before, PostgreSQL has its waiters wait for the whole transaction',
+    covers: ({ statement, expected, got }, text) =>
+      text.includes(`\n${statement[0]}> release `) &&
+      /^(ERROR|ROLLBACK)/.test(expected) &&
+      got.startsWith(expected) &&
+      /^\d: /.test(got.slice(expected.length)),
+  },
+  {
+    reason:
       'Which of a SERIALIZABLE transaction’s conflicts is found first is up to the plan, and so is the reason code',
     covers: ({ expected, got }) =>
       expected.includes('DETAIL: Reason code: ') &&

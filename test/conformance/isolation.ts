@@ -109,7 +109,7 @@ function test(spec: string, port: number): Promise<Printed> {
   return new Promise((resolve) => {
     const options = { env, maxBuffer: 1 << 28, timeout: SPEC_MS_MAX, killSignal: 'SIGKILL' } as const
     const child = execFile(isolationTester()!, ['dbname=isolation_regression'], options, (_error, printed, errors) =>
-      resolve({ printed, errors }),
+      resolve({ printed, errors: errors.replaceAll(/^unused step name: .*\n/gm, '') }),
     )
     child.stdin!.on('error', () => {})
     child.stdin!.end(spec)

@@ -302,3 +302,13 @@ test('an error is an SqlError with its place', async () => {
     .catch((error: SqlError) => error.code)
   expect(failed).toBe('26000')
 })
+
+test("a cursor's first row does not wait for the later ones", async () => {
+  const e = await embedded()
+  await e.ask(
+    'BEGIN; DECLARE c CURSOR FOR SELECT g, pg_sleep(CASE WHEN g < 5 THEN 0.03 ELSE 3600 END) FROM generate_series(1, 5) g',
+  )
+  expect(await e.ask('FETCH 1 FROM c')).toBe('1|\nFETCH 1')
+  expect(await e.ask('SELECT 7')).toBe('7\nSELECT 1')
+  expect(await e.ask('FETCH 2 FROM c')).toBe('2|\n3|\nFETCH 2')
+})

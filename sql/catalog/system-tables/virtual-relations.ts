@@ -27,7 +27,7 @@ function* classRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
     const statistics = view.statistics(row.kind === 'i' ? row.index!.table : row.oid)
     const kind = relationKind(view, row)
     const stored = kind !== 'p' && kind !== 'I' && (hasRows(row) || kind === 'i' || kind === 'S')
-    const pages = statistics === undefined ? 0 : Math.ceil(statistics.bytes / PAGE_BYTES)
+    const pages = statistics === undefined ? 0 : Math.ceil(Math.max(statistics.bytes, statistics.rows) / PAGE_BYTES)
     yield {
       oid: row.oid,
       relname: row.name,
