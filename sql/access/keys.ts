@@ -5,6 +5,7 @@
  *     /table/<db>/<index's storage>/1/<key columns>[<row's columns of its own key>]         -> the row's key
  *
  *     /table/<db>/<index of terms' storage>/1/<column><term><row's own key columns>         -> the term's length
+ *     /table/<db>/<index of terms' storage>/3/…, /4/…                                       its directory and packs (packs.ts)
  *
  *     /table/<db>/<vector index's storage>/2/…                                             a row whose vector it leaves out
  *
@@ -26,9 +27,14 @@ import type { ArrayValue, Row, Value } from '../types/value.ts'
 /** The index number of entries under an index's own storage id. */
 const ENTRIES = 1
 const LEFT_OUT = 2
+const DIRECTORY = 3
+const PACKS = 4
 
 export const rowPrefix = (database: Oid, table: RelationRow): Key => rowKeyPrefix(database, table.storageId)
 export const entryPrefix = (database: Oid, index: RelationRow): Key => indexPrefix(database, index.storageId, ENTRIES)
+export const directoryPrefix = (database: Oid, index: RelationRow): Key =>
+  indexPrefix(database, index.storageId, DIRECTORY)
+export const packPrefix = (database: Oid, index: RelationRow): Key => indexPrefix(database, index.storageId, PACKS)
 /** In an index of terms the entries of each column lie behind those of the one before it: 01, 02 … */
 export const columnByte = (key: number): string => String.fromCharCode(key + 1)
 /** The rows that a vector index covers but cannot compare: NULL, a vector of length zero where directions count. As entries. */

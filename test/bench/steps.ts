@@ -8,6 +8,7 @@ import { pgbench, psql } from '../support/psql.ts'
 import type { TestServer } from '../support/server.ts'
 import type { Side, Step } from './contest.ts'
 import { orderSteps } from './orders.ts'
+import { searchSteps } from './searches.ts'
 import { STALL_TABLE, STATEMENTS, waitsBeside } from './stalls.ts'
 
 export interface Plan {
@@ -35,6 +36,7 @@ export const steps = (plan: Plan): Step[] => [
   ...orderSteps(plan.rounds),
   memory('memory, after all this', { floorValue: 700, aimValue: 400 }),
   ...startUps(plan),
+  ...searchSteps(plan.scale * 100_000, plan.rounds),
 ]
 
 /** One run of psql that must succeed. */

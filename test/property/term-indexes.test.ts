@@ -100,9 +100,12 @@ test('an index of terms finds at every snapshot what a scan finds', { timeout: 3
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(fc.nat(WRITERS - 1), change, fc.nat(CONDITIONS.length - 1)), { minLength: 10, maxLength: 60 }),
-      async (steps) => {
+      fc.array(row, { maxLength: WRITERS * ROWS, size: 'max' }),
+      async (steps, packed) => {
         const server = await openEmbedded()
         await server.ask(TABLE)
+        for (const [id, values] of packed.entries()) await server.ask(`INSERT INTO t VALUES (${id}, ${values.join()})`)
+        await server.ask('REINDEX TABLE t')
         for (const [writer, step, first] of steps) {
           await server.ask(statement(writer, step), `${writer}`)
           for (let reader = 0; reader < WRITERS; reader++)

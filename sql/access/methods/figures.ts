@@ -43,12 +43,25 @@ const ofPoints: Within = (prefix, begin, end) =>
 /** Operators on points with something else on their right have the numbers of others, and 20, 40 or 60 more. */
 const STRATEGIES = 20
 
+/** Searches by distance go from ten metres in degrees to beyond the Earth's size in metres. */
+const RADIUS_MIN = 1e-4
+const RADIUS_MAX = 1e9
+
 function figures(within: Within): TermClass {
   return {
     terms(value) {
       const extent = extentOf(value)
       if (extent === undefined) return [placeless(WIDTH), placeless(HEIGHT)]
       return [spanTerm(WIDTH, extent[0]), spanTerm(HEIGHT, extent[1])]
+    },
+    *surroundings(origin) {
+      const extent = extentOf(origin)
+      if (extent === undefined) return
+      for (let radius = RADIUS_MIN; radius < RADIUS_MAX; radius *= 3) {
+        const near = (axis: string, { lower, upper }: Span) =>
+          within(axis, until(upper + radius), since(lower - radius))
+        yield { search: allOf([near(WIDTH, extent[0]), near(HEIGHT, extent[1])]), within: radius }
+      }
     },
     search(strategy, query) {
       const extent = extentOf(query)

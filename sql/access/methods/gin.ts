@@ -23,6 +23,7 @@ import {
   type TermClass,
   term,
   textsFrom,
+  textTerms,
   valueTerm,
 } from './terms.ts'
 
@@ -32,6 +33,7 @@ const EMPTY: Term = '\x01'
 export function arrayClass(element: Type): TermClass {
   const termOf = (value: Value): Term => valueTerm(element, value)
   return {
+    manyTerms: true,
     terms: (value) => {
       const { elements } = value as ArrayValue
       return elements.length === 0 ? [EMPTY] : elements.map(termOf)
@@ -54,9 +56,10 @@ export function arrayClass(element: Type): TermClass {
   }
 }
 
-const lexeme = (text: string): Term => encodedTerm('', (to) => to.text(text))
+const lexeme = textTerms('')
 
 export const TSVECTOR: TermClass = {
+  manyTerms: true,
   terms: (value) => (value as TsVector).lexemes.map(lexeme),
   search: (_, query) => {
     const { root } = query as TsQuery
@@ -89,8 +92,10 @@ function writeScalar(to: OrderedEncoder, value: Scalar): void {
   else to.decimal(value.digits, value.scale, value.special)
 }
 
-const keyTerm = (name: string): Term => encodedTerm('k', (to) => to.text(name))
-const scalarTerm = (value: Scalar): Term => encodedTerm('v', (to) => writeScalar(to, value))
+const keyTerm = textTerms('k')
+const stringTerm = textTerms('v')
+const scalarTerm = (value: Scalar): Term =>
+  typeof value === 'string' ? stringTerm(value) : encodedTerm('v', (to) => writeScalar(to, value))
 
 function collectTerms(node: JsonNode, inArray: boolean, into: Term[]): void {
   if (isArray(node)) for (const each of node) collectTerms(each, true, into)
@@ -110,6 +115,7 @@ function jsonTerms(value: Value): readonly Term[] {
 }
 
 export const JSONB: TermClass = {
+  manyTerms: true,
   terms: jsonTerms,
   search(strategy, query) {
     switch (strategy) {
@@ -155,6 +161,7 @@ function pathTerms(value: Value): readonly Term[] {
 }
 
 export const JSONB_PATH: TermClass = {
+  manyTerms: true,
   terms: pathTerms,
   search: (strategy, query) =>
     strategy === 7

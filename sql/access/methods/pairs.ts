@@ -32,6 +32,7 @@ function search(strategy: number, query: Value): Search {
 }
 
 export const PAIRS: TermClass = {
+  manyTerms: true,
   terms: (value) => [...pairsOf(value)].flatMap((pair) => [keyTerm(pair[0]), pairTerm(pair)]),
   search,
 }

@@ -31,10 +31,14 @@ export type Search =
 
 /** What an operator class does for one column of an index. Neither function is given NULL: no operator here is true of it. */
 export interface TermClass {
+  /** A value has many terms, which it shares with other rows. */
+  readonly manyTerms?: true
   /** What entries a row's value gives; a term may come more than once. */
   terms(value: Value): readonly Term[]
   /** Which rows `column operator query` may hold for; `strategy`: the operator's number in its family. */
   search(strategy: number, query: Value, settings: Settings): Search
+  /** For orders by distance: ever wider searches, each of which finds all rows that are nearer to `origin` than `within`. */
+  surroundings?(origin: Value): Iterable<{ readonly search: Search; readonly within: number }>
 }
 
 export const ALL: Search = { kind: 'all' }
@@ -74,6 +78,25 @@ export function encodedTerm(label: string, write: (to: OrderedEncoder) => void):
   encoder.column(false, false)
   write(encoder)
   return bounded(label + encoder.finish())
+}
+
+/** Texts whose terms are remembered, for each label. */
+const REMEMBERED_MAX = 32_768
+const REMEMBERED_LENGTH_MAX = 12
+
+/** Makes the terms of texts. Short words and names come again and again, and looking them up is cheaper than encoding them. */
+export function textTerms(label: string): (text: string) => Term {
+  const remembered = new Map<string, Term>()
+  return (text) => {
+    if (text.length > REMEMBERED_LENGTH_MAX) return bounded(encodedText(label, text))
+    let made = remembered.get(text)
+    if (made === undefined) {
+      if (remembered.size === REMEMBERED_MAX) remembered.clear()
+      made = encodedText(label, text)
+      remembered.set(text, made)
+    }
+    return made
+  }
 }
 
 /** Terms of values by their type's order. */

@@ -5,16 +5,26 @@
  *     ~ '(cat|dog)s?$'     "cat" or "dog"
  *     % 'cats'             two of "  c" " ca" "cat" "ats" "ts "     with a threshold of 0.3
  */
-import { type Trigram, trigramsOf, trigramsOfPattern, WILD } from '../../types/extension/trigram.ts'
+import { type Trigram, trigramsInOrder, trigramsOf, trigramsOfPattern, WILD } from '../../types/extension/trigram.ts'
 import type { Settings } from '../../types/settings.ts'
 import { type Expression, parseRegex } from '../../types/text/regex-syntax.ts'
 import { ADVANCED } from '../../types/text/regex-tokens.ts'
 import { ALL, allOf, anyOf, NONE, type Search, type TermClass, term } from './terms.ts'
 
+/** More than a distance loses as a `real`. */
+const ROUNDING = 1e-6
+
 const every = (trigrams: ReadonlySet<Trigram>): Search => allOf([...trigrams].map(term))
 
 export const TRIGRAMS: TermClass = {
-  terms: (value) => [...trigramsOf(value as string)],
+  manyTerms: true,
+  terms: (value) => trigramsInOrder(value as string),
+  *surroundings(origin) {
+    const parts = [...trigramsOf(origin as string)].map(term)
+    // A text with fewer than `count` of them is at most (count - 1) / parts.length similar.
+    for (let count = parts.length; count > 0; count = Math.floor(count * 0.7))
+      yield { search: { kind: 'some', count, parts }, within: 1 - (count - 1) / parts.length - ROUNDING }
+  },
   search(strategy, query, { trigramThresholds }) {
     const text = query as string
     switch (strategy) {

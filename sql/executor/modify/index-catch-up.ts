@@ -7,6 +7,8 @@
  * A locked row does not change until the batch commits, and whoever changes it later finds its entry there. Rows that a
  * writer holds are left for the end, each with a transaction of its own that waits for it, so that nobody waits for rows
  * of a batch that itself waits.
+ *
+ * Packs need no locks: whoever changes a row's terms after it was read writes all of them as loose entries.
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
@@ -14,7 +16,7 @@ import { rowSpan } from '../../access/keys.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, Pause, SLICE_OVER } from '../operator.ts'
-import { duplicated } from './modify-index.ts'
+import { duplicated, isPacked, packRows } from './modify-index.ts'
 import { IndexRun } from './modify-rows.ts'
 import { indexWriter, tableWriter } from './modify-table.ts'
 
@@ -36,6 +38,11 @@ export function* catchUp(
   index: RelationRow,
   from: Key | undefined,
 ): Generator<Pause, CaughtUp, undefined> {
+  const writer = indexWriter(table, index, env)
+  if (isPacked(writer)) {
+    const run = new IndexRun(writer, tableWriter(table, env).prefix.length, x)
+    return { next: yield* packRows(x, table, run, from), held: [] }
+  }
   const span = rowSpan(x.catalog.databaseOid, table)
   const keys = keysOf(x, from === undefined ? span : { from, to: span.to })
   const held = yield* addMissing(x, env, table, index, keys, false)

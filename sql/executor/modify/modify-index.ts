@@ -8,8 +8,9 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Page } from '../../../storage/kv/kv.ts'
 import { SortedRuns } from '../../access/index-build.ts'
-import { keyWriter, nextRowNumber, numberedKey, rowSpan } from '../../access/keys.ts'
+import { keyWriter, nextRowNumber, numberedKey, rowSpan, rowPrefix } from '../../access/keys.ts'
 import { layoutOf, partialRowReader, rowEnd, viewOf, wholeRowReader } from '../../access/row.ts'
+import { PackRun } from '../../access/packs.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { createByteWriter } from '../../types/bytes.ts'
 import { sqlError } from '../../types/error.ts'
@@ -19,7 +20,7 @@ import { type Execution, type MutableRow, type Pause, SLICE_OVER } from '../oper
 import { ExclusionRun } from './exclusion.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { IndexRun, TableRun } from './modify-rows.ts'
-import { indexWriter, keyDetail, type TableWriter, tableFields, tableWriter } from './modify-table.ts'
+import { type IndexWriter, indexWriter, keyDetail, type TableWriter, tableFields, tableWriter } from './modify-table.ts'
 
 /**
  * Writes the entries of `index` for every row of `table`. Descriptors as they will be; `index` need not be in
@@ -36,6 +37,12 @@ export function* buildIndex(
   if (index.index?.clustered === true) return 0
   const writer = tableWriter(table, env)
   const run = new IndexRun(indexWriter(table, index, { ...env, mode: 'often' }), writer.prefix.length, x)
+  if (isPacked(run.writer)) {
+    let from: Key | undefined
+    do from = yield* packRows(x, table, run, from, done)
+    while (from !== undefined)
+    return done.rows
+  }
   const { meets, late } = run.writer
   const runs = new SortedRuns(x.txn, meets, (key) =>
     duplicated(x, table, index, run.values(findRow(x, table, (row, rowKey) => run.entry(row, rowKey) === key))),
@@ -78,6 +85,39 @@ export function* buildIndex(
   return done.rows
 }
 
+/** Packs pay where values have many terms. An exclusion constraint reads loose entries only. */
+export const isPacked = ({ terms, exclusion }: IndexWriter): boolean =>
+  exclusion === undefined && terms?.some((each) => each.manyTerms) === true
+
+/** Packs one run of rows, from `start` on or from the first. Returns where the next run begins; undefined after the last. */
+export function* packRows(
+  x: Execution,
+  table: RelationRow,
+  run: IndexRun,
+  start: Key | undefined,
+  done = { rows: 0 },
+): Generator<Pause, Key | undefined, undefined> {
+  const prefix = rowPrefix(x.catalog.databaseOid, table)
+  const packs = new PackRun(x.txn, x.catalog.databaseOid, run.writer.relation)
+  const read = partialRowReader(layoutOf(table, x.catalog), run.writer.attributes)
+  let next: Key | undefined
+  for (const { buffer, bytes } of newestPages(x, table, start)) {
+    if (bytes > 0 && packs.full) {
+      next = buffer.latin1Slice(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + buffer.readUInt32LE(0)) as Key
+      break
+    }
+    for (let o = 0; o < bytes; done.rows++) {
+      const from = o + PAGE_HEADER_BYTES
+      const at = from + buffer.readUInt32LE(o)
+      o = at + buffer.readUInt32LE(o + 4)
+      packs.add(buffer.latin1Slice(from + prefix.length, at), run.terms(read(buffer, at)))
+    }
+    if (x.sliceOver()) yield SLICE_OVER
+  }
+  yield* written(packs, x)
+  return next
+}
+
 /** Throws 23P01 for rows that are there and exclude each other. */
 function* excludeEachOther(x: Execution, table: TableWriter, run: IndexRun): Generator<Pause, void, undefined> {
   const exclusion = new ExclusionRun(table, run, x)
@@ -95,7 +135,7 @@ function* excludeEachOther(x: Execution, table: TableWriter, run: IndexRun): Gen
   }
 }
 
-function* written(runs: SortedRuns, x: Execution): Generator<Pause, void, undefined> {
+function* written(runs: SortedRuns | PackRun, x: Execution): Generator<Pause, void, undefined> {
   for (const _ of runs.flush()) if (x.sliceOver()) yield SLICE_OVER
 }
 
@@ -126,8 +166,9 @@ function findRow(x: Execution, table: RelationRow, test: (row: Row, key: Key) =>
 /** Some pages go by between two looks at the clock: rows with vectors are long. */
 const PAGE_ROWS = 128
 
-function* newestPages(x: Execution, table: RelationRow): Generator<Page, void, undefined> {
-  const scanner = x.txn.scanNewest(rowSpan(x.catalog.databaseOid, table))
+function* newestPages(x: Execution, table: RelationRow, from?: Key): Generator<Page, void, undefined> {
+  const span = rowSpan(x.catalog.databaseOid, table)
+  const scanner = x.txn.scanNewest({ from: from ?? span.from, to: span.to })
   try {
     for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS)) yield page
   } finally {

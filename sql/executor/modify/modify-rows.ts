@@ -19,6 +19,7 @@ import type { Key } from '../../../storage/keys/brand.ts'
 import { createKeyEncoder } from '../../../storage/keys/encode.ts'
 import type { LockStrength, Txn } from '../../../storage/kv/kv.ts'
 import { columnByte, type KeyWriter, keyWriter, nextRowNumber, numberedKey } from '../../access/keys.ts'
+import type { Term } from '../../access/methods/terms.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { VERSION_COLUMNS } from '../../catalog/system-columns.ts'
 import { sqlError } from '../../types/error.ts'
@@ -136,18 +137,24 @@ export class IndexRun {
     return encoder.finish()
   }
 
-  /** The row's entries in an index of terms, each once. */
+  /** The row's terms for each column of an index of terms; no columns when the index leaves the row out. */
+  terms(row: Row): (readonly Term[])[] {
+    if (this.#holds !== undefined && !this.#holds(row)) return []
+    const { positions, terms } = this.writer
+    const from = this.#source === undefined ? row : this.#source(row)
+    return terms!.map((each, i) => {
+      const value = from[positions[i]!]!
+      return value === null ? [] : each.terms(value)
+    })
+  }
+
+  /** The row's loose entries in such an index, each once. */
   termEntries(row: Row, rowKey: Key): ReadonlySet<Key> {
     const entries = new Set<Key>()
-    if (this.#holds !== undefined && !this.#holds(row)) return entries
-    const { space, positions, terms } = this.writer
-    const from = this.#source === undefined ? row : this.#source(row)
     const own = rowKey.slice(this.#prefixLength)
-    for (let i = 0; i < terms!.length; i++) {
-      const value = from[positions[i]!]!
-      if (value === null) continue
-      const column = space.prefix + columnByte(i)
-      for (const term of terms![i]!.terms(value)) entries.add((column + term + own) as Key)
+    for (const [i, terms] of this.terms(row).entries()) {
+      const column = this.writer.space.prefix + columnByte(i)
+      for (const term of terms) entries.add((column + term + own) as Key)
     }
     return entries
   }
@@ -420,8 +427,15 @@ export class TableRun {
 
   /** Entries of terms need no locks: each has its row's key, and whoever changes the row holds it. */
   #replaceTerms(index: IndexRun, before: ReadonlySet<Key>, after: ReadonlySet<Key>, key: Key): void {
-    for (const entry of before) if (!after.has(entry)) this.#txn.remove(entry)
-    for (const entry of after) if (!before.has(entry)) this.#txn.put(entry, index.termLength(entry, key))
+    const kept: Key[] = []
+    for (const entry of before) {
+      if (after.has(entry)) kept.push(entry)
+      else this.#txn.remove(entry)
+    }
+    if (kept.length === before.size && kept.length === after.size) return
+    // A row has all of its loose entries or, while only packs name it, none.
+    const isLoose = kept.length > 0 && this.#txn.getNewest(kept[0]!) !== undefined
+    for (const entry of after) if (!isLoose || !before.has(entry)) this.#txn.put(entry, index.termLength(entry, key))
   }
 
   /** `entry` is the last one that the index gave: of an ordered index it holds the row's key. */

@@ -1,31 +1,41 @@
-/**
- * Which rows indexes of terms propose. An entry is a term and then the row's own key, so that the rows of one term come in the
- * table's order, and what several terms have in common is found by going through their lists side by side:
- *
- *     red    2 5 7 9          red and blue   5 9
- *     blue   1 5 9            red or blue    1 2 5 7 9
- *
- * Rows are named by their keys without the table's prefix. `undefined` instead of a list: every row of the table.
- */
-import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
-import { prefixSpan } from '../../../storage/keys/map.ts'
-import { PAGE_HEADER_BYTES, type Page, type Span } from '../../../storage/kv/kv.ts'
-import { columnByte, entryPrefix } from '../../access/keys.ts'
+import { columnByte, directoryPrefix, entryPrefix, packPrefix } from '../../access/keys.ts'
 import { termClass } from '../../access/methods/methods.ts'
 import { anyOf, NONE, type Search, type TermClass } from '../../access/methods/terms.ts'
-import { viewOf } from '../../access/row.ts'
+import { addPackedKeys, hasPacks } from '../../access/packs.ts'
+import type { RelationRow } from '../../catalog/catalog.ts'
 import type { BitmapSource } from '../../plan/plan.ts'
 import type { Settings } from '../../types/settings.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { BATCH_ROWS, type Execution, type Instruments, type Pause, SLICE_OVER } from '../operator.ts'
 import { boundValue } from './bound-value.ts'
+import { inAll, inSome, LOOSE, PACKED, type Searching, searchTerms } from './term-search.ts'
 
 type Rows = readonly string[] | undefined
-type Finding = Generator<Pause, Rows, undefined>
+type Finding = Searching<string>
 
-export function compileBitmap(source: BitmapSource, env: CompileEnv): (x: Execution) => Finding {
+export function compileBitmap(
+  source: BitmapSource,
+  env: CompileEnv,
+): (x: Execution) => Generator<Pause, Rows, undefined> {
+  const find = compileCounted(source, env)
+  return (x) => pausing(x, find(x))
+}
+
+function* pausing(x: Execution, finding: Finding): Generator<Pause, Rows, undefined> {
+  try {
+    for (;;) {
+      const { done, value } = finding.next()
+      if (done) return value
+      if (x.sliceOver()) yield SLICE_OVER
+    }
+  } finally {
+    finding.return(undefined)
+  }
+}
+
+function compileCounted(source: BitmapSource, env: CompileEnv): (x: Execution) => Finding {
   const find = compileSource(source, env)
   return (x) => (x.instruments === undefined ? find(x) : counted(source, find(x), x.instruments))
 }
@@ -55,35 +65,68 @@ function* counted(source: BitmapSource, finding: Finding, instruments: Instrumen
 
 function compileSource(source: BitmapSource, env: CompileEnv): (x: Execution) => Finding {
   if (source.kind !== 'index') {
-    const parts = source.sources.map((each) => compileBitmap(each, env))
-    const combine = source.kind === 'and' ? common : together
-    return function* combined(x) {
-      const lists: Rows[] = []
-      for (const part of parts) lists.push(yield* part(x))
-      return combine(lists)
+    const parts = source.sources.map((each) => compileCounted(each, env))
+    return (x) => {
+      const searches = parts.map((part) => part(x))
+      return source.kind === 'and' ? inAll(LOOSE, searches) : inSome(LOOSE, searches, 1)
     }
   }
   const index = env.catalog.relation(source.index)
   invariant(index?.index !== undefined, `index ${source.index}`)
-  const prefix = entryPrefix(env.catalog.databaseOid, index)
   const questions = source.questions.map(({ key, strategy, value, any }) => {
     const terms = termClass(env.catalog, index.index!.method, index.index!.keys[key]!)
     invariant(terms !== undefined, `index ${index.name} holds terms`)
     return {
-      column: (prefix + columnByte(key)) as Key,
+      key,
       search: searchOf(terms, strategy, any),
       value: boundValue(value, env),
     }
   })
-  return function* asked(x) {
-    x.counters.relation(index.oid).scans++
-    const lists: Rows[] = []
-    for (const { column, search, value } of questions)
-      lists.push(yield* rowsOf(x, column, search(value(x), x.context.settings)))
-    const found = common(lists)
-    x.counters.relation(index.oid).rowsRead += found?.length ?? 0
-    return found
+  return (x) =>
+    searchIndex(
+      x,
+      index,
+      questions.map(({ key, search, value }) => ({ key, search: search(value(x), x.context.settings) })),
+    )
+}
+
+/** A search among the terms of one column of an index. */
+interface ColumnSearch {
+  readonly key: number
+  readonly search: Search
+}
+
+export const proposedRows = (x: Execution, index: RelationRow, search: ColumnSearch) =>
+  pausing(x, searchIndex(x, index, [search]))
+
+function* searchIndex(x: Execution, index: RelationRow, searches: readonly ColumnSearch[]): Finding {
+  const counters = x.counters.relation(index.oid)
+  counters.scans++
+  const prefix = entryPrefix(x.catalog.databaseOid, index)
+  const loose = inAll(
+    LOOSE,
+    searches.map(({ key, search }) => searchTerms(x.txn, LOOSE, prefix + columnByte(key), search)),
+  )
+  const found = yield* inSome(LOOSE, [loose, searchPacks(x, index, searches)], 1)
+  counters.rowsRead += found?.length ?? 0
+  return found
+}
+
+function* searchPacks({ txn, catalog }: Execution, index: RelationRow, searches: readonly ColumnSearch[]): Finding {
+  const directory = directoryPrefix(catalog.databaseOid, index)
+  if (!hasPacks(txn, directory)) return []
+  const prefix = packPrefix(catalog.databaseOid, index)
+  const numbers = yield* inAll(
+    PACKED,
+    searches.map(({ key, search }) => searchTerms(txn, PACKED, prefix + columnByte(key), search)),
+  )
+  if (numbers === undefined) return undefined
+  const keys: string[] = []
+  for (let from = 0; from < numbers.length; from += BATCH_ROWS) {
+    addPackedKeys(txn, directory, numbers.slice(from, from + BATCH_ROWS), keys)
+    yield keys.length - from
   }
+  return keys
 }
 
 function searchOf(terms: TermClass, strategy: number, any: boolean): (value: Value, settings: Settings) => Search {
@@ -92,92 +135,4 @@ function searchOf(terms: TermClass, strategy: number, any: boolean): (value: Val
   if (!any) return search
   return (value, settings) =>
     value === null ? NONE : anyOf((value as ArrayValue).elements.map((each) => search(each, settings)))
-}
-
-function* rowsOf(x: Execution, column: Key, search: Search): Finding {
-  switch (search.kind) {
-    case 'all':
-      return undefined
-    case 'none':
-      return []
-    case 'term':
-      return yield* rowsIn(x, prefixSpan((column + search.term) as Key), column.length, search.term.length)
-    case 'span': {
-      const span = { from: (column + search.from) as Key, to: (column + search.to) as Key }
-      return span.from < span.to ? distinct(yield* rowsIn(x, span, column.length, undefined)) : []
-    }
-    case 'some': {
-      const times = new Map<string, number>()
-      for (const part of search.parts)
-        for (const row of (yield* rowsOf(x, column, part)) ?? []) times.set(row, (times.get(row) ?? 0) + 1)
-      return [...times].flatMap(([row, count]) => (count >= search.count ? [row] : [])).sort()
-    }
-    case 'and':
-    case 'or': {
-      const lists: Rows[] = []
-      for (const part of search.parts) {
-        const rows = yield* rowsOf(x, column, part)
-        if (search.kind === 'and' && rows?.length === 0) return []
-        lists.push(rows)
-      }
-      return search.kind === 'and' ? common(lists) : together(lists)
-    }
-  }
-}
-
-/** The rows of a span's entries, as they come. An entry's value is the length of its term, where that is not known. */
-function* rowsIn(
-  x: Execution,
-  span: Span,
-  prefixLength: number,
-  termLength: number | undefined,
-): Generator<Pause, string[], undefined> {
-  const rows: string[] = []
-  const scanner = x.txn.scan(span)
-  try {
-    for (let page = scanner.next(BATCH_ROWS); page !== undefined; page = scanner.next(BATCH_ROWS)) {
-      addRows(page, prefixLength, termLength, rows)
-      if (x.sliceOver()) yield SLICE_OVER
-    }
-  } finally {
-    scanner.close()
-  }
-  return rows
-}
-
-function addRows({ buffer, bytes }: Page, prefixLength: number, termLength: number | undefined, rows: string[]): void {
-  const view = viewOf(buffer)
-  for (let o = 0; o < bytes; ) {
-    const from = o + PAGE_HEADER_BYTES
-    const at = from + view.getUint32(o, true)
-    o = at + view.getUint32(o + 4, true)
-    rows.push(buffer.latin1Slice(from + prefixLength + (termLength ?? buffer[at]!), at))
-  }
-}
-
-const distinct = (rows: string[]): string[] => [...new Set(rows)].sort()
-
-/** Rows that are in all lists; those are in order. */
-function common(lists: readonly Rows[]): Rows {
-  const known = lists.filter((list) => list !== undefined).sort((a, b) => a.length - b.length)
-  return known.length === 0 ? undefined : known.reduce(inBoth)
-}
-
-function inBoth(a: readonly string[], b: readonly string[]): string[] {
-  const both: string[] = []
-  for (let i = 0, j = 0; i < a.length && j < b.length; ) {
-    if (a[i]! < b[j]!) i++
-    else if (a[i]! > b[j]!) j++
-    else {
-      both.push(a[i++]!)
-      j++
-    }
-  }
-  return both
-}
-
-function together(lists: readonly Rows[]): Rows {
-  const known = lists.filter((list) => list !== undefined)
-  if (known.length < lists.length) return undefined
-  return known.length === 1 ? known[0] : distinct(known.flat())
 }

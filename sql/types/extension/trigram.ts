@@ -14,7 +14,6 @@ import { lexemeCrc } from '../tsearch/query-tree.ts'
 export type Trigram = string
 
 const ASCII = /^[\0-\x7f]*$/
-const ASCII_WORD = /[A-Za-z0-9]+/g
 const WORD = /[\p{Alphabetic}\p{L}\p{Nd}]+/gu
 
 function packed(three: string): Trigram {
@@ -34,11 +33,37 @@ function addTrigrams(padded: string, into: Trigram[]): void {
 
 /** In the order of the text, repeated ones too. `borders`: called with the first and last of each word. */
 export function trigramsInOrder(text: string, borders?: (first: number, last: number) => void): Trigram[] {
+  if (ASCII.test(text)) return asciiTrigrams(text, borders)
   const found: Trigram[] = []
-  for (const word of text.match(ASCII.test(text) ? ASCII_WORD : WORD) ?? []) {
+  for (const word of text.match(WORD) ?? []) {
     const first = found.length
     addTrigrams(`  ${lower(word)} `, found)
     borders?.(first, found.length - 1)
+  }
+  return found
+}
+
+const ALPHABET = ' 0123456789abcdefghijklmnopqrstuvwxyz'
+/** Of each ASCII character, its place in the alphabet; what parts words is a blank. */
+const PLACES = Uint8Array.from({ length: 128 }, (_, code) =>
+  Math.max(0, ALPHABET.indexOf(String.fromCharCode(code).toLowerCase())),
+)
+/** Each ASCII trigram is made once, and so hashed once. */
+let made: (Trigram | undefined)[] | undefined
+
+function asciiTrigrams(text: string, borders?: (first: number, last: number) => void): Trigram[] {
+  const base = ALPHABET.length
+  made ??= new Array<Trigram | undefined>(base ** 3)
+  const found: Trigram[] = []
+  for (let i = 0, a = 0, b = 0, first = 0; i <= text.length; i++) {
+    const c = i < text.length ? PLACES[text.charCodeAt(i)]! : 0
+    if (b === 0 && c === 0) continue
+    found.push((made[(a * base + b) * base + c] ??= ALPHABET[a]! + ALPHABET[b]! + ALPHABET[c]!))
+    a = c === 0 ? 0 : b
+    b = c
+    if (c !== 0) continue
+    borders?.(first, found.length - 1)
+    first = found.length
   }
   return found
 }

@@ -1,0 +1,168 @@
+/**
+ * A search over the lists of an index's terms. The rows of one term come in the table's order, so lists are combined by going
+ * through them side by side:
+ *
+ *     red    2 5 7 9          red and blue   5 9
+ *     blue   1 5 9            red or blue    1 2 5 7 9
+ *
+ * The lists of an `and` are read in turns. Once the shortest has ended, the others are read only as long as that is cheaper
+ * than checking its rows: a term that nearly every row has costs little.
+ */
+import type { Key } from '../../../storage/keys/brand.ts'
+import { prefixSpan } from '../../../storage/keys/map.ts'
+import { PAGE_HEADER_BYTES, type Page, type Span, type Txn } from '../../../storage/kv/kv.ts'
+import type { Search } from '../../access/methods/terms.ts'
+import { unpack } from '../../access/packs.ts'
+import { viewOf } from '../../access/row.ts'
+
+/** A row's key without the table's prefix, or its number in the packs. */
+type RowName = string | number
+
+/** Yields how many rows it has read since it last did. Returns rows in order; undefined: every row of the table. */
+export type Searching<T> = Generator<number, readonly T[] | undefined, undefined>
+
+/** How the loose or the packed part of an index is read. */
+export interface Part<T extends RowName> {
+  readonly pageRecords: number
+  /** Reading so many rows of a list costs as much as fetching and checking one. */
+  readonly checkCost: number
+  addRows(page: Page, rows: T[], prefixLength: number): void
+  sorted(rows: T[]): ArrayLike<T>
+  /** Each part has a loop of its own: one that compares both strings and numbers is several times slower. */
+  inBoth(short: readonly T[], long: readonly T[]): T[]
+}
+
+export const LOOSE: Part<string> = {
+  pageRecords: 256,
+  checkCost: 4,
+  addRows({ buffer, bytes }, rows, prefixLength) {
+    const view = viewOf(buffer)
+    for (let o = 0; o < bytes; ) {
+      const from = o + PAGE_HEADER_BYTES
+      const at = from + view.getUint32(o, true)
+      o = at + view.getUint32(o + 4, true)
+      rows.push(buffer.latin1Slice(from + prefixLength + buffer[at]!, at))
+    }
+  },
+  sorted: (rows) => rows.sort(),
+  inBoth(short, long) {
+    let at = 0
+    return short.filter((row) => {
+      while (at < long.length && long[at]! < row) at++
+      return long[at] === row
+    })
+  },
+}
+
+export const PACKED: Part<number> = {
+  pageRecords: 4,
+  checkCost: 128,
+  addRows: unpack,
+  sorted: (rows) => new Float64Array(rows).sort(),
+  inBoth(short, long) {
+    let at = 0
+    return short.filter((row) => {
+      while (at < long.length && long[at]! < row) at++
+      return at < long.length && long[at] === row
+    })
+  },
+}
+
+/** `column`: the prefix of one column's terms in that part. */
+export function* searchTerms<T extends RowName>(txn: Txn, part: Part<T>, column: string, search: Search): Searching<T> {
+  const each = (parts: readonly Search[]) => parts.map((one) => searchTerms(txn, part, column, one))
+  switch (search.kind) {
+    case 'all':
+      return undefined
+    case 'none':
+      return []
+    case 'term':
+      return yield* rowsIn(txn, part, prefixSpan((column + search.term) as Key), column.length)
+    case 'span': {
+      const span = { from: (column + search.from) as Key, to: (column + search.to) as Key }
+      return span.from < span.to ? repeated(part.sorted(yield* rowsIn(txn, part, span, column.length)), 1) : []
+    }
+    case 'some':
+      return yield* inSome(part, each(search.parts), search.count)
+    case 'or':
+      return yield* inSome(part, each(search.parts), 1)
+    case 'and':
+      return yield* inAll(part, each(search.parts))
+  }
+}
+
+function* rowsIn<T extends RowName>(
+  txn: Txn,
+  part: Part<T>,
+  span: Span,
+  prefixLength: number,
+): Generator<number, T[], undefined> {
+  const rows: T[] = []
+  const scanner = txn.scan(span)
+  try {
+    for (let page = scanner.next(part.pageRecords); page !== undefined; page = scanner.next(part.pageRecords)) {
+      const before = rows.length
+      part.addRows(page, rows, prefixLength)
+      yield rows.length - before
+    }
+  } finally {
+    scanner.close()
+  }
+  return rows
+}
+
+/** Searches that are read in turns, each with a scanner open; further ones wait for a place. */
+const OPEN_MAX = 32
+
+/** The rows that all searches find, and perhaps more. */
+export function* inAll<T extends RowName>(part: Part<T>, searches: readonly Searching<T>[]): Searching<T> {
+  const waiting = searches.map((steps) => ({ steps, read: 0 }))
+  const open = waiting.splice(0, OPEN_MAX)
+  let found: readonly T[] | undefined
+  try {
+    while (open.length > 0) {
+      const least = open.reduce((a, b) => (b.read < a.read ? b : a))
+      if (found !== undefined && least.read >= found.length * part.checkCost) break
+      const { done, value } = least.steps.next()
+      if (done) {
+        open.splice(open.indexOf(least), 1, ...waiting.splice(-1))
+        if (value !== undefined) found = found === undefined ? value : part.inBoth(found, value)
+      } else {
+        least.read += value
+        yield value
+      }
+    }
+  } finally {
+    for (const { steps } of open) steps.return(undefined)
+  }
+  return found
+}
+
+/** The rows that at least `count` of the searches find. */
+export function* inSome<T extends RowName>(
+  part: Part<T>,
+  searches: readonly Searching<T>[],
+  count: number,
+): Searching<T> {
+  const lists: (readonly T[])[] = []
+  for (const search of searches) {
+    const rows = yield* search
+    if (rows === undefined) return undefined
+    if (rows.length > 0) lists.push(rows)
+  }
+  if (lists.length < count) return []
+  if (lists.length === 1) return lists[0]
+  const all: T[] = []
+  for (const rows of lists) for (const row of rows) all.push(row)
+  return repeated(part.sorted(all), count)
+}
+
+/** Those that come at least `count` times, once each. */
+function repeated<T>(sorted: ArrayLike<T>, count: number): T[] {
+  const rows: T[] = []
+  for (let i = 0, times = 0; i < sorted.length; i++) {
+    times = i > 0 && sorted[i] === sorted[i - 1] ? times + 1 : 1
+    if (times === count) rows.push(sorted[i]!)
+  }
+  return rows
+}
