@@ -164,8 +164,8 @@ export interface Member {
   readonly columns: readonly number[]
 }
 
-/** All whose rows belong to the table: itself first, unless it is partitioned, then those below it. */
-export function membersOf(catalog: Catalog, table: RelationRow): readonly Member[] {
+/** All whose rows belong to the table: itself first, unless it is partitioned, then those below it. `top`: of this part alone. */
+export function membersOf(catalog: Catalog, table: RelationRow, top = table): readonly Member[] {
   const seen = new Set<Oid>()
   const members: Member[] = []
   const visit = (each: RelationRow): void => {
@@ -175,7 +175,7 @@ export function membersOf(catalog: Catalog, table: RelationRow): readonly Member
     const below = each.partitioning === undefined ? catalog.children(each.oid) : partitionsOf(catalog, each).all
     for (const child of below) visit(child)
   }
-  visit(table)
+  visit(top)
   return members
 }
 

@@ -11,7 +11,7 @@ import { notSupported, sqlError } from '../types/error.ts'
 import { addColumn, alterTypes, dropColumn } from './alter-column.ts'
 import { addConstraintToAll, checkFamily, childrenOf, REACHES_CHILDREN, withoutParent } from './alter-family.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
-import { attachPartition, detachPartition, disinherit, inherit } from './attach.ts'
+import { attachPartition, detachPartition, disinherit, inherit, isConcurrentDetach } from './attach.ts'
 import { bindDefault, makeOwnedSequence, nextvalOf } from './columns.ts'
 import { constraintNamed } from './constraint-rows.ts'
 import {
@@ -27,6 +27,7 @@ import {
   roleFrom,
   update,
 } from './context.ts'
+import { detachConcurrently, finalizeDetach } from './detach-concurrently.ts'
 import { drop } from './drop.ts'
 import { changeDeferral, forbidDerived } from './foreign-parts.ts'
 import { requireNotInUse } from './in-use.ts'
@@ -117,6 +118,7 @@ const LOCKS: Partial<Record<Subtype, TableLockMode>> = {
   AT_SetRelOptions: 'share-update-exclusive',
   AT_ResetRelOptions: 'share-update-exclusive',
   AT_ValidateConstraint: 'share-update-exclusive',
+  AT_DetachPartitionFinalize: 'share-update-exclusive',
   AT_ClusterOn: 'share-update-exclusive',
   AT_DropCluster: 'share-update-exclusive',
   AT_SetOptions: 'share-update-exclusive',
@@ -138,7 +140,9 @@ function lockOf(node: AlterTableStmt): TableLockMode {
   return TABLE_LOCK_MODES[Math.max(...strengths)] ?? 'access-exclusive'
 }
 
-function lockFor({ subtype, def }: AlterTableCmd): TableLockMode | undefined {
+function lockFor(command: AlterTableCmd): TableLockMode | undefined {
+  if (isConcurrentDetach(command)) return 'share-update-exclusive'
+  const { subtype, def } = command
   const isForeignKey = def !== undefined && 'Constraint' in def && def.Constraint.contype === 'CONSTR_FOREIGN'
   return subtype === 'AT_AddConstraint' && isForeignKey ? 'share-row-exclusive' : LOCKS[subtype!]
 }
@@ -439,8 +443,9 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
     case 'AT_AttachPartition':
       return attachPartition(ddl, table, command)
     case 'AT_DetachPartition':
+      return (isConcurrentDetach(command) ? detachConcurrently : detachPartition)(ddl, table, command)
     case 'AT_DetachPartitionFinalize':
-      return detachPartition(ddl, table, command)
+      return finalizeDetach(ddl, table, command)
     case 'AT_AddInherit':
       return inherit(ddl, table, command)
     case 'AT_DropInherit':

@@ -4,10 +4,10 @@
  */
 import type { AlterTableCmd, PartitionBoundSpec, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
+import type { TableLockMode } from '../../storage/kv/kv.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../catalog/catalog.ts'
 import { columnsIn, isReferencedPart, partitionsOf } from '../catalog/partitions.ts'
 import { sameExpression } from '../plan/walk.ts'
-import { preventInBlock } from '../session/control.ts'
 import { sqlError } from '../types/error.ts'
 import { withoutParent } from './alter-family.ts'
 import { current, type Ddl, requireOpen, requireRelationOwner, update } from './context.ts'
@@ -65,24 +65,39 @@ export async function attachPartition(ddl: Ddl, parent: RelationRow, command: Al
 }
 
 export async function detachPartition(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
-  const { name, concurrent } = commandOf(command)
-  if (parent.partitioning === undefined) throw sqlError('42809', `table "${parent.name}" is not partitioned`)
-  if (concurrent === true) {
-    preventInBlock(ddl.session, ddl.call, 'ALTER TABLE ... DETACH CONCURRENTLY')
-    if (partitionsOf(ddl.editor, parent).fallback !== undefined)
-      throw sqlError('55000', 'cannot detach partitions concurrently when a default partition exists')
-  }
-  const child = await requireOpen(ddl, name!, 'access-exclusive')
+  const child = await requirePartition(ddl, parent, command, 'access-exclusive')
+  if (child.detaching === true)
+    throw sqlError('55000', `cannot detach partition "${child.name}"`, {
+      detail: 'The partition is being detached concurrently or has an unfinished detach.',
+      hint: 'Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.',
+    })
+  await detach(ddl, parent, child)
+}
+
+export const isConcurrentDetach = (command: AlterTableCmd): boolean =>
+  command.subtype === 'AT_DetachPartition' && commandOf(command).concurrent === true
+
+/** The partition that a DETACH names. */
+export async function requirePartition(
+  ddl: Ddl,
+  parent: RelationRow,
+  command: AlterTableCmd,
+  mode: TableLockMode,
+): Promise<RelationRow> {
+  if (parent.partitioning === undefined) throw sqlError('42P17', `table "${parent.name}" is not partitioned`)
+  const child = await requireOpen(ddl, commandOf(command).name!, mode)
   if (child.bound === undefined || child.parents![0] !== parent.oid)
     throw sqlError('42P01', `relation "${child.name}" is not a partition of relation "${parent.name}"`)
-  if (command.subtype === 'AT_DetachPartitionFinalize')
-    throw sqlError('55000', `partition "${child.name}" is not pending detach`)
+  return child
+}
+
+export async function detach(ddl: Ddl, parent: RelationRow, child: RelationRow): Promise<void> {
   await releasePartition(ddl, child)
   for (const index of child.indexes) {
     const { parents: _, ...own } = current(ddl, index)
     update(ddl, own)
   }
-  const { bound: _, ...rest } = current(ddl, child.oid)
+  const { bound: _, detaching: __, ...rest } = current(ddl, child.oid)
   const constraints = rest.constraints.map((constraint): ConstraintRow => {
     const { parent: above, ...own } = constraint
     return above === undefined || isReferencedPart(rest, constraint) ? constraint : withoutParent(own, true)!

@@ -63,16 +63,7 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   if (named && adding.fresh && constraintNamed(table, node.conname!)?.type === 'c')
     throw sqlError('42710', `check constraint "${node.conname}" already exists`)
   if (named) requireFree(table, node.conname!)
-  const name = named
-    ? node.conname!
-    : chooseConstraintName(
-        ddl.editor,
-        table.namespace,
-        table.name,
-        onlyColumn(table, check),
-        'check',
-        table.constraints.map((each) => each.name),
-      )
+  const name = named ? node.conname! : checkName(ddl, table, check)
   const row: ConstraintRow = {
     oid: ddl.editor.nextOid(),
     name,
@@ -88,6 +79,16 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   append(ddl, tableOid, row)
   return row
 }
+
+export const checkName = (ddl: Ddl, table: RelationRow, check: Expression): string =>
+  chooseConstraintName(
+    ddl.editor,
+    table.namespace,
+    table.name,
+    onlyColumn(table, check),
+    'check',
+    table.constraints.map((each) => each.name),
+  )
 
 /** Attribute numbers in an expression over one table. */
 export function usedColumns(e: Expression): number[] {

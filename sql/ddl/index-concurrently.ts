@@ -142,7 +142,7 @@ async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => v
 const execution = (ddl: Ddl) => ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
 
 /** Commits what there is; the statement goes on in a new transaction. */
-async function nextTransaction(ddl: Ddl): Promise<void> {
+export async function nextTransaction(ddl: Ddl): Promise<void> {
   const { transaction } = ddl.session
   const { startedAt } = transaction
   await ddl.editor.settled()
@@ -172,6 +172,8 @@ const using =
   (table: Oid): Concern =>
   (other) =>
     other.kv.holdersOf(`relation ${table}`).includes(other.pid) ? () => true : undefined
+
+export const untilUnused = (session: Backend, table: Oid): Promise<void> => until(session, using(table))
 
 /** Until nobody is left who knows the table's indexes as they were. */
 export async function untilLetGo(session: Backend, table: Oid): Promise<void> {

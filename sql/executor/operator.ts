@@ -104,10 +104,19 @@ export const usedSince = (before: BufferUse, now: BufferUse, sum?: BufferUse): B
 export class Instruments extends Map<object, Instrument> {
   /** What this thread has used so far; undefined: not asked for. */
   readonly buffers: (() => BufferUse) | undefined
+  /** The triggers that have fired, by oid. */
+  readonly triggers = new Map<Oid, TriggerCalls>()
   constructor(buffers?: () => BufferUse) {
     super()
     this.buffers = buffers
   }
+}
+export interface TriggerCalls {
+  readonly name: string
+  readonly table: string
+  readonly isConstraint: boolean
+  calls: number
+  totalMs: number
 }
 export interface Instrument {
   buffers: BufferUse | undefined

@@ -65,7 +65,9 @@ function maybeExpressionsOf(plan: Plan): readonly (Expression | undefined)[] {
     case 'seq-scan':
       return [plan.filter]
     case 'append':
-      return plan.pruning === undefined ? [] : plan.pruning.tests.flatMap(valuesIn)
+      return [...(plan.pruning?.tests.flatMap(valuesIn) ?? []), ...keys(plan.keys ?? [])]
+    case 'nearest-scan':
+      return [plan.value, plan.distance, plan.filter]
     case 'index-scan':
       return [...bounds(plan.bounds), plan.filter]
     case 'bitmap-scan':

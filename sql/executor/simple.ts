@@ -57,7 +57,19 @@ export function compileValues(plan: Of<'values'>, env: CompileEnv): Operator {
 }
 function* values(rows: Of<'values'>['rows'], env: CompileEnv, x: Execution): Steps {
   for (let from = 0; from < rows.length; from += BATCH_ROWS) {
-    yield rows.slice(from, from + BATCH_ROWS).map((row) => constantsOf(row) ?? compileRow(row, env).bind(x)([]))
+    const out: RowBatch = []
+    for (const cells of rows.slice(from, from + BATCH_ROWS)) {
+      const constants = constantsOf(cells)
+      if (constants !== undefined) out.push(constants)
+      else if (!cells.some((cell) => mayStop(cell, env.catalog))) out.push(compileRow(cells, env).bind(x)([]))
+      else {
+        for (const step of result(compileRow(cells, env), undefined, x)) {
+          if (step instanceof Pause) yield step
+          else out.push(...step)
+        }
+      }
+    }
+    yield out
     if (x.sliceOver()) yield SLICE_OVER
   }
 }

@@ -95,6 +95,14 @@ export type PlanNode =
    * indexes were asked.
    */
   | ({ readonly kind: 'bitmap-scan'; readonly source: BitmapSource; readonly rechecked: number } & RowSource)
+  /** All rows in the order of `distance`, which is that of column `key` of an index of terms from `value`. */
+  | ({
+      readonly kind: 'nearest-scan'
+      readonly index: Oid
+      readonly key: number
+      readonly value: Expression
+      readonly distance: Expression
+    } & RowSource)
   /** The nearest rows by a vector index, see VectorScanPlan. */
   | ({ readonly kind: 'vector-scan' } & VectorScanPlan)
   /** A system catalog: rows come from Catalog.virtualRows. `lookup`: rows whose column equals the value only (an optimisation; the filter still holds). */
@@ -196,7 +204,15 @@ export type PlanNode =
         readonly typmod: number
       }[]
     }
-  | { readonly kind: 'append'; readonly inputs: readonly Plan[]; readonly pruning?: Pruning }
+  /** With `keys` the inputs come in that order, and are merged. */
+  | {
+      readonly kind: 'append'
+      readonly inputs: readonly Plan[]
+      readonly pruning?: Pruning
+      readonly keys?: readonly PlanSortKey[]
+      /** For EXPLAIN: the table whose family is read, and the names of its columns. */
+      readonly family?: { readonly alias: string; readonly columns: readonly string[] }
+    }
   /** Hashed INTERSECT and EXCEPT, rows compared by their types' equality, NULLs alike. */
   | {
       readonly kind: 'set-op'

@@ -66,6 +66,8 @@ export type Relation = {
       readonly oid: Oid
       readonly only: boolean
       readonly sample?: Sample
+      /** Set by the planner: only the rows of this partition are read. */
+      readonly partition?: Oid
       /** Written through a view: whose policies hold, its owner's; absent: those of whoever runs the statement. */
       readonly policiesOf?: Oid
     }

@@ -52,7 +52,7 @@ export function bitmapPaths(
     const answered = e.kind === 'or' ? anyOf(r, indexes, e.args, lower) : undefined
     if (answered !== undefined) ways.push({ answered, conditions: [e] })
   }
-  return ways.map(({ answered, conditions }) => {
+  const paths = ways.map(({ answered, conditions }) => {
     const rest = r.conditions.filter((e) => !conditions.includes(e))
     const share = (list: readonly Expression[]): number =>
       list.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
@@ -63,10 +63,7 @@ export function bitmapPaths(
     return pathOf(
       {
         kind: 'bitmap-scan',
-        table: relation.oid,
-        alias: relation.alias,
-        wanted: given.flatMap((e) => (e.kind === 'var' && e.column !== ROW_KEY ? [e.column] : [])),
-        withKey: r.wanted.has(ROW_KEY),
+        ...rowSource(r, relation, given),
         filter: conjunction([...conditions.map(lower), ...conjuncts(filterOf(rest, r.guards, lower))]),
         source: answered.source,
         rechecked: conditions.length,
@@ -78,7 +75,56 @@ export function bitmapPaths(
       new Set([r.relation]),
     )
   })
+  return [...paths, ...indexes.flatMap((index) => nearestPath(r, relation, index, given, lower, total) ?? [])]
 }
+
+/** Searches that an order by distance makes before it has found much. */
+const WIDENINGS = 50
+
+/** ORDER BY column <-> value LIMIT n. */
+function nearestPath(
+  r: ScanRequest,
+  relation: Relation & { kind: 'table' },
+  index: RelationRow,
+  given: readonly Expression[],
+  lower: (e: Expression) => Expression,
+  total: number,
+): Path | undefined {
+  const { shared } = r.level
+  const first = r.order?.order[0]
+  if (r.order?.rows === undefined || first === undefined || first.descending || first.nullsFirst) return undefined
+  if (relationsIn(first.expression).size !== 1 || !shared.enabled('enable_indexscan')) return undefined
+  const side = keySides(r, index, first.expression).find(
+    ({ terms, family, operator }) =>
+      terms.surroundings !== undefined && shared.catalog.isOrderingOperator(family, operator),
+  )
+  if (side === undefined) return undefined
+  const startup = WIDENINGS * COST.seek + Math.sqrt(total) * COST.row
+  return pathOf(
+    {
+      kind: 'nearest-scan',
+      ...rowSource(r, relation, given),
+      filter: filterOf(r.conditions, r.guards, lower),
+      index: index.oid,
+      key: side.key,
+      value: r.level.lower(side.value, layoutOf([]), r.slotOf),
+      distance: lower(first.expression),
+    },
+    given,
+    r.conditions.reduce((rows, e) => rows * r.estimator.selectivity(e, r.relations), total),
+    startup,
+    startup + total * 2 * COST.seek,
+    new Set([r.relation]),
+    [first],
+  )
+}
+
+const rowSource = (r: ScanRequest, { oid, alias }: Relation & { kind: 'table' }, given: readonly Expression[]) => ({
+  table: oid,
+  alias,
+  wanted: given.flatMap((e) => (e.kind === 'var' && e.column !== ROW_KEY ? [e.column] : [])),
+  withKey: r.wanted.has(ROW_KEY),
+})
 
 /** An index of some rows serves where the conditions leave out the others. */
 function serves(r: ScanRequest, { index }: RelationRow): boolean {
@@ -135,11 +181,20 @@ function questionOf(
   e: Expression,
   lower: (e: Expression) => Expression,
 ): IndexQuestion | undefined {
+  for (const { key, family, operator, value, any } of keySides(r, index, e)) {
+    const strategy = r.level.shared.catalog.familyStrategy(family, operator)
+    if (strategy !== undefined)
+      return { key, strategy, value: r.level.lower(value, layoutOf([]), r.slotOf), any, condition: lower(e) }
+  }
+  return undefined
+}
+
+/** The ways to read `e` as an operator between a column of the index and a known value. */
+function keySides(r: ScanRequest, { index }: RelationRow, e: Expression) {
   const { catalog } = r.level.shared
-  const sides = sidesOf(catalog, e)
-  for (const { column, operator, value, any } of sides) {
-    if (!relationsIn(column).has(r.relation) || !isKnown(r, value)) continue
-    for (const [at, key] of index.index!.keys.entries()) {
+  return sidesOf(catalog, e).flatMap(({ column, ...side }) => {
+    if (!relationsIn(column).has(r.relation) || !isKnown(r, side.value)) return []
+    return index!.keys.flatMap((key, at) => {
       const isKey =
         key.expression === undefined
           ? column.kind === 'var' &&
@@ -147,19 +202,10 @@ function questionOf(
             column.relation === r.relation &&
             column.column === key.column
           : sameExpression(stripRelabel(rebase(key.expression, r.relation)), column)
-      if (!isKey || termClass(catalog, index.index!.method, key) === undefined) continue
-      const strategy = catalog.familyStrategy(catalog.opclass(key.opclass)!.family, operator)
-      if (strategy === undefined) continue
-      return {
-        key: at,
-        strategy,
-        value: r.level.lower(value, layoutOf([]), r.slotOf),
-        any,
-        condition: lower(e),
-      }
-    }
-  }
-  return undefined
+      const terms = isKey ? termClass(catalog, index!.method, key) : undefined
+      return terms === undefined ? [] : [{ ...side, key: at, terms, family: catalog.opclass(key.opclass)!.family }]
+    })
+  })
 }
 
 interface Side {

@@ -9,7 +9,16 @@ export interface FormatOptions {
   readonly timing: boolean
 }
 
+interface FiredTrigger {
+  readonly name: string
+  readonly table: string
+  readonly isConstraint: boolean
+  readonly calls: number
+  readonly totalMs: number
+}
+
 export interface Summary {
+  readonly triggers: readonly FiredTrigger[]
   readonly planningMs: number | undefined
   /** BUFFERS: what planning read. */
   readonly planningBuffers: NodeBuffers | undefined
@@ -104,8 +113,23 @@ export function explainText(root: ExplainNode, options: FormatOptions, counters:
   const planningBuffers = buffersText(summary.planningBuffers)
   if (planningBuffers !== '') lines.push('Planning:', `  Buffers: ${planningBuffers}`)
   if (summary.planningMs !== undefined) lines.push(`Planning Time: ${summary.planningMs.toFixed(3)} ms`)
+  const changed = new Map(root.target).get('Relation Name')
+  const namesTables = summary.triggers.some(({ table }) => table !== changed)
+  for (const trigger of summary.triggers) lines.push(triggerText(trigger, namesTables, options))
   if (summary.executionMs !== undefined) lines.push(`Execution Time: ${summary.executionMs.toFixed(3)} ms`)
   return lines
+}
+
+function triggerText(
+  { name, table, isConstraint, calls, totalMs }: FiredTrigger,
+  namesTable: boolean,
+  options: FormatOptions,
+): string {
+  const words = ['Trigger']
+  if (options.verbose || !isConstraint) words.push(name)
+  if (isConstraint) words.push('for constraint', name)
+  if (namesTable) words.push('on', table)
+  return `${words.join(' ')}: ${options.timing ? `time=${totalMs.toFixed(3)} ` : ''}calls=${calls}`
 }
 
 // ── JSON ─────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -209,9 +233,21 @@ function queryTree(root: ExplainNode, options: FormatOptions, counters: Counters
     json.set('Planning', planning)
   }
   if (summary.planningMs !== undefined) json.set('Planning Time', new Fixed(summary.planningMs, 3))
-  if (options.analyze) json.set('Triggers', [] as JsonObject[])
+  if (options.analyze)
+    json.set(
+      'Triggers',
+      summary.triggers.map((trigger) => triggerJson(trigger, options)),
+    )
   if (summary.executionMs !== undefined) json.set('Execution Time', new Fixed(summary.executionMs, 3))
   return json
+}
+
+function triggerJson({ name, table, isConstraint, calls, totalMs }: FiredTrigger, options: FormatOptions): JsonObject {
+  const json = new Map<string, Json>([['Trigger Name', name]])
+  if (isConstraint) json.set('Constraint Name', name)
+  json.set('Relation', table)
+  if (options.timing) json.set('Time', new Fixed(totalMs, 3))
+  return json.set('Calls', calls)
 }
 
 function writeJson(value: Json, depth: number): string {
@@ -269,7 +305,7 @@ function xmlElement(key: string, value: Json, depth: number, lines: string[]): v
     if (value instanceof Map) for (const [own, each] of value as JsonObject) xmlElement(own, each, depth + 1, lines)
     else
       for (const each of value as readonly (string | JsonObject)[])
-        xmlElement(typeof each === 'string' ? 'Item' : 'Plan', each, depth + 1, lines)
+        xmlElement(typeof each === 'string' ? 'Item' : key === 'Triggers' ? 'Trigger' : 'Plan', each, depth + 1, lines)
     lines.push(`${indent}</${name}>`)
     return
   }

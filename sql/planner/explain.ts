@@ -112,21 +112,22 @@ export function explainTree(
   query: Query,
   options: ExplainOptions,
 ): ExplainNode {
-  const builder = new Builder(scope, options, countRelations(query) > 1, cteColumns(query))
+  const builder = new Builder(scope, options, countRelations(scope.catalog, query) > 1, cteColumns(query))
   return builder.level(planned.plan, new Map())
 }
 
 /** Relations of a query and of all inside it, joins too (PostgreSQL's range table). */
-function countRelations(tree: unknown): number {
+function countRelations(catalog: Catalog, tree: unknown): number {
   if (typeof tree !== 'object' || tree === null) return 0
   let count = 0
   if (!Array.isArray(tree)) {
     if (Object.getPrototypeOf(tree) !== Object.prototype) return 0
-    const node = tree as { relations?: unknown; command?: unknown; kind?: unknown }
+    const node = tree as { relations?: unknown; command?: unknown; kind?: unknown; oid?: Oid; only?: boolean }
+    if (node.kind === 'table' && node.only === false) count += catalog.children(node.oid!).length
     if (node.command !== undefined && Array.isArray(node.relations)) count += node.relations.length
     if (node.kind === 'join') count++
   }
-  for (const value of Object.values(tree)) count += countRelations(value)
+  for (const value of Object.values(tree)) count += countRelations(catalog, value)
   return count
 }
 
@@ -305,6 +306,16 @@ class Builder {
         return this.#indexScan(plan, slots, level)
       case 'bitmap-scan':
         return this.#bitmapScan(plan, slots, level)
+      case 'nearest-scan': {
+        const index = this.#catalog.relation(plan.index)?.name ?? '?'
+        return this.#scan(plan, `Index Scan using ${quoteIdentifier(index)}`, slots, level, (node, entries) => {
+          node.target.unshift(['Scan Direction', 'Forward'], ['Index Name', index])
+          node.lines.push({
+            key: 'Order By',
+            value: this.#printing(entries, slots, node, level)(plan.distance, this.#verbose),
+          })
+        })
+      }
       case 'vector-scan':
         return this.#vectorScan(plan, slots, level)
       case 'result': {
@@ -395,14 +406,20 @@ class Builder {
         return { node, entries: [...below.entries, ...calls] }
       }
       case 'append': {
-        const node = this.#node(plan, 'Append')
+        const node = this.#node(plan, plan.keys === undefined ? 'Append' : 'Merge Append')
         const { pruning } = plan
         const read = pruning && this.#survivors?.(pruning)
         const inputs = read === undefined ? plan.inputs : plan.inputs.filter((_, i) => read.has(pruning!.members[i]!))
         const removed = plan.inputs.length - inputs.length
         if (removed > 0) node.lines.push({ key: 'Subplans Removed', value: removed })
         const members = inputs.map((input) => this.#child(node, this.#build(input, slots, level), 'Member'))
-        return { node, entries: (members[0] ?? this.#build(plan.inputs[0]!, slots, level)).entries }
+        const entries = (members[0] ?? this.#build(plan.inputs[0]!, slots, level)).entries.map((entry, i) => {
+          const name = plan.family?.columns[i]
+          return name ? this.#column(node, quoteIdentifier(plan.family!.alias), name) : entry
+        })
+        if (plan.keys !== undefined)
+          node.lines.unshift({ key: 'Sort Key', value: this.#sortKeys(plan.keys, entries, slots, node, level) })
+        return { node, entries }
       }
       case 'set-op': {
         const command = `${plan.op === 'intersect' ? 'Intersect' : 'Except'}${plan.all ? ' All' : ''}`

@@ -4,6 +4,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { AggregateCall, Expression } from '../plan/expression.ts'
 import type { Query } from '../plan/query.ts'
 import { ExpressionList, raiseExpression, sameExpression } from '../plan/walk.ts'
+import { ComputedBelow } from './computed-below.ts'
 import { COST } from './estimate.ts'
 import { cheapest, type JoinContext } from './join-pair.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf } from './path.ts'
@@ -133,14 +134,15 @@ export function aggregatePath(
     // Nothing of the input is asked for: one group, whatever there is.
     return pathOf({ kind: 'result', targets: [], filter: undefined }, [], 1, 0, COST.row, path.relations)
   }
-  const lower = (e: Expression): Expression => level.lower(e, path.layout)
+  const below = new ComputedBelow(level, path)
+  const lower = (e: Expression): Expression => below.lower(e)
   const calls = aggregates.map((e): AggregateCall & { type: Expression['type']; typmod: number } => ({
     function: e.function,
-    directArgs: e.directArgs.map(lower),
-    args: e.args.map(lower),
+    directArgs: e.directArgs.map((arg) => level.lower(arg, path.layout)),
+    args: e.args.map((arg) => (e.orderBy.length > 0 ? level.lower(arg, path.layout) : below.lower(arg, e.filter))),
     star: e.star,
     distinct: e.distinct,
-    orderBy: e.orderBy.map((key) => ({ ...key, expression: lower(key.expression) })),
+    orderBy: e.orderBy.map((key) => ({ ...key, expression: level.lower(key.expression, path.layout) })),
     filter: e.filter && lower(e.filter),
     variadic: e.variadic,
     level: 0,
@@ -157,10 +159,10 @@ export function aggregatePath(
     {
       kind: 'aggregate',
       strategy,
-      input: path.plan,
       ...(sets === undefined
         ? { keys: keys.map(lower), carried: carried.map(lower), sets }
         : { keys: [...keys, ...carried].map(lower), sets: sets.map((set) => [...set, ...carriedAt]) }),
+      input: below.plan,
       aggregates: calls,
       groupings: groupings.map((e) => e.refs),
     },

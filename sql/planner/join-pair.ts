@@ -65,7 +65,7 @@ export const union = (x: ReadonlySet<number>, y: ReadonlySet<number>): Set<numbe
 export function isNearest(path: Path): boolean {
   if (path.order.length === 0) return false
   for (let plan = path.plan; ; ) {
-    if (plan.kind === 'vector-scan') return true
+    if (plan.kind === 'vector-scan' || plan.kind === 'nearest-scan') return true
     if (plan.kind === 'nested-loop') plan = plan.outer
     else if (plan.kind === 'filter' || plan.kind === 'project') plan = plan.input
     else return false

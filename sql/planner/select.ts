@@ -14,9 +14,10 @@ import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { isVolatile } from './conditions.ts'
 import { COST, createEstimator } from './estimate.ts'
+import { unitedPath } from './family.ts'
 import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
 import { planFrom } from './join.ts'
-import { cheapest, filtered, type JoinContext } from './join-pair.ts'
+import { cheapest, filtered, isKept, type JoinContext } from './join-pair.ts'
 import { infoOf, layoutOf, ROW_KEY } from './layout.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import {
@@ -30,6 +31,7 @@ import {
   sortKeys,
   sortPath,
 } from './order.ts'
+import { splitByPartition } from './partition-wise.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from './path.ts'
 import { partnersOf, planRecheck } from './recheck.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from './rules.ts'
@@ -70,6 +72,8 @@ export interface Planned {
   readonly query: Query
   readonly context: JoinContext
   readonly paths: Path[]
+  /** The same rows by partition, when each partition is to be grouped by itself. */
+  readonly parts?: readonly Path[]
 }
 
 /** FROM and WHERE: the paths to the rows that everything above works on. `extra`: pseudo-columns wanted (row keys). */
@@ -98,7 +102,7 @@ export function planRows(
   const derived = new Map<number, Derived>()
   const rows = new Map<Expression, Expression>()
   const prefers = preferredOrder(level, query)
-  const context: JoinContext = {
+  const contextOf = (scanned: Query): JoinContext => ({
     level,
     estimator,
     relations: query.relations,
@@ -110,7 +114,7 @@ export function planRows(
       return scanPaths(
         level,
         estimator,
-        query,
+        scanned,
         relation,
         used,
         (e, without) => usedBut(e, without).get(relation) ?? new Set(),
@@ -123,10 +127,16 @@ export function planRows(
         order,
       )
     },
-  }
+  })
+  const context = contextOf(query)
   const split = conditions.flatMap((e) => splitAnd(e)).filter((e) => !(e.kind === 'const' && e.value === true))
   if (split.some((e) => e.kind === 'const')) return { query, context, paths: [nothing(level, query, used)] }
-  return { query, context, paths: planFrom(context, query.from, split, semis) }
+  const paths = planFrom(context, query.from, split, semis)
+  const byPartition = semis.length > 0 ? undefined : splitByPartition(level, query, split)
+  if (byPartition === undefined) return { query, context, paths }
+  const parts = byPartition.queries.map((each) => cheapest(planFrom(contextOf(each), query.from, split, [])))
+  const ordered = paths.filter((path) => isKept(context, path))
+  return { query, context, paths: [unitedPath(parts), ...ordered], ...(byPartition.groupsApart ? { parts } : {}) }
 }
 
 /** WHERE is false: no rows, of the columns that are asked for. */
@@ -183,7 +193,7 @@ const lockKeys = (query: Query): Expression[] =>
   }))
 
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
-  const { query, context, paths } = planRows(
+  const { query, context, paths, parts } = planRows(
     level,
     given,
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
@@ -217,7 +227,11 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   }
   if (grouped) {
     const having = query.having === undefined ? [] : splitAnd(query.having)
-    const groups = query.hasSetReturning ? [aggregatePath(context, path, query)] : groupedPaths(context, paths, query)
+    const groups = query.hasSetReturning
+      ? [aggregatePath(context, path, query)]
+      : parts === undefined
+        ? groupedPaths(context, paths, query)
+        : [unitedPath(parts.map((part) => cheapest(groupedPaths(context, [part], query))))]
     const kept = groups.map((each) => filtered(context, each, having))
     path = isPlainRows(query) ? cheapestFor(level, kept, order, count) : cheapest(kept)
   }

@@ -5,6 +5,7 @@
 import type { Expression } from '../plan/expression.ts'
 import type { Query, Window } from '../plan/query.ts'
 import { forEachChild, sameExpression } from '../plan/walk.ts'
+import { ComputedBelow } from './computed-below.ts'
 import { isVolatile } from './conditions.ts'
 import { COST } from './estimate.ts'
 import type { JoinContext } from './join-pair.ts'
@@ -70,12 +71,12 @@ function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly 
   ]
   const path = sortPath(level, input, order, undefined, undefined)
   const lower = (e: Expression): Expression => level.lower(e, path.layout)
+  const below = new ComputedBelow(level, path)
   const bound = (side: Window['start']): Window['start'] =>
     side.kind === 'preceding' || side.kind === 'following' ? { ...side, offset: lower(side.offset) } : side
   return pathOf(
     {
       kind: 'window',
-      input: path.plan,
       partition: window.partitionBy.map(lower),
       order: window.orderBy.map((key) => ({ ...key, expression: lower(key.expression) })),
       mode: window.mode,
@@ -85,15 +86,16 @@ function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly 
       inRange: window.inRange,
       calls: calls.map((call) => ({
         function: call.function,
-        args: call.args.map(lower),
+        args: call.args.map((arg) => (call.aggregate ? below.lower(arg, call.filter) : lower(arg))),
         star: call.star,
         filter: call.filter && lower(call.filter),
         aggregate: call.aggregate,
         type: call.type,
         typmod: call.typmod,
       })),
+      input: below.plan,
     },
-    [...path.layout.entries, ...calls],
+    [...path.layout.entries, ...below.entries, ...calls],
     rowsOf(path),
     path.plan.estimate.startupCost,
     costOf(path) + rowsOf(path) * COST.operator * calls.length * 2,

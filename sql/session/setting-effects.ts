@@ -16,6 +16,7 @@ const WORKS: ReadonlySet<string> = new Set(
    check_function_bodies client_encoding client_min_messages data_directory deadlock_timeout
    default_text_search_config default_transaction_deferrable default_transaction_isolation
    default_transaction_read_only enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop
+   enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join
    enable_seqscan enable_sort extra_float_digits hba_file idle_in_transaction_session_timeout
    idle_session_timeout listen_addresses lock_timeout log_autovacuum_min_duration log_connections
    log_disconnections log_duration log_error_verbosity log_line_prefix log_lock_waits log_temp_files

@@ -3,6 +3,7 @@ import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import type { Operator } from '../operator.ts'
 import { registerCompiler } from '../registry.ts'
+import { compileNearest } from '../scan/nearest.ts'
 import { compileScan } from '../scan/scan.ts'
 import { compileVectorScan } from '../vector/vector-scan.ts'
 import { compileDelete } from './delete.ts'
@@ -18,6 +19,8 @@ function compile(plan: Plan, env: CompileEnv): Operator {
     case 'index-scan':
     case 'bitmap-scan':
       return compileScan(plan, env)
+    case 'nearest-scan':
+      return compileNearest(plan, env)
     case 'vector-scan':
       return compileVectorScan(plan, env)
     case 'insert':
@@ -37,7 +40,18 @@ function compile(plan: Plan, env: CompileEnv): Operator {
 
 export function registerTableOperators(): void {
   registerCompiler(
-    ['seq-scan', 'index-scan', 'bitmap-scan', 'vector-scan', 'insert', 'update', 'delete', 'merge', 'lock-rows'],
+    [
+      'seq-scan',
+      'index-scan',
+      'bitmap-scan',
+      'nearest-scan',
+      'vector-scan',
+      'insert',
+      'update',
+      'delete',
+      'merge',
+      'lock-rows',
+    ],
     compile,
   )
 }

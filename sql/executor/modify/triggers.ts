@@ -18,7 +18,7 @@ import { NO_TRANSITIONS, type Occasion, type Transitions } from '../../types/tri
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
-import type { Execution, MutableRow, Pause } from '../operator.ts'
+import type { Execution, Instruments, MutableRow, Pause } from '../operator.ts'
 import { positionsOf } from './modify-table.ts'
 
 interface Bound {
@@ -243,8 +243,28 @@ export class TriggerRun {
       within: trigger.timing === 'before' ? this.within : undefined,
       assigned: this.#assigned,
       transitions,
-    })
-    return steps as Generator<Pause, Row | undefined, undefined>
+    }) as Generator<Pause, Row | undefined, undefined>
+    return this.#x.instruments === undefined ? steps : this.#timed(trigger, steps, this.#x.instruments)
+  }
+
+  *#timed<T>(
+    { oid, name, constraint }: TriggerRow,
+    steps: Generator<Pause, T, undefined>,
+    { triggers }: Instruments,
+  ): Generator<Pause, T, undefined> {
+    const counted = triggers.get(oid) ?? {
+      name,
+      table: this.#table.name,
+      isConstraint: constraint !== undefined,
+      calls: 0,
+      totalMs: 0,
+    }
+    triggers.set(oid, counted)
+    const began = performance.now()
+    const answer = yield* steps
+    counted.calls++
+    counted.totalMs += performance.now() - began
+    return answer
   }
 }
 

@@ -10,15 +10,17 @@ import type { Value } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compileValue } from '../expression/compile.ts'
 import type { Execution, Operator, Steps } from '../operator.ts'
+import { compileMerging } from './merge-append.ts'
 
 type AppendPlan = Extract<Plan, { kind: 'append' }>
 
 export function compileAppend(plan: AppendPlan, env: CompileEnv): Operator {
   const inputs = plan.inputs.map((input) => env.compilePlan(input, env))
   const isRead = plan.pruning && compilePruning(plan.pruning, env)
+  const combined = plan.keys === undefined ? appended : compileMerging(plan, plan.keys, env)
   return {
     run(x) {
-      return appended(isRead === undefined ? inputs : inputs.filter(isRead(x)), x)
+      return combined(isRead === undefined ? inputs : inputs.filter(isRead(x)), x)
     },
   }
 }

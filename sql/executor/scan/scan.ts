@@ -676,7 +676,7 @@ function count(counted: RelationCounters, rows: number): void {
 }
 
 /** Rows by their keys, or by those of their entries. */
-function* rowsOfKeys(
+export function* rowsOfKeys(
   x: Execution,
   keys: readonly Key[],
   areEntries: boolean,

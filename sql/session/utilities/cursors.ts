@@ -219,6 +219,7 @@ function scans(plan: Plan, catalog: Catalog): number {
     case 'index-scan':
       return (holdsRows(plan.index, catalog) && !plan.bounds.equal.some((each) => each.kind === 'any') ? 1 : 2) + inside
     case 'bitmap-scan':
+    case 'nearest-scan':
     case 'vector-scan':
     case 'virtual-scan':
     case 'lock-rows':
@@ -251,7 +252,7 @@ function scansBackwards(plan: Plan): boolean {
     case 'materialize':
       return true
     case 'append':
-      return plan.inputs.every(scansBackwards)
+      return plan.keys === undefined && plan.inputs.every(scansBackwards)
     case 'filter':
     case 'project':
     case 'limit':

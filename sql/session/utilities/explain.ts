@@ -1,7 +1,7 @@
 /** EXPLAIN (PostgreSQL 15 manual, SQL commands): what is asked for, the plan, and with ANALYZE a run whose rows go nowhere. */
 import type { ExplainStmt, Node } from '@pgsql/types'
 import { survivors } from '../../catalog/prune.ts'
-import { type BufferUse, type Instrument, Instruments, usedSince } from '../../executor/operator.ts'
+import { type BufferUse, type Instrument, Instruments, type TriggerCalls, usedSince } from '../../executor/operator.ts'
 import { effortText } from '../../executor/vector/vector-effort.ts'
 import { explainTree } from '../../planner/explain.ts'
 import { explainText, explainTreeAs, noPlanAs, type TreeFormat } from '../../planner/explain-format.ts'
@@ -173,6 +173,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   const summary = {
     planningMs: options.summary ? planningMs : undefined,
     planningBuffers,
+    triggers: firedTriggers(instruments),
     executionMs: options.summary ? executionMs : undefined,
     settings: options.settings ? changedSettings(session) : undefined,
   }
@@ -181,6 +182,14 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
     options.format === 'text'
       ? explainText(tree, options, counters, summary)
       : [explainTreeAs(options.format, tree, options, counters, summary)],
+  )
+}
+
+/** Table by table, and by name within each. */
+function firedTriggers({ triggers }: Instruments): TriggerCalls[] {
+  const tables = [...triggers.values()].map(({ table }) => table)
+  return [...triggers.values()].sort(
+    (a, b) => tables.indexOf(a.table) - tables.indexOf(b.table) || (a.name < b.name ? -1 : 1),
   )
 }
 
