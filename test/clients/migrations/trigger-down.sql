@@ -1,0 +1,2 @@
+drop trigger count_edit on notes;
+drop function count_edit();
