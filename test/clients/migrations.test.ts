@@ -92,7 +92,8 @@ test('Knex', async () => {
         .createTable('notes', (table) => {
           table.increments()
           table.string('title').unique()
-          table.jsonb('facts').index('notes_facts', { indexType: 'gin' })
+          table.jsonb('facts')
+          table.index('facts', 'notes_facts', 'gin')
         })
         .alterTable('notes', (table) => {
           table.text('title').notNullable().alter()
