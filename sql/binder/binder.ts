@@ -148,8 +148,8 @@ export const bindTableCondition = (
   construct: string,
 ): Expression => coerceToBoolean(b, bindTableExpression(b, table, node, clause), construct)
 
-/** A trigger's WHEN: OLD is relation 0, NEW relation 1. */
-export function bindTriggerCondition(b: BindContext, table: RelationRow, node: Node): Expression {
+/** A trigger's WHEN: OLD is relation 0, NEW relation 1. `only`: the one row that a rule's event has. */
+export function bindTriggerCondition(b: BindContext, table: RelationRow, node: Node, only?: 'old' | 'new'): Expression {
   const scope = createScope(undefined, 'trigger when')
   for (const alias of ['old', 'new'])
     scope.relations.push({
@@ -161,7 +161,9 @@ export function bindTriggerCondition(b: BindContext, table: RelationRow, node: N
       columns: columnsOf(table),
       lateral: false,
     })
-  scope.items = scope.relations.map((relation, i) => itemOf(i, relation, { rowType: table.rowType }))
+  scope.items = scope.relations
+    .map((relation, i) => itemOf(i, relation, { rowType: table.rowType }))
+    .filter((_, i) => only === undefined || scope.relations[i]!.alias === only)
   return coerceToBoolean(b, bindExpression(b, scope, node), 'WHEN')
 }
 

@@ -8,6 +8,7 @@
  *   text         anything ↔ text         through output and input functions, explicit (to text: on assignment too)
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
+import type { RelationRow } from '../catalog/catalog.ts'
 import type { Display, Expression } from '../plan/expression.ts'
 import { passNode } from '../types/deadline.ts'
 import { OID } from '../types/oids.ts'
@@ -104,6 +105,7 @@ export function canCoerce(
     if (findPathway(b, target, input, context).kind !== 'none') continue
     if (input === OID.record && b.catalog.typeRow(baseType(b, target))?.kind === 'c') continue
     if (target === OID.record && b.catalog.typeRow(baseType(b, input))?.kind === 'c') continue
+    if (parentTable(b, input, target) !== undefined) continue
     if (target === OID.recordArray && b.catalog.typeRow(elementType(b, input))?.kind === 'c') continue
     return false
   }
@@ -206,7 +208,42 @@ export function coerceType(
   if (e.type === OID.record && targetRow?.kind === 'c') return coerceRow(b, e, target, context, display, location)
   if (target === OID.record && b.catalog.typeRow(baseType(b, e.type))?.kind === 'c')
     return { kind: 'relabel', arg: e, display, type: target, typmod: -1 }
-  throw cannotCast(b, e.type, target, location)
+  const parent = parentTable(b, e.type, target)
+  if (parent === undefined) throw cannotCast(b, e.type, target, location)
+  return asParentRow(b, e, parent)
+}
+
+const tableOf = ({ catalog }: BindContext, type: Oid): RelationRow | undefined => {
+  const row = catalog.typeRow(type)
+  return row?.kind === 'c' ? catalog.relation(row.relation) : undefined
+}
+
+/** The table of row type `target`, when that of row type `type` inherits from it. */
+export function parentTable(b: BindContext, type: Oid, target: Oid): RelationRow | undefined {
+  for (const each of tableOf(b, type)?.parents ?? []) {
+    const parent = b.catalog.relation(each)!
+    const found = parent.rowType === target ? parent : parentTable(b, parent.rowType, target)
+    if (found !== undefined) return found
+  }
+  return undefined
+}
+
+function asParentRow(b: BindContext, arg: Expression, parent: RelationRow): Expression {
+  const live = (table: RelationRow) => table.columns.filter((column) => !column.dropped)
+  const own = live(tableOf(b, arg.type)!).map(({ name }) => name)
+  const fields = live(parent).map(
+    ({ name, type, typmod }) => ({ kind: 'field', arg, index: own.indexOf(name), name, type, typmod }) as const,
+  )
+  const typed = { type: parent.rowType, typmod: -1 }
+  const when: Expression = { kind: 'is-null', arg, negated: false, argIsRow: false, type: OID.bool, typmod: -1 }
+  const otherwise: Expression = { kind: 'row', fields, names: fields.map(({ name }) => name), ...typed }
+  return {
+    kind: 'case',
+    arg: undefined,
+    whens: [{ when, then: { kind: 'const', value: null, ...typed } }],
+    otherwise,
+    ...typed,
+  }
 }
 
 const isDomain = (b: BindContext, type: Oid): boolean => type >= 10000 && b.catalog.typeRow(type)?.kind === 'd'

@@ -33,6 +33,7 @@ import {
   commonTypeOf,
   commonTypmod,
   findPathway,
+  parentTable,
   selectCommonType,
   settleUnknown,
 } from './coerce.ts'
@@ -319,7 +320,11 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
       ? bindArray(b, scope, arg.A_ArrayExpr.elements ?? [], target.type, arg.A_ArrayExpr.location)
       : bindExpression(b, scope, arg)
   const location = locationOf(arg) ?? node.location
-  if (inner.type !== OID.unknown && !castable(b, inner, target.type))
+  if (
+    inner.type !== OID.unknown &&
+    !castable(b, inner, target.type) &&
+    parentTable(b, inner.type, target.type) === undefined
+  )
     throw cannotCast(b, inner.type, target.type, node.location)
   return at(b, location, () => coerceTo(b, inner, target.type, target.typmod, 'explicit', 'cast', location))
 }

@@ -25,7 +25,7 @@ import { canCoerce, coerceTo, coerceToBoolean, coerceToCommon, commonTypeOf, set
 import { type BindContext, errorAt, findRelation, placeOf, typeName, wantAccess } from './context.ts'
 import { bindExpression, findCollation } from './expression.ts'
 import { hybridSearch } from './hybrid-search.ts'
-import { bindBinary } from './resolve.ts'
+import { bindBinary, findFunction } from './resolve.ts'
 import { outColumns, rowFields } from './row.ts'
 import { createScope, findCte, type Item, itemOf, type Scope, within } from './scope.ts'
 import { namesOf, resolveTypeName } from './typename.ts'
@@ -179,8 +179,8 @@ function bindSample(b: BindContext, scope: Scope, node: RangeTableSample, binder
     throw errorAt(b, '0A000', 'TABLESAMPLE clause can only be applied to tables and materialized views', at)
   }
   const names = namesOf(node.method)
-  const method = names.at(-1)!
-  if ((method !== 'system' && method !== 'bernoulli') || (names.length > 1 && names[0] !== 'pg_catalog'))
+  const method = SAMPLE_METHODS.find((each) => each === names.at(-1))
+  if (method === undefined || findFunction(b, names.at(-2), method, [OID.internal]).kind !== 'found')
     throw errorAt(b, '42704', `tablesample method ${names.join('.')} does not exist`, node.location)
   const args = node.args ?? []
   if (args.length !== 1)
@@ -193,11 +193,15 @@ function bindSample(b: BindContext, scope: Scope, node: RangeTableSample, binder
     }
     return coerceTo(b, e, type, -1, 'assignment', 'implicit')
   }
-  const percent = number(args[0]!, OID.float4, 'TABLESAMPLE')
+  if (method === 'system_rows' && node.repeatable !== undefined)
+    throw errorAt(b, '0A000', `tablesample method ${method} does not support REPEATABLE`, node.location)
+  const percent = number(args[0]!, method === 'system_rows' ? OID.int8 : OID.float4, 'TABLESAMPLE')
   const seed = node.repeatable && number(node.repeatable, OID.float8, 'REPEATABLE')
   scope.relations[place] = { ...relation, sample: { method, percent, seed } }
   return bound
 }
+
+const SAMPLE_METHODS = ['system', 'bernoulli', 'system_rows'] as const
 
 /** A name that only a later query of the same WITH has. */
 function refuseFutureCte(b: BindContext, scope: Scope, node: RangeVar): void {

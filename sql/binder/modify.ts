@@ -14,7 +14,7 @@ import { domainDefault } from '../catalog/domains.ts'
 import { SYSTEM_COLUMNS } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import { type ColumnInfo, EMPTY_QUERY, type OnConflict, type Query, type Relation, type Target } from '../plan/query.ts'
-import { sameExpression } from '../plan/walk.ts'
+import { sameExpression, some } from '../plan/walk.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { canCoerce, coerceTo, coerceToBoolean } from './coerce.ts'
@@ -155,7 +155,12 @@ function partOf(
     kind: last !== undefined && 'String' in last ? 'field' : 'element',
     name: named === undefined || !('String' in named) ? column.name : (named.String.sval ?? ''),
     location,
-    assign: (whole, value) => writePart(b, scope, column.name, whole, steps, value, location),
+    assign(whole, value) {
+      // Of several assignments to one column, only the last result has to satisfy its domain.
+      const before = whole.kind === 'relabel' && baseType(b, whole.type) === whole.arg.type ? whole.arg : whole
+      const after = writePart(b, scope, column.name, before, steps, value, location)
+      return before === whole ? after : intoOwnType(b, whole.type, after)
+    },
   }
 }
 
@@ -300,6 +305,7 @@ export function bindInsert(b: BindContext, parent: Scope | undefined, node: Inse
     relations: scope.relations,
     from: source.from,
     targets,
+    hasSetReturning: targets.some(({ expression }) => some(expression, (e) => e.kind === 'call' && e.setReturning)),
     modify: {
       relation: 0,
       insertColumns: [...values.keys()].map((column) => column.number),
@@ -650,10 +656,14 @@ function assignedValue(b: BindContext, scope: Scope, node: Node): Expression {
   const { source, colno, ncolumns } = node.MultiAssignRef
   const at = (colno ?? 1) - 1
   if ('RowExpr' in source!) {
-    const fields = source.RowExpr.args ?? []
+    const fields = (source.RowExpr.args ?? []).flatMap((each) =>
+      starOf(each) === undefined
+        ? [() => bindOrDefault(b, scope, each)]
+        : bindWithStars(b, scope, [each]).map((e) => () => e),
+    )
     if (fields.length !== ncolumns)
       throw errorAt(b, '42601', 'number of columns does not match number of values', source.RowExpr.location)
-    return bindOrDefault(b, scope, fields[at]!)
+    return fields[at]!()
   }
   if ('SubLink' in source!) {
     const select = source.SubLink.subselect!

@@ -157,9 +157,9 @@ export function bindProcedureCall(
   const nodes: readonly Node[] = (node.args ?? []).map((arg, i) => given[i]?.arg ?? arg)
   const all = nodes.map((each) => bindExpression(b, scope, each))
   // OUT parameters have places in the call, whose values do not matter.
-  const isOut = outPlaces(b, name, all.length)
-  const args = all.filter((_, i) => names[i] !== undefined || !isOut[i])
-  const kept = names.filter((each, i) => each !== undefined || !isOut[i])
+  const isOut = outPlaces(b, name, names)
+  const args = all.filter((_, i) => !isOut[i])
+  const kept = names.filter((_, i) => !isOut[i])
   const types = args.map((arg) => arg.type)
   const match = findFunction(b, schema, name, types, kept, node.func_variadic === true, node.location)
   if (match.kind !== 'found') {
@@ -178,13 +178,32 @@ export function bindProcedureCall(
     })
   }
   const resolved = functionArguments(b, match.candidate, args, (text, type) => bindText(b, text, type))
-  return { row, args: resolved.args }
+  return {
+    row: withActualTypes(
+      b,
+      row,
+      resolved.args.map((arg) => arg.type),
+    ),
+    args: resolved.args,
+  }
 }
 
-function outPlaces(b: BindContext, name: string, count: number): readonly boolean[] {
-  for (const row of b.catalog.functionsByName(name)) {
-    const modes = row.argModes
-    if (row.kind === 'p' && modes?.length === count && modes.includes('o')) return modes.map((mode) => mode === 'o')
+/** A polymorphic procedure as this call has it. */
+function withActualTypes(b: BindContext, row: FunctionRow, argTypes: readonly Oid[]): FunctionRow {
+  if (!row.argTypes.some(isPolymorphic)) return row
+  return {
+    ...row,
+    argTypes,
+    ...(row.allArgTypes === undefined ? {} : { allArgTypes: parameterTypesOf(b, row, argTypes) }),
+  }
+}
+
+/** Which arguments stand for OUT parameters. `names`: of the arguments, where they have one. */
+function outPlaces(b: BindContext, name: string, names: readonly (string | undefined)[]): readonly boolean[] {
+  for (const { kind, argModes: modes, argNames = [], argDefaults, variadic } of b.catalog.functionsByName(name)) {
+    if (kind !== 'p' || modes?.includes('o') !== true) continue
+    if (names.length < modes.length - argDefaults || (names.length > modes.length && variadic === 0)) continue
+    return names.map((each, i) => modes[each === undefined ? i : argNames.indexOf(each)] === 'o')
   }
   return []
 }

@@ -12,7 +12,7 @@ import { replaceVars } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { BindContext } from './context.ts'
-import { readThrough, relationOf, viewRole, wantInside } from './view-options.ts'
+import { readThrough, relationOf, unfenced, viewRole, wantInside } from './view-options.ts'
 
 /** Why a view's rows cannot be changed, in PostgreSQL's words; undefined: they can. */
 export function notUpdatable(query: Query): string | undefined {
@@ -162,7 +162,7 @@ function throughView(
   view: RelationRow,
   checked: boolean,
 ): Query {
-  const source = target.query
+  const source = unfenced(view, target.query)
   const command = query.command as keyof typeof CANNOT
   const why = notUpdatable(source) ?? noUpdatableColumn(source, command)
   const { verb, gerund, event } = CANNOT[command]
@@ -208,6 +208,11 @@ function throughView(
       ...replaceVars(modify.checks ?? [], moved),
       ...(checked && condition !== undefined && command !== 'delete' ? [{ view: view.name, condition }] : []),
     ],
+  }
+  for (const numbers of [change.insertColumns, change.assignments.map((each) => each.column)]) {
+    const twice = numbers.find((number, i) => numbers.indexOf(number) !== i)
+    if (twice !== undefined)
+      throw sqlError('42601', `multiple assignments to same column "${base.relation.columns[twice - 1]!.name}"`)
   }
   const own = { alias: target.alias, aliased: true }
   return {

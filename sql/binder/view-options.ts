@@ -42,6 +42,10 @@ function fenced(b: BindContext, view: RelationRow | undefined, query: Query): Qu
   return { ...whole, offset: { kind: 'const', value: 0, type: OID.int8, typmod: -1 } }
 }
 
+/** A barrier view's query without the OFFSET 0 that it has where another view reads it. */
+export const unfenced = (view: RelationRow, query: Query): Query =>
+  view.view !== undefined && 'query' in view.view ? { ...query, offset: view.view.query.offset } : query
+
 const FIRST_USER_OID = 16384
 
 /**

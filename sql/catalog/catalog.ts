@@ -467,6 +467,8 @@ export interface IndexRow {
   readonly immediate: boolean
 }
 export interface IndexKey {
+  /** Of the operator class, as 'siglen=32': kept and shown. */
+  readonly options?: readonly string[]
   /** Attribute number, or 0 for an expression. */
   readonly column: number
   readonly expression?: Expression

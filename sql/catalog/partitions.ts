@@ -179,6 +179,13 @@ export function membersOf(catalog: Catalog, table: RelationRow, top = table): re
   return members
 }
 
+/** The partitions of a table on all levels, or the parts of an index. */
+export const partitionsBelow = (catalog: Catalog, whole: RelationRow): RelationRow[] =>
+  catalog
+    .children(whole.oid)
+    .filter((child) => child.bound !== undefined || child.index !== undefined)
+    .flatMap((child) => [child, ...partitionsBelow(catalog, child)])
+
 /** Where a parent's columns stand in one that inherits from it: they have the same names. */
 export function columnsIn(parent: RelationRow, child: RelationRow): number[] {
   const columns = [0]

@@ -6,7 +6,7 @@
 import type { AlterTableCmd, Constraint } from '@pgsql/types'
 import { typeName } from '../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, Inheritance, RelationRow } from '../catalog/catalog.ts'
-import { columnsIn } from '../catalog/partitions.ts'
+import { columnsIn, membersOf } from '../catalog/partitions.ts'
 import { sameExpression } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { withColumn } from './alter-target.ts'
@@ -35,6 +35,13 @@ export async function childrenOf(ddl: Ddl, table: RelationRow): Promise<readonly
   const children = ddl.editor.children(table.oid)
   for (const child of children) requireNotInUse(ddl, child, 'ALTER TABLE')
   return children
+}
+
+/** The table and all below it, each once. */
+export async function lockFamily(ddl: Ddl, { oid }: RelationRow): Promise<ReadonlySet<RelationRow['oid']>> {
+  const family = new Set([oid])
+  for (const each of family) for (const child of await childrenOf(ddl, current(ddl, each))) family.add(child.oid)
+  return family
 }
 
 /** Throws 42P16 for a change that only the parent may make, or that must not be made to the parent alone. */
@@ -94,6 +101,15 @@ const uses = (tree: unknown, column: ColumnRow): boolean => {
   )
 }
 
+/** A table below this one that also has the column from an unrelated parent: the two would no longer agree. */
+export function inheritedFromOutside({ editor }: Ddl, table: RelationRow, column: string): RelationRow | undefined {
+  if (table.partitioning !== undefined) return undefined
+  const family = membersOf(editor, table).map((member) => member.table)
+  const isOutside = (parent: RelationRow['oid']): boolean =>
+    !family.some(({ oid }) => oid === parent) && findColumn(editor.relation(parent)!, column) !== undefined
+  return family.slice(1).find((child) => child.parents!.some(isOutside))
+}
+
 /** A column or constraint with a parent less; undefined: it goes too. */
 export function withoutParent<T extends { readonly inheritance?: Inheritance }>(part: T, stays = false): T | undefined {
   const { inheritance, ...rest } = part
@@ -126,7 +142,8 @@ export async function addConstraintToAll(
   if (node.contype === 'CONSTR_CHECK' && node.is_no_inherit !== true && only && children.length > 0)
     throw sqlError('42P16', 'constraint must be added to child tables too')
   const row = await addConstraint(ddl, table.oid, node, adding)
-  await shareConstraint(ddl, table.oid, row, only)
+  // One that was merged with an inherited one is below already.
+  if (row.inheritance === undefined) await shareConstraint(ddl, table.oid, row, only)
 }
 
 async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: ConstraintRow, only: boolean): Promise<void> {
@@ -152,6 +169,11 @@ async function shareCheck(
   if (known !== undefined) {
     if (known.type !== 'c' || !sameExpression(known.check!, check))
       throw sqlError('42710', `constraint "${row.name}" for relation "${table.name}" already exists`)
+    if (known.noInherit === true || (row.validated && !known.validated))
+      throw sqlError(
+        '42P17',
+        `constraint "${row.name}" conflicts with ${known.noInherit ? 'non-inherited' : 'NOT VALID'} constraint on relation "${table.name}"`,
+      )
     notice(ddl, `merging constraint "${row.name}" with inherited definition`)
     const merged = { ...known, inheritance: withParent(known) }
     replaceConstraint(ddl, table, merged)

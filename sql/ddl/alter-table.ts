@@ -9,7 +9,15 @@ import { TABLE_LOCK_MODES, type TableLockMode } from '../../storage/kv/kv.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { addColumn, alterTypes, dropColumn } from './alter-column.ts'
-import { addConstraintToAll, checkFamily, childrenOf, REACHES_CHILDREN, withoutParent } from './alter-family.ts'
+import {
+  addConstraintToAll,
+  checkFamily,
+  childrenOf,
+  inheritedFromOutside,
+  lockFamily,
+  REACHES_CHILDREN,
+  withoutParent,
+} from './alter-family.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
 import { attachPartition, detachPartition, disinherit, inherit, isConcurrentDetach } from './attach.ts'
 import { bindDefault, makeOwnedSequence, nextvalOf } from './columns.ts'
@@ -39,7 +47,7 @@ import { withRowSecurity } from './policies.ts'
 import { withSwitchedRule } from './rules.ts'
 import { sequenceOptions } from './sequence-options.ts'
 import { changeSequence } from './sequences.ts'
-import { withSwitched } from './triggers.ts'
+import { switchCopies, withSwitched } from './triggers.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
 type Subtype = NonNullable<AlterTableCmd['subtype']>
@@ -216,12 +224,13 @@ async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], on
   const table = current(ddl, oid)
   checkAction(table, 'AT_AlterColumnType')
   for (const command of commands) checkFamily(ddl, table, command, only)
-  await retypeAll(ddl, table, commands)
-}
-
-async function retypeAll(ddl: Ddl, table: RelationRow, commands: readonly AlterTableCmd[]): Promise<void> {
-  await alterTypes(ddl, table, commands)
-  for (const child of await childrenOf(ddl, table)) await retypeAll(ddl, current(ddl, child.oid), commands)
+  const family = await lockFamily(ddl, table)
+  for (const { name } of commands) {
+    const shared = inheritedFromOutside(ddl, table, name!)
+    if (shared !== undefined)
+      throw sqlError('42P16', `cannot alter inherited column "${name}" of relation "${shared.name}"`)
+  }
+  for (const each of family) await alterTypes(ddl, current(ddl, each), commands)
 }
 
 async function runOnAll(
@@ -235,6 +244,7 @@ async function runOnAll(
   const table = current(ddl, oid)
   if (isNamed && table.kind === 'r') checkFamily(ddl, table, command, only)
   await run(ddl, oid, command, node)
+  if (!only) await switchCopies(ddl, table, command)
   if (only || !REACHES_CHILDREN.has(command.subtype!)) return
   for (const child of await childrenOf(ddl, table)) await runOnAll(ddl, child.oid, command, node, false)
 }
@@ -465,7 +475,7 @@ function withIdentity(ddl: Ddl, table: RelationRow, type: string | undefined, na
   const row = ddl.editor.relationByName(table.namespace, name!)
   if (row === undefined) throw sqlError('42704', `index "${name}" for table "${table.name}" does not exist`)
   const { index } = row
-  const refuse = (why: string) => sqlError('42809', `cannot use ${why} as replica identity`)
+  const refuse = (why: string) => sqlError(index?.unique ? '0A000' : '42809', `cannot use ${why} as replica identity`)
   if (index?.table !== table.oid) throw sqlError('42809', `"${name}" is not an index for table "${table.name}"`)
   if (!index.unique) throw refuse(`non-unique index "${name}"`)
   if (!index.immediate) throw refuse(`non-immediate index "${name}"`)

@@ -8,6 +8,7 @@ import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import { relationSpan, rowSpan } from '../access/keys.ts'
 import { layoutOf, rowReader } from '../access/row.ts'
 import type { ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
+import { membersOf } from '../catalog/partitions.ts'
 import { BATCH_ROWS, type Pause, SLICE_OVER } from '../executor/operator.ts'
 import { sliceOver } from '../session/scheduler.ts'
 import { createByteWriter } from '../types/bytes.ts'
@@ -58,16 +59,11 @@ interface Sample {
  * place is chosen by how many are passed over (Li's algorithm L), so that few of them are ever looked at.
  */
 function* readSample(
-  { session, editor }: Ddl,
+  ddl: Ddl,
   table: RelationRow,
   columns: readonly ColumnRow[],
   size: number,
 ): Generator<Pause, Sample, undefined> {
-  const read = rowReader(
-    layoutOf(table, editor),
-    columns.map((column) => column.number),
-    table.oid,
-  )
   const kept: { at: number; row: readonly Value[] }[] = []
   let count = 0
   let next = 0
@@ -76,29 +72,44 @@ function* readSample(
     weight *= Math.exp(Math.log(1 - Math.random()) / size)
     next += 1 + Math.floor(Math.log(1 - Math.random()) / Math.log1p(-weight))
   }
-  const scanner = session.transaction.ensure().scan(rowSpan(editor.databaseOid, table))
-  try {
-    for (let page = scanner.next(BATCH_ROWS); page !== undefined; page = scanner.next(BATCH_ROWS)) {
-      const { buffer } = page
-      const end = count + page.count
-      for (let o = 0; next < end; count++) {
-        const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
-        if (count === next) {
-          const row = { at: count, row: read(buffer, at) }
-          if (kept.length < size) kept.push(row)
-          else kept[Math.floor(Math.random() * size)] = row
-          if (kept.length < size) next++
-          else passOver()
-        }
-        o = at + buffer.readUInt32LE(o + 4)
+  for (const { page, read } of pagesOf(ddl, table, columns)) {
+    const { buffer } = page
+    const end = count + page.count
+    for (let o = 0; next < end; count++) {
+      const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
+      if (count === next) {
+        const row = { at: count, row: read(buffer, at) }
+        if (kept.length < size) kept.push(row)
+        else kept[Math.floor(Math.random() * size)] = row
+        if (kept.length < size) next++
+        else passOver()
       }
-      count = end
-      if (sliceOver()) yield SLICE_OVER
+      o = at + buffer.readUInt32LE(o + 4)
     }
-  } finally {
-    scanner.close()
+    count = end
+    if (sliceOver()) yield SLICE_OVER
   }
+
   return { sample: kept.sort((a, b) => a.at - b.at).map(({ row }) => row), count }
+}
+
+/** The table's pages, or those of its partitions, each with what reads these columns of its rows. */
+function* pagesOf({ session, editor }: Ddl, table: RelationRow, columns: readonly ColumnRow[]) {
+  const members = membersOf(editor, table)
+  for (const member of table.partitioning === undefined ? members.slice(0, 1) : members) {
+    const read = rowReader(
+      layoutOf(member.table, editor),
+      columns.map(({ number }) => member.columns[number]!),
+      member.table.oid,
+    )
+    const scanner = session.transaction.ensure().scan(rowSpan(editor.databaseOid, member.table))
+    try {
+      for (let page = scanner.next(BATCH_ROWS); page !== undefined; page = scanner.next(BATCH_ROWS))
+        yield { page, read }
+    } finally {
+      scanner.close()
+    }
+  }
 }
 
 const scratch = createByteWriter(1024)

@@ -8,7 +8,7 @@ import { bindTableCondition, canCoerce, errorAt, findBinaryOperator, namesOf, ty
 import type { ColumnRow, ConstraintRow, ForeignKeyAction, RelationRow } from '../catalog/catalog.ts'
 import { columnAllows, securable } from '../catalog/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
-import { some } from '../plan/walk.ts'
+import { sameExpression, some } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { type Adding, append, constraintNamed, requireFree } from './constraint-rows.ts'
 import {
@@ -17,6 +17,7 @@ import {
   type Ddl,
   lockName,
   lookUpRelation,
+  notice,
   openRelation,
   requireRight,
   roleOf,
@@ -26,6 +27,7 @@ import {
 import { addExclusion } from './exclusion.ts'
 import { addReferencedParts } from './foreign-parts.ts'
 import { findColumn, includeColumns, keyOfColumn, putIndex } from './index-make.ts'
+import { replaceConstraint } from './inherit.ts'
 import { chooseConstraintName, chooseRelationName, nameAddition } from './names.ts'
 import { optionList } from './options.ts'
 import { fillIndex, rewriteTable } from './storage.ts'
@@ -60,6 +62,9 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   const table = current(ddl, tableOid)
   const check = bindTableCondition(binder(ddl), table, node.raw_expr!, 'check', 'CHECK')
   const named = node.conname !== undefined && node.conname !== ''
+  const known = named ? constraintNamed(table, node.conname!) : undefined
+  if (known?.inheritance?.local === false && sameExpression(known.check, check))
+    return mergeCheck(ddl, table, known, node)
   if (named && adding.fresh && constraintNamed(table, node.conname!)?.type === 'c')
     throw sqlError('42710', `check constraint "${node.conname}" already exists`)
   if (named) requireFree(table, node.conname!)
@@ -78,6 +83,18 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   if (!adding.fresh && row.validated) await validateCheck(ddl, table, row)
   append(ddl, tableOid, row)
   return row
+}
+
+/** The table defines a check that it has inherited. */
+export function mergeCheck(ddl: Ddl, table: RelationRow, known: ConstraintRow, node: Constraint): ConstraintRow {
+  const conflict = (what: string) =>
+    sqlError('42P17', `constraint "${known.name}" conflicts with ${what} constraint on relation "${table.name}"`)
+  if (node.is_no_inherit === true) throw conflict('inherited')
+  if (!known.validated && node.skip_validation !== true) throw conflict('NOT VALID')
+  notice(ddl, `merging constraint "${known.name}" with inherited definition`)
+  const merged = { ...known, inheritance: { ...known.inheritance!, local: table.bound === undefined } }
+  replaceConstraint(ddl, table, merged)
+  return merged
 }
 
 export const checkName = (ddl: Ddl, table: RelationRow, check: Expression): string =>

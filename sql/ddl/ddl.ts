@@ -12,6 +12,7 @@ import { registerEventTriggers } from './event-triggers.ts'
 import { registerExtensions } from './extensions.ts'
 import { registerGrants } from './grants.ts'
 import { registerIndexes } from './index-statements.ts'
+import { registerLockTable } from './lock-table.ts'
 import { registerMaintenance } from './maintenance.ts'
 import { registerMaterialized } from './materialized.ts'
 import { registerOperators } from './operators.ts'
@@ -42,6 +43,7 @@ export function registerDdl(): void {
   registerTableAs()
   registerMaterialized()
   registerMaintenance()
+  registerLockTable()
   registerAlterTable()
   registerOwners()
   registerOwned()

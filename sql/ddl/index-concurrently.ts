@@ -101,8 +101,9 @@ const nameFor = (ddl: Ddl, index: RelationRow, label: string): string =>
 function putTwin(ddl: Ddl, tableOid: Oid, indexOid: Oid): Oid {
   const { editor } = ddl
   const [table, index] = [current(ddl, tableOid), current(ddl, indexOid)]
+  const { parents: _, ...own } = index
   const twin = update(ddl, {
-    ...index,
+    ...own,
     oid: editor.nextOid(),
     name: nameFor(ddl, index, 'ccnew'),
     storageId: editor.nextStorageId(),

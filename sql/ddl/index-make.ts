@@ -24,6 +24,7 @@ import { notSupported, sqlError } from '../types/error.ts'
 import { binder, current, type Ddl, schemaNamed, update } from './context.ts'
 import { checkVectorKeys, isVectorMethod } from './index-vector.ts'
 import { indexColumnNames } from './names.ts'
+import { classOptions } from './options.ts'
 import { isImmutable } from './volatility.ts'
 
 /** What no order of rows comes from cannot be clustered by. Throws 0A000. */
@@ -142,8 +143,6 @@ export function keyOfElement(ddl: Ddl, table: RelationRow, element: IndexElem, m
       hint: 'Use the COLLATE clause to set the collation explicitly.',
     })
   requireByteEquality(ddl, collation)
-  if (element.opclassopts !== undefined && element.opclassopts.length > 0)
-    throw sqlError('22023', `operator class options are not supported by access method "${method}"`)
   const descending = element.ordering === 'SORTBY_DESC'
   if (method !== 'btree' && element.ordering !== undefined && element.ordering !== 'SORTBY_DEFAULT')
     throw sqlError('0A000', `access method "${method}" does not support ASC/DESC options`)
@@ -151,7 +150,9 @@ export function keyOfElement(ddl: Ddl, table: RelationRow, element: IndexElem, m
     throw sqlError('0A000', `access method "${method}" does not support NULLS FIRST/LAST options`)
   const nullsFirst =
     element.nulls_ordering === 'SORTBY_NULLS_FIRST' || (element.nulls_ordering !== 'SORTBY_NULLS_LAST' && descending)
-  return { ...key, collation, opclass: opclassOf(ddl, key.type, element.opclass, method), descending, nullsFirst }
+  const opclass = opclassOf(ddl, key.type, element.opclass, method)
+  const options = classOptions(ddl, opclass, element.opclassopts)
+  return { ...key, collation, opclass, descending, nullsFirst, ...(options === undefined ? {} : { options }) }
 }
 
 /** (k COLLATE "C") is the column k with a collation of the index's own. */

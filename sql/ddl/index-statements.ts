@@ -4,6 +4,7 @@ import type { IndexStmt, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { isIndexMethod } from '../catalog/index-methods.ts'
+import { partitionsBelow } from '../catalog/partitions.ts'
 import { preventInBlock } from '../session/control.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import {
@@ -55,13 +56,8 @@ export function registerIndexes(): void {
           : await openRelation(ddl, node.relation!, 'access-exclusive', requireIndexOwner)
         if (index === undefined) throw sqlError('42P01', `relation "${shownName(node.relation!)}" does not exist`)
         if (concurrently) requireIndexOwner(ddl, index)
-        if (concurrently) {
-          await reindexBeside(ddl, index.index!.table, [index.oid])
-          return 'REINDEX'
-        }
-        await inTurn(ddl, index.index!.table)
-        await lockRelation(ddl, index.index!.table, 'share')
-        await refillIndex(ddl, current(ddl, index.oid))
+        for (const each of [index, ...partitionsBelow(ddl.editor, index)])
+          await reindexOne(beginDdl(ddl.session, ddl.call, ddl.statement), each, concurrently)
         return 'REINDEX'
       }
       case 'REINDEX_OBJECT_TABLE': {
@@ -75,7 +71,8 @@ export function registerIndexes(): void {
             ddl,
             `table "${table.name}" has no indexes ${concurrently ? 'that can be reindexed concurrently' : 'to reindex'}`,
           )
-        await reindexTable(ddl, table, concurrently)
+        for (const each of [table, ...partitionsBelow(ddl.editor, table)])
+          await reindexTable(beginDdl(ddl.session, ddl.call, ddl.statement), each, concurrently)
         return 'REINDEX'
       }
       case 'REINDEX_OBJECT_SCHEMA': {
@@ -139,6 +136,15 @@ function mayHaveIndex(ddl: Ddl, row: RelationRow): void {
     })
   }
   requireRelationOwner(ddl, row)
+}
+
+async function reindexOne(ddl: Ddl, { oid, index }: RelationRow, concurrently: boolean): Promise<void> {
+  if (concurrently) return reindexBeside(ddl, index!.table, [oid])
+  await inTurn(ddl, index!.table)
+  await lockRelation(ddl, index!.table, 'share')
+  await lockRelation(ddl, oid, 'access-exclusive')
+  const now = ddl.editor.relation(oid)
+  if (now !== undefined) await refillIndex(ddl, now)
 }
 
 /** A table that somebody drops while it waits for its turn is passed over. */

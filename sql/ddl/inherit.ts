@@ -107,7 +107,7 @@ export function inheritedDrafts(
       notice(ddl, `merging multiple inherited definitions of column "${column.name}"`)
       requireSame(ddl, `inherited column "${column.name}"`, known.row, column)
       if (known.row.generated !== column.generated)
-        throw sqlError('42611', `inherited column "${column.name}" has a generation conflict`)
+        throw sqlError('42804', `inherited column "${column.name}" has a generation conflict`)
       if (bound !== undefined && known.bound !== undefined && !sameExpression(bound, known.bound))
         conflicting.add(column.name)
       drafts[at] = {
@@ -162,10 +162,10 @@ export function mergedDraft(ddl: Ddl, inherited: ColumnDraft, own: ColumnDraft, 
     throw sqlError('42611', `child column "${name}" specifies generation expression`, {
       hint: 'Omit the generation expression in the definition of the child table column to inherit the generation expression from the parent table.',
     })
-  const hasDefault = own.default !== undefined || own.serial || own.identity !== undefined
+  const hasDefault = own.bound !== undefined || own.default !== undefined || own.serial || own.identity !== undefined
   return {
     ...own,
-    bound: hasDefault ? undefined : inherited.bound,
+    bound: hasDefault ? own.bound : inherited.bound,
     row: {
       ...inherited.row,
       notNull: inherited.row.notNull || own.row.notNull,
@@ -197,6 +197,7 @@ export function inheritChecks(ddl: Ddl, child: RelationRow, parents: readonly Re
         ...constraint,
         oid: ddl.editor.nextOid(),
         columns: constraint.columns.map((number) => columns[number]!),
+        validated: true,
         check,
         inheritance: { count: 1, local: false },
       })

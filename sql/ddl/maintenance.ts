@@ -1,38 +1,35 @@
 /**
- * VACUUM, ANALYZE, CLUSTER, CHECKPOINT, LOCK TABLE. VACUUM runs a round of garbage collection; the store cleans up after
- * itself anyway. CLUSTER by the primary key is what tables always are.
+ * VACUUM, ANALYZE, CLUSTER, CHECKPOINT. VACUUM runs a round of garbage collection; the store cleans up after
+ * itself anyway. CLUSTER marks its index and rebuilds the indexes: rows stay in the order of the primary key.
  */
 
 import type { Node, VacuumStmt } from '@pgsql/types'
 import type { Key, Oid } from '../../storage/keys/brand.ts'
 import { databaseSpan } from '../../storage/keys/map.ts'
-import { type Kv, TABLE_LOCK_MODES } from '../../storage/kv/kv.ts'
+import type { Kv } from '../../storage/kv/kv.ts'
 import { entryPrefix, relationSpan } from '../access/keys.ts'
 import { isVectorIndex } from '../access/vector-spec.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
-import { namespaceNamed } from '../catalog/names.ts'
+import { columnsIn, partitionsBelow } from '../catalog/partitions.ts'
 import { ownedBy } from '../catalog/privileges.ts'
 import type { Backend } from '../session/backend.ts'
 import { clockMicros } from '../session/call-context.ts'
-import { preventInBlock, requireBlock } from '../session/control.ts'
+import { preventInBlock } from '../session/control.ts'
 import { type Progress, reporting } from '../session/progress.ts'
 import { define } from '../session/utility.ts'
-import { notSupported, sqlError } from '../types/error.ts'
+import { sqlError } from '../types/error.ts'
 import { analyzeTable } from './analyze.ts'
 import {
   beginDdl,
   type Ddl,
   defineDdl,
-  hasRight,
-  KIND_WORDS,
   lockRelation,
   lookUpRelation,
   noRelation,
   openRelation,
   requireOpen,
   requireOwner,
-  requireRight,
   roleOf,
   tryLockRelation,
   update,
@@ -91,16 +88,16 @@ export function registerMaintenance(): void {
     })
     requireNotInUse(ddl, table, 'CLUSTER')
     if (node.indexname === undefined || node.indexname === '') {
-      if (!table.indexes.some((each) => ddl.editor.relation(each)?.index?.clustered === true))
-        throw table.indexes.some((each) => each === table.clusterOn)
-          ? notSupported('CLUSTER on an index other than the primary key')
-          : sqlError('42704', `there is no previously clustered index for table "${table.name}"`)
+      if (
+        !table.indexes.some((each) => each === table.clusterOn || ddl.editor.relation(each)?.index?.clustered === true)
+      )
+        throw sqlError('42704', `there is no previously clustered index for table "${table.name}"`)
     } else {
       const index = ddl.editor.relationByName(table.namespace, node.indexname)
       if (index?.index === undefined || index.index.table !== table.oid)
         throw sqlError('42704', `index "${node.indexname}" for table "${table.name}" does not exist`)
       checkClusterable(index)
-      if (!index.index.clustered) throw notSupported('CLUSTER on an index other than the primary key')
+
       update(ddl, { ...table, clusterOn: index.oid })
     }
     for (const each of table.indexes) await refillIndex(ddl, ddl.editor.relation(each)!)
@@ -113,44 +110,6 @@ export function registerMaintenance(): void {
     // Every commit is durable when it is acknowledged: there is nothing to write.
     return 'CHECKPOINT'
   })
-
-  define('LockStmt', async (session, node, call, statement) => {
-    requireBlock(session, call, 'LOCK TABLE')
-    // LOCKMODE counts from 1 (AccessShareLock) to 8 (AccessExclusiveLock).
-    const mode = TABLE_LOCK_MODES[(node.mode ?? 8) - 1]!
-    const names = (node.relations ?? []).flatMap((each) => ('RangeVar' in each ? [each.RangeVar] : []))
-    for (let at = 0; at < names.length; ) {
-      const name = names[at]!
-      const ddl = { session, statement, call, editor: session.catalog } as unknown as Ddl
-      const table = findToLock(session, name.schemaname, name.relname!)
-      if (table === undefined) throw noRelation(name)
-      if (!['r', 'v', 'p'].includes(table.kind))
-        throw sqlError('42809', `cannot lock relation "${table.name}"`, {
-          detail: `This operation is not supported for ${table.kind === 'i' ? 'indexes' : `${KIND_WORDS[table.kind]}s`}.`,
-        })
-      const letters = mode === 'access-share' ? 'r' : mode === 'row-share' || mode === 'row-exclusive' ? 'wdDa' : 'wdD'
-      if (![...letters].some((letter) => hasRight(ddl, 'relation', table.oid, letter)))
-        requireRight(ddl, 'relation', table.oid, letters[0]!)
-      // 'skip' answers false where 'nowait' would throw the words for a row.
-      const granted = session.transaction
-        .ensure()
-        .lockTarget(`relation ${table.oid}`, mode, node.nowait === true ? 'skip' : 'wait')
-      if (granted === false) throw sqlError('55P03', `could not obtain lock on relation "${table.name}"`)
-      if (granted instanceof Promise) await session.waits.interruptible(granted, 'Lock')
-      // Another table may have the name since.
-      if (findToLock(session, name.schemaname, name.relname!)?.oid === table.oid) at++
-    }
-    return 'LOCK TABLE'
-  })
-}
-
-function findToLock(session: Backend, schema: string | undefined, name: string): RelationRow | undefined {
-  const path = schema === undefined || schema === '' ? session.searchPath : [namespaceNamed(session, schema)]
-  for (const namespace of path) {
-    const found = namespace === undefined ? undefined : session.catalog.relationByName(namespace, name)
-    if (found !== undefined) return found
-  }
-  return undefined
 }
 
 const VACUUM_OPTIONS = new Set([
@@ -251,7 +210,25 @@ async function tablesOf(ddl: Ddl, node: VacuumStmt, command: string, skipLocked:
       if (column === undefined) throw sqlError('42703', `column "${name}" of relation "${row.name}" does not exist`)
       return column.number
     })
+    const twice = columns.find((number, i) => columns.indexOf(number) !== i)
+    if (twice !== undefined)
+      throw sqlError(
+        '42701',
+        `column "${row.columns[twice - 1]!.name}" of relation "${row.name}" appears more than once`,
+      )
     out.push({ table: row, columns: columns.length === 0 ? undefined : columns })
+    for (const below of partitionsBelow(ddl.editor, row)) {
+      if (!mine(below)) {
+        refused(below)
+        continue
+      }
+      const table = (await lock(below)) ? ddl.editor.relation(below.oid) : undefined
+      if (table !== undefined)
+        out.push({
+          table,
+          columns: columns.length === 0 ? undefined : columns.map((number) => columnsIn(row, table)[number]!),
+        })
+    }
   }
   return out
 }

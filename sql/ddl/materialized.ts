@@ -44,7 +44,7 @@ export async function createMaterialized(ddl: Ddl, node: CreateTableAsStmt): Pro
     throw sqlError('0A000', 'materialized views must not use data-modifying statements in WITH')
   if ([...b.relationsUsed].some((each) => ddl.editor.relation(each)?.session !== undefined))
     throw sqlError('0A000', 'materialized views must not use temporary tables or views')
-  if (b.parameters.length > 0) throw sqlError('0A000', 'materialized views may not be defined using bound parameters')
+  if (hasParameter(query)) throw sqlError('0A000', 'materialized views may not be defined using bound parameters')
   const names = namesOf(into.colNames)
   const infos = outputColumns(query)
   const base = await newRelation(ddl, name, node.if_not_exists === true)
@@ -159,3 +159,8 @@ async function fill(ddl: Ddl, b: BindContext, table: RelationRow, query: Query):
   const tag = await session.runner.runQuery(ddl.statement, prepared, [], ddl.call.sink, false)
   return Number(tag.slice(tag.lastIndexOf(' ') + 1))
 }
+
+const hasParameter = (tree: unknown): boolean =>
+  typeof tree === 'object' &&
+  tree !== null &&
+  (('kind' in tree && tree.kind === 'param') || Object.values(tree).some(hasParameter))

@@ -1,11 +1,25 @@
 /** Storage parameters: WITH (fillfactor = 70, …). Checked by name and range, kept as 'name=value', used where they mean something here. */
 import type { Node } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
 import type { IndexMethod } from '../catalog/index-methods.ts'
 import { sqlError } from '../types/error.ts'
 import { roundHalfEven } from '../types/number/int.ts'
 import type { Ddl } from './context.ts'
 
-type Kind = 'table' | 'column' | 'index' | 'view' | 'gin' | 'gist' | 'spgist' | 'brin' | 'hnsw' | 'ivfflat'
+type Kind =
+  | 'signature'
+  | 'bloom'
+  | 'minmax-multi'
+  | 'table'
+  | 'column'
+  | 'index'
+  | 'view'
+  | 'gin'
+  | 'gist'
+  | 'spgist'
+  | 'brin'
+  | 'hnsw'
+  | 'ivfflat'
 interface Parameter {
   readonly type: 'int' | 'real' | 'bool' | 'enum'
   readonly min?: number
@@ -54,6 +68,9 @@ const PARAMETERS: Readonly<Record<Kind, Readonly<Record<string, Parameter>>>> = 
   gin: { fastupdate: BOOL, gin_pending_list_limit: int(64, 2147483647) },
   gist: { fillfactor: int(10, 100), buffering: { type: 'enum', values: ['on', 'off', 'auto'] } },
   spgist: { fillfactor: int(10, 100) },
+  signature: { siglen: int(1, 2024) },
+  bloom: { n_distinct_per_range: real(-1, 2147483647), false_positive_rate: real(0.0001, 0.25) },
+  'minmax-multi': { values_per_range: int(8, 256) },
   brin: { pages_per_range: int(1, 131072), autosummarize: BOOL },
   hnsw: { m: int(2, 100), ef_construction: int(4, 1000), quantization: QUANTIZATION },
   ivfflat: { lists: int(1, 32768), quantization: QUANTIZATION },
@@ -111,7 +128,8 @@ function check(name: string, text: string, parameter: Parameter): void {
     )
   }
   if (n < parameter.min! || n > parameter.max!) {
-    const shown = (x: number): string => (parameter.type === 'real' ? `${wholeDigits(x)}.000000` : String(x))
+    const shown = (x: number): string =>
+      parameter.type === 'real' ? (Number.isInteger(x) ? `${wholeDigits(x)}.000000` : x.toFixed(6)) : String(x)
     throw sqlError('22023', `value ${text} out of bounds for option "${name}"`, {
       detail: `Valid values are between "${shown(parameter.min!)}" and "${shown(parameter.max!)}".`,
     })
@@ -124,7 +142,7 @@ export function optionList(_ddl: Ddl, nodes: readonly Node[] | undefined, kind: 
   for (const node of nodes ?? []) {
     if (!('DefElem' in node)) continue
     const { defnamespace, defname, arg } = node.DefElem
-    const name = defname!.toLowerCase()
+    const name = defname!
     const text = textOf(arg)
     if (defnamespace !== undefined && defnamespace !== '') {
       if (defnamespace !== 'toast') throw sqlError('22023', `unrecognized parameter namespace "${defnamespace}"`)
@@ -145,6 +163,22 @@ export function optionList(_ddl: Ddl, nodes: readonly Node[] | undefined, kind: 
     out.push(`${name}=${parameter === QUANTIZATION ? text.toLowerCase() : text}`)
   }
   return out.length === 0 ? undefined : out
+}
+
+/** By `method class`. */
+const CLASS_KINDS: readonly (readonly [RegExp, Kind])[] = [
+  [/^gist (tsvector|gist_(trgm|hstore|_?ltree|_intbig))_ops$/, 'signature'],
+  [/^brin .*_bloom_ops$/, 'bloom'],
+  [/^brin .*_minmax_multi_ops$/, 'minmax-multi'],
+]
+
+/** The options of an index column's operator class. */
+export function classOptions(ddl: Ddl, opclass: Oid, nodes: readonly Node[] | undefined): string[] | undefined {
+  if (nodes === undefined || nodes.length === 0) return undefined
+  const { method, name } = ddl.editor.opclass(opclass)!
+  const kind = CLASS_KINDS.find(([names]) => names.test(`${method} ${name}`))?.[1]
+  if (kind === undefined) throw sqlError('22023', `operator class ${name} has no options`)
+  return optionList(ddl, nodes, kind)
 }
 
 /** After ALTER … SET (…) or RESET (…). */

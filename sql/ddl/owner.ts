@@ -4,7 +4,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { typeName } from '../binder/binder.ts'
 import type { FunctionRow, NamespaceRow, RelationRow } from '../catalog/catalog.ts'
 import { notSupported, sqlError } from '../types/error.ts'
-import { childrenOf } from './alter-family.ts'
+import { inheritedFromOutside, lockFamily } from './alter-family.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
 import { moveCollation, ownCollation, renameCollation } from './collations.ts'
 import { constraintNamed } from './constraint-rows.ts'
@@ -571,10 +571,10 @@ async function renameRelation(ddl: Ddl, row: RelationRow, name: string): Promise
 
 /** In the table and in those that inherit from it. */
 async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: string): Promise<void> {
-  // By another parent it has come here already.
-  if (!row.columns.some((each) => !each.dropped && each.name === from) && row.parents !== undefined) return
-  renameColumn(ddl, row, from, to)
-  for (const child of await childrenOf(ddl, row)) await renameColumns(ddl, current(ddl, child.oid), from, to)
+  const family = await lockFamily(ddl, row)
+  if (inheritedFromOutside(ddl, row, from) !== undefined)
+    throw sqlError('42P16', `cannot rename inherited column "${from}"`)
+  for (const each of family) renameColumn(ddl, current(ddl, each), from, to)
 }
 
 function renameColumn(ddl: Ddl, row: RelationRow, from: string, to: string): void {

@@ -106,7 +106,7 @@ export function isShare(
     own.method === other.method &&
     own.unique === other.unique &&
     own.nullsNotDistinct === other.nullsNotDistinct &&
-    own.primary === other.primary &&
+    (own.primary || !other.primary) &&
     own.keys.length === other.keys.length &&
     own.include.length === other.include.length &&
     own.include.every((number, i) => number === columns[other.include[i]!]) &&
@@ -203,17 +203,18 @@ export async function copyForeignKey(
 }
 
 /** Row triggers fire in the partition that a row lies in. */
-export function copyTriggers(ddl: Ddl, parent: RelationRow, tableOid: Oid, only?: Oid): void {
+export function copyTriggers(ddl: Ddl, parent: RelationRow, tableOid: Oid, only?: Oid, replaces = false): void {
   const table = current(ddl, tableOid)
   const columns = columnsIn(parent, table)
   const copies = (parent.triggers ?? [])
     .filter((trigger) => trigger.level === 'row' && (only === undefined || trigger.oid === only))
     .map((trigger): TriggerRow => {
-      if (table.triggers?.some((each) => each.name === trigger.name && each.parent === undefined) === true)
+      const known = table.triggers?.find((each) => each.name === trigger.name)
+      if (known !== undefined && (replaces ? known.constraint !== undefined : known.parent === undefined))
         throw sqlError('42710', `trigger "${trigger.name}" for relation "${table.name}" already exists`)
       return {
         ...trigger,
-        oid: ddl.editor.nextOid(),
+        oid: known?.oid ?? ddl.editor.nextOid(),
         parent: trigger.oid,
         columns: trigger.columns.map((number) => columns[number]!),
         ...(trigger.when === undefined ? {} : { when: inChild(trigger.when, columns) }),
@@ -223,7 +224,8 @@ export function copyTriggers(ddl: Ddl, parent: RelationRow, tableOid: Oid, only?
       }
     })
   if (copies.length === 0) return
-  const now = update(ddl, { ...table, triggers: [...(table.triggers ?? []), ...copies] })
+  const others = (table.triggers ?? []).filter((each) => !copies.some(({ name }) => name === each.name))
+  const now = update(ddl, { ...table, triggers: [...others, ...copies] })
   for (const child of ddl.editor.children(tableOid))
-    for (const copy of copies) copyTriggers(ddl, now, child.oid, copy.oid)
+    for (const copy of copies) copyTriggers(ddl, now, child.oid, copy.oid, replaces)
 }

@@ -8,6 +8,7 @@ import { NAMED_KINDS } from '../catalog/named-objects.ts'
 import { memberships } from '../catalog/privileges.ts'
 import { listText } from '../session/control.ts'
 import { isMd5Verifier, makeMd5Verifier, makeScramVerifier, parseScramVerifier } from '../session/scram-verifier.ts'
+import { settingDefinition } from '../session/settings.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { type Ddl, defineDdl, describe, lockName, notice, requireRole, roleFrom, roleOf, warning } from './context.ts'
@@ -263,7 +264,7 @@ export function changeSettings(ddl: Ddl, before: readonly string[], node: Variab
   const mark = ddl.session.settings.mark()
   ddl.session.settings.set(name, value, true, ddl.session.isSuperuser)
   ddl.session.settings.undoTo(mark)
-  return [...others, `${node.name}=${value}`]
+  return [...others, `${settingDefinition(name)?.name ?? node.name}=${value}`]
 }
 function requireAdmin(ddl: Ddl, role: RoleRow): void {
   const self = me(ddl)

@@ -50,6 +50,7 @@ import {
   defineDdl,
   qualifiedName,
   requireOwner,
+  requireRight,
   roleOf,
   stringNode,
 } from './context.ts'
@@ -104,6 +105,8 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   const namespace = creationNamespace(ddl, schema)
   if (namespace.oid === session.tempNamespace) await prepareTemporary(ddl)
   const parameters = parametersOf(ddl, node, isProcedure, language)
+  for (const type of [...(parameters.allArgTypes ?? parameters.argTypes), parameters.returnType])
+    requireRight(ddl, 'type', type, 'U')
   const fields: Fields = {}
   optionsOf(ddl, fields, options, isProcedure)
   const native = isNative(language) ? nativeBody(ddl, language, name, asItems(options)) : undefined
@@ -251,7 +254,7 @@ export function declaredParameters(
       (other) =>
         name !== '' &&
         other.name === name &&
-        ('ibv'.includes(other.mode) || mode === 't') === ('ibv'.includes(mode) || mode === 't'),
+        ('ibv'.includes(other.mode) === isInput || (language === 'plpgsql' && mode === 't')),
     )
     if (clash) throw sqlError('42P13', `parameter name "${name}" used more than once`)
     if (isInput && variadic !== 0) throw sqlError('42P13', 'VARIADIC parameter must be the last input parameter')
@@ -341,6 +344,8 @@ function optionsOf(ddl: Ddl, fields: Fields, options: readonly DefElem[], isProc
         break
       case 'leakproof':
         fields.leakproof = isTrue(arg)
+        if (fields.leakproof && !ddl.session.isSuperuser)
+          throw sqlError('42501', 'only superuser can define a leakproof function')
         break
       case 'parallel': {
         const value = stringNode(arg)!

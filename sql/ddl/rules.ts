@@ -29,6 +29,8 @@ const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_DELETE: 'delete',
 }
 
+const ONLY_ROW = { insert: 'new', update: undefined, delete: 'old' } as const
+
 export function registerRules(): void {
   defineDdl('RuleStmt', 'CREATE RULE', async (ddl, node) => {
     await createRule(ddl, node)
@@ -50,7 +52,7 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const when =
     node.whereClause === undefined
       ? undefined
-      : (await bindLocked(ddl, (b) => bindTriggerCondition(b, table, node.whereClause!)))[0]
+      : (await bindLocked(ddl, (b) => bindTriggerCondition(b, table, node.whereClause!, ONLY_ROW[event])))[0]
   const rule: RuleRow = {
     oid: existing?.oid ?? ddl.editor.nextOid(),
     name,

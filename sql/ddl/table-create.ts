@@ -7,12 +7,12 @@ import { errorAt } from '../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../catalog/catalog.ts'
 import { refuseRestricted } from '../catalog/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
-import { rewrite } from '../plan/walk.ts'
+import { rewrite, sameExpression } from '../plan/walk.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { type ColumnDraft, checkColumnType, draftColumn, finishColumn } from './columns.ts'
 import { setComment } from './comment.ts'
-import { append } from './constraint-rows.ts'
-import { addConstraint } from './constraints.ts'
+import { append, constraintNamed } from './constraint-rows.ts'
+import { addConstraint, mergeCheck } from './constraints.ts'
 import {
   binder,
   CLASS,
@@ -257,7 +257,9 @@ async function like(
   const options = clause.options ?? 0
   const numbers = new Map<number, number>()
   let next = drafts.length + 1
-  for (const column of from.columns) if (!column.dropped) numbers.set(column.number, next++)
+  for (const column of from.columns)
+    if (!column.dropped)
+      numbers.set(column.number, drafts.find(({ row }) => row.name === column.name)?.row.number ?? next++)
   for (const column of from.columns) {
     if (column.dropped) continue
     const number = numbers.get(column.number)!
@@ -338,14 +340,19 @@ const renumber = (e: Expression, numbers: ReadonlyMap<number, number>): Expressi
 function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Liked): void {
   for (const constraint of from.constraints) {
     if (constraint.type !== 'c') continue
+    const { inheritance: _, ...own } = constraint
     const row: ConstraintRow = {
-      ...constraint,
+      ...own,
       oid: ddl.editor.nextOid(),
       columns: constraint.columns.map((number) => numbers.get(number) ?? number),
       check: renumber(constraint.check!, numbers),
     }
-    if (current(ddl, table.oid).constraints.some((each) => each.name === row.name))
-      throw sqlError('42710', `check constraint "${row.name}" already exists`)
+    const known = constraintNamed(current(ddl, table.oid), row.name)
+    if (known?.inheritance?.local === false && sameExpression(known.check, row.check)) {
+      mergeCheck(ddl, current(ddl, table.oid), known, {})
+      continue
+    }
+    if (known !== undefined) throw sqlError('42710', `check constraint "${row.name}" already exists`)
     append(ddl, table.oid, row)
     const comment = ddl.editor.comment(CLASS.constraint, constraint.oid, 0)
     if ((options & LIKE.comments) !== 0 && comment !== undefined) setComment(ddl, CLASS.constraint, row.oid, 0, comment)

@@ -1,5 +1,6 @@
 /** CREATE TRIGGER, and switching triggers on and off (PostgreSQL 15 manual, "CREATE TRIGGER"). */
 import type { AlterTableCmd, CreateTrigStmt, RenameStmt } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { bindTriggerCondition, namesOf } from '../binder/binder.ts'
 import type { FunctionRow, RelationRow, TriggerConstraint, TriggerOperation, TriggerRow } from '../catalog/catalog.ts'
 import { compileEnv } from '../executor/executor.ts'
@@ -11,6 +12,7 @@ import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import {
   binder,
+  current,
   type Ddl,
   defineDdl,
   lockRelation,
@@ -60,6 +62,7 @@ async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
   const existing = table.triggers?.find((each) => each.name === name)
   const refuse = (why: string) => sqlError('42710', `trigger "${name}" for relation "${table.name}" ${why}`)
   if (existing !== undefined && node.replace !== true) throw refuse('already exists')
+  if (existing?.parent !== undefined) throw refuse('is an internal or a child trigger')
   if (existing?.constraint !== undefined) throw refuse('is a constraint trigger')
   const trigger: TriggerRow = {
     oid: existing?.oid ?? ddl.editor.nextOid(),
@@ -79,7 +82,7 @@ async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
   const changed: RelationRow = { ...table, triggers: [...others, trigger] }
   ddl.editor.put('relation', changed)
   if (table.partitioning !== undefined)
-    for (const child of ddl.editor.children(table.oid)) copyTriggers(ddl, changed, child.oid, trigger.oid)
+    for (const child of ddl.editor.children(table.oid)) copyTriggers(ddl, changed, child.oid, trigger.oid, node.replace)
   return 'CREATE TRIGGER'
 }
 
@@ -154,7 +157,7 @@ function transitionNames(
         detail: 'Triggers on views cannot have transition tables.',
       })
     if (table.partitioning !== undefined && node.row === true)
-      throw sqlError('42809', `"${table.name}" is a partitioned table`, {
+      throw sqlError('0A000', `"${table.name}" is a partitioned table`, {
         detail: 'ROW triggers with transition tables are not supported on partitioned tables.',
       })
     if (timing !== 'after') throw refuse('transition table name can only be specified for an AFTER trigger')
@@ -255,10 +258,34 @@ export async function renameTrigger(ddl: Ddl, node: RenameStmt): Promise<void> {
   const trigger = table.triggers?.find((each) => each.name === node.subname)
   if (trigger === undefined)
     throw sqlError('42704', `trigger "${node.subname}" for table "${table.name}" does not exist`)
+  if (trigger.parent !== undefined)
+    throw sqlError('0A000', `cannot rename trigger "${trigger.name}" on table "${table.name}"`, {
+      hint: `Rename the trigger on the partitioned table "${current(ddl, table.parents![0]!).name}" instead.`,
+    })
   if (name === trigger.name) return
-  if (table.triggers!.some((each) => each.name === name))
-    throw sqlError('42710', `trigger "${name}" for relation "${table.name}" already exists`)
-  update(ddl, { ...table, triggers: table.triggers!.map((each) => (each === trigger ? { ...each, name } : each)) })
+  await changeWithCopies(ddl, table.oid, trigger.oid, (owner) => {
+    if (owner.triggers!.some((each) => each.name === name))
+      throw sqlError('42710', `trigger "${name}" for relation "${owner.name}" already exists`)
+    return { name }
+  })
+}
+
+/** Changes a trigger and its copies in the partitions below. */
+async function changeWithCopies(
+  ddl: Ddl,
+  tableOid: Oid,
+  trigger: Oid,
+  change: (table: RelationRow) => Partial<TriggerRow>,
+): Promise<void> {
+  await lockRelation(ddl, tableOid, 'share-row-exclusive')
+  const table = current(ddl, tableOid)
+  update(ddl, {
+    ...table,
+    triggers: table.triggers!.map((each) => (each.oid === trigger ? { ...each, ...change(table) } : each)),
+  })
+  for (const child of ddl.editor.children(tableOid))
+    for (const copy of child.triggers ?? [])
+      if (copy.parent === trigger) await changeWithCopies(ddl, child.oid, copy.oid, change)
 }
 
 // ── ALTER TABLE … ENABLE, DISABLE TRIGGER ──────────────────────────────────────────────────────────────────────
@@ -283,6 +310,14 @@ export function withSwitched(table: RelationRow, { subtype, name }: AlterTableCm
   const enabled = STATES[subtype!]!
   const triggers = table.triggers.map((each) => (!isOne || each.name === name ? { ...each, enabled } : each))
   return { ...table, triggers }
+}
+
+/** After a command that switches triggers, their copies in partitions follow. */
+export async function switchCopies(ddl: Ddl, table: RelationRow, { subtype, name }: AlterTableCmd): Promise<void> {
+  const enabled = STATES[subtype!]
+  if (enabled === undefined || table.partitioning === undefined) return
+  for (const trigger of table.triggers ?? [])
+    if (!name || trigger.name === name) await changeWithCopies(ddl, table.oid, trigger.oid, () => ({ enabled }))
 }
 
 /** The table without a trigger. */

@@ -82,9 +82,9 @@ export type Relation = {
   | { readonly kind: 'excluded' }
 )
 
-/** TABLESAMPLE. `percent` is real, `seed` double precision. */
+/** TABLESAMPLE. `percent` is real (for system_rows a bigint: how many rows), `seed` double precision. */
 export interface Sample {
-  readonly method: 'system' | 'bernoulli'
+  readonly method: 'system' | 'bernoulli' | 'system_rows'
   readonly percent: Expression
   readonly seed: Expression | undefined
 }

@@ -62,6 +62,8 @@ export function createEstimator(
   }
   const rowsOf = (table: Oid): number => {
     const row = catalog.relation(table)
+    if (row?.partitioning !== undefined)
+      return catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), 0) || 1
     const isNew = row !== undefined && row.storageId !== 0 && catalog.statistics(table) === undefined
     return Math.max(isNew ? rowsWhenNew(catalog, row) : 1, sizes.rows(table))
   }

@@ -11,7 +11,6 @@
  */
 
 import type { Oid } from '../../storage/keys/brand.ts'
-import { invariant } from '../../storage/keys/invariant.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { type NameScope, quoteIdentifier } from '../catalog/names.ts'
 import { direction, functionName, printExpression } from '../catalog/print/deparse-expression.ts'
@@ -294,8 +293,14 @@ class Builder {
       case 'virtual-scan':
         return this.#scan(plan, 'Seq Scan', slots, level)
       case 'sample': {
-        invariant(plan.input.kind === 'seq-scan' || plan.input.kind === 'virtual-scan', 'a scan to sample')
-        return this.#scan(plan.input, 'Sample Scan', slots, level, (node, entries) => {
+        // One sample is taken of a whole family, and shown at each of its tables.
+        const { input } = plan
+        if (input.kind === 'append')
+          return this.#make({ ...input, inputs: input.inputs.map((each) => ({ ...plan, input: each })) }, slots, level)
+        if (input.kind === 'project')
+          return this.#make({ ...input, input: { ...plan, input: input.input } }, slots, level)
+        if (input.kind !== 'seq-scan' && input.kind !== 'virtual-scan') return this.#make(input, slots, level)
+        return this.#scan(input, 'Sample Scan', slots, level, (node, entries) => {
           const print = this.#printing(entries, slots, node, level)
           node.target.push(['Sampling Method', plan.method])
           const seed = plan.seed === undefined ? '' : ` REPEATABLE (${print(plan.seed, this.#verbose)})`

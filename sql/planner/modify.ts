@@ -13,7 +13,7 @@ import { cheapest } from './join-pair.ts'
 import { infoOf, layoutOf, ROW_KEY } from './layout.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { partnersOf, planRecheck } from './recheck.ts'
-import { planRows } from './select.ts'
+import { planRows, expandSets } from './select.ts'
 import { liveColumns, readsVersion, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
 import { planCtes, withCtes } from './with.ts'
 
@@ -53,7 +53,13 @@ function planInsert(level: Level, query: Query, modify: Modify, row: RelationRow
     () => [],
     planQuery,
   )
-  const path = cheapest(paths)
+  const path = source.hasSetReturning
+    ? expandSets(
+        level,
+        cheapest(paths),
+        source.targets.map((target) => target.expression),
+      )
+    : cheapest(paths)
   const values = live.map((column): Expression => {
     const at = modify.insertColumns.indexOf(column.number)
     const given = at >= 0 ? source.targets[at]!.expression : undefined

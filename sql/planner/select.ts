@@ -384,7 +384,7 @@ function childrenOf(e: Expression): Expression[] {
  * Rows with the sets in `expressions` spread out: the innermost ones first, all of one depth in lockstep; above, each is a
  * column of the row.
  */
-function expandSets(level: Level, input: Path, expressions: readonly Expression[]): Path {
+export function expandSets(level: Level, input: Path, expressions: readonly Expression[]): Path {
   let path = input
   for (;;) {
     const sets = innermostSets(expressions, path)

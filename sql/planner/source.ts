@@ -219,8 +219,9 @@ function sampledPath(request: ScanRequest, sample: Sample, estimator: Estimator,
   const { plan, layout, relations } = (familyPaths(whole) ?? tablePaths(whole))[0]!
   const lower = (e: Expression): Expression => level.shared.fold(level.lower(e, layoutOf([]), slotOf))
   const percent = lower(sample.percent)
-  const share = percent.kind === 'const' && typeof percent.value === 'number' ? percent.value / 100 : 0.1
   const { rows, totalCost } = plan.estimate
+  const all = sample.method === 'system_rows' ? rows : 100
+  const share = percent.kind === 'const' && typeof percent.value === 'number' ? Math.min(1, percent.value / all) : 0.1
   const node = {
     kind: 'sample',
     input: plan,

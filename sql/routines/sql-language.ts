@@ -74,7 +74,8 @@ export function standardBody(node: Node): readonly Node[] {
     return [{ SelectStmt: { targetList: [target], limitOption: 'LIMIT_OPTION_DEFAULT', op: 'SETOP_NONE' } }]
   }
   if ('List' in node) return (node.List.items ?? []).flatMap(standardBody)
-  return [node]
+  // An empty body is a list of one empty node.
+  return Object.keys(node).length === 0 ? [] : [node]
 }
 
 /** Parameters by position and by name. */

@@ -8,7 +8,9 @@
  */
 import { type Key, type Oid, oid } from '../../storage/keys/brand.ts'
 import { OTHER_PARTITION, type Txn } from '../../storage/kv/kv.ts'
+import { rowPrefix } from '../access/keys.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { membersOf } from '../catalog/partitions.ts'
 import type { Query, Relation, Target } from '../plan/query.ts'
 import { ROW_KEY } from '../planner/layout.ts'
 import { sqlError } from '../types/error.ts'
@@ -97,15 +99,22 @@ export function currentRow(
   if (prepared !== undefined && prepared.query.command !== 'select') throw refuse('is not a SELECT query')
   if (cursor?.held === true) throw refuse('is held from a previous transaction')
   const keys = cursor?.keys ?? []
-  const matching = keys.filter((key) => key.table === table)
+  const matching = keys.filter((key) =>
+    membersOf(catalog, catalog.relation(key.table)!).some((member) => member.table.oid === table),
+  )
+  const prefix = rowPrefix(catalog.databaseOid, catalog.relation(table)!)
+  const ownKey = (column: KeyColumn): Key | undefined => {
+    const key = keyOf(cursor!, column, txn, refuse)
+    return key?.startsWith(prefix) === true ? key : undefined
+  }
   if ((prepared?.query.rowLocks.length ?? 0) > 0) {
     const locked = matching.filter((key) => key.locked)
     if (locked.length > 1) throw refuse(`has multiple FOR UPDATE/SHARE references to ${shown}`)
     if (locked.length === 0) throw refuse(`does not have a FOR UPDATE/SHARE reference to ${shown}`)
-    return keyOf(cursor!, locked[0]!, txn, refuse)
+    return ownKey(locked[0]!)
   }
   if (matching.length !== 1) throw refuse(`is not a simply updatable scan of ${shown}`)
-  return keyOf(cursor!, matching[0]!, txn, refuse)
+  return ownKey(matching[0]!)
 }
 
 /** Where the row is now: its key may have changed since the cursor read it, and another row may have the old one. */

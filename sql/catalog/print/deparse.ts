@@ -123,7 +123,7 @@ function keyOptions(scope: NameScope, table: RelationRow, key: IndexKey): string
 export function classText(
   scope: NameScope,
   table: RelationRow,
-  key: Pick<IndexKey, 'column' | 'expression' | 'type' | 'opclass' | 'collation'>,
+  key: Pick<IndexKey, 'column' | 'expression' | 'type' | 'opclass' | 'collation' | 'options'>,
 ): string {
   let text = ''
   const { catalog } = scope
@@ -133,11 +133,14 @@ export function classText(
   }
   const opclass = catalog.opclass(key.opclass)
   // Columns before a vector are of b-tree classes.
-  if (opclass !== undefined && catalog.defaultOpclass(opclass.method, key.type)?.oid !== opclass.oid) {
+  if (
+    opclass !== undefined &&
+    (key.options !== undefined || catalog.defaultOpclass(opclass.method, key.type)?.oid !== opclass.oid)
+  ) {
     const isVisible = scope.searchPath.includes(opclass.namespace)
     text += ` ${quoteQualified(namespaceUnless(scope, isVisible, opclass.namespace), opclass.name)}`
   }
-  return text
+  return key.options === undefined ? text : `${text} (${optionsText(key.options)})`
 }
 
 /** reloptions 'fillfactor=70' as "fillfactor='70'". */

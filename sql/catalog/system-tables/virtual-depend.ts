@@ -327,7 +327,12 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
     const whole = constraint.parent && address(CLASS.constraint, constraint.parent)
     if (whole !== undefined && isReferencedPart(row, constraint)) yield { from, to: whole, type: 'i' }
     else if (whole !== undefined) yield* partOf(from, whole, row.oid)
-    for (const column of constraint.columns) yield { from, to: address(CLASS.relation, row.oid, column), type: 'a' }
+    const included =
+      constraint.type === 'f' || constraint.index === undefined
+        ? undefined
+        : view.relation(constraint.index)?.index?.include
+    for (const column of [...constraint.columns, ...(included ?? [])])
+      yield { from, to: address(CLASS.relation, row.oid, column), type: 'a' }
     if (constraint.check !== undefined) {
       for (const to of references(view, constraint.check, row)) if (to.object !== row.oid) yield { from, to, type: 'n' }
     }

@@ -57,7 +57,7 @@ export function bindPlaces(places: Places, root: TableRun, x: Execution): (key: 
     const to = places(key)
     let place = bound.get(to.table)
     if (place === undefined) {
-      const run = root.beside(to.table)
+      const run = root.partition(to)
       place = { ...to, run, stored: (at, row, isNewest) => (to.isSame ? row : wholeRow(run, x, at, isNewest)) }
       bound.set(to.table, place)
     }

@@ -177,10 +177,7 @@ function* change(
   const run = place?.run ?? root
   const old = place?.stored(key, found, isNewest) ?? found
   let next = given
-  if (place !== undefined && given !== undefined) {
-    root.askPolicies?.('updated', given)
-    next = place.inside(given, old)
-  }
+  if (place !== undefined && given !== undefined) next = place.inside(given, old)
   let isLocked = isNewest
   const operation = next === undefined ? 'delete' : 'update'
   if (run.triggers?.changesRows(operation) === true) {

@@ -39,7 +39,7 @@ import {
   tableWriter,
 } from './modify-table.ts'
 import { haveSameKeys, keepsKey, newestPlace, placeNow } from './recheck.ts'
-import { Router } from './route.ts'
+import { type Destination, destination, Router } from './route.ts'
 import type { Happened, TriggerRun } from './triggers.ts'
 
 type Waits<T> = Generator<Pause, T, undefined>
@@ -66,6 +66,10 @@ export class ForeignQueue {
   #env: CompileEnv
   readonly #tables = new Map<Oid, TableRun>()
   readonly #verified = new Map<ForeignKey, Set<Key>>()
+  /** By table: the triggers above it that have transition tables, and how its rows become theirs. */
+  readonly #gatherers = new Map<Oid, { readonly triggers: TriggerRun; readonly place: Destination }[]>()
+  /** The row that is being inserted comes from another partition. */
+  isMoving = false
   #events: Event[] = []
   /** So many of them have been looked at early, and wait for the end. */
   #kept = 0
@@ -77,9 +81,24 @@ export class ForeignQueue {
 
   table(table: RelationRow): TableRun {
     let run = this.#tables.get(table.oid)
-    if (run === undefined)
-      this.#tables.set(table.oid, (run = new TableRun(tableWriter(table, this.#env), this.#x, this)))
+    if (run !== undefined) return run
+    run = new TableRun(tableWriter(table, this.#env), this.#x, this)
+    this.#tables.set(table.oid, run)
+    const { triggers } = run
+    if (triggers?.hasTransitions !== true) return run
+    for (const { table: below } of membersOf(this.#env.catalog, table))
+      if (below !== table)
+        this.#gatherers.set(below.oid, [
+          ...(this.#gatherers.get(below.oid) ?? []),
+          { triggers, place: destination(table, below) },
+        ])
     return run
+  }
+
+  #gather({ table }: TableWriter, operation: TriggerOperation, old: Row | undefined, row: Row | undefined): void {
+    if (this.#gatherers.size === 0) return
+    for (const { triggers, place } of this.#gatherers.get(table.oid) ?? [])
+      triggers.gather(operation, old && place.outside(old as MutableRow), row && place.outside(row as MutableRow))
   }
 
   // ---- what happened
@@ -88,12 +107,14 @@ export class ForeignQueue {
     if (this.#x.context.settings.checksForeignKeys)
       for (const constraint of writer.foreignKeys) this.#child(writer, constraint, key, row)
     this.#tell(this.#triggers(writer)?.after('insert', undefined, row))
+    if (!this.isMoving) this.#gather(writer, 'insert', undefined, row)
   }
 
   /** `isOwn`: the transaction itself has written `old`. */
   updated(writer: TableWriter, key: Key, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
     if (this.#x.context.settings.checksForeignKeys) this.#referencesChanged(writer, key, old, newKey, row, isOwn)
     this.#tell(this.#triggers(writer)?.after('update', old, row))
+    this.#gather(writer, 'update', old, row)
   }
 
   #referencesChanged(writer: TableWriter, key: Key, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
@@ -126,10 +147,12 @@ export class ForeignQueue {
       for (const { table, constraint } of writer.referencing)
         if (!moves || constraint.parent === undefined) this.#parent(this.#foreignKey(table, constraint), old, undefined)
     this.#tell(this.#triggers(writer)?.after('delete', old, undefined))
+    if (!moves) this.#gather(writer, 'delete', old, undefined)
   }
 
   /** A row of the table that the statement names is in another partition now. Both are that table's rows. Throws 0A000. */
   moved(writer: TableWriter, from: RelationRow, old: Row, row: Row): void {
+    this.#triggers(writer)?.gather('update', old, row)
     if (!this.#x.context.settings.checksForeignKeys) return
     const { catalog } = this.#env
     for (const above of ancestorsOf(catalog, from)) {

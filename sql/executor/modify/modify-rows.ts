@@ -275,7 +275,11 @@ export class TableRun {
     this.router = writer.table.partitioning === undefined ? undefined : new Router(writer.table, x, writer.env)
     const { primary } = writer
     this.#primaryKey = primary && keyWriter(primary.space.prefix, primary.space.columns, primary.positions)
-    this.#watched = writer.foreignKeys.length > 0 || writer.referencing.length > 0 || this.triggers !== undefined
+    this.#watched =
+      writer.foreignKeys.length > 0 ||
+      writer.referencing.length > 0 ||
+      this.triggers !== undefined ||
+      writer.table.parents !== undefined
   }
 
   /**
@@ -628,7 +632,7 @@ export class TableRun {
     }
     const row = this.triggers === undefined ? given : yield* this.triggers.before('insert', undefined, given)
     if (row === undefined) return undefined
-    this.prepare(row, 'inserted')
+    this.prepare(row, this.#queue.isMoving ? 'updated' : 'inserted')
     const key = this.newKey(row)
     for (let wait = this.insert(row, key, false); wait !== undefined; wait = this.insert(row, key, false))
       yield new Pause(wait)
@@ -657,7 +661,9 @@ export class TableRun {
     for (; wait !== undefined && wait !== CHANGED; wait = from.delete(key, old, isLocked, true)) yield new Pause(wait)
     if (wait === CHANGED) return CHANGED
     this.#txn.noteLeft(key)
+    this.#queue.isMoving = true
     const moved = yield* this.put(outside(next))
+    this.#queue.isMoving = false
     if (moved !== undefined) this.#queue.moved(this.writer, from.writer.table, outside(old as MutableRow), moved)
     return moved
   }

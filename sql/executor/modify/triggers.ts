@@ -60,7 +60,7 @@ export class TriggerRun {
   readonly #ended = new Map<TriggerOperation, Happened>()
   readonly #changes = new Map<TriggerOperation, Changes>()
   #wantedBy = nobodyAsked()
-  readonly #hasTransitions: boolean
+  readonly hasTransitions: boolean
   #assigned: ReadonlySet<number> | undefined
   /** A foreign key's action at work, as errors tell it. */
   within: string | undefined
@@ -69,7 +69,7 @@ export class TriggerRun {
     this.#x = x
     this.#table = table
     this.#width = table.columns.filter((column) => !column.dropped).length
-    this.#hasTransitions = triggers.some(({ oldTable, newTable }) => (oldTable ?? newTable) !== undefined)
+    this.hasTransitions = triggers.some(({ oldTable, newTable }) => (oldTable ?? newTable) !== undefined)
     this.#triggers = triggers.map((trigger) => ({
       trigger,
       holds: trigger.when && compilePredicate(overBoth(trigger.when, table), env).bind(x),
@@ -123,7 +123,7 @@ export class TriggerRun {
   /** What AFTER … FOR EACH ROW is to be told of a row; undefined: nothing. */
   after(operation: TriggerOperation, old: Row | undefined, row: Row | undefined): Happened | undefined {
     const all = this.#wanted('after', 'row', operation)
-    const isGathered = this.#hasTransitions && this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))
+    const isGathered = this.hasTransitions && this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))
     if (all.length === 0 && !isGathered) return undefined
     const [before, now] = [old?.slice(0, this.#width), row?.slice(0, this.#width)]
     let changes: Changes | undefined
@@ -136,6 +136,14 @@ export class TriggerRun {
     return triggers.length === 0
       ? undefined
       : { kind: 'trigger', run: this, triggers, operation, old: before, row: now, changes }
+  }
+
+  /** A row has changed in a table below this one: it is among the transition tables of a statement on this table. */
+  gather(operation: TriggerOperation, old: Row | undefined, row: Row | undefined): void {
+    if (!this.#begun.has(operation) || !this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))) return
+    const changes = this.#changesOf(operation)
+    if (old !== undefined) changes.old.push(old.slice(0, this.#width))
+    if (row !== undefined) changes.new.push(row.slice(0, this.#width))
   }
 
   #changesOf(operation: TriggerOperation): Changes {

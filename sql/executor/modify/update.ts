@@ -132,8 +132,6 @@ function* updated(update: Update, x: Execution): Steps {
         }
         let old: Row = from.length === live + 1 ? from : from.slice(0, live)
         if (place !== undefined) {
-          run.askPolicies?.('updated', next)
-          run.checkViews?.(next)
           old = place.stored(key, old, isNewest)
           next = place.inside(next, old)
         }

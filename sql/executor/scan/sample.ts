@@ -24,6 +24,7 @@ export function compileSample(plan: SamplePlan, env: CompileEnv): Operator {
     run(x) {
       const share = percent.bind(x)([]) as number | null
       if (share === null) throw sqlError('2202H', 'TABLESAMPLE parameter cannot be null')
+      if (plan.method === 'system_rows') return chosen(input, Number(share), chance(plan, x), x)
       if (!(share >= 0 && share <= 100)) throw sqlError('2202H', 'sample percentage must be between 0 and 100')
       const given = seed?.bind(x)([]) as number | null | undefined
       if (given === null) throw sqlError('2202G', 'TABLESAMPLE REPEATABLE parameter cannot be null')
@@ -68,5 +69,21 @@ function* sampled(input: Operator, taken: number, seed: number, byBlock: boolean
       return hash(byBlock ? Math.floor(at / BLOCK_ROWS) : at, seed) < taken
     })
     if (out.length > 0) yield out
+  }
+}
+
+/** `count` rows: the table is counted, then each row is taken with the chance of those still wanted among those left. */
+function* chosen(input: Operator, count: number, seed: number, x: Execution): Steps {
+  if (count < 0) throw sqlError('2202H', 'sample size must not be negative')
+  let left = 0
+  for (const step of input.run(x)) {
+    if (step instanceof Pause) yield step
+    else left += step.length
+  }
+  let wanted = count
+  const isTaken = (): boolean => (hash(left, seed) / HASHES) * left-- < wanted && wanted-- > 0
+  for (const step of input.run(x)) {
+    const out = step instanceof Pause ? step : step.filter(isTaken)
+    if (out instanceof Pause || out.length > 0) yield out
   }
 }

@@ -1,6 +1,7 @@
 /** CALL inside a body: what INOUT and OUT parameters give goes into the variables that stand in their places. */
 import type { CallStmt, Node } from '@pgsql/types'
 import { bindProcedureCall } from '../../binder/binder.ts'
+import type { FunctionRow } from '../../catalog/catalog.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
 import { sqlError } from '../../types/error.ts'
@@ -25,7 +26,7 @@ export function compileCall(c: Compiler, { line, query }: StatementOf<'sql'>): v
       const x = { ...executionOf(frame.session), parameters: frame.values }
       const env = compileEnv(frame.session.catalog, 'once')
       const values = args.map((arg) => evaluate(arg, [], x, env))
-      const places = placesOf(row.argModes ?? [], node)
+      const places = placesOf(row, node)
       const targets = places.map((place) => targetOf(c, scope, place, row.name))
       return call(frame, row, values, targets, next)
     } catch (error) {
@@ -41,9 +42,11 @@ function callOf({ text }: Fragment): CallStmt {
 }
 
 /** What stands in the places of OUT and INOUT parameters. */
-function placesOf(modes: readonly string[], node: CallStmt): Node[] {
+function placesOf({ argModes = [], argNames }: FunctionRow, node: CallStmt): (Node | undefined)[] {
   const args = node.funccall?.args ?? []
-  return modes.flatMap((mode, i) => (mode === 'o' || mode === 'b' ? [args[i]!] : []))
+  const argument = (i: number) =>
+    args.find((arg, at) => ('NamedArgExpr' in arg ? arg.NamedArgExpr.name === argNames?.[i] : at === i))
+  return argModes.flatMap((mode, i) => (mode === 'o' || mode === 'b' ? [argument(i)] : []))
 }
 
 function targetOf(c: Compiler, scope: Compiler['scope'], node: Node | undefined, procedure: string): Target {

@@ -249,7 +249,8 @@ function readFor(r: Reader, line: number, label: string | undefined): Statement 
     return { kind: 'for-execute', line, label, targets, text, using, body: readLoopBody(r, label) }
   }
   const reverse = r.accept('reverse')
-  const cursor = r.isName && !r.is('select') && !r.is('with') ? cursorAhead(r) : undefined
+  const cursor =
+    r.isName && !['select', 'with', 'explain', 'values'].some((word) => r.is(word)) ? cursorAhead(r) : undefined
   const first = r.fragment(['..', 'loop'], reverse ? 'expression' : 'statement', 'loop')
   if (r.accept('..')) {
     const from: Fragment = { ...first, kind: 'expression' }

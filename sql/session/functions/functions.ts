@@ -4,6 +4,7 @@ import { ACTIVITY_FUNCTIONS } from './activity-functions.ts'
 import { BACKUP_FUNCTIONS } from './backup-functions.ts'
 import { CLUSTER_FUNCTIONS } from './cluster-functions.ts'
 import { EVENT_TRIGGER_FUNCTIONS } from './event-trigger-functions.ts'
+import { INDEX_FUNCTIONS } from './index-functions.ts'
 import { LARGE_OBJECT_FUNCTIONS } from './large-object-functions.ts'
 import { LOCK_FUNCTIONS } from './lock-functions.ts'
 import { PROGRESS_FUNCTIONS } from './progress-functions.ts'
@@ -23,6 +24,7 @@ export function installSessionFunctions(): void {
     SEQUENCE_FUNCTIONS,
     LARGE_OBJECT_FUNCTIONS,
     LOCK_FUNCTIONS,
+    INDEX_FUNCTIONS,
     STATISTICS_FUNCTIONS,
     ACTIVITY_FUNCTIONS,
     VECTOR_FUNCTIONS,

@@ -72,6 +72,12 @@ export const FUNCTION_EXTENSIONS: readonly FunctionExtension[] = [
     ],
   },
   {
+    name: 'tsm_system_rows',
+    version: '1.0',
+    comment: 'TABLESAMPLE method which accepts number of rows as a limit',
+    functions: ['system_rows(internal) tsm_handler v = tsm_system_rows_handler'],
+  },
+  {
     name: 'uuid-ossp',
     version: '1.1',
     comment: 'generate universally unique identifiers (UUIDs)',
