@@ -193,19 +193,39 @@ export function unpack({ buffer, bytes }: Page, rows: number[]): void {
   }
 }
 
+/** Blocks of directories that searches have read, as latin1 strings. All are forgotten when they have grown too many. */
+let remembered = new WeakMap<RelationRow, Map<number, string>>()
+let rememberedBytes = 0
+const REMEMBERED_BYTES_MAX = 24 << 20
+
 /** Adds the keys, without the table's prefix, of the rows with these numbers. */
-export function addPackedKeys(txn: Txn, directory: Key, ascending: readonly number[], keys: string[]): void {
-  const blocks = ascending.map(blockOf).filter((block, i, all) => i === 0 || block !== all[i - 1])
-  const { buffer, count } = txn.getMany(blocks.map((block) => numbered(directory, block)))
-  if (count !== blocks.length)
-    throw sqlError('XX002', 'an index lacks a block of its directory', { hint: 'Please REINDEX it.' })
-  let [o, i] = [0, 0]
-  for (const block of blocks) {
-    const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
-    o = at + buffer.readUInt32LE(o + 4)
-    for (; i < ascending.length && blockOf(ascending[i]!) === block; i++) {
-      const offsets = at + 4 * (ascending[i]! % BLOCK_ROWS)
-      keys.push(buffer.latin1Slice(at + buffer.readUInt32LE(offsets), at + buffer.readUInt32LE(offsets + 4)))
+export function addPackedKeys(
+  txn: Txn,
+  index: RelationRow,
+  directory: Key,
+  rows: readonly number[],
+  keys: string[],
+): void {
+  if (rememberedBytes > REMEMBERED_BYTES_MAX) [remembered, rememberedBytes] = [new WeakMap(), 0]
+  const blocks = remembered.get(index) ?? new Map<number, string>()
+  remembered.set(index, blocks)
+  for (const row of rows) {
+    let block = blocks.get(blockOf(row))
+    if (block === undefined) {
+      const found = txn.get(numbered(directory, blockOf(row)))
+      if (found === undefined)
+        throw sqlError('XX002', `index "${index.name}" lacks a block of its directory`, { hint: 'Please REINDEX it.' })
+      block = found.buffer.latin1Slice(found.start, found.end)
+      blocks.set(blockOf(row), block)
+      rememberedBytes += block.length
     }
+    const at = 4 * (row % BLOCK_ROWS)
+    keys.push(block.slice(offsetAt(block, at), offsetAt(block, at + 4)))
   }
 }
+
+const offsetAt = (block: string, at: number): number =>
+  block.charCodeAt(at) |
+  (block.charCodeAt(at + 1) << 8) |
+  (block.charCodeAt(at + 2) << 16) |
+  (block.charCodeAt(at + 3) << 24)

@@ -17,7 +17,13 @@ export interface Open {
   close(): Promise<void>
 }
 
-export const openMemory = (): Promise<Open> => openOn(openMemoryEngine(), manualClock())
+/** Time stands still, but a large commit gets the turns that it asks for. */
+export function openMemory(): Promise<Open> {
+  const still = manualClock()
+  const after: Clock['after'] = (milliseconds, then) =>
+    (milliseconds === 0 ? systemClock : still).after(milliseconds, then)
+  return openOn(openMemoryEngine(), { ...still, after })
+}
 
 /** A store on disk, as some release left it. */
 export const openFolder = (path: string): Promise<Open> => openOn(openRocksEngine({ path }), systemClock)

@@ -123,7 +123,7 @@ function* searchPacks({ txn, catalog }: Execution, index: RelationRow, searches:
   if (numbers === undefined) return undefined
   const keys: string[] = []
   for (let from = 0; from < numbers.length; from += BATCH_ROWS) {
-    addPackedKeys(txn, directory, numbers.slice(from, from + BATCH_ROWS), keys)
+    addPackedKeys(txn, index, directory, numbers.slice(from, from + BATCH_ROWS), keys)
     yield keys.length - from
   }
   return keys

@@ -4,6 +4,8 @@
  *
  *     0 null   1 false   2 true   3 string len utf8   4 int32   5 decimal scale len bytes   6 array n …   7 object n (key …)*
  */
+
+import { readShortText } from '../short-text.ts'
 import type { ByteWriter } from '../type.ts'
 import { type JsonNode, Numeric } from '../value.ts'
 import { isArray } from './node.ts'
@@ -125,7 +127,9 @@ class NodeReader {
       default: {
         const object = new Map<string, JsonNode>()
         for (let left = this.#count(); left > 0; left--) {
-          const key = this.#text()
+          const length = this.#count()
+          this.#at += length
+          const key = readShortText(this.#from, this.#at - length, this.#at)
           object.set(key, this.read())
         }
         return object

@@ -6,6 +6,7 @@
 import { oid } from '../../../storage/keys/brand.ts'
 import { createByteWriter } from '../bytes.ts'
 import { sqlError } from '../error.ts'
+import { readShortText } from '../short-text.ts'
 import { compareText, decodeUtf8 } from '../text/chars.ts'
 import { receiveText } from '../text/encodings.ts'
 import type { ByteWriter, KeyEncoder, Type, TypeContext } from '../type.ts'
@@ -198,8 +199,9 @@ function readVector(from: Buffer, start: number): TsVector {
   const positions: (readonly number[])[] = new Array(count)
   let at = start + 4
   for (let i = 0; i < count; i++) {
-    const zero = from.indexOf(0, at)
-    lexemes[i] = from.toString('utf8', at, zero)
+    let zero = at
+    while (from[zero]! > 0) zero++
+    lexemes[i] = readShortText(from, at, zero)
     const positionCount = from.readUInt16BE(zero + 1)
     at = zero + 3
     if (positionCount === 0) positions[i] = NO_POSITIONS
