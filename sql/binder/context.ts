@@ -5,7 +5,7 @@
 
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
-import { namespaceNamed } from '../catalog/names.ts'
+import { isTemporarySchema, namespaceNamed } from '../catalog/names.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { ColumnInfo, Query } from '../plan/query.ts'
 import { forEachChild } from '../plan/walk.ts'
@@ -203,7 +203,9 @@ export function requireNamespace(b: BindContext, name: string, location?: number
   return found
 }
 
+/** A schema's place in the search for functions and operators; -1: it is not searched. */
 export const pathRank = (b: BindContext, namespace: Oid): number => {
+  if (namespace !== PG_CATALOG && isTemporarySchema(b.catalog, namespace)) return -1
   const rank = b.searchPath.indexOf(namespace)
   return rank < 0 && namespace === PG_CATALOG ? 0 : rank
 }

@@ -303,7 +303,7 @@ function functionsNamed(
     const spreads = row.variadic !== 0 && row.variadic !== OID.any && !variadicCall
     if (declared.length === count && !spreads)
       found.push({ row, args: declared, spread: false, defaults: 0, order: undefined })
-    else if (declared.length > count && declared.length - count <= row.argDefaults && row.variadic === 0) {
+    else if (declared.length > count && declared.length - count <= row.argDefaults) {
       found.push({
         row,
         args: declared.slice(0, count),

@@ -17,6 +17,7 @@ export interface RuleAction extends CommonTableExpr {
   /** Comes before the statement itself. */
   readonly isFirst?: boolean
 }
+const isRuleAction = (node: RuleAction): boolean => node.isFirst !== undefined
 
 export interface WithBinders {
   select(b: BindContext, parent: Scope | undefined, node: SelectStmt): Query
@@ -43,7 +44,7 @@ export function bindWith(
     }
     const changes = !('SelectStmt' in node.ctequery!)
     if ('MergeStmt' in node.ctequery!) throw errorAt(b, '0A000', 'MERGE not supported in WITH query', node.location)
-    if (changes && scope.parent !== undefined) {
+    if (changes && scope.parent !== undefined && !isRuleAction(node)) {
       throw errorAt(
         b,
         '0A000',

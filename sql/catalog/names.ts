@@ -142,3 +142,10 @@ export function operatorSignature(scope: NameScope, row: OperatorRow, qualify = 
 
 /** The path inside which system views were written. */
 export const SYSTEM_PATH: readonly Oid[] = [oid(11)]
+
+/** Where functions and operators are looked for: never in the temporary schema, where anyone could put one in another's place. */
+export const routinePath = ({ catalog, searchPath }: Pick<NameScope, 'catalog' | 'searchPath'>): readonly Oid[] =>
+  searchPath.filter((namespace) => !isTemporarySchema(catalog, namespace))
+
+export const isTemporarySchema = (catalog: NameScope['catalog'], namespace: Oid): boolean =>
+  catalog.namespace(namespace)?.name.startsWith('pg_temp_') === true

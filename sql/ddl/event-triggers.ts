@@ -3,6 +3,7 @@ import type { AlterEventTrigStmt, CreateEventTrigStmt } from '@pgsql/types'
 import { namesOf } from '../binder/binder.ts'
 import type { EventTriggerRow, FunctionRow } from '../catalog/catalog.ts'
 import type { Editor } from '../catalog/editor.ts'
+import { routinePath } from '../catalog/names.ts'
 import { sqlError } from '../types/error.ts'
 import { type Ddl, defineDdl, roleOf, schemaNamed, stringNode } from './context.ts'
 import { TOLD } from './event-firing.ts'
@@ -66,7 +67,7 @@ function tagsOf(node: CreateEventTrigStmt, event: string): readonly string[] | u
 function functionOf(ddl: Ddl, node: CreateEventTrigStmt): FunctionRow {
   const path = namesOf(node.funcname)
   const schema = path.length > 1 ? schemaNamed(ddl, path.at(-2)!) : undefined
-  const places = path.length > 1 ? [schema] : ddl.session.searchPath
+  const places = path.length > 1 ? [schema] : routinePath(ddl.session)
   const candidates = ddl.editor.functionsByName(path.at(-1)!).filter((row) => row.argTypes.length === 0)
   const found = places
     .map((place) => candidates.find((row) => row.namespace === place))

@@ -7,6 +7,7 @@ import type { AlterOperatorStmt, DefElem, DefineStmt, Node, ObjectWithArgs } fro
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { namesOf, resolveTypeName, typeName } from '../binder/binder.ts'
 import type { FunctionRow, OperatorRow } from '../catalog/catalog.ts'
+import { routinePath } from '../catalog/names.ts'
 import { allows, securable } from '../catalog/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
@@ -235,7 +236,7 @@ function alterOperator(ddl: Ddl, node: AlterOperatorStmt): void {
 
 function homesOf(ddl: Ddl, schema: string | undefined): readonly Oid[] {
   if (schema === undefined) {
-    const { searchPath } = ddl.session
+    const searchPath = routinePath(ddl.session)
     return searchPath.includes(PG_CATALOG) ? searchPath : [PG_CATALOG, ...searchPath]
   }
   const found = schemaNamed(ddl, schema)

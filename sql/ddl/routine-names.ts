@@ -2,6 +2,7 @@
 import type { Node, ObjectWithArgs } from '@pgsql/types'
 import { resolveTypeName, typeName } from '../binder/binder.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { routinePath } from '../catalog/names.ts'
 import { sqlError } from '../types/error.ts'
 import { binder, type Ddl, qualifiedName, schemaNamed } from './context.ts'
 
@@ -49,7 +50,7 @@ const inputTypes = (node: ObjectWithArgs): TypeNode[] =>
 
 export function findRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs): FunctionRow | undefined {
   const { schema, name, shown, types } = nameOf(ddl, node)
-  const namespaces = schema === undefined ? ddl.session.searchPath : [schemaNamed(ddl, schema)]
+  const namespaces = schema === undefined ? routinePath(ddl.session) : [schemaNamed(ddl, schema)]
   const candidates = namespaces.flatMap((namespace) =>
     ddl.editor.functionsByName(name).filter((row) => row.namespace === namespace),
   )

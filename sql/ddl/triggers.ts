@@ -3,6 +3,7 @@ import type { AlterTableCmd, CreateTrigStmt, RenameStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bindTriggerCondition, namesOf } from '../binder/binder.ts'
 import type { FunctionRow, RelationRow, TriggerConstraint, TriggerOperation, TriggerRow } from '../catalog/catalog.ts'
+import { routinePath } from '../catalog/names.ts'
 import { compileEnv } from '../executor/executor.ts'
 import { triggersOf } from '../executor/modify/triggers.ts'
 import type { Expression } from '../plan/expression.ts'
@@ -183,7 +184,7 @@ function functionOf(ddl: Ddl, node: CreateTrigStmt): FunctionRow {
   const path = namesOf(node.funcname)
   const name = path.at(-1)!
   const schema = path.length > 1 ? schemaNamed(ddl, path.at(-2)!) : undefined
-  const places = path.length > 1 ? [schema] : ddl.session.searchPath
+  const places = path.length > 1 ? [schema] : routinePath(ddl.session)
   const candidates = ddl.editor.functionsByName(name).filter((row) => row.argTypes.length === 0)
   const found = places
     .map((place) => candidates.find((row) => row.namespace === place))

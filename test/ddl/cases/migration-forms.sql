@@ -41,3 +41,16 @@ call wrap('a'::text, null);
 create procedure idle() begin atomic end;
 call idle();
 do $$ declare line text; begin for line in explain (analyze off, costs off) select 1 loop raise notice '%', line; end loop; end $$;
+create function labels(n int, variadic more text[] default '{}') returns int language sql as 'select n + cardinality(more)';
+select labels(1), labels(1, 'a', 'b');
+-- A temporary function stands in for no other.
+create function pg_temp.lower(text) returns text language sql as $$ select 'mine' $$;
+select lower('A'), pg_temp.lower('A');
+-- Rules that lead to rules.
+create table first (a int);
+create table second (a int);
+create table third (a int);
+create rule on_to_third as on insert to second where a > 1 do also insert into third values (new.a * 10);
+create rule on_to_second as on insert to first do also insert into second values (new.a);
+insert into first values (1), (2);
+select array(table first), array(table second), array(table third);

@@ -1,0 +1,30 @@
+/** DETACH PARTITION … CONCURRENTLY beside a transaction that has read the table. */
+import { expect, onTestFinished, test } from 'vitest'
+import { openEmbedded } from '../session/embedded.ts'
+
+test.each(['waited for', 'cancelled'])('others go on while a detach is %s', async (ending) => {
+  const { ask, close } = await openEmbedded()
+  onTestFinished(close)
+  await ask(`create table p (k text) partition by list (k);
+    create table p1 partition of p for values in ('leaves'); create table p2 partition of p for values in ('stays');
+    insert into p values ('leaves')`)
+  const state = () =>
+    ask(`select 'pending: ' || count(*) filter (where inhdetachpending) || ' of ' || count(*) from pg_inherits`)
+  await ask('begin; table p', 'reader')
+  const detaching = ask('alter table p detach partition p1 concurrently', 'detacher')
+  await expect.poll(state, { timeout: 60_000 }).toContain('pending: 1 of 2')
+  expect(await ask(`insert into p values ('stays')`)).toContain('INSERT 0 1')
+  expect(await ask(`insert into p values ('leaves')`)).toContain('23514')
+  expect(await ask(`select array_agg(k) from p`)).toContain('{stays}')
+  if (ending === 'cancelled') {
+    await ask(`select pg_cancel_backend(pid) from pg_stat_activity where query like 'alter table%'`)
+    expect(await detaching).toContain('57014')
+    expect(await ask('alter table p detach partition p2 concurrently')).toContain('55000')
+  }
+  await ask('commit', 'reader')
+  expect(await (ending === 'cancelled' ? ask('alter table p detach partition p1 finalize') : detaching)).toContain(
+    'ALTER TABLE',
+  )
+  expect(await state()).toContain('pending: 0 of 1')
+  expect(await ask('table p1')).toContain('leaves')
+})
