@@ -51,6 +51,10 @@ export function bindMerge(
   checkReachable(b, clauses)
   const named = requireRelation(b, node.relation!)
   const row = named.kind === 'm' ? named : targetRelation(b, scope, node, 'merge')
+  if (row.kind === 'r' && row.rules?.some((rule) => rule.enabled !== 'D') === true)
+    throw errorAt(b, '0A000', `cannot execute MERGE on relation "${row.name}"`, undefined, {
+      detail: 'MERGE is not supported for relations with rules.',
+    })
   if (row.kind !== 'r') {
     throw errorAt(b, '0A000', `cannot execute MERGE on relation "${row.name}"`, undefined, {
       detail: `This operation is not supported for ${KINDS[row.kind] ?? 'this kind of relation'}.`,

@@ -93,7 +93,7 @@ function rewrite(
     if (rule.instead && when !== undefined) unless.push(when)
     for (const text of rule.actions) {
       const action = happening.action(statementOf(text), when)
-      made.push({ ...action, instead: rule.instead && when === undefined })
+      made.push({ ...action, instead: rule.instead })
     }
   }
   const returning = body.returningClause?.exprs ?? []

@@ -141,6 +141,11 @@ export async function addConstraintToAll(
   const children = ddl.editor.children(table.oid)
   if (node.contype === 'CONSTR_CHECK' && node.is_no_inherit !== true && only && children.length > 0)
     throw sqlError('42P16', 'constraint must be added to child tables too')
+  if (node.contype === 'CONSTR_FOREIGN' && table.partitioning !== undefined && only && children.length > 0)
+    throw sqlError(
+      '42809',
+      `cannot use ONLY for foreign key on partitioned table "${table.name}" referencing relation "${node.pktable!.relname}"`,
+    )
   const row = await addConstraint(ddl, table.oid, node, adding)
   // One that was merged with an inherited one is below already.
   if (row.inheritance === undefined) await shareConstraint(ddl, table.oid, row, only)

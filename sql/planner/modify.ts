@@ -13,7 +13,7 @@ import { cheapest } from './join-pair.ts'
 import { infoOf, layoutOf, ROW_KEY } from './layout.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { partnersOf, planRecheck } from './recheck.ts'
-import { planRows, expandSets } from './select.ts'
+import { expandSets, planRows } from './select.ts'
 import { liveColumns, readsVersion, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
 import { planCtes, withCtes } from './with.ts'
 

@@ -366,7 +366,7 @@ export const printed = ({ name }: SettingDefinition, value: string): string =>
 /** As SHOW prints: the largest unit that divides the value. */
 export function shown(definition: SettingDefinition, value: string): string {
   if (MODES.has(definition.name)) return printed(definition, value)
-  if (definition.type !== 'integer' || definition.unit === undefined) return value
+  if (definition.unit === undefined) return value
   const base = BASE_UNIT[definition.unit]
   const number = Number(value)
   if (base === undefined || number <= 0) return value

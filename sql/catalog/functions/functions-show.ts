@@ -229,7 +229,7 @@ function functionDefinition(c: CatalogCallContext, row: FunctionRow): string {
     const equals = setting.indexOf('=')
     const value = setting.slice(equals + 1)
     const list = LIST_SETTINGS.has(setting.slice(0, equals))
-    text += ` SET ${setting.slice(0, equals)} TO ${list ? listOf(value) : `'${value.replaceAll("'", "''")}'`}\n`
+    text += ` SET ${quoteIdentifier(setting.slice(0, equals))} TO ${list ? listOf(value) : `'${value.replaceAll("'", "''")}'`}\n`
   }
   if (isStandard(row)) return `${text}${bodyText(c, row)}\n`
   if (row.library !== undefined) return `${text}AS ${quoteLiteral(row.library)}, $function$${row.source}$function$\n`

@@ -20,7 +20,7 @@ import { equalPrefixes, type KeySpace, pointWriter, rowSpan } from '../../access
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { ancestorsOf, columnsIn, indexLine, isReferencedPart, membersOf } from '../../catalog/partitions.ts'
-import { sqlError } from '../../types/error.ts'
+import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -118,6 +118,8 @@ export class ForeignQueue {
   }
 
   #referencesChanged(writer: TableWriter, key: Key, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
+    // Actions come before checks: a row may point at itself.
+    this.#parentsChanged(writer, old, row)
     for (const constraint of writer.foreignKeys) {
       const fk = this.#foreignKey(writer.table, constraint)
       // A deferred check of the row at its old place no longer finds it.
@@ -126,7 +128,6 @@ export class ForeignQueue {
       if (moved || isOwn || fk.childPositions.some((at) => old[at] !== row[at]))
         this.#child(writer, constraint, newKey, row)
     }
-    this.#parentsChanged(writer, old, row)
   }
 
   #parentsChanged(writer: TableWriter, old: Row, row: Row): void {
@@ -255,7 +256,12 @@ export class ForeignQueue {
         if (fk === undefined) return
         let verified = this.#verified.get(fk)
         if (verified === undefined || verified.size >= VERIFIED_MAX) this.#verified.set(fk, (verified = new Set()))
-        yield* childCheck(x, fk, values, verified)
+        try {
+          yield* childCheck(x, fk, values, verified)
+        } catch (error) {
+          if (!(error instanceof SqlError && error.code === '23503' && isSuperseded(x, fk, event.key, values)))
+            throw error
+        }
         return
       }
       case 'late':
@@ -989,4 +995,12 @@ function* exclusionCheck(x: Execution, table: TableWriter, index: IndexWriter, k
     if (opponent === undefined) return
     yield new Pause(exclusion.meet(opponent, row))
   }
+}
+
+/** An action or a trigger has changed or deleted the child since it had these values: its new version has a check of its own. */
+function isSuperseded({ txn }: Execution, fk: ForeignKey, key: Key, values: Row): boolean {
+  const found = txn.getNewest(key)
+  if (found === undefined) return txn.hasWritten(key)
+  const now = pick(fk.child.read(found.buffer, found.start), fk.childPositions)
+  return fk.constraint.columns.some((column, i) => !sameValue(fk.child, column, values[i]!, now[i]!))
 }

@@ -181,7 +181,7 @@ function boundOf(table: RelationRow, env: CompileEnv): Compiled<Value> | undefin
 
 /** Whether two values of a column are one to its indexes. */
 export function sameValue({ layout }: TableWriter, attribute: number, a: Value, b: Value): boolean {
-  if (a === b) return true
+  if (a === b || Object.is(a, b)) return true
   if (a === null || b === null) return false
   const { hashKey, compare } = layout.slots[attribute - 1]!.type!
   if (hashKey !== undefined) return hashKey(a) === hashKey(b)
