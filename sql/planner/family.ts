@@ -38,7 +38,9 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
   r.level.shared.reads.add(row.oid)
   const tests = row.partitioning === undefined ? [] : partitionTests(r)
   const kept = tests.length === 0 ? undefined : keptByConstants(r, row, tests)
-  const all = relation.only ? [] : membersOf(catalog, row, relation.partition === undefined ? row : catalog.relation(relation.partition)!)
+  const all = relation.only
+    ? []
+    : membersOf(catalog, row, relation.partition === undefined ? row : catalog.relation(relation.partition)!)
   const members = all.filter(
     ({ table }) =>
       kept?.has(table.oid) !== false &&
