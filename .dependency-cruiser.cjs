@@ -42,5 +42,5 @@ module.exports = {
     { name: 'only storage/engine loads RocksDB', severity: 'error', from: { pathNot: '^storage/engine/' }, to: { path: 'node_modules/rocksdb' } },
     { name: 'sockets only in server, replication/transport, cluster-cli', severity: 'error', from: { pathNot: '^(server|replication/transport|cluster-cli|test)/' }, to: { path: '^(net|tls|http|dgram)$', dependencyTypes: ['core'] } },
   ],
-  options: { tsPreCompilationDeps: true, tsConfig: { fileName: 'tsconfig.json' }, doNotFollow: { path: 'node_modules' }, enhancedResolveOptions: { extensions: ['.ts', '.js', '.cjs'] } },
+  options: { tsPreCompilationDeps: true, tsConfig: { fileName: 'tsconfig.json' }, exclude: { path: '^viewer/built/' }, doNotFollow: { path: 'node_modules' }, enhancedResolveOptions: { extensions: ['.ts', '.js', '.cjs'] } },
 }

@@ -452,6 +452,7 @@ class Node implements EmbeddedDatabase, Server {
         () => this.catalogs.catalog(database),
         this.counters(database),
         !this.isSnapshot && this.cluster?.isReplica !== true,
+        this.isSnapshot,
       )
       this.#sizes.set(database, sizes)
     }

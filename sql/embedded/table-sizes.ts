@@ -32,8 +32,17 @@ interface Measured {
   readonly rowBytes: number
 }
 
-/** `isFollowed`: changes are counted here; a replica's rows come from elsewhere. */
-export function tableSizes(kv: Kv, catalogOf: () => Catalog, counters: Counters, isFollowed: boolean): CountedSizes {
+/**
+ * `isFollowed`: changes are counted here; a replica's rows come from elsewhere. `isSnapshot`: the rows are those that ANALYZE counted,
+ * and a sample would have to be fetched.
+ */
+export function tableSizes(
+  kv: Kv,
+  catalogOf: () => Catalog,
+  counters: Counters,
+  isFollowed: boolean,
+  isSnapshot: boolean,
+): CountedSizes {
   /** By where the table lies: one that is emptied or rewritten lies elsewhere. */
   const known = new Map<number, Measured>()
 
@@ -51,10 +60,11 @@ export function tableSizes(kv: Kv, catalogOf: () => Catalog, counters: Counters,
     const table = catalog.relation(oid)
     if (table?.virtual === true || table?.kind === 'S') return catalog.virtualSize(oid)
     if (table === undefined || table.storageId === 0) return UNKNOWN_ROWS
+    const statistics = catalog.statistics(oid)
+    if (isSnapshot && statistics !== undefined) return Math.max(1, statistics.rows)
     const bytes = kv.approximateBytes(relationSpan(catalog.databaseOid, table))
     const { rows, whole, rowBytes } = measured(catalog, table, bytes)
     if (whole) return Math.max(1, rows)
-    const statistics = catalog.statistics(oid)
     if (statistics === undefined || statistics.rows === 0 || statistics.bytes === 0)
       return Math.max(rows, bytes / rowBytes)
     const counted = counters.known(oid)?.rows ?? Number.NaN

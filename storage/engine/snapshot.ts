@@ -151,8 +151,9 @@ class Snapshot implements SnapshotEngine {
       if (last !== undefined && last.offset + last.bytes === place.offset) runs.at(-1)!.push(place)
       else runs.push([place])
     }
-    await Promise.all(runs.map((run) => this.#loadRun(run)))
+    // First: without a network only the query that asked fails.
     this.#missing.clear()
+    await Promise.all(runs.map((run) => this.#loadRun(run)))
   }
 
   async #loadRun(run: readonly Place[]): Promise<void> {
