@@ -430,7 +430,9 @@ function bindFunction(b: BindContext, scope: Scope, node: RangeFunction): Bound 
     lateral: true,
   }
   const rowType =
-    calls.length === 1 && calls[0]!.composite && b.catalog.typeRow(calls[0]!.call.type)?.kind === 'c'
+    calls.length === 1 &&
+    calls[0]!.composite &&
+    b.catalog.typeRow(b.catalog.baseType(calls[0]!.call.type))?.kind === 'c'
       ? calls[0]!.call.type
       : oid(0)
   const value = calls.length === 1 && !calls[0]!.composite && !ordinality
@@ -490,7 +492,7 @@ function functionColumns(
     })
     return { columns, composite: true }
   }
-  const kind = b.catalog.typeRow(call.type)?.kind
+  const kind = b.catalog.typeRow(b.catalog.baseType(call.type))?.kind
   if (kind === 'c' || call.type === OID.record) {
     const fields = rowFields(b, call)
     if (fields === undefined)

@@ -124,6 +124,10 @@ function converted(b: BindContext, query: Query, types: readonly Oid[], returns:
     }))
     return { ...query, modify: { ...query.modify!, returning } }
   }
+  // A row constructor is converted field by field, which is possible only where it is written.
+  const [first] = query.targets
+  if (!several && first?.expression.kind === 'row')
+    return { ...query, targets: query.targets.with(0, { ...first, expression: convert(first.expression, 0) }) }
   const targets = columns.map((column, i): Target => {
     const e: Expression = {
       kind: 'var',

@@ -152,3 +152,7 @@ CREATE TABLE holder (a ring_table);
 ALTER TABLE ring_table ADD COLUMN b ring_table;
 ALTER TABLE ring_table ADD COLUMN b holder[];
 ALTER TABLE ring_table ALTER COLUMN a TYPE holder USING NULL;
+create type two_floats as (r float8, i float8);
+create domain ordered_floats as two_floats check ((value).r <= (value).i);
+create function make_floats(r int, i int) returns ordered_floats language sql as 'select row(r, i)';
+select make_floats(1, 2), m.* from make_floats(3, 4) m;
