@@ -14,7 +14,7 @@ const FLOORS = [
   ['sql/binder', 'sql/access'],
   ['sql/planner', 'sql/executor'],
   ['sql/session'],
-  ['sql/routines', 'sql/transfer'],
+  ['sql/routines', 'sql/transfer', 'sql/foreign'],
   ['sql/ddl'],
   ['sql/embedded'],
   ['server'],

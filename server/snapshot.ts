@@ -60,6 +60,7 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
     if (database !== 'postgres') {
       await dropSchemas(others)
       await dropLargeObjects(others)
+      await forgetConnections(others)
     }
     for (const { rolname } of await others.query<{ rolname: string }>(
       'select rolname from pg_authid where rolpassword is not null',
@@ -70,6 +71,7 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   }
   const chosen = await Database.open(Config.default().path(folder).database(database).sessions(1))
   try {
+    await forgetConnections(chosen)
     const kept = await dropTables(chosen, tables)
     await forgetRemains(chosen)
     return kept
@@ -89,6 +91,16 @@ async function forgetRemains(database: Database): Promise<void> {
       alter table ${name} add column alopex_rewriting boolean default nullif(random() < 0, false);
       alter table ${name} drop column alopex_rewriting`)
   await database.execute('analyze')
+}
+
+/** User mappings hold passwords, and servers addresses. The servers stay: materialized views may depend on them. */
+async function forgetConnections(database: Database): Promise<void> {
+  const statements = await database.query<{ text: string }>(
+    `select format('drop user mapping for %I server %I', usename, srvname) as text from pg_user_mappings
+     union all select format('alter server %I options (drop %I)', srvname, option_name)
+     from pg_foreign_server, pg_options_to_table(srvoptions)`,
+  )
+  for (const { text } of statements) await database.execute(text)
 }
 
 const dropLargeObjects = (database: Database): Promise<unknown> =>

@@ -11,6 +11,7 @@ import { isIPv6 } from 'node:net'
 import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
+import { registerForeignTables } from '../sql/foreign/foreign.ts'
 import type { Cluster } from '../sql/session/cluster.ts'
 import { type Layer, SessionSettings } from '../sql/session/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
@@ -26,6 +27,7 @@ import type { NodeOptions } from './cluster/options.ts'
 import { Switchboard } from './cluster/switchboard.ts'
 import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config.ts'
 import type { ServerConfiguration } from './configuration.ts'
+import { connectForeign } from './foreign-link.ts'
 import type { Log } from './log.ts'
 import { memoryLeft } from './memory.ts'
 import { readTls, type Topology } from './serve.ts'
@@ -33,6 +35,7 @@ import { hasArrivals, serveArrivals } from './socket-pump.ts'
 import { PASSING, writingTeller } from './writing.ts'
 
 export function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
+  registerForeignTables(connectForeign)
   // A folder remembers its cluster, whatever it is started with.
   const isMember = config.mode !== undefined || isClusterFolder(resolve(config.data))
   return isMember ? openMember(config, log, configuration) : openSingleNode(config, log, configuration)

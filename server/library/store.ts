@@ -2,6 +2,7 @@
 import { devNull } from 'node:os'
 import { resolve } from 'node:path'
 import { openDatabase } from '../../sql/embedded/database.ts'
+import { registerForeignTables } from '../../sql/foreign/foreign.ts'
 import type { Layer } from '../../sql/session/settings.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
@@ -9,6 +10,7 @@ import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import { type Config, readConfig } from '../config.ts'
 import { ServerConfiguration } from '../configuration.ts'
+import { connectForeign } from '../foreign-link.ts'
 import { createLog } from '../log.ts'
 import { memoryLeft } from '../memory.ts'
 import type { Topology } from '../serve.ts'
@@ -44,6 +46,7 @@ async function openMemory(said: ReadonlyMap<string, string>, log: ReturnType<typ
   const engine = openMemoryEngine()
   const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
   const settings = [...said].map(([name, value]): Layer => [name, value, { source: 'command line' }])
+  registerForeignTables(connectForeign)
   const database = await openDatabase(kv, { osUser: 'alopex', settings, log })
   return {
     database,

@@ -132,6 +132,7 @@ function lockRelation(
     const row = b.catalog.relation(source.oid)
     if (row?.kind === 'S') throw errorAt(b, '42809', `cannot lock rows in sequence "${row.name}"`)
     if (row?.kind === 'm') throw errorAt(b, '42809', `cannot lock rows in materialized view "${row.name}"`)
+    if (row?.foreign !== undefined) throw errorAt(b, '0A000', 'locking rows of a foreign table is not supported')
     if (row?.virtual !== true) locks.push({ relation: at, ...lock })
     if (row !== undefined && lock.implied !== true) wantAccess(b, row.oid, 'w')
   } else if (source.kind === 'subquery') {

@@ -12,6 +12,7 @@ import type { Query } from '../plan/query.ts'
 import type { CollationLocale } from '../types/text/collator.ts'
 import type { RowStorage, Type, TypeLookup } from '../types/type.ts'
 import type { Int64, Value } from '../types/value.ts'
+import type { Options, ServerRow, UserMappingRow, WrapperRow } from './foreign.ts'
 import type { RowOf } from './objects.ts'
 import type { ConfigurationRow, DictionaryRow } from './text-search.ts'
 
@@ -131,6 +132,9 @@ export type Descriptor =
   | PublicationRow
   | ConfigurationRow
   | DictionaryRow
+  | WrapperRow
+  | ServerRow
+  | UserMappingRow
 export type DescriptorKind =
   | 'namespace'
   | 'relation'
@@ -149,6 +153,9 @@ export type DescriptorKind =
   | 'publication'
   | 'search-configuration'
   | 'search-dictionary'
+  | 'foreign-data-wrapper'
+  | 'foreign-server'
+  | 'user-mapping'
 
 /** The catalog of a transaction with DDL. Reads see its own changes at once. */
 export interface CatalogEditor extends Catalog {
@@ -253,6 +260,8 @@ export interface RelationRow {
   readonly detaching?: true
   /** CREATE STATISTICS. */
   readonly statisticsObjects?: readonly StatisticsObjectRow[]
+  /** A foreign table: its rows are another server's. */
+  readonly foreign?: { readonly server: Oid; readonly options: Options }
   /** Oids of its indexes (relkind i). */
   readonly indexes: readonly Oid[]
   readonly index?: IndexRow
@@ -404,6 +413,8 @@ export interface ColumnRow {
   /** SET (n_distinct = …): 'name=value'. */
   readonly options?: readonly string[]
   readonly inheritance?: Inheritance
+  /** pg_attribute.attfdwoptions. */
+  readonly foreignOptions?: Options
 }
 
 /** What a column or constraint has from parents; absent: it is the table's own. */

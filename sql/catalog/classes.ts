@@ -36,6 +36,9 @@ export const CLASS = {
   publication: oid(6104),
   publicationTable: oid(6106),
   publicationSchema: oid(6237),
+  wrapper: oid(2328),
+  server: oid(1417),
+  userMapping: oid(1418),
   tsConfig: oid(3602),
   tsDict: oid(3600),
   tsParser: oid(3601),
@@ -60,6 +63,9 @@ export const CLASS_OF: Readonly<Record<DescriptorKind, Oid>> = {
   publication: CLASS.publication,
   'search-configuration': CLASS.tsConfig,
   'search-dictionary': CLASS.tsDict,
+  'foreign-data-wrapper': CLASS.wrapper,
+  'foreign-server': CLASS.server,
+  'user-mapping': CLASS.userMapping,
 }
 export const KIND_OF: ReadonlyMap<Oid, DescriptorKind> = new Map(
   Object.entries(CLASS_OF).map(([kind, classOid]) => [classOid, kind as DescriptorKind]),

@@ -14,6 +14,7 @@ import { SqlError, sqlError } from '../types/error.ts'
 import type { CatalogEditor, CommentRow, Descriptor, DescriptorKind } from './catalog.ts'
 import { CLASS_OF, isShared, isSharedClass } from './classes.ts'
 import { encodeDescriptor } from './codec.ts'
+import { refuseOfForeign } from './foreign.ts'
 import { commentName, nextVersion, type Objects, qualified, type RowOf } from './objects.ts'
 import { CatalogView } from './view.ts'
 
@@ -42,6 +43,8 @@ const UNIQUE: Partial<Record<DescriptorKind, { readonly index: string; readonly 
   database: { index: 'pg_database_datname_index', key: '(datname)' },
   'event-trigger': { index: 'pg_event_trigger_evtname_index', key: '(evtname)' },
   publication: { index: 'pg_publication_pubname_index', key: '(pubname)' },
+  'foreign-data-wrapper': { index: 'pg_foreign_data_wrapper_name_index', key: '(fdwname)' },
+  'foreign-server': { index: 'pg_foreign_server_name_index', key: '(srvname)' },
   'search-configuration': { index: 'pg_ts_config_cfgname_index', key: '(cfgname, cfgnamespace)' },
   'search-dictionary': { index: 'pg_ts_dict_dictname_index', key: '(dictname, dictnamespace)' },
   extension: { index: 'pg_extension_name_index', key: '(extname)' },
@@ -109,6 +112,7 @@ export class Editor extends CatalogView implements CatalogEditor {
       this.#putComment(row as CommentRow)
       return
     }
+    if (kind === 'relation') refuseOfForeign(this, row as RowOf['relation'])
     this.#change(kind, row.oid, row)
   }
 

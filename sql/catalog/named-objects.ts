@@ -20,6 +20,8 @@ export interface NamedObject {
 export const NAMED = {
   'search-configuration': { word: 'text search configuration', builtin: builtinConfigurations },
   'search-dictionary': { word: 'text search dictionary', builtin: builtinDictionaries },
+  'foreign-data-wrapper': { word: 'foreign-data wrapper', builtin: () => [] },
+  'foreign-server': { word: 'server', builtin: () => [] },
 } as const
 export type NamedKind = keyof typeof NAMED
 export const NAMED_KINDS = Object.keys(NAMED) as readonly NamedKind[]

@@ -23,6 +23,7 @@ import type {
   TableStatistics,
   TypeRow,
 } from './catalog.ts'
+import type { ServerRow, UserMappingRow, WrapperRow } from './foreign.ts'
 import { LayeredMap, type MapState } from './layered-map.ts'
 import type { ConfigurationRow, DictionaryRow } from './text-search.ts'
 
@@ -44,6 +45,9 @@ export interface RowOf {
   publication: PublicationRow
   'search-configuration': ConfigurationRow
   'search-dictionary': DictionaryRow
+  'foreign-data-wrapper': WrapperRow
+  'foreign-server': ServerRow
+  'user-mapping': UserMappingRow
 }
 
 /** How a descriptor is found other than by oid. */
@@ -62,6 +66,9 @@ const NAME: { readonly [K in DescriptorKind]: (row: RowOf[K]) => string } = {
   collation: (row) => qualified(row.namespace, row.name),
   'event-trigger': (row) => row.name,
   publication: (row) => row.name,
+  'foreign-data-wrapper': (row) => qualified(row.namespace, row.name),
+  'foreign-server': (row) => qualified(row.namespace, row.name),
+  'user-mapping': (row) => `${row.server} ${row.role}`,
   'search-configuration': (row) => qualified(row.namespace, row.name),
   'search-dictionary': (row) => qualified(row.namespace, row.name),
   'default-acl': (row) => `${row.role} ${row.namespace} ${row.objects}`,

@@ -85,10 +85,11 @@ function rowOf(
     case 'language':
     case 'tablespace':
       return { owner: oid(10) }
-    case 'column':
-    case 'largeobject':
     case 'foreign-data-wrapper':
     case 'foreign-server':
+      return catalog.own(kind, object)
+    case 'column':
+    case 'largeobject':
     case 'parameter':
       return undefined
   }

@@ -27,6 +27,7 @@ import {
   current,
   type Ddl,
   defineDdl,
+  itemsOf,
   KIND_WORDS,
   lockRelation,
   notice,
@@ -38,6 +39,7 @@ import {
 import { detachConcurrently, finalizeDetach } from './detach-concurrently.ts'
 import { drop } from './drop.ts'
 import { changeDeferral, forbidDerived } from './foreign-parts.ts'
+import { changeForeignOptions, setColumnOptions } from './foreign-tables.ts'
 import { requireNotInUse } from './in-use.ts'
 import { checkClusterable } from './index-make.ts'
 import { replaceConstraint } from './inherit.ts'
@@ -103,6 +105,8 @@ export function registerAlterTable(): void {
       for (const { command } of ordered) {
         if (!types.includes(command)) await runOnAll(ddl, row.oid, command, node, true)
         else if (command === types[0]) await retype(ddl, row.oid, types, node.relation!.inh !== true)
+        if (row.foreign !== undefined && command.subtype === 'AT_AddColumn')
+          setColumnOptions(ddl, row.oid, command.def!)
       }
       return alterTag(node.objtype)
     },
@@ -255,6 +259,9 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
   const only = node.relation!.inh !== true
   checkAction(table, subtype)
   switch (subtype) {
+    case 'AT_GenericOptions':
+    case 'AT_AlterColumnGenericOptions':
+      return changeForeignOptions(ddl, oid, command.name, itemsOf(command.def))
     case 'AT_AddColumn':
       return addColumn(ddl, table, command)
     case 'AT_DropColumn':

@@ -28,6 +28,7 @@ export function checkKind(row: RelationRow, type: string): void {
     throw sqlError('42809', `"${row.name}" is not ${word}`)
   }
   if (type === 'OBJECT_INDEX' && row.kind !== 'i') refuse('an index')
+  if (type === 'OBJECT_FOREIGN_TABLE' && row.foreign === undefined) refuse('a foreign table')
   if (type === 'OBJECT_VIEW' && row.kind !== 'v') refuse('a view')
   if (type === 'OBJECT_SEQUENCE' && row.kind !== 'S') refuse('a sequence')
   if (type === 'OBJECT_MATVIEW' && row.kind !== 'm') refuse('a materialized view')

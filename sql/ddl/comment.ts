@@ -43,6 +43,7 @@ const RELATIONS: Partial<
   Record<NonNullable<CommentStmt['objtype']>, readonly [kind: RelationRow['kind'], word: string]>
 > = {
   OBJECT_TABLE: ['r', 'a table'],
+  OBJECT_FOREIGN_TABLE: ['r', 'a foreign table'],
   OBJECT_VIEW: ['v', 'a view'],
   OBJECT_MATVIEW: ['m', 'a materialized view'],
   OBJECT_SEQUENCE: ['S', 'a sequence'],

@@ -10,6 +10,8 @@ import { registerDrop } from './drop.ts'
 import { registerDropAbsent } from './drop-absent.ts'
 import { registerEventTriggers } from './event-triggers.ts'
 import { registerExtensions } from './extensions.ts'
+import { registerForeignServers } from './foreign-servers.ts'
+import { registerForeignTableStatements } from './foreign-tables.ts'
 import { registerGrants } from './grants.ts'
 import { registerIndexes } from './index-statements.ts'
 import { registerLockTable } from './lock-table.ts'
@@ -67,6 +69,8 @@ export function registerDdl(): void {
   registerPolicies()
   registerStatistics()
   registerPublications()
+  registerForeignServers()
+  registerForeignTableStatements()
   registerDatabases()
   registerExtensions()
   registerGrants()

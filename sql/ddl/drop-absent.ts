@@ -24,7 +24,6 @@ const ABSENT: Partial<Record<ObjectType, Absent>> = {
   OBJECT_CONVERSION: { word: 'conversion', builtIn: 'pg_conversion', qualified: true },
   OBJECT_FDW: { word: 'foreign-data wrapper' },
   OBJECT_FOREIGN_SERVER: { word: 'server' },
-  OBJECT_FOREIGN_TABLE: { word: 'foreign table', qualified: true },
   OBJECT_LANGUAGE: { word: 'language', builtIn: 'pg_language' },
   OBJECT_PUBLICATION: { word: 'publication' },
   OBJECT_STATISTIC_EXT: { word: 'statistics object', qualified: true },
@@ -125,9 +124,6 @@ export function registerDropAbsent(): void {
   })
   define('DropSubscriptionStmt', (session, { subname, missing_ok }) =>
     skip(session, missing(`subscription "${subname}"`), missing_ok, 'DROP SUBSCRIPTION'),
-  )
-  define('DropUserMappingStmt', (session, { servername, missing_ok }) =>
-    skip(session, missing(`server "${servername}"`), missing_ok, 'DROP USER MAPPING'),
   )
 }
 

@@ -275,6 +275,7 @@ const RELATIONS: Partial<
   Record<NonNullable<DropStmt['removeType']>, { readonly kind: Kind; readonly word: string; readonly code: string }>
 > = {
   OBJECT_TABLE: { kind: 'r', word: 'table', code: '42P01' },
+  OBJECT_FOREIGN_TABLE: { kind: 'r', word: 'foreign table', code: '42704' },
   OBJECT_VIEW: { kind: 'v', word: 'view', code: '42P01' },
   OBJECT_MATVIEW: { kind: 'm', word: 'materialized view', code: '42P01' },
   OBJECT_SEQUENCE: { kind: 'S', word: 'sequence', code: '42P01' },
@@ -547,11 +548,11 @@ async function resolveRelation(
   }
   const seen = lookUpRelation(ddl, name)
   if (seen !== undefined) {
-    if (seen.kind !== wanted.kind) {
+    if (seen.kind !== wanted.kind || (seen.foreign !== undefined) !== (wanted.word === 'foreign table')) {
       throw sqlError(
         '42809',
         `"${seen.name}" is not ${'aeiou'.includes(wanted.word[0]!) ? 'an' : 'a'} ${wanted.word}`,
-        { hint: HINTS[seen.kind] },
+        { hint: seen.foreign === undefined ? HINTS[seen.kind] : 'Use DROP FOREIGN TABLE to remove a foreign table.' },
       )
     }
     const namespace = ddl.editor.namespace(seen.namespace)

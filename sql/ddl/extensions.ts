@@ -26,6 +26,7 @@ import {
   roleOf,
 } from './context.ts'
 import { runScripts } from './extension-scripts.ts'
+import { createPostgresWrapper } from './foreign-servers.ts'
 
 const PLPGSQL = { name: 'plpgsql', version: '1.0', comment: 'PL/pgSQL procedural language', requires: [] }
 
@@ -85,7 +86,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   }
   const refused = `permission denied to create extension "${name}"`
   requireRight(ddl, 'database', ddl.editor.databaseOid, 'C', refused)
-  if (files?.needsSuperuser === true && !ddl.session.isSuperuser)
+  if ((files?.needsSuperuser === true || name === 'postgres_fdw') && !ddl.session.isSuperuser)
     throw sqlError('42501', refused, { hint: 'Must be superuser to create this extension.' })
   const version = options.get('new_version') ?? available.version
   if (files === undefined && version !== available.version)
@@ -108,6 +109,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   ddl.editor.put('extension', row)
   setComment(ddl, CLASS.extension, row.oid, 0, available.comment)
   createMembers(ddl, row)
+  if (name === 'postgres_fdw') createPostgresWrapper(ddl, row)
   if (files !== undefined)
     ddl.editor.put('extension', { ...row, members: await runScripts(ddl, files, namespace.name, scripts) })
 }

@@ -31,6 +31,7 @@ import {
 import { alterDefaultPrivileges } from './default-privileges.ts'
 import { findColumn } from './index-make.ts'
 import { changeLargeObject, lockLargeObject, objectNumber, requireLargeObject } from './large-objects.ts'
+import { requireNamed } from './named-objects.ts'
 import { requireDatabase } from './roles.ts'
 import { findRoutine, requireRoutine } from './routine-names.ts'
 import { requireType } from './type-statements.ts'
@@ -65,6 +66,8 @@ const PLURAL: Partial<Record<AclObject, string>> = {
   column: 'column',
   language: 'language',
   largeobject: 'large object',
+  'foreign-data-wrapper': 'foreign-data wrapper',
+  'foreign-server': 'foreign server',
 }
 
 export function registerGrants(): void {
@@ -299,6 +302,18 @@ function targetsOf(ddl: Ddl, node: GrantStmt): (Securable & { relation?: Oid })[
   if (node.targtype === 'ACL_TARGET_DEFAULTS') throw notSupported('ALTER DEFAULT PRIVILEGES')
   return (node.objects ?? []).map((each) => {
     switch (type) {
+      case 'OBJECT_FDW':
+      case 'OBJECT_FOREIGN_SERVER': {
+        const kind = type === 'OBJECT_FDW' ? 'foreign-data-wrapper' : 'foreign-server'
+        const { acl, ...row } = requireNamed(ddl, kind, [each])
+        return {
+          ...row,
+          kind,
+          word: PLURAL[kind]!,
+          acl,
+          put: (next) => editor.put(kind, { ...row, ...(next && { acl: next }) }),
+        }
+      }
       case 'OBJECT_TABLE':
       case 'OBJECT_SEQUENCE': {
         if (!('RangeVar' in each)) throw notSupported('this GRANT')

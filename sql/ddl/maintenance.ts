@@ -199,7 +199,7 @@ async function tablesOf(ddl: Ddl, node: VacuumStmt, command: string, skipLocked:
       warning(ddl, '01000', `skipping "${row.name}" --- cannot ${verb} non-tables or special system tables`)
       continue
     }
-    if (row.virtual === true) continue
+    if (row.virtual === true || row.foreign !== undefined) continue
     if (!mine(row)) {
       refused(row)
       continue

@@ -12,6 +12,8 @@ import { binder, type Ddl, itemsOf, qualifiedName, requireOwner, requireRight, s
 export const NAMED_TYPES: Readonly<Record<string, NamedKind>> = {
   OBJECT_TSCONFIGURATION: 'search-configuration',
   OBJECT_TSDICTIONARY: 'search-dictionary',
+  OBJECT_FDW: 'foreign-data-wrapper',
+  OBJECT_FOREIGN_SERVER: 'foreign-server',
 }
 
 /** The parts of a name, in whichever form the grammar gives it. */
@@ -43,7 +45,7 @@ export function requireNamed<K extends NamedKind>(ddl: Ddl, kind: K, parts: read
 /** One that the user may change. */
 export function ownNamed<K extends NamedKind>(ddl: Ddl, kind: K, parts: readonly Node[]): RowOf[K] {
   const row = requireNamed(ddl, kind, parts)
-  requireOwner(ddl, row.owner, NAMED[kind].word, row.name)
+  requireOwner(ddl, row.owner, kind === 'foreign-server' ? 'foreign server' : NAMED[kind].word, row.name)
   if (row.oid < FIRST_USER_OID) throw notSupported(`altering a built-in ${NAMED[kind].word}`)
   return row
 }

@@ -6,7 +6,8 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { parseAclItem } from '../catalog/acl.ts'
 import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../catalog/classes.ts'
-import { NAMED_KINDS } from '../catalog/named-objects.ts'
+import { NAMED_KINDS, type NamedKind } from '../catalog/named-objects.ts'
+import type { RowOf } from '../catalog/objects.ts'
 import { memberships } from '../catalog/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { current, type Ddl, defineDdl, roleFrom, roleOf, update } from './context.ts'
@@ -80,6 +81,7 @@ function ownedBy(ddl: Ddl, role: Oid): ObjectAddress[] {
   for (const row of editor.ownAll('function')) if (row.owner === role) add(CLASS.function, row.oid)
   for (const kind of ['collation', ...NAMED_KINDS] as const)
     for (const row of editor.ownAll(kind)) if (row.owner === role) add(CLASS_OF[kind], row.oid)
+  for (const row of editor.ownAll('user-mapping')) if (row.role === role) add(CLASS.userMapping, row.oid)
   return found
 }
 
@@ -101,7 +103,7 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
   for (const row of [...editor.databases()]) if (row.owner === role) editor.put('database', owned(row, owner))
 }
 
-type Granted = RelationRow | TypeRow | FunctionRow | NamespaceRow | DatabaseRow
+type Granted = RelationRow | TypeRow | FunctionRow | NamespaceRow | DatabaseRow | RowOf[NamedKind]
 
 /** Takes away what the role was granted on anything here, and what it has granted on. */
 function revokeAll(ddl: Ddl, role: Oid): void {
@@ -122,7 +124,10 @@ function revokeAll(ddl: Ddl, role: Oid): void {
     const changed = columns.some((column, i) => (column.acl ?? []).length !== (row.columns[i]!.acl ?? []).length)
     return changed ? { ...without(row), columns } : without(row)
   }
-  const put = (kind: 'relation' | 'type' | 'function' | 'namespace' | 'database', rows: Iterable<Granted>): void => {
+  const put = (
+    kind: 'relation' | 'type' | 'function' | 'namespace' | 'database' | NamedKind,
+    rows: Iterable<Granted>,
+  ): void => {
     for (const row of [...rows]) {
       // What is the role's own goes or stays with its owner.
       if (row.owner === role) continue
@@ -134,6 +139,7 @@ function revokeAll(ddl: Ddl, role: Oid): void {
   put('type', editor.ownAll('type'))
   put('function', editor.ownAll('function'))
   put('namespace', editor.ownAll('namespace'))
+  for (const kind of NAMED_KINDS) put(kind, editor.ownAll(kind))
   forgetDefaults(editor, role)
   const database = editor.database(editor.databaseOid)
   if (database !== undefined) put('database', [database])

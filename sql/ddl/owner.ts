@@ -131,6 +131,8 @@ export function registerOwners(): void {
 const word = (type: string | undefined): string =>
   (type ?? 'OBJECT_TABLE')
     .replace('STATISTIC_EXT', 'STATISTICS')
+    .replace('FDW', 'FOREIGN DATA WRAPPER')
+    .replace('FOREIGN_SERVER', 'SERVER')
     .replace('OBJECT_TS', 'TEXT SEARCH ')
     .replace('OBJECT_', '')
     .replace('LARGEOBJECT', 'LARGE OBJECT')
@@ -144,6 +146,10 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
   if (kind !== undefined) {
     const row = ownNamed(ddl, kind, partsOf(node.object))
     checkNewOwner(ddl, owner, row.namespace || undefined)
+    if (kind === 'foreign-data-wrapper' && !(superuser(ddl) && editor.role(owner)?.superuser))
+      throw sqlError('42501', `permission denied to change owner of foreign-data wrapper "${row.name}"`, {
+        hint: 'The owner of a foreign-data wrapper must be a superuser.',
+      })
     editor.put(kind, owned(row, owner))
     return
   }
@@ -364,6 +370,7 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
   if (kind !== undefined) return placeNamed(ddl, kind, { ...ownNamed(ddl, kind, partsOf(node.object)), name })
   switch (node.renameType!) {
     case 'OBJECT_TABLE':
+    case 'OBJECT_FOREIGN_TABLE':
     case 'OBJECT_VIEW':
     case 'OBJECT_MATVIEW':
     case 'OBJECT_SEQUENCE':

@@ -337,6 +337,8 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
   }
   for (const row of ddl.editor.ownAll('collation'))
     if (row.owner === role) out.push(`owner of ${describe(ddl, CLASS.collation, row.oid)}`)
+  for (const row of ddl.editor.ownAll('user-mapping'))
+    if (row.role === role) out.push(`owner of ${describe(ddl, CLASS.userMapping, row.oid)}`)
   for (const [object, row] of objects(ddl.session.transaction.ensure(), ddl.session.databaseOid)) {
     if (row.owner === role) out.push(`owner of large object ${object}`)
     else if (has(row.acl)) out.push(`privileges for large object ${object}`)

@@ -3,6 +3,7 @@
  * stand: sequences, defaults, checks, keys with their indexes, foreign keys.
  */
 import type { Constraint, CreateStmt, Node, RangeVar, TableLikeClause } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { errorAt } from '../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../catalog/catalog.ts'
 import { refuseRestricted } from '../catalog/privileges.ts'
@@ -96,7 +97,12 @@ export async function newRelation(
   }
 }
 
-async function createTable(ddl: Ddl, node: CreateStmt): Promise<void> {
+/** Undefined when IF NOT EXISTS finds one. */
+export async function createTable(
+  ddl: Ddl,
+  node: CreateStmt,
+  more: Pick<RelationRow, 'foreign'> = {},
+): Promise<Oid | undefined> {
   const name = node.relation!
   if (node.ofTypename !== undefined) throw notSupported('CREATE TABLE OF')
   if (node.tablespacename !== undefined && node.tablespacename !== '' && node.tablespacename !== 'pg_default')
@@ -104,7 +110,7 @@ async function createTable(ddl: Ddl, node: CreateStmt): Promise<void> {
   if (node.accessMethod !== undefined && node.accessMethod !== '' && node.accessMethod !== 'heap')
     throw sqlError('42704', `access method "${node.accessMethod}" does not exist`)
   const base = await newRelation(ddl, name, node.if_not_exists === true)
-  if (base === undefined) return
+  if (base === undefined) return undefined
   const commit = onCommitOf(node.oncommit, base.persistence)
   const options = optionList(ddl, node.options, 'table')
 
@@ -157,6 +163,7 @@ async function createTable(ddl: Ddl, node: CreateStmt): Promise<void> {
 
   const row = putTable(ddl, {
     ...base,
+    ...more,
     columns: drafts.map((draft) => draft.row),
     ...(parents.length === 0 ? {} : { parents: parents.map((parent) => parent.oid) }),
     ...(options === undefined ? {} : { options }),
@@ -178,6 +185,7 @@ async function createTable(ddl: Ddl, node: CreateStmt): Promise<void> {
     await addOne(ddl, row, each)
   if (isPartition) await inheritParts(ddl, row.oid, parents[0]!)
   if (commit !== undefined && commit !== 'preserve') onCommit(ddl, row.oid, commit)
+  return row.oid
 }
 
 const SYSTEM = new Set(['tableoid', 'cmax', 'xmax', 'cmin', 'xmin', 'ctid'])

@@ -3,7 +3,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { ownedBy } from '../catalog/privileges.ts'
-import { sqlError } from '../types/error.ts'
+import { notSupported, sqlError } from '../types/error.ts'
 import {
   current,
   type Ddl,
@@ -82,6 +82,7 @@ async function addChildren(ddl: Ddl, table: RelationRow, tables: Map<Oid, Relati
 
 function check(ddl: Ddl, row: RelationRow): void {
   if (row.kind !== 'r') throw sqlError('42809', `"${row.name}" is not a table`)
+  if (row.foreign !== undefined) throw notSupported('TRUNCATE of a foreign table')
   forbidSystemCatalog(row)
   if (!hasRight(ddl, 'relation', row.oid, 'D'))
     requireRight(ddl, 'relation', row.oid, 'D', `permission denied for ${KIND_WORDS[row.kind]} ${row.name}`)

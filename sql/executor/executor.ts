@@ -14,6 +14,7 @@ import { compileAggregate } from './aggregate/aggregate.ts'
 import { compileWindow } from './aggregate/window.ts'
 import type { CompileEnv } from './env.ts'
 import { closeSubplans } from './expression/subplan.ts'
+import { compileForeign } from './foreign.ts'
 import { compileHashJoin } from './join/hash-join.ts'
 import { compileMergeJoin } from './join/merge-join.ts'
 import { compileNestedLoop } from './join/nested-loop.ts'
@@ -89,7 +90,7 @@ function compileNode(plan: Plan, env: CompileEnv): Operator {
     case 'function-scan':
       return compileFunctionScan(plan, env)
     case 'virtual-scan':
-      return compileVirtualScan(plan, env)
+      return compileForeign(plan, env) ?? compileVirtualScan(plan, env)
     case 'window':
       return compileWindow(plan, env)
     case 'set-op':

@@ -291,7 +291,7 @@ class Builder {
           node.lines.push({ key: 'TID Cond', value: `CURRENT OF ${quoteIdentifier(plan.currentOf!)}` })
         })
       case 'virtual-scan':
-        return this.#scan(plan, 'Seq Scan', slots, level)
+        return this.#scan(plan, this.#catalog.relation(plan.table)?.foreign ? 'Foreign Scan' : 'Seq Scan', slots, level)
       case 'sample': {
         // One sample is taken of a whole family, and shown at each of its tables.
         const { input } = plan
@@ -937,6 +937,7 @@ function searchText(plan: VectorScan, effort: string | undefined, other: string 
 type Print = (e: Expression, prefix: boolean, operand?: boolean) => string
 
 const SCANS = new Set([
+  'Foreign Scan',
   'Seq Scan',
   'Tid Scan',
   'Sample Scan',

@@ -63,8 +63,8 @@ export function tablePaths(r: ScanRequest): Path[] {
   const inside = new Set([r.relation])
   const pages = Math.max(1, total / 80)
 
-  if (row.virtual || row.kind === 'S') {
-    const lookup = virtualLookup(r, row)
+  if (row.virtual || row.kind === 'S' || row.foreign !== undefined) {
+    const lookup = row.foreign === undefined ? virtualLookup(r, row) : undefined
     const filter = filterOf(r.conditions, r.guards, lower)
     const rows = lookup === undefined ? kept : Math.min(kept, 10)
     return [
@@ -78,7 +78,7 @@ export function tablePaths(r: ScanRequest): Path[] {
         entries,
         rows,
         0,
-        lookup === undefined ? pages + total * COST.row : 5,
+        lookup === undefined ? pages + total * COST.row + (row.foreign === undefined ? 0 : ROUND_TRIP) : 5,
         inside,
       ),
     ]
@@ -116,6 +116,9 @@ export function tablePaths(r: ScanRequest): Path[] {
   paths.push(...bitmapPaths(r, relation, row, entries, lower, total))
   return paths
 }
+
+/** What it costs to ask a foreign server. */
+const ROUND_TRIP = 100
 
 /** A hash index holds the same entries as a b-tree. As in PostgreSQL it answers equality alone, and has no order. */
 const READ_BY_KEY: ReadonlySet<string> = new Set(['btree', 'hash'])

@@ -349,6 +349,7 @@ async function copyFrom(
       what === 'view' ? { hint: 'To enable copying to a view, provide an INSTEAD OF INSERT trigger.' } : {},
     )
   }
+  if (table.foreign !== undefined) throw notSupported('COPY into a foreign table')
   requireRight(session, table, 'a', columnsOf(table, namesOf(node.attlist)))
   if (isGoverned(session.catalog, table, readerOf(session)))
     throw sqlError('0A000', 'COPY FROM not supported with row-level security', {

@@ -32,6 +32,9 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
     insert into parted values (7);
     create view seen as select name from kept;
     create table left_out as select 'xyzzy-table' as text;
+    create foreign data wrapper w;
+    create server s foreign data wrapper w options (host 'xyzzy-host');
+    create user mapping for public server s options (password 'xyzzy-mapping');
     select lo_from_bytea(0, 'xyzzy-object')`)
   await db.execute('create database other')
   const client = await db.pool.connect()

@@ -38,8 +38,9 @@ const RELATION_WORDS: Readonly<Record<RelationRow['kind'], string>> = {
   t: 'toast table',
 } // prettier-ignore
 
-const relationText = (c: CatalogCallContext, row: RelationRow): string =>
-  `${RELATION_WORDS[row.kind]} ${relationName(c, row)}`
+const relationWord = (row: RelationRow): string =>
+  row.foreign === undefined ? RELATION_WORDS[row.kind] : 'foreign table'
+const relationText = (c: CatalogCallContext, row: RelationRow): string => `${relationWord(row)} ${relationName(c, row)}`
 
 /** What one class of object is called: undefined when it does not exist. */
 interface Described {
@@ -323,6 +324,15 @@ const CLASSES: ReadonlyMap<Oid, Describe> = new Map<Oid, Describe>([
   [CLASS.accessMethod, fromData('pg_am', 'access method', 'access method', 'amname')],
   [CLASS.tablespace, fromData('pg_tablespace', 'tablespace', 'tablespace', 'spcname')],
   [CLASS.conversion, fromData('pg_conversion', 'conversion', 'conversion', 'conname', 'connamespace')],
+  [
+    CLASS.userMapping,
+    (c, object) => {
+      const row = c.catalog.own('user-mapping', object)
+      if (row === undefined) return undefined
+      const identity = `${c.catalog.role(row.role)?.name ?? 'public'} on server ${c.catalog.own('foreign-server', row.server)?.name}`
+      return { text: `user mapping for ${identity}`, type: 'user mapping', identity }
+    },
+  ],
   ...NAMED_KINDS.map((kind): [Oid, Describe] => [
     CLASS_OF[kind],
     (c, object) => {
@@ -404,7 +414,7 @@ function describeRelation(c: CatalogCallContext, object: Oid, sub: number): Desc
   if (sub === 0)
     return {
       text: relationText(c, row),
-      type: RELATION_WORDS[row.kind],
+      type: relationWord(row),
       schema,
       name: quoteIdentifier(row.name),
       identity,
@@ -413,7 +423,7 @@ function describeRelation(c: CatalogCallContext, object: Oid, sub: number): Desc
   if (column === undefined || column.dropped) return undefined
   return {
     text: `column ${column.name} of ${relationText(c, row)}`,
-    type: `${RELATION_WORDS[row.kind]} column`,
+    type: `${relationWord(row)} column`,
     schema,
     name: quoteIdentifier(row.name),
     identity: `${identity}.${quoteIdentifier(column.name)}`,

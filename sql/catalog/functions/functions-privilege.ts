@@ -18,6 +18,7 @@ import {
 } from '../acl.ts'
 import type { ColumnRow } from '../catalog.ts'
 import { nameLookup } from '../lookup.ts'
+import { NAMED, type NamedKind, namedIn } from '../named-objects.ts'
 import { allows, columnAllows, isSuperuser, memberships, type Securable, securable } from '../privileges.ts'
 import { aclItemText } from '../system-tables/virtual-source.ts'
 import { dataTable, fields } from '../tsv.ts'
@@ -66,10 +67,12 @@ const inData =
     if (line === undefined) throw sqlError('42704', `${what} "${name}" does not exist`)
     return oid(Number(line[0]))
   }
-const noSuch =
-  (what: string) =>
-  (_: CatalogCallContext, name: string): Oid => {
-    throw sqlError('42704', `${what} "${name}" does not exist`)
+const byName =
+  (kind: NamedKind) =>
+  (c: CatalogCallContext, name: string): Oid => {
+    const row = namedIn(c.catalog, kind, [oid(0)], name)
+    if (row === undefined) throw sqlError('42704', `${NAMED[kind].word} "${name}" does not exist`)
+    return row.oid
   }
 
 const KINDS: Readonly<Record<string, PrivilegeKind>> = {
@@ -89,8 +92,8 @@ const KINDS: Readonly<Record<string, PrivilegeKind>> = {
   type: { object: 'type', letters: 'U', find: (c, name) => nameLookup(c).findType(name).oid },
   language: { object: 'language', letters: 'U', find: inData('pg_language', 'language') },
   tablespace: { object: 'tablespace', letters: 'C', find: inData('pg_tablespace', 'tablespace') },
-  foreign_data_wrapper: { object: 'foreign-data-wrapper', letters: 'U', find: noSuch('foreign-data wrapper') },
-  server: { object: 'foreign-server', letters: 'U', find: noSuch('server') },
+  foreign_data_wrapper: { object: 'foreign-data-wrapper', letters: 'U', find: byName('foreign-data-wrapper') },
+  server: { object: 'foreign-server', letters: 'U', find: byName('foreign-server') },
 }
 
 /** PUBLIC has what is granted to everyone, and no memberships. */

@@ -146,6 +146,16 @@ const NEEDS: { readonly [K in DependentKind]: (view: CatalogView, row: RowOf[K])
     yield* inNamespace(from, row.namespace)
     if (mayGo(CLASS.tsTemplate, row.template)) yield { from, to: address(CLASS.tsTemplate, row.template), type: 'n' }
   },
+  *'foreign-data-wrapper'(_, row) {
+    for (const to of [row.handler, row.validator])
+      if (to !== 0) yield { from: address(CLASS.wrapper, row.oid), to: address(CLASS.function, to), type: 'n' }
+  },
+  *'foreign-server'(_, row) {
+    yield { from: address(CLASS.server, row.oid), to: address(CLASS.wrapper, row.wrapper), type: 'n' }
+  },
+  *'user-mapping'(_, row) {
+    yield { from: address(CLASS.userMapping, row.oid), to: address(CLASS.server, row.server), type: 'n' }
+  },
   *'default-acl'(_, row) {
     if (row.namespace !== 0)
       yield { from: address(CLASS.defaultAcl, row.oid), to: address(CLASS.namespace, row.namespace), type: 'a' }
@@ -187,6 +197,7 @@ export type DependentKind =
   | 'event-trigger'
   | 'publication'
   | NamedKind
+  | 'user-mapping'
   | 'extension'
 export const DEPENDENT_KINDS = Object.keys(NEEDS) as readonly DependentKind[]
 
@@ -262,6 +273,7 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
     yield* inNamespace(self, row.namespace)
   }
   if (row.index !== undefined) yield* indexDependencies(view, row, self)
+  if (row.foreign !== undefined) yield { from: self, to: address(CLASS.server, row.foreign.server), type: 'n' }
   // A partitioned table is nothing without a column of its key.
   for (const { column } of row.partitioning?.keys ?? [])
     if (column > 0) yield { from: address(CLASS.relation, row.oid, column), to: self, type: 'i' }

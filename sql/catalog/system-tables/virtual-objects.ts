@@ -6,6 +6,7 @@ import { defaultText, expressionText, storedText, systemScope } from '../print/d
 import { isStandard } from '../print/routine-text.ts'
 import { DEFAULT_PARSER } from '../text-search.ts'
 import type { CatalogView } from '../view.ts'
+import { FOREIGN_ROWS } from './virtual-foreign.ts'
 import { aclValue, numberArray, type RowRecord, type RowSource, textArray, userRows, vector } from './virtual-source.ts'
 
 type Lookup = Parameters<RowSource>[1]
@@ -391,6 +392,7 @@ function* extensionRows(view: CatalogView): Iterable<RowRecord> {
 }
 
 export const OBJECT_ROWS: Readonly<Record<string, RowSource>> = {
+  ...FOREIGN_ROWS,
   pg_type: typeRows,
   pg_enum: enumRows,
   pg_range: rangeRows,

@@ -10,6 +10,7 @@ import { viewTree } from '../print/node-tree.ts'
 import { boundText } from '../print/partition-text.ts'
 import { triggerCondition } from '../print/trigger-text.ts'
 import type { CatalogView } from '../view.ts'
+import { optionsValue } from './virtual-foreign.ts'
 import { aclValue, numberArray, type RowRecord, type RowSource, textArray, userRows, vector } from './virtual-source.ts'
 
 const HEAP = 2
@@ -26,7 +27,7 @@ function* classRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
   for (const row of userRows(view, 'relation', lookup, 'oid')) {
     const statistics = view.statistics(row.kind === 'i' ? row.index!.table : row.oid)
     const kind = relationKind(view, row)
-    const stored = kind !== 'p' && kind !== 'I' && (hasRows(row) || kind === 'i' || kind === 'S')
+    const stored = kind !== 'p' && kind !== 'f' && kind !== 'I' && (hasRows(row) || kind === 'i' || kind === 'S')
     const pages = statistics === undefined ? 0 : Math.ceil(Math.max(statistics.bytes, statistics.rows) / PAGE_BYTES)
     yield {
       oid: row.oid,
@@ -74,6 +75,7 @@ function* classRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
 
 /** A partitioned table and its indexes hold no rows of their own. */
 function relationKind(view: CatalogView, row: RelationRow): string {
+  if (row.foreign !== undefined) return 'f'
   if (row.partitioning !== undefined) return 'p'
   return row.index !== undefined && view.relation(row.index.table)?.partitioning !== undefined ? 'I' : row.kind
 }
@@ -248,7 +250,7 @@ function attribute(view: CatalogView, row: RelationRow, column: ColumnRow): read
     column.collation,
     aclValue(view, column.acl),
     column.options === undefined ? null : textArray(column.options),
-    null,
+    optionsValue(column.foreignOptions),
     column.missing === undefined || column.missing.value === null
       ? null
       : ArrayValue.of([valueText(systemScope(view), column.type, column.missing.value)]),

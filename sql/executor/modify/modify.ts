@@ -1,6 +1,7 @@
 /** The plan kinds that touch stored rows, made known to the executor. Called once by whoever puts a database together. */
 import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
+import { compileForeign } from '../foreign.ts'
 import type { Operator } from '../operator.ts'
 import { registerCompiler } from '../registry.ts'
 import { compileNearest } from '../scan/nearest.ts'
@@ -24,13 +25,13 @@ function compile(plan: Plan, env: CompileEnv): Operator {
     case 'vector-scan':
       return compileVectorScan(plan, env)
     case 'insert':
-      return compileInstead(plan, env) ?? compileInsert(plan, env)
+      return compileForeign(plan, env) ?? compileInstead(plan, env) ?? compileInsert(plan, env)
     case 'update':
-      return compileInstead(plan, env) ?? compileUpdate(plan, env)
+      return compileForeign(plan, env) ?? compileInstead(plan, env) ?? compileUpdate(plan, env)
     case 'delete':
-      return compileInstead(plan, env) ?? compileDelete(plan, env)
+      return compileForeign(plan, env) ?? compileInstead(plan, env) ?? compileDelete(plan, env)
     case 'merge':
-      return compileMerge(plan, env)
+      return compileForeign(plan, env) ?? compileMerge(plan, env)
     case 'lock-rows':
       return compileLockRows(plan, env)
     default:

@@ -78,6 +78,13 @@ export const FUNCTION_EXTENSIONS: readonly FunctionExtension[] = [
     functions: ['system_rows(internal) tsm_handler v = tsm_system_rows_handler'],
   },
   {
+    // The functions only mark its wrapper (sql/ddl/foreign-servers.ts); the work is done in sql/foreign.
+    name: 'postgres_fdw',
+    version: '1.1',
+    comment: 'foreign-data wrapper for remote PostgreSQL servers',
+    functions: ['postgres_fdw_handler() fdw_handler v', 'postgres_fdw_validator(text[],oid) void v'],
+  },
+  {
     name: 'uuid-ossp',
     version: '1.1',
     comment: 'generate universally unique identifiers (UUIDs)',

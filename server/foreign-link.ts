@@ -1,0 +1,143 @@
+/** Connections to foreign servers, through the pg driver, which is loaded with the first of them. */
+import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
+import type pg from 'pg'
+import type { Connect, Link, Reply } from '../sql/foreign/remote.ts'
+import { SqlError, sqlError } from '../sql/types/error.ts'
+
+type Options = ReadonlyMap<string, string>
+type Result = pg.QueryArrayResult<(string | null)[]>
+
+const CANCEL_REQUEST = 80_877_102
+const CANCEL_MS_MAX = 10_000
+
+export const connectForeign: Connect = (server, options, needsPassword) => {
+  if (needsPassword && !options.get('password'))
+    throw sqlError('2F003', 'password is required', {
+      detail: 'Non-superusers must provide a password in the user mapping.',
+    })
+  return new DriverLink(server, options, needsPassword)
+}
+
+class DriverLink implements Link {
+  isClosed = false
+  #client: pg.Client | undefined
+  #isConnected = false
+  #isRunning = false
+  /** Counts cancels: a query that was waiting for its turn during one is not sent. */
+  #cancels = 0
+  readonly #connected: Promise<void>
+  #turn: Promise<unknown>
+
+  constructor(server: string, options: Options, needsPassword: boolean) {
+    this.#connected = this.#connect(options, needsPassword, options.get('sslmode') ?? 'prefer').catch(
+      (error: Error) => {
+        this.close()
+        throw error instanceof SqlError
+          ? error
+          : sqlError('08001', `could not connect to server "${server}"`, { detail: error.message })
+      },
+    )
+    this.#turn = Promise.allSettled([this.#connected])
+  }
+
+  async #connect(options: Options, needsPassword: boolean, mode: string): Promise<void> {
+    const { Client } = (await import('pg')).default
+    if (this.isClosed) return
+    const host = options.get('host') || options.get('hostaddr') || 'localhost'
+    let wasAsked = false
+    const client = new Client({
+      host,
+      port: Number(options.get('port') || 5432),
+      user: options.get('user'),
+      database: options.get('dbname') || options.get('user'),
+      // As a function, it also keeps the driver from looking for a password of this process.
+      password() {
+        wasAsked = true
+        return options.get('password') ?? ''
+      },
+      ssl: mode !== 'disable' && !host.startsWith('/') && tlsOf(mode, options),
+      options: options.get('options'),
+      application_name: options.get('application_name') ?? 'postgres_fdw',
+      connectionTimeoutMillis: 1000 * Number(options.get('connect_timeout') ?? 0),
+      keepAlive: options.get('keepalives') !== '0',
+      types: { getTypeParser: () => String },
+    })
+    this.#client = client
+    // Queries hear of it themselves; an idle link is made anew when it is next needed.
+    client.on('error', () => client === this.#client && this.close())
+    try {
+      await client.connect()
+    } catch (error) {
+      if (!['allow', 'prefer'].includes(mode) || !/does not support SSL/.test((error as Error).message)) throw error
+      return this.#connect(options, needsPassword, 'disable')
+    }
+    if (needsPassword && !wasAsked)
+      throw sqlError('2F003', 'password is required', {
+        detail: 'Non-superuser cannot connect if the server does not request a password.',
+      })
+    this.#isConnected = true
+  }
+
+  query(text: string): Promise<Reply> {
+    const cancels = this.#cancels
+    const reply = this.#turn.then(async () => {
+      await this.#connected
+      if (cancels !== this.#cancels && !text.startsWith('ROLLBACK'))
+        throw sqlError('57014', 'canceling statement due to user request')
+      this.#isRunning = !text.startsWith('ROLLBACK')
+      try {
+        const results: Result | Result[] = await this.#client!.query({ text, rowMode: 'array' })
+        const { rows, rowCount } = [results].flat().at(-1)!
+        return { rows, count: rowCount ?? 0 }
+      } catch (error) {
+        const { severity, code, message, detail, hint } = error as pg.DatabaseError
+        throw sqlError(severity === undefined ? '08006' : code!, message, {
+          ...(detail && { detail }),
+          ...(hint && { hint }),
+          context: `remote SQL command: ${text.slice(0, 500)}`,
+        })
+      } finally {
+        this.#isRunning = false
+      }
+    })
+    this.#turn = Promise.allSettled([reply])
+    return reply
+  }
+
+  cancel(): void {
+    this.#cancels++
+    if (!this.#isConnected) this.close()
+    if (!this.#isRunning) return
+    const { host, port, processID, secretKey } = this.#client as pg.Client & { processID: number; secretKey: number }
+    const request = Buffer.alloc(16)
+    for (const [i, field] of [request.length, CANCEL_REQUEST, processID, secretKey].entries())
+      request.writeInt32BE(field, 4 * i)
+    const socket = connect(host.startsWith('/') ? { path: `${host}/.s.PGSQL.${port}` } : { host, port })
+    socket.setTimeout(CANCEL_MS_MAX, () => socket.destroy(new Error('no answer to a cancel request')))
+    socket
+      .on('error', () => this.close())
+      .resume()
+      .write(request)
+    // The next query waits until the request has arrived, or it might be the one that is cancelled.
+    this.#turn = Promise.all([this.#turn, new Promise((resolve) => socket.on('close', resolve))])
+  }
+
+  close(): void {
+    this.isClosed = true
+    void this.#client?.end()
+  }
+}
+
+/** By libpq's sslmode. As there, a root certificate that is given is checked. */
+function tlsOf(mode: string, options: Options): ConnectionOptions {
+  const file = (name: string) => (options.has(name) ? readFileSync(options.get(name)!) : undefined)
+  return {
+    ca: file('sslrootcert'),
+    cert: file('sslcert'),
+    key: file('sslkey'),
+    rejectUnauthorized: mode.startsWith('verify') || options.has('sslrootcert'),
+    ...(mode !== 'verify-full' && { checkServerIdentity: () => undefined }),
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * postgres_fdw: tables of another server. A scan reads a cursor there, with the columns it needs and the conditions that can be
+ * sent. For an UPDATE or DELETE it locks the rows, and each is then changed by its ctid. Joins and aggregates are computed here.
+ * https://www.postgresql.org/docs/15/postgres-fdw.html
+ */
+import type { RelationRow } from '../catalog/catalog.ts'
+import type { CompileEnv } from '../executor/env.ts'
+import { compilePredicate, compileRow } from '../executor/expression/compile.ts'
+import { type ForeignPlan, registerForeignCompiler } from '../executor/foreign.ts'
+import { type Execution, type MutableRow, type Operator, Pause } from '../executor/operator.ts'
+import { repeatable, stopOf } from '../executor/pace.ts'
+import { filtered } from '../executor/simple.ts'
+import type { Backend } from '../session/backend.ts'
+import type { SessionCallContext } from '../session/call-context.ts'
+import { notSupported, sqlError } from '../types/error.ts'
+import { quoteLiteral } from '../types/text/quote.ts'
+import type { Row } from '../types/value.ts'
+import { type Connect, connectWith, isOn, type Remote, remoteOf } from './remote.ts'
+import { RemoteTable } from './remote-table.ts'
+
+type Of<K> = Extract<ForeignPlan, { kind: K }>
+
+export function registerForeignTables(connect: Connect): void {
+  connectWith(connect)
+  registerForeignCompiler((plan, env) => {
+    const table = env.catalog.relation(plan.table)!
+    if (plan.kind === 'merge') throw notSupported('MERGE into a foreign table')
+    return plan.kind === 'virtual-scan' ? compileScan(plan, table, env) : compileChange(plan, table, env)
+  })
+}
+
+const open = (table: RelationRow, x: Execution): [Remote, RemoteTable] => [
+  remoteOf((x.context as SessionCallContext).host as Backend, table.foreign!.server),
+  new RemoteTable(table, x),
+]
+
+const FETCH_ROWS = 1000
+
+function compileScan(plan: Of<'virtual-scan'>, table: RelationRow, env: CompileEnv): Operator {
+  const { wanted, withKey } = plan
+  const predicate = compilePredicate(plan.filter, env)
+  const rows: Operator = {
+    *run(x) {
+      const [remote, there] = open(table, x)
+      const size = Number(there.options.get('fetch_size') ?? FETCH_ROWS)
+      const columns = [...wanted.map((attribute) => there.column(attribute)), ...(withKey ? ['tableoid', 'ctid'] : [])]
+      const query = `SELECT ${columns.join(', ') || 'NULL'} FROM ${there.name} WHERE ${there.condition(plan.filter, wanted)}`
+      const cursor = remote.newCursor()
+      for (
+        let first = `DECLARE ${cursor} NO SCROLL CURSOR FOR ${query}${withKey ? ' FOR UPDATE' : ''}; `;
+        ;
+        first = ''
+      ) {
+        const reply = yield* remote.ask(`${first}FETCH ${size} FROM ${cursor}`)
+        const batch = reply.rows.map((texts) => {
+          const row = wanted.map((attribute, i) => there.read(attribute, texts[i]!))
+          // A row's key is the condition that finds it again.
+          if (withKey) row.push(`tableoid = ${quoteLiteral(texts.at(-2)!)} AND ctid = ${quoteLiteral(texts.at(-1)!)}`)
+          return row
+        })
+        if (batch.length > 0) yield batch
+        if (reply.rows.length < size) break
+      }
+      // One that is given up early closes with its transaction.
+      yield* remote.ask(`CLOSE ${cursor}`)
+    },
+  }
+  return plan.filter === undefined ? rows : { run: (x) => filtered(plan, rows, predicate, x) }
+}
+
+function compileChange(plan: Of<'insert' | 'update' | 'delete'>, table: RelationRow, env: CompileEnv): Operator {
+  if (plan.kind !== 'delete' && (plan.checks?.length ?? 0) > 0)
+    throw notSupported('WITH CHECK OPTION over a foreign table')
+  if (plan.kind !== 'delete' && plan.versions) throw notSupported('RETURNING system columns of a foreign table')
+  const input = env.compilePlan(plan.input, env)
+  const live = table.columns.filter((column) => !column.dropped)
+  const assignments = plan.kind === 'update' ? plan.assignments : []
+  const assigned = compileRow(
+    assignments.map(({ value }) => value),
+    env,
+  )
+  const returning = plan.returning && compileRow(plan.returning, env)
+  return {
+    *run(x) {
+      const [remote, there] = open(table, x)
+      if (!isOn(there.options.get('updatable')))
+        throw sqlError('55000', `foreign table "${table.name}" does not allow ${plan.kind}s`)
+      const names = live.map(({ number }) => there.column(number)).join(', ')
+      const [values, output] = [assigned.bind(x), returning?.bind(x)]
+      /** `rest`: what RETURNING may read besides the table's columns. */
+      function* send(statement: string, rest: Row) {
+        const { rows, count } = yield* remote.ask(output === undefined ? statement : `${statement} RETURNING ${names}`)
+        x.affected += count
+        if (output !== undefined && rows.length > 0)
+          yield rows.map((texts) => output([...live.map(({ number }, i) => there.read(number, texts[i]!)), ...rest]))
+      }
+      const done = new Set<string>()
+      function* change(row: Row) {
+        const key = row.at(-1) as string
+        if (done.has(key)) return
+        done.add(key)
+        let next: MutableRow | undefined
+        while ((next = repeatable(x, values, row)) === undefined) yield stopOf(x)
+        const set = assignments.map(
+          ({ column, value }, i) => `${there.column(column)} = ${there.literal(value.type, next[i]!)}`,
+        )
+        const head = plan.kind === 'delete' ? `DELETE FROM ${there.name}` : `UPDATE ${there.name} SET ${set.join(', ')}`
+        yield* send(`${head} WHERE ${key}`, row.slice(live.length))
+      }
+      for (const step of input.run(x)) {
+        if (step instanceof Pause) yield step
+        else if (plan.kind !== 'insert') for (const row of step) yield* change(row)
+        else if (step.length > 0) {
+          const tuples = step.map((row) => `(${live.map(({ type }, i) => there.literal(type, row[i]!)).join(', ')})`)
+          const conflict = plan.conflict.kind === 'nothing' ? ' ON CONFLICT DO NOTHING' : ''
+          yield* send(`INSERT INTO ${there.name} (${names}) VALUES ${tuples.join(', ')}${conflict}`, [])
+        }
+      }
+    },
+  }
+}

@@ -1,0 +1,164 @@
+/**
+ * A session's connections to foreign servers, one for each user mapping. Their transactions follow the session's:
+ *
+ *     first use                    START TRANSACTION, at REPEATABLE READ or SERIALIZABLE, so that scans agree with each other
+ *     first use after a mark       SAVEPOINT
+ *     undo to a mark               ROLLBACK TO the first savepoint since
+ *     commit                       COMMIT, just before the session's own; there is no two-phase commit
+ */
+import type { Oid } from '../../storage/keys/brand.ts'
+import { optionMap } from '../catalog/foreign.ts'
+import { type Pause, SLICE_OVER } from '../executor/operator.ts'
+import type { Backend } from '../session/backend.ts'
+import type { Marked } from '../session/transaction.ts'
+import { notSupported, sqlError } from '../types/error.ts'
+
+export type TextRow = readonly (string | null)[]
+export interface Reply {
+  readonly rows: readonly TextRow[]
+  readonly count: number
+}
+
+/** A connection. Queries run in the order of the calls, once it is made. */
+export interface Link {
+  readonly isClosed: boolean
+  /** The reply to the text's last statement. */
+  query(text: string): Promise<Reply>
+  /** Ends the query that is running, if any. */
+  cancel(): void
+  close(): void
+}
+/** `options`: libpq's. `needsPassword`: a server that lets the user in without one is refused. */
+export type Connect = (server: string, options: ReadonlyMap<string, string>, needsPassword: boolean) => Link
+
+let connect: Connect = () => {
+  throw notSupported('a foreign server without a network')
+}
+export function connectWith(given: Connect): void {
+  connect = given
+}
+
+/** Under these, names and values mean the same on both sides. */
+const SETTINGS = [
+  'search_path = pg_catalog',
+  "timezone = 'UTC'",
+  'datestyle = ISO',
+  'intervalstyle = postgres',
+  'extra_float_digits = 3',
+]
+  .map((setting) => `SET LOCAL ${setting}; `)
+  .join('')
+
+export class Remote implements Marked {
+  readonly #session: Backend
+  readonly #server: Oid
+  readonly #mapping: Oid
+  #link: Link | undefined
+  /** What the link was made with. */
+  #options = ''
+  #marks = 0
+  #cursors = 0
+  /** The marks at which its savepoints were set; undefined outside of a transaction. */
+  #savepoints: number[] | undefined
+
+  constructor(session: Backend, server: Oid, mapping: Oid) {
+    this.#session = session
+    this.#server = server
+    this.#mapping = mapping
+    session.transaction.marked.push(this)
+    session.onEnd.push(() => this.#link?.close())
+  }
+
+  query(text: string): Promise<Reply> {
+    const start = this.#savepoints === undefined ? this.#begin() : ''
+    const savepoints = this.#savepoints!
+    if (savepoints.at(-1) === this.#marks) return this.#link!.query(text)
+    savepoints.push(this.#marks)
+    // Apart from the text: a syntax error in that would keep the savepoint from being set.
+    return Promise.all([this.#link!.query(`${start}SAVEPOINT s${this.#marks}`), this.#link!.query(text)]).then(
+      ([, reply]) => reply,
+    )
+  }
+
+  /** The same from inside an operator. */
+  *ask(text: string): Generator<Pause, Reply, undefined> {
+    const outcome: { reply?: Reply; error?: unknown } = {}
+    const answered = this.query(text).then((reply) => Object.assign(outcome, { reply }))
+    this.#session.waits.await(answered, 'IPC', (error) => Object.assign(outcome, { error }))
+    yield SLICE_OVER
+    if (outcome.reply !== undefined) return outcome.reply
+    throw (outcome.error as Error | undefined) ?? notSupported('a foreign table in an expression that cannot wait')
+  }
+
+  newCursor(): string {
+    return `c${++this.#cursors}`
+  }
+
+  #begin(): string {
+    const { catalog, transaction, hooks, isSuperuser, userOid } = this.#session
+    const server = catalog.own('foreign-server', this.#server)!
+    const given = [
+      `user=${catalog.role(userOid)!.name}`,
+      ...server.options,
+      ...catalog.own('user-mapping', this.#mapping)!.options,
+    ]
+    const options = optionMap(given)
+    const needsPassword = !isSuperuser && isOn(options.get('password_required'))
+    const wanted = JSON.stringify([given, needsPassword])
+    if (this.#link?.isClosed !== false || wanted !== this.#options) {
+      this.#link?.close()
+      this.#link = connect(server.name, options, needsPassword)
+      this.#options = wanted
+    }
+    this.#savepoints = []
+    hooks.beforeCommit.push(() => this.#commit())
+    return `START TRANSACTION ISOLATION LEVEL ${transaction.isolation === 'serializable' ? 'SERIALIZABLE' : 'REPEATABLE READ'}; ${SETTINGS}`
+  }
+
+  async #commit(): Promise<void> {
+    if (this.#savepoints === undefined) return
+    // In a failed transaction the SELECT fails, where COMMIT alone would roll back in silence.
+    await this.#session.waits.interruptible(this.#link!.query('SELECT; COMMIT'), 'IPC')
+    this.#savepoints = undefined
+  }
+
+  mark(): number {
+    return ++this.#marks
+  }
+
+  undoTo(mark: number): void {
+    const savepoints = this.#savepoints ?? []
+    const at = savepoints.findIndex((each) => each >= mark)
+    if (at < 0) return
+    const link = this.#link!
+    link.cancel()
+    // Nobody waits for this. If it fails, the closed link fails whatever the transaction still asks, its commit too.
+    link.query(at === 0 ? 'ROLLBACK' : `ROLLBACK TO s${savepoints[at]}`).catch(() => link.close())
+    this.#savepoints = at === 0 ? undefined : savepoints.slice(0, at + 1)
+  }
+
+  keepsHere(): string | undefined {
+    return this.#savepoints && 'operated on postgres_fdw foreign tables'
+  }
+}
+
+/** A Boolean option that is on unless it is set. */
+export const isOn = (value = 'true'): boolean => /^(true|on)$/i.test(value)
+
+const remotes = new WeakMap<Backend, Map<string, Remote>>()
+
+/** The current user's connection to a server. */
+export function remoteOf(session: Backend, server: Oid): Remote {
+  const { catalog, userOid, isSuperuser } = session
+  const wrapper = catalog.own('foreign-data-wrapper', catalog.own('foreign-server', server)!.wrapper)!
+  if (wrapper.handler === 0) throw sqlError('55000', `foreign-data wrapper "${wrapper.name}" has no handler`)
+  const mappings = [...catalog.ownAll('user-mapping')].filter((row) => row.server === server)
+  const mapping = mappings.find(({ role }) => role === userOid) ?? mappings.find(({ role }) => role === 0)
+  if (mapping === undefined) throw sqlError('42704', `user mapping not found for "${catalog.role(userOid)?.name}"`)
+  const open = remotes.get(session) ?? new Map<string, Remote>()
+  remotes.set(session, open)
+  // Nobody inherits a connection that a superuser got without a password, or one made under another role's name.
+  const key = `${mapping.oid} ${isSuperuser} ${optionMap(mapping.options).has('user') || userOid}`
+  if (!open.has(key)) open.set(key, new Remote(session, server, mapping.oid))
+  return open.get(key)!
+}

@@ -1,0 +1,127 @@
+/** postgres_fdw from one database of a server to another, and to PostgreSQL where it is installed. TEST_TARGET=postgres checks the test. */
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+
+let server: TestServer
+beforeAll(async () => {
+  server = await (process.env['TEST_TARGET'] === 'postgres' ? startPostgres() : startAlopex())
+}, 300_000)
+afterAll(() => server.dispose())
+
+async function newDatabase({ host, port }: TestServer, name: string): Promise<pg.Client> {
+  const [admin, client] = ['postgres', name].map(
+    (database) => new pg.Client({ host, port, user: 'postgres', database }),
+  )
+  await admin!.connect()
+  await admin!.query(`create database ${name}`)
+  await admin!.end()
+  await client!.connect()
+  return client!
+}
+const rows = async (client: pg.Client, text: string, values: unknown[] = []) =>
+  (await client.query({ text, values, rowMode: 'array' })).rows
+
+describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'])('to %s', (kind) => {
+  let other: TestServer
+  let here: pg.Client
+  let there: pg.Client
+  const fails = (text: string, code: string) => expect(here.query(text)).rejects.toMatchObject({ code })
+
+  beforeAll(async () => {
+    other = kind === 'itself' ? server : await startPostgres()
+    here = await newDatabase(server, `to_${kind}`)
+    there = await newDatabase(other, 'far')
+    await there.query(`create table items(id int primary key, "Na""me" text, day date);
+      insert into items select g, 'n' || g, date '2020-01-01' + g from generate_series(1, 25) g;
+      create view inverse as select id, 1 / (id - 1) as n from items`)
+    await here.query(`create extension postgres_fdw;
+      create server far foreign data wrapper postgres_fdw options (host '${other.host}', port '${other.port}', dbname 'far', fetch_size '10');
+      create user mapping for public server far options (user 'postgres');
+      import foreign schema public from server far into public;
+      alter foreign table items rename "Na""me" to name`)
+  }, 300_000)
+  afterAll(async () => {
+    await Promise.all([here.end(), there.end()])
+    if (other !== server) await other.dispose()
+  })
+
+  test('reads in joins, subqueries, functions and materialized views', async () => {
+    expect(await rows(here, 'select count(*)::int from items a join items b on a.id = b.id + 1')).toEqual([[24]])
+    expect(await rows(here, 'select (select name from items where id = g) from generate_series(1, 2) g')).toEqual([
+      ['n1'],
+      ['n2'],
+    ])
+    await here.query(`create function total() returns int language plpgsql as
+      'declare r record; n int := 0; begin for r in select id from items loop n := n + r.id; end loop; return n; end';
+      create materialized view kept as select * from items where name like '%5'; refresh materialized view kept`)
+    expect(await rows(here, 'select total(), count(*)::int from kept')).toEqual([[325, 3]])
+  })
+
+  test('sends conditions, so other rows are not computed', async () => {
+    expect(await rows(here, 'select n from inverse where id = $1 or id in (3, 4) order by id', [2])).toEqual([
+      [1],
+      [0],
+      [0],
+    ])
+    await fails('select n from inverse', '22012')
+  })
+
+  test('writes follow the transaction and its savepoints', async () => {
+    await here.query(`begin; set local datestyle = 'SQL, DMY'`)
+    await here.query(`insert into items values (100, $1, '2021-02-03')`, ["it's \\"])
+    await here.query('savepoint s; delete from items where id = 100')
+    await fails('insert into items values (1)', '23505')
+    await here.query('rollback to s')
+    expect(
+      await rows(here, 'update items set id = id + 1 from (values (7), (7)) v(n) where id = 100 returning id, n'),
+    ).toEqual([[101, 7]])
+    expect(await rows(there, 'select 1 from items where id > 99')).toEqual([])
+    await here.query('commit')
+    await here.query('begin; delete from items; rollback')
+    expect(await rows(there, 'select id, "Na""me", day::text from items where id > 99')).toEqual([
+      [101, "it's \\", '2021-02-03'],
+    ])
+    expect((await here.query('insert into items values (1), (102) on conflict do nothing')).rowCount).toBe(1)
+    expect((await here.query('delete from items where id > 10')).rowCount).toBe(17)
+  })
+
+  test('a timeout ends a wait for the other server', async () => {
+    await there.query('begin; select from items for update')
+    await here.query('begin; set local statement_timeout = 500')
+    await fails('delete from items', '57014')
+    await there.query('rollback')
+    await here.query('rollback')
+    expect(await rows(here, 'select name from items where id = 1')).toEqual([['n1']])
+  })
+
+  test('a lost connection fails the commit, and the next transaction connects again', async () => {
+    await here.query('begin; delete from items')
+    await there.query(
+      `select pg_terminate_backend(pid, 60000) from pg_stat_activity where application_name = 'postgres_fdw'`,
+    )
+    await expect(here.query('commit')).rejects.toThrow()
+    expect(await rows(here, 'select name from items where id = 1')).toEqual([['n1']])
+  })
+
+  test
+    .skipIf(process.env['TEST_TARGET'] === 'postgres')
+    .each([
+      'create trigger t before update on items for each row execute function suppress_redundant_updates_trigger()',
+      'create index on items (id)',
+      'create table child() inherits (items)',
+      'truncate items',
+      'copy items from stdin',
+      'select from items for update',
+      'merge into items using (select) s on true when matched then delete',
+    ])('refuses %s', (text) => fails(text, '0A000'))
+
+  test('only superusers connect without being asked for a password', async () => {
+    await here.query(`create role ${kind}; grant select on items to ${kind}; grant usage on foreign server far to ${kind};
+      set role ${kind}; create user mapping for current_user server far options (user 'postgres')`)
+    await fails('select from items', '2F003')
+    await here.query(`alter user mapping for current_user server far options (password 'unused')`)
+    await fails('select from items', '2F003')
+    await fails(`alter user mapping for current_user server far options (password_required 'false')`, '42501')
+  })
+})
