@@ -8,7 +8,9 @@
  *
  * Rows from releases without stamps count as frozen, and a hash of the key stands in for a number that was never drawn.
  */
-import { TAG } from '../../storage/keys/encode.ts'
+
+import type { Key } from '../../storage/keys/brand.ts'
+import { int32Key, int64Key, TAG } from '../../storage/keys/encode.ts'
 import type { Txn } from '../../storage/kv/kv.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { CTID, VERSION_COLUMNS, XMIN } from '../catalog/system-columns.ts'
@@ -28,12 +30,12 @@ const folded = (number: number): number => SMALL_KEYS + (number % FOLDED)
 /** The stamps of one table's rows. */
 export class Stamps {
   readonly #layout: RowLayout
-  readonly #prefixLength: number
+  readonly #prefix: Key
   readonly #isNumbered: boolean
 
   constructor(table: RelationRow, catalog: Catalog) {
     this.#layout = layoutOf(table, catalog)
-    this.#prefixLength = rowPrefix(catalog.databaseOid, table).length
+    this.#prefix = rowPrefix(catalog.databaseOid, table)
     this.#isNumbered = clusteredIndex(catalog, table) === undefined
   }
 
@@ -59,8 +61,22 @@ export class Stamps {
     return VERSION_COLUMNS.map(({ number }) => this.column(number, key, buffer, start, end))
   }
 
+  /** All keys that rows with these ctids can have, in order; undefined when one was drawn, and only a scan finds it. */
+  keysOf(ctids: Iterable<number>, txn: Txn): Key[] | undefined {
+    const keys: Key[] = []
+    for (const ctid of ctids) {
+      if (this.#isNumbered) {
+        // One for each round of the clock so far; numbers may be a little ahead of it.
+        for (let number = ctid - SMALL_KEYS; number < txn.snapshot + FOLDED; number += FOLDED)
+          keys.push(int64Key(this.#prefix, number))
+      } else if (ctid >= SMALL_KEYS) return undefined
+      else keys.push(int64Key(this.#prefix, ctid), int32Key(this.#prefix, ctid | 0))
+    }
+    return [...new Set(keys)].sort()
+  }
+
   #ctidOf(key: string): number | undefined {
-    const at = this.#prefixLength
+    const at = this.#prefix.length
     const tag = key.charCodeAt(at)
     const bytes = key.length - at - 1
     if (!(tag === TAG.int32 && bytes === 4) && !(tag === TAG.int64 && bytes === 8)) return undefined

@@ -45,15 +45,15 @@ import {
 } from '../../access/row.ts'
 import { Stamps } from '../../access/stamp.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { isVersionColumn } from '../../catalog/system-columns.ts'
+import { CTID, isVersionColumn } from '../../catalog/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { sqlError } from '../../types/error.ts'
-import type { Value } from '../../types/value.ts'
+import type { ArrayValue, Value } from '../../types/value.ts'
 import type { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
-import { compilePredicate } from '../expression/compile.ts'
+import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { CodeWriter } from '../expression/generate.ts'
 import {
   BATCH_ROWS,
@@ -65,11 +65,12 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { nextRows } from '../pace.ts'
+import { nextRows, repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
 import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
+import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
 export type IndexScan = Extract<Plan, { kind: 'index-scan' }>
@@ -83,6 +84,10 @@ const FIRST_KEYS = 32
 const WALKED_ROWS = 256
 
 export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
+  if (plan.kind === 'seq-scan' && plan.currentOf === undefined && plan.wanted.includes(CTID)) {
+    const condition = plan.filter && ctidCondition(plan.filter, plan.wanted.indexOf(CTID))
+    if (condition !== undefined) return compileByCtid(plan, condition, env)
+  }
   if (plan.filter !== undefined && mayStop(plan.filter, env.catalog)) {
     // Such a row may have to be evaluated again, which a page's loop cannot do.
     const { filter, ...whole } = plan
@@ -132,6 +137,30 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     }
   }
   return compileRange(plan, source, env)
+}
+
+/** The rows with the listed ctids: by their keys, where these follow from them. */
+function compileByCtid(plan: ScanPlan, { listed, rest }: CtidCondition, env: CompileEnv): Operator {
+  const source = new ScanSource({ ...plan, filter: undefined }, env)
+  const everything = compileScan(source.plan, env)
+  const stamps = new Stamps(source.table, env.catalog)
+  const list = compileValue(listed, env)
+  const place = plan.wanted.indexOf(CTID)
+  const rows: Operator = {
+    *run(x) {
+      const evaluate = list.bind(x)
+      let array: Value | undefined
+      while ((array = repeatable(x, evaluate, [])) === undefined) yield stopOf(x)
+      const ctids = new Set((array as ArrayValue | null)?.elements.filter((each) => typeof each === 'number'))
+      const keys = x.txn.hasBeneath ? undefined : stamps.keysOf(ctids, x.txn)
+      for (const step of keys === undefined ? everything.run(x) : source.paged(x, rowsOfKeys(x, keys, false))) {
+        const kept = step instanceof Pause ? step : step.filter((row) => ctids.has(row[place] as number))
+        if (kept instanceof Pause || kept.length > 0) yield kept
+      }
+    },
+  }
+  const predicate = compilePredicate(rest, env)
+  return rest === undefined ? rows : { run: (x) => filtered(plan, rows, predicate, x, env.rowByRow) }
 }
 
 /** Reads one key: as a transaction sees it, or (without one) its newest committed version. */

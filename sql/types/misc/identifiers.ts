@@ -79,11 +79,11 @@ export const UNSIGNED32 = {
 } satisfies Partial<Type>
 
 function parseTid(text: string): number {
-  const parts = /^\(([0-9]+),([0-9]+)\)$/.exec(trimSpace(text))
+  const parts = /^\((-?[0-9]+),([0-9]+)\)$/.exec(trimSpace(text))
   const block = Number(parts?.[1])
   const offset = Number(parts?.[2])
-  if (parts === null || block > 4294967295 || offset > 65535) throw badSyntax('tid', text)
-  return block * 65536 + offset
+  if (parts === null || block < -2147483648 || block > 4294967295 || offset > 65535) throw badSyntax('tid', text)
+  return (block >>> 0) * 65536 + offset
 }
 const tidText = (tid: number): string => `(${Math.floor(tid / 65536)},${tid % 65536})`
 
