@@ -2,6 +2,8 @@
 import pg from 'pg'
 import { freePortFrom } from './free-port.ts'
 
+const PROMOTED_TRIES = 600
+
 export interface NodeRow {
   readonly name: string
   readonly address: string
@@ -174,7 +176,16 @@ export async function promote(
   const rows = await connected(at, (client) =>
     client.query<{ loss: string }>('select alopex_promote($1) as loss', [isForced]),
   )
-  return rows.rows[0]!.loss
+  const { loss } = rows.rows[0]!
+  for (let tries = 0; tries < PROMOTED_TRIES; tries++) {
+    // It turns clients away while it changes its role.
+    const asked = await connected(at, (client) => client.query('select where not pg_is_in_recovery()')).catch(
+      () => undefined,
+    )
+    if (asked?.rowCount === 1) return `The node is the primary now. ${loss}`
+    await new Promise((resolve) => setTimeout(resolve, 100))
+  }
+  throw new Error(`the node does not serve yet: see its log. ${loss}`)
 }
 
 export interface LostRow {
@@ -221,16 +232,34 @@ function connectTo(database: string): string {
 
 /** A script for psql, whose comments are the rows. */
 export function printLost(lost: readonly LostRow[]): string {
+  const commits: LostRow[][] = []
+  const momentOf = (change: LostRow | undefined): string =>
+    JSON.stringify([change?.node, change?.committed_at, change?.database])
+  for (const [place, change] of lost.entries()) {
+    if (momentOf(change) === momentOf(lost[place - 1])) commits.at(-1)!.push(change)
+    else commits.push([change])
+  }
   const lines: string[] = []
   let database: string | undefined
-  for (const change of lost) {
-    if (change.database !== database) lines.push(connectTo((database = change.database)))
-    const told = `${change.node}, ${change.committed_at}: ${change.change} ${change.relation} ${change.row ?? ''}`
-    // A name may hold line ends, which end a comment.
-    lines.push(`-- ${told.replace(/[\r\n]+/g, ' ').trimEnd()}`)
-    lines.push(change.sql)
+  for (const commit of commits) {
+    if (commit[0]!.database !== database) lines.push(connectTo((database = commit[0]!.database)))
+    lines.push(printCommit(commit))
   }
   return lines.join('\n')
+}
+
+/** All of it or nothing. What triggers and foreign keys did is among the rows, so they do not run again. */
+function printCommit(commit: readonly LostRow[]): string {
+  const lines = ['BEGIN', 'SET LOCAL session_replication_role = replica;']
+  for (const { node, committed_at: at, change, relation, row, sql } of commit) {
+    // A name may hold line ends, which end a comment.
+    lines.push(`-- ${node}, ${at}: ${change} ${relation} ${row ?? ''}`.replace(/[\r\n]+/g, ' ').trimEnd(), sql)
+    if (change === 'update' || change === 'delete') lines.push("ASSERT FOUND, 'the row has changed since';")
+  }
+  const body = lines.join('\n')
+  let tag = '$lost$'
+  for (let number = 1; body.includes(tag); number++) tag = `$lost${number}$`
+  return `DO ${tag} #variable_conflict use_column\n${body}\nEND ${tag};`
 }
 
 export const removeNode = (connection: pg.ClientConfig, name: string): Promise<unknown> =>

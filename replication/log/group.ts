@@ -99,7 +99,7 @@ interface WaitingRead {
   readonly reject: (error: Error) => void
   ticks: number
   /** What has to be applied, once the leader has said it. */
-  index?: number
+  index?: number | undefined
 }
 /** Entries for the disk, and what runs once they are there. */
 interface Save {
@@ -501,6 +501,11 @@ export class Group {
   }
 
   #send(message: Message): void {
+    if (message.kind === 'read-answer' && message.index < this.#handed) {
+      // What this leader has answered ahead of the others has to be seen too.
+      this.#options.send({ ...message, index: this.#handed })
+      return
+    }
     if (message.kind === 'snapshot') this.#copying.set(message.to, message.snapshot.index)
     if (message.kind === 'stand') {
       // Who does not answer clients yet has nothing to hand over.
@@ -744,6 +749,8 @@ export class Group {
     const before = { role: this.#role, leader: this.#leader }
     this.#role = role
     this.#leader = leader
+    // What the last leader had run ahead with may never come.
+    for (const read of this.#reads.values()) read.index = undefined
     if (role === 'leader') return // heard of when it has applied its first entry
     this.#leads = false
     this.#synced = 0

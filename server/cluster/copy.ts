@@ -3,12 +3,14 @@
  * `alopex-cli backup` reads one. What is written meanwhile comes by the log. Each piece has a checksum, and a copy that was broken
  * off goes on with the pieces that it has.
  */
+
 import { createHash } from 'node:crypto'
 import { constants, existsSync } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import type { AddressInfo, Socket } from 'node:net'
 import { createServer, connect as openSocket } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import { NODE_SUBJECT } from '../../replication/transport/certificate.ts'
@@ -150,9 +152,21 @@ async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
     const isRefused = code === '28P01' || code === '28000'
     const why =
       isRefused && login !== undefined ? (keys === undefined ? NOT_LET_IN : `${message} (--tls-ca there?)`) : message
-    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}`)
+    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}`, { cause: code })
   }
   return client
+}
+
+/** Nodes are often started together. */
+async function connectWhenUp(primary: Address, way: Way): Promise<pg.Client> {
+  for (const end = performance.now() + CONNECT_MS; ; await sleep(200)) {
+    try {
+      return await connect(primary, way)
+    } catch (error) {
+      const { cause } = error as Error
+      if ((cause !== 'ECONNREFUSED' && cause !== '57P03') || performance.now() > end) throw error
+    }
+  }
 }
 
 const NOT_LET_IN =
@@ -180,7 +194,7 @@ export async function joinCluster(
     throw new ConfigError(
       'a node of another machine needs a token, which alopex-cli replication add prints, or a certificate with --tls-ca',
     )
-  const client = await connect(primary, { login, isEncrypted: host !== undefined, ...(keys && { keys }) })
+  const client = await connectWhenUp(primary, { login, isEncrypted: host !== undefined, ...(keys && { keys }) })
   try {
     const port = newcomer.port ?? (await freePort())
     const asked: Newcomer = { ...newcomer, port, ...(login === undefined ? {} : { user: login.user }) }
@@ -208,7 +222,10 @@ export async function joinCluster(
     return { identity }
   } catch (error) {
     const { DatabaseError } = await driver()
-    if (error instanceof DatabaseError) throw new ConfigError(`the primary refused: ${error.message}`)
+    if (error instanceof DatabaseError)
+      throw new ConfigError(
+        `${primary.host}:${primary.port} refused: ${error.message}${error.hint ? `. ${error.hint}` : ''}`,
+      )
     throw error
   } finally {
     await client.end()

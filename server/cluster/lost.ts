@@ -62,7 +62,7 @@ export async function reportLost(
     for (const versions of versionsOf(missing, engine)) {
       // A table's definition is many entries, and told once; equal rows are told each.
       const lines = new Map<string, string>()
-      for (const { key, timestamp: at, value } of versions) {
+      for (const { key, timestamp: at, value } of versions.toSorted(removalsFirst)) {
         const changed = read({ key, at, value })
         lost.set(key, value)
         if (changed === undefined) continue
@@ -104,6 +104,10 @@ function* versionsOf(entries: readonly Entry[], engine: Engine): Iterable<readon
     }
   }
 }
+
+/** Within a commit: a new row may need the unique value of one that went. */
+const removalsFirst = (a: Row, b: Row): number =>
+  a.timestamp - b.timestamp || Math.sign(a.value.length) - Math.sign(b.value.length)
 
 function lineOf(node: string, { at, row, ...changed }: ChangedRow): string {
   const lost: LostChange = {

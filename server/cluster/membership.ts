@@ -25,7 +25,6 @@ export const LOOK_MS = 1000
 const VOTERS_MAX = 7
 const HANDOVER_MS = 5000
 const AGREE_MS = 10_000
-const PRIMARY_HINT = "select address from alopex_nodes where role = 'primary'"
 
 export interface MembershipOptions {
   readonly roster: Roster
@@ -130,7 +129,8 @@ export class Membership {
   }
 
   invite(): string {
-    if (this.#options.isReplica()) throw sqlError('25006', 'only the primary takes nodes in', { hint: PRIMARY_HINT })
+    if (this.#options.isReplica())
+      throw sqlError('25006', 'only the primary takes nodes in', { hint: this.#primaryHint })
     this.#refuseLocal()
     return this.#options.entrance.invite()
   }
@@ -161,7 +161,9 @@ export class Membership {
         hint: 'Start this one with --host or --advertise, and with a token.',
       })
     if ([...contacts.values()].some((contact) => contact.name === name))
-      throw sqlError('42710', `a node named "${name}" is a member already`, { hint: 'Give it another --name.' })
+      throw sqlError('42710', `a node named "${name}" is a member already`, {
+        hint: `Give it another --name; if that node is gone for good: alopex-cli replication remove ${name}.`,
+      })
     const witness = [...contacts.values()].find((contact) => contact.isWitness)
     if (isWitness && witness !== undefined)
       throw sqlError('42710', `"${witness.name}" is a witness already`, { hint: 'More votes come with replicas.' })
@@ -209,9 +211,13 @@ export class Membership {
     const target = name === undefined ? replicas.find(isReady) : this.#roster.named(name)
     if (this.#options.isReplica()) throw sqlError('25006', 'only the primary hands over')
     if (target === undefined || !replicas.includes(target) || !isReady(target))
-      throw sqlError('55000', 'there is no replica that could take over', {
-        hint: 'One has to have caught up: select * from alopex_nodes.',
-      })
+      throw sqlError(
+        '55000',
+        name === undefined ? 'there is no replica that could take over' : `"${name}" cannot take over`,
+        {
+          hint: 'It takes a replica with rows that has caught up: select * from alopex_nodes.',
+        },
+      )
     if (voters.has(target)) this.#roster.group.transfer(target)
     else
       this.#propose([
@@ -224,11 +230,17 @@ export class Membership {
     }
   }
 
+  get #primaryHint(): string {
+    const { leader } = this.#roster.group
+    const address = leader === undefined ? undefined : this.#roster.contacts().get(leader)?.address
+    return address === undefined ? 'There is none at the moment.' : `It is at ${address}.`
+  }
+
   async #change(steps: readonly MembersStep[], data: () => Uint8Array, isDone: () => boolean): Promise<void> {
     for (let waited = 0; !isDone(); waited += 10) {
       if (this.#roster.group.logRole.kind !== 'leader')
         throw sqlError('25006', 'only the primary changes the nodes of a cluster', {
-          hint: PRIMARY_HINT,
+          hint: this.#primaryHint,
         })
       // Another change may be under way: it is asked for again.
       if (waited % 500 === 0) this.#propose(steps, data())

@@ -62,6 +62,7 @@ import type { Switchboard } from './switchboard.ts'
 const CATCH_UP_MS = 5000
 const COPY_TRIES = 30
 const FAREWELL_MS = 200
+const REMOVED = 'this node was removed from its cluster'
 /** With less room, a node whose disk was full would fail again at once. */
 const ROOM_BYTES = 16 << 20
 
@@ -141,6 +142,8 @@ export class Node implements Cluster {
       })
       return
     }
+    // It may hold the last copy of the data, so it still opens.
+    if (this.#isRemoved) log.warn(`${REMOVED}: it answers with what it had then`)
     if (this.#roster.isOnlyVoter) {
       await this.#promotions.ask(() => this.#isCopying)
       this.#leadAlone()
@@ -267,7 +270,9 @@ export class Node implements Cluster {
         mayStand: () => !this.#roster.isAlone || this.#promotions.unheard.length === 0,
         isWitness: this.#identity.isWitness,
         membersChanged: () => {
-          this.#connect()
+          if (this.#isRemoved) this.#retire()
+          // A node that was removed is still to be told so.
+          setTimeout(() => this.#isClosing || this.#connect(), FAREWELL_MS).unref()
           this.#await()
           // The old primary has left it to this node. From nobody it has only read of it, in its own log.
           if (this.#roster.isAlone && this.#promotions.isConfirmed) this.#group.campaign()
@@ -342,7 +347,7 @@ export class Node implements Cluster {
 
   #reopen(): Promise<void> {
     this.#turn = this.#turn.then(async () => {
-      if (this.#isClosing || this.#isCopying || this.#isOpen || this.#identity.isWitness === true) return
+      if (this.#isClosing || this.#isCopying || this.#isOpen || this.database.absence !== undefined) return
       await this.#closeDatabase()
       const role = this.#group.logRole.kind === 'leader' ? 'primary' : 'replica'
       this.#openedIn = this.#group.term
@@ -388,6 +393,18 @@ export class Node implements Cluster {
     })
     this.#turn = fitted.catch((error: unknown) => this.#options.log.error({ err: error }, 'could not change the log'))
     return fitted
+  }
+
+  get #isRemoved(): boolean {
+    return this.#identity.isWitness !== true && !this.#group.progress().has(this.#self)
+  }
+
+  /** What it has will never be brought up to date. */
+  #retire(): void {
+    this.#options.log.warn(`${REMOVED}: it answers nobody, and can be stopped`)
+    this.database.absence = sqlError('57P03', REMOVED, { severity: 'FATAL' })
+    this.#group.close()
+    this.#turn = this.#turn.then(() => sleep(FAREWELL_MS)).then(() => this.#closeDatabase())
   }
 
   /** The others go on without this node, which answers queries with what it has. Where it only lacked room, it comes back. */

@@ -116,7 +116,10 @@ export class Roster {
         name,
         address,
         role: isPrimary ? 'primary' : isWitness ? 'witness' : isForReads ? 'read-replica' : 'replica',
-        state: stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
+        state:
+          node === self && !isPrimary && group.leader !== undefined
+            ? 'streaming'
+            : stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
         votes,
         lagBytes,
         lagMs: lagBytes === undefined ? undefined : group.lagMs(node),

@@ -8,6 +8,8 @@
  *            ─▶ commit ─▶ ┘
  *            ─▶ select ─▶ here, once what was written has come here
  *
+ * A bare BEGIN waits here for the next message: pg_dump says only then that it will not write.
+ *
  * The primary has a replica answer what only reads (alopex.read_from), from the begin of a batch of messages, which a Sync ends, to
  * the first one in it that has to be answered here.
  *
@@ -16,6 +18,7 @@
  */
 
 import type { Line } from '../../sql/session/cluster.ts'
+import { LEFTOVERS } from '../../sql/session/leftovers.ts'
 import type { Passage, Reach } from '../../sql/session/passage.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { sqlError } from '../../sql/types/error.ts'
@@ -45,6 +48,10 @@ const IDLE = char('I')
 const HEADER = 5
 /** A field of errors, whatever the language. */
 const FATAL = 'VFATAL\0'
+const BARE_BEGIN = /^\s*begin\s*;?\s*\0$/i
+const SET_READ_ONLY = /^\s*set\s+transaction\s[a-z,\s]*\bread\s+only\b[a-z,\s]*;?\s*\0$/i
+const DISCARD_ALL = /^\s*discard\s+all\s*;?\s*\0$/i
+const SHORT_BYTES = 128
 
 /** A message of the client's, with its header: it is kept, or sent. */
 interface Frame {
@@ -87,6 +94,8 @@ export class Relay {
   #settings = ''
   #token: string | undefined
   #isPassing = false
+  /** A transaction was begun here, and the next message decides where it runs. */
+  #isUndecided = false
   /** Everything goes there: something of the session is there that is not here. */
   #isForGood = false
   /** ReadyForQuery that the primary still owes, and the number of the last one. */
@@ -133,6 +142,26 @@ export class Relay {
       }
       const noted = this.#note(frame)
       return noted instanceof Promise ? noted.then(() => this.#send(frame)) : this.#send(frame)
+    }
+    const short = type === QUERY && end - start < SHORT_BYTES ? buffer.latin1Slice(start, end) : ''
+    if (this.#isUndecided) {
+      this.#isUndecided = false
+      if (SET_READ_ONLY.test(short) && !/serializable/i.test(short))
+        return this.#passage.refresh()?.then(() => false) ?? false
+      const bytes = Buffer.from(buffer.subarray(start - HEADER, end))
+      return this.#begin(true).then(
+        () => this.take(type, bytes, HEADER, bytes.length, decode),
+        (error: unknown) => {
+          this.#host.session.fail()
+          throw error
+        },
+      )
+    }
+    if (short !== '' && !this.#isForGood && !this.#isInBatch && this.#host.session.transactionStatus === 'I') {
+      // The session there forgets too, before its next use.
+      if (DISCARD_ALL.test(short)) this.#settings = ''
+      this.#isUndecided = BARE_BEGIN.test(short) && this.#passage.readsHere
+      if (this.#isUndecided) return false
     }
     if (type !== QUERY && type !== PARSE && type !== BIND && type !== DESCRIBE && type !== CLOSE) {
       this.#isInBatch = !ends
@@ -241,8 +270,8 @@ export class Relay {
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
-  /** False: nobody is there, and this node answers. */
-  async #begin(): Promise<boolean> {
+  /** False: nobody is there, and this node answers. `isBegun`: a bare BEGIN was answered here. */
+  async #begin(isBegun = false): Promise<boolean> {
     // What was executed before in the same batch is complete.
     await this.#host.session.sync(this.#host.sink)
     if (this.#line === undefined) {
@@ -258,10 +287,12 @@ export class Relay {
     }
     const { settings, token } = this.#passage
     const asked: string[] = []
+    if (this.#settings === '') asked.push('discard sequences')
     if (settings !== this.#settings) asked.push(settings)
     if (token !== this.#token) asked.push(`set alopex.session_token = '${token}'`)
     try {
       if (asked.length > 0) await this.#ask(asked.join('; '))
+      if (isBegun) await this.#ask('begin')
     } catch (error) {
       if (!this.#passage.isOfPrimary) throw error
       return false
@@ -269,6 +300,7 @@ export class Relay {
     this.#settings = settings
     this.#token = token
     this.#isPassing = true
+    this.#passage.leave(isBegun)
     return true
   }
 
@@ -357,8 +389,8 @@ export class Relay {
     this.#partsBytes = bytes.length - at
     const { output } = this.#host
     output.flush()
-    const slow = output.flow()
     const { socket } = this.#line ?? {}
+    const slow = socket && output.flow()
     if (slow === undefined || socket === undefined) return
     socket.pause()
     slow.then(
@@ -404,6 +436,10 @@ export class Relay {
     else if (type === PARAMETER_STATUS) {
       const [name, value] = bytes.toString('utf8', at + HEADER, end - 1).split('\0')
       if (name === 'client_encoding') this.#host.encodingChanged(value!)
+      if (name === LEFTOVERS) {
+        this.#isForGood = true
+        return false
+      }
     }
     // Nobody has asked for it: that session ends by itself.
     else if (type === ERROR && !this.#isPassing && !this.#isForGood) return false
@@ -423,7 +459,14 @@ export class Relay {
     this.#quiet?.reject(sqlError('57P03', 'the other node has closed the connection'))
     this.#quiet = undefined
     if (this.#isPassing && this.#passage.isOfPrimary) this.#failQueries()
-    else if (this.#isPassing || this.#isForGood)
+    else if ((this.#isPassing || this.#isForGood) && this.#owed === 0 && !this.#isUnsynced)
+      this.#host.terminate(
+        sqlError('57P01', 'terminating connection because the connection to the primary was lost', {
+          severity: 'FATAL',
+          detail: 'No statement was under way; an open transaction was rolled back.',
+        }),
+      )
+    else if (this.#isPassing)
       this.#host.terminate(
         sqlError('08007', 'the connection to the primary was lost', {
           severity: 'FATAL',

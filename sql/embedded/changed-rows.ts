@@ -1,9 +1,10 @@
 /**
  * What commits have changed, read from what they wrote: as rows, and as SQL that does it again elsewhere.
  *
- *     /table/5/16384/pk/7 ← (7, 'new')     update  {"id":"7","note":"new"}     UPDATE public.t SET note = 'new' WHERE id = '7';
+ *     /table/5/16384/pk/7 ← (7, 'new')     update  {"id":"7","note":"new"}     UPDATE public.t SET note = 'new' WHERE id = '7' AND note = 'old';
  *
- * Without a primary key a row is found by all that it held. Of what was created, altered or dropped only the name is told.
+ * A statement finds its row only if what it replaces is still there; without a primary key, one of those that hold the same.
+ * Of what was created, altered or dropped only the name is told.
  */
 import { type Key, type Oid, oid, type Timestamp } from '../../storage/keys/brand.ts'
 import { PRIMARY_INDEX, readVarint, SPACE } from '../../storage/keys/map.ts'
@@ -107,13 +108,23 @@ class Table {
     const told = { at, database: this.#catalog.databaseName, relation: this.#name }
     const row = Object.fromEntries(cells.map(({ column, text }) => [column.name, text]))
     if (now === undefined)
-      return { ...told, change: 'delete', row, sql: `DELETE FROM ${this.#name} WHERE ${this.#where(cells)};` }
+      return {
+        ...told,
+        change: 'delete',
+        row,
+        sql: `DELETE FROM ONLY ${this.#name} WHERE ${this.#where(cells, cells)};`,
+      }
     if (old === undefined) return { ...told, change: 'insert', row, sql: this.#insert(now) }
     const changed = written(now).filter(({ column, text }) => text !== old.find((cell) => cell.column === column)?.text)
     // An update that changes nothing, or a lock.
     if (changed.length === 0) return undefined
     const set = changed.map(({ column, text }) => `${quoteIdentifier(column.name)} = ${literal(text)}`).join(', ')
-    return { ...told, change: 'update', row, sql: `UPDATE ${this.#name} SET ${set} WHERE ${this.#where(old)};` }
+    return {
+      ...told,
+      change: 'update',
+      row,
+      sql: `UPDATE ONLY ${this.#name} SET ${set} WHERE ${this.#where(old, changed)};`,
+    }
   }
 
   #read(value: Buffer): Cells {
@@ -135,9 +146,13 @@ class Table {
       : `INSERT INTO ${this.#name} (${names}) ${over}VALUES (${values});`
   }
 
-  #where(cells: Cells): string {
-    const all = cells.filter(({ column }) => this.#key.size === 0 || this.#key.has(column.number))
-    return all.map((cell) => this.#equals(cell)).join(' AND ') || 'true'
+  #where(cells: Cells, replaced: Cells): string {
+    const hasKey = this.#key.size > 0
+    const counts = (column: ColumnRow): boolean =>
+      !hasKey || this.#key.has(column.number) || replaced.some((cell) => cell.column === column)
+    const all = cells.filter(({ column }) => counts(column))
+    const same = all.map((cell) => this.#equals(cell)).join(' AND ') || 'true'
+    return hasKey ? same : `ctid = (SELECT ctid FROM ONLY ${this.#name} WHERE ${same} LIMIT 1)`
   }
   #equals({ column, text }: Cells[number]): string {
     const name = quoteIdentifier(column.name)

@@ -177,11 +177,15 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
     osUser: options.osUser,
     readOnly: isReplica || options.readOnly === true,
   })
-  // What the primary has changed is read anew, before anybody can see rows that need it.
-  if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, () => catalogs.reload())
   if (options.firstPassword !== undefined && !isReplica) await giveFirstPassword(kv, catalogs, options)
   if (options.spillFolder !== undefined) spillTo(options.spillFolder)
   const node = new Node(kv, catalogs, settings, options)
+  // What the primary has changed is read anew, before anybody can see rows that need it.
+  const reload = (): void => {
+    for (const { transaction, running } of node.backends.values()) transaction.keepCatalog(running)
+    catalogs.reload()
+  }
+  if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, reload)
   if (node.isSnapshot) return node
   node.vectors.start(vectorSpecs(catalogs))
   await followRules(node)

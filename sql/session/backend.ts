@@ -6,6 +6,7 @@
  * One statement at a time; whatever has to wait (locks, commits, slow clients, the end of a time slice) makes the running
  * method return a promise, everything else is done in one synchronous stretch.
  */
+
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Kv, ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
@@ -32,6 +33,7 @@ import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-
 import type { Cluster } from './cluster.ts'
 import type { Configuration } from './configuration.ts'
 import { FunctionCalls } from './function-calls.ts'
+import { Leftovers } from './leftovers.ts'
 import { Passage } from './passage.ts'
 import type { PointRead } from './point.ts'
 import type { Portal } from './portal.ts'
@@ -227,6 +229,7 @@ export abstract class Backend implements ContextHost {
   readonly databaseOid: Oid
   confirm: (() => Promise<void> | undefined) | undefined
   passage: Passage | undefined
+  #leftovers: Leftovers | undefined
   readonly identity: Identity
   readonly settings: SessionSettings
   readonly transaction: Transaction
@@ -356,6 +359,7 @@ export abstract class Backend implements ContextHost {
   enterCluster(cluster: Cluster): void {
     if (!cluster.isReplica) this.confirm = cluster.confirm
     if (cluster.isReplica || this.identity.options.isPassedOn !== true) this.passage = new Passage(this, cluster)
+    else if (this.identity.options.callerPid !== undefined) this.#leftovers = new Leftovers(this)
     const { settings } = this
     settings.computed.set(AGREED_PARAMETER, { get: () => cluster.wantedPolicy, set: () => {} })
     // The newest commit that this session may have seen: a session of another node that is given it sees no less.
@@ -712,6 +716,7 @@ export abstract class Backend implements ContextHost {
 
   /** A statement that ended well, for pg_stat_statements. Its tag says how many rows: 'SELECT 3', 'INSERT 0 3'. */
   count(text: string, began: number, tag: string): void {
+    this.transaction.statementEnded()
     const last = tag.charCodeAt(tag.length - 1)
     const rows = last >= 48 && last <= 57 ? Number(tag.slice(tag.lastIndexOf(' ') + 1)) : 0
     this.server.statements.record(text, this.userOid, this.databaseOid, performance.now() - began, rows)
@@ -728,6 +733,7 @@ export abstract class Backend implements ContextHost {
   idle(): void {
     const now = this.#running
     this.#running = false
+    this.transaction.statementEnded()
     if (this.#reloads) this.reloadSettings()
     if (this.stopped.size > 0) {
       for (const each of this.stopped) each.return(undefined)
@@ -740,6 +746,7 @@ export abstract class Backend implements ContextHost {
       }
       this.#toReport.clear()
     }
+    if (this.#leftovers !== undefined && this.transaction.block === 'idle') this.#leftovers.tell(this.sink)
     if (this.#whenIdle.length > 0 && this.transaction.block === 'idle') {
       for (const work of this.#whenIdle.splice(0)) work(this.sink ?? this.identity.options.idleSink)
     }
@@ -760,6 +767,16 @@ export abstract class Backend implements ContextHost {
     this.counters.activeMs += (this.stateChange - this.queryStart) / 1000
     const { quick } = this.settings
     if (quick.logMinDurationMs >= 0 || quick.logsDurations) this.log.ended((this.stateChange - this.queryStart) / 1000)
+    this.watchIdling(true)
+  }
+
+  /** Starts the timeouts of an idle session, or stops them while another node works for it. */
+  watchIdling(isIdle: boolean): void {
+    if (!isIdle) {
+      clearTimeout(this.#idleTimer)
+      return
+    }
+    const { quick } = this.settings
     const idle = this.transaction.status === 'I' ? quick.idleSessionMs : quick.idleInTransactionMs
     if (idle > 0) {
       const message =

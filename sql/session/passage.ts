@@ -56,6 +56,7 @@ const OWN_FUNCTIONS =
 const OWN_RELATIONS =
   /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
 const FIRST_USER_OID = 16_384
+const WITH_HOLD = 0x20
 
 class Found {
   isForPrimary = false
@@ -84,7 +85,7 @@ function called({ funcname = [] }: { readonly funcname?: readonly unknown[] }, c
   const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
   const name = last?.String?.sval ?? ''
   if (name === 'set_config') found.sets = true
-  if (SESSION_LOCKS.test(name)) found.leavesState = true
+  if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
   if (OWN_FUNCTIONS.test(name)) found.isOwn = true
   const isOwn = catalog.functionsByName(name).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
   if (isOwn || PRIMARY_FUNCTIONS.test(name)) found.isForPrimary = true
@@ -94,6 +95,7 @@ function lookAt(node: Node, catalog: Catalog, found: Found): void {
   const [tag, body] = Object.entries(node)[0]!
   if (SETS.has(tag)) found.sets = true
   if (LEAVES_STATE.has(tag)) found.leavesState = true
+  if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
   search(body, catalog, found)
   if ('TransactionStmt' in node) {
     const { kind, options = [] } = node.TransactionStmt
@@ -126,6 +128,8 @@ const reads = (node: Node): boolean =>
 const KEPT_MAX = 1000
 
 interface PassageHost {
+  watchIdling(isIdle: boolean): void
+  readonly transaction: { rollback(): void }
   readonly pid: number
   readonly kv: Pick<Kv, 'now'>
   /** 0 as long as the session has made no temporary object. */
@@ -164,6 +168,11 @@ export class Passage {
   }
   get passesWrites(): boolean {
     return !this.isOfPrimary && !this.#cluster.isForReads && this.#host.settings.bool('alopex.pass_writes')
+  }
+
+  /** A replica that passes on writes, and nothing else. */
+  get readsHere(): boolean {
+    return this.passesWrites && this.#readsFrom !== 'primary'
   }
 
   /** Outside of a transaction. `isForGood`: something of the session is there that is not here. */
@@ -223,8 +232,15 @@ export class Passage {
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 
+  /** Another node takes the session's work over, and with it a transaction that has done nothing yet. */
+  leave(isBegun: boolean): void {
+    if (isBegun) this.#host.transaction.rollback()
+    this.#host.watchIdling(false)
+  }
+
   /** The primary has answered, maybe with a commit that is not here yet. */
   told(): void {
+    this.#host.watchIdling(true)
     this.isBehind = true
     this.#cluster.toldAt = performance.now()
   }

@@ -2,13 +2,17 @@
  * Snapshots that transactions share: pg_export_snapshot gives one a name, which holds until the transaction ends, and SET
  * TRANSACTION SNAPSHOT has another transaction see exactly what it sees (PostgreSQL 15 manual, 9.27.5). pg_dump -j works by it.
  */
+
 import type { SharedSnapshot } from '../../storage/kv/kv.ts'
+import type { CatalogView } from '../catalog/view.ts'
 import { sqlError } from '../types/error.ts'
 import type { Backend, Server } from './backend.ts'
 
 interface Shared {
   readonly snapshot: SharedSnapshot
   readonly owner: Backend
+  /** On a replica: the catalog of that moment. */
+  readonly catalog: CatalogView | undefined
 }
 
 const exported = new WeakMap<Server, Map<string, Shared>>()
@@ -25,7 +29,8 @@ export function exportSnapshot(session: Backend): string {
   while (all.has(`${prefix}-${n}`)) n++
   const name = `${prefix}-${n}`
   const snapshot = txn.shareSnapshot()
-  all.set(name, { snapshot, owner: session })
+  const catalog = session.server.cluster?.isReplica === true ? session.transaction.catalog : undefined
+  all.set(name, { snapshot, owner: session, catalog })
   session.hooks.ended.push(() => {
     snapshot.release()
     all.delete(name)
@@ -51,4 +56,5 @@ export function importSnapshot(session: Backend, name: string): void {
   if (shared.owner.databaseOid !== session.databaseOid)
     throw sqlError('0A000', 'cannot import a snapshot from a different database')
   txn.adoptSnapshot(shared.snapshot)
+  transaction.kept = shared.catalog
 }

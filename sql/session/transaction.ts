@@ -66,6 +66,8 @@ export class Transaction {
   txn: Txn | undefined
   #editor: Editor | undefined
   readonly #atSnapshot = new CatalogAtSnapshot()
+  /** On a replica: the catalog that belongs to the snapshot, once a newer one has come. */
+  kept: CatalogView | undefined
   #levels: Level[] = []
   readonly marked: Marked[] = []
 
@@ -98,10 +100,22 @@ export class Transaction {
   /** Transactions that keep an old snapshot do without indexes that were filled since. */
   get catalog(): CatalogView {
     if (this.#editor !== undefined) return this.#editor
+    if (this.kept !== undefined) return this.kept
     const { catalogs, databaseOid, young } = this.#host
     const newest = catalogs.catalog(databaseOid)
     if (this.isolation === 'read-committed' || this.txn?.hasBegun !== true) return newest
     return this.#atSnapshot.of(newest, this.txn.snapshot, young)
+  }
+  /**
+   * A replica is about to show the primary's DDL, which no lock here could hold up. Tables and indexes that it fills are empty to an
+   * older snapshot, so whoever has one goes on with the old ones.
+   */
+  keepCatalog(isRunning: boolean): void {
+    if (this.txn?.hasBegun === true && (isRunning || this.isolation !== 'read-committed')) this.kept ??= this.catalog
+  }
+  /** At READ COMMITTED, the snapshot ends with its statement. */
+  statementEnded(): void {
+    if (this.kept !== undefined && this.isolation === 'read-committed') this.kept = undefined
   }
   /** For DDL: the catalog with this transaction's changes. */
   edit(): Editor {
@@ -275,7 +289,7 @@ export class Transaction {
   #finish(committed: boolean, hasWritten = false): void {
     const editor = this.#editor
     this.txn = undefined
-    this.#editor = undefined
+    this.#editor = this.kept = undefined
     if (this.#levels.length > 0) this.#levels = []
     this.block = 'idle'
     if (committed) {

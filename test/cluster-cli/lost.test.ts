@@ -12,6 +12,7 @@ beforeAll(async () => {
 afterAll(() => server?.dispose())
 
 const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`
+const target = (database: string) => `dbname='${database.replace(/[\\']/g, '\\$&')}'`
 
 test.runIf(clientProgram('psql') !== undefined)('names with line ends, quotes and = stay names', async () => {
   const table = 'kept\ncreate table broken_out (); --'
@@ -19,7 +20,7 @@ test.runIf(clientProgram('psql') !== undefined)('names with line ends, quotes an
   for (const database of databases) {
     await psql(server, ['-q'], { input: `create database ${quoted(database)};` })
     await psql(server, ['-q'], {
-      database: `dbname='${database.replace(/[\\']/g, '\\$&')}'`,
+      database: target(database),
       input: `create table ${quoted(table)} (place text);`,
     })
   }
@@ -31,10 +32,14 @@ test.runIf(clientProgram('psql') !== undefined)('names with line ends, quotes an
       relation: `public.${quoted(table)}`,
       change: 'insert',
       row: '{}',
-      sql: `INSERT INTO public.${quoted(table)} SELECT current_database() RETURNING place, to_regclass('broken_out');`,
+      sql: `INSERT INTO public.${quoted(table)} SELECT current_database();`,
     })),
   )
   const { out } = await psql(server, ['-qAt', '-v', 'ON_ERROR_STOP=1'], { input: script, mergeErrors: true })
-  expect(out).toBe(databases.map((database) => `${database}|\n`).join(''))
+  expect(out).toBe('')
+  for (const database of databases) {
+    const input = `select place, to_regclass('broken_out') from ${quoted(table)};`
+    expect((await psql(server, ['-qAt'], { database: target(database), input })).out).toBe(`${database}|\n`)
+  }
   for (const database of databases) await psql(server, ['-q'], { input: `drop database ${quoted(database)};` })
 })

@@ -1,7 +1,7 @@
 /** With async a primary answers before anybody else has a commit: when it dies, the next one may lack some. */
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 
 const CLI = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
 
@@ -17,6 +17,14 @@ test(
     await ask(first, "create table kept (id int primary key, note text); insert into kept values (1, 'shared')")
     for (const node of [second, third]) await untilAnswer(node, 'select id from kept', [[1]])
 
+    // What the primary has answered ahead of the others, a replica's session reads.
+    const session = await connect(second)
+    await session.query('create table own (n int primary key)')
+    for (let n = 0; n < 100; n++) {
+      await session.query('insert into own values ($1)', [n])
+      expect((await session.query('select from own where n = $1', [n])).rowCount).toBe(1)
+    }
+
     // It goes on though nobody else is there.
     await second.kill()
     await third.kill()
@@ -25,6 +33,7 @@ test(
     // What the row was before is gone from this store.
     await ask(first, 'vacuum kept')
     await ask(first, "insert into heard values ('twice'), ('twice')")
+    await ask(first, "update heard set word = 'again'")
     await ask(first, 'create table "two\nlines; --" ()')
     await first.kill()
 
@@ -39,9 +48,13 @@ test(
     // Any node may be asked.
     await untilAnswer(first, "select change, sql from alopex_lost where sql not like '-- type %'", [
       ['insert', "INSERT INTO public.kept (id, note) VALUES ('2', 'it''s lost');"],
-      ['update', "UPDATE public.kept SET note = 'changed' WHERE id = '1';"],
+      ['update', "UPDATE ONLY public.kept SET note = 'changed' WHERE id = '1' AND note = 'shared';"],
       ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
       ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
+      ...Array(2).fill([
+        'update',
+        "UPDATE ONLY public.heard SET word = 'again' WHERE ctid = (SELECT ctid FROM ONLY public.heard WHERE word = 'twice' LIMIT 1);",
+      ]),
       ['definition', '-- public."two lines; --" was created, altered or dropped'],
     ])
     const script = execFileSync(
@@ -59,7 +72,10 @@ test(
       [2, "it's lost"],
       [3, 'next'],
     ])
-    expect(await ask(next, 'select * from heard')).toEqual([['twice'], ['twice']])
+    expect(await ask(next, 'select * from heard')).toEqual([['again'], ['again']])
+    // A newer write is not overwritten.
+    await ask(next, "delete from kept where id = 2; update kept set note = 'newer'")
+    await expect(ask(next, statements.join('\n'))).rejects.toThrow('the row has changed since')
   },
   LIMIT_MS,
 )

@@ -27,6 +27,7 @@ test(
     await goOn()
 
     await ask(first, "select alopex_node_remove('second')")
+    await expect.poll(() => ask(second, 'select').catch(String)).toContain('was removed')
     await second.kill()
     await goOn()
     const third = await start('third', '--mode', 'replica', ...following(first))

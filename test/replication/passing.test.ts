@@ -89,6 +89,37 @@ test('settings and what a session leaves behind', async () => {
   expect(await rowsOf(client, 'select n from mine')).toEqual([[7]])
 })
 
+test.each([
+  ["do $$ begin perform set_config('app.tenant', 'b', false); end $$", "select current_setting('app.tenant')", 'b'],
+  ['do $$ begin set role pg_monitor; end $$', 'select current_user', 'pg_monitor'],
+  ["do $$ begin create temp table hidden as select 'own'::text; end $$", 'table hidden', 'own'],
+  ["begin; declare held cursor with hold for select 'kept'; commit", 'fetch held', 'kept'],
+  ["do $$ begin perform set_config('app.other', 'b', true); end $$", 'select pg_is_in_recovery()', true],
+])('what is left behind by %s', async (leaves, asks, answer) => {
+  const client = await connect(replica)
+  await client.query("set app.tenant = 'a'")
+  await client.query(leaves)
+  expect(await rowsOf(client, asks)).toEqual([[answer]])
+})
+
+test.each([
+  'create index on changing (v)',
+  'truncate changing',
+  'alter table changing alter v type bigint',
+  'alter table changing add primary key (v)',
+  'drop table changing',
+])('a snapshot, begun as pg_dump does, is the replica’s and outlasts %s', async (change) => {
+  const [client, other] = [await connect(replica), await connect(replica)]
+  await client.query('drop table if exists changing; create table changing as select generate_series(1, 500) as v')
+  await client.query('BEGIN')
+  await client.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY')
+  const count = 'select count(*)::int, pg_is_in_recovery() from changing where v = 5'
+  expect(await rowsOf(client, count)).toEqual([[1, true]])
+  await other.query(change)
+  await other.query('select')
+  expect(await rowsOf(client, count)).toEqual([[1, true]])
+})
+
 test('who may not, may not there either', async () => {
   const client = await connect(replica)
   await client.query('create table secret (n int)')

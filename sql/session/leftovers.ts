@@ -1,0 +1,34 @@
+/**
+ * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors. A function
+ * or trigger may do that without the statement's text showing it. The replica is told, by a parameter that it keeps from the client,
+ * and passes everything on from then on; otherwise its own answers would go by the wrong role or tenant.
+ */
+import type { Sink } from './session.ts'
+import type { SessionSettings } from './settings.ts'
+
+export const LEFTOVERS = 'alopex.leftovers'
+
+interface Watched {
+  readonly settings: SessionSettings
+  readonly tempNamespace: number
+  readonly portals: ReadonlyMap<string, unknown>
+}
+
+export class Leftovers {
+  readonly #session: Watched
+  #known = ''
+
+  constructor(session: Watched) {
+    this.#session = session
+  }
+
+  /** Between transactions. */
+  tell(sink: Sink | undefined): void {
+    const { settings, tempNamespace, portals } = this.#session
+    // SET LOCAL of a custom setting leaves an empty one.
+    const lasting = [...settings.ofSession()].filter(([name, value]) => value !== '' || !name.includes('.'))
+    const state = JSON.stringify([lasting, tempNamespace, [...portals.keys()].filter((name) => name !== '')])
+    if (state !== this.#known) sink?.parameterStatus(LEFTOVERS, 'on')
+    this.#known = state
+  }
+}
