@@ -21,6 +21,7 @@ import type { Line } from '../../sql/session/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/leftovers.ts'
 import type { Passage, Reach } from '../../sql/session/passage.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
+import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import { errorResponse, readyForQuery } from './messages.ts'
@@ -94,6 +95,8 @@ export class Relay {
   #settings = ''
   #token: string | undefined
   #isPassing = false
+  /** The commit that the primary has begun and not answered. */
+  #committing: string | undefined
   /** A transaction was begun here, and the next message decides where it runs. */
   #isUndecided = false
   /** Everything goes there: something of the session is there that is not here. */
@@ -416,6 +419,7 @@ export class Relay {
       return false
     }
     if (type === READY) {
+      this.#committing = undefined
       this.#owed--
       while (this.#answers.length > 0 && this.#answers[0]!.batch < this.#batch - this.#owed) this.#answers.shift()
       if (this.#owed === 0 && bytes[end - 1] === IDLE) {
@@ -436,10 +440,9 @@ export class Relay {
     else if (type === PARAMETER_STATUS) {
       const [name, value] = bytes.toString('utf8', at + HEADER, end - 1).split('\0')
       if (name === 'client_encoding') this.#host.encodingChanged(value!)
-      if (name === LEFTOVERS) {
-        this.#isForGood = true
-        return false
-      }
+      if (name === LEFTOVERS) this.#isForGood = true
+      if (name === COMMITTING) this.#committing = value
+      if (name === LEFTOVERS || name === COMMITTING) return false
     }
     // Nobody has asked for it: that session ends by itself.
     else if (type === ERROR && !this.#isPassing && !this.#isForGood) return false
@@ -470,7 +473,10 @@ export class Relay {
       this.#host.terminate(
         sqlError('08007', 'the connection to the primary was lost', {
           severity: 'FATAL',
-          detail: 'What was being committed may have been committed.',
+          detail:
+            this.#committing === undefined
+              ? 'The primary had not told of a commit, but may have begun one.'
+              : askOutcome(this.#committing),
         }),
       )
   }

@@ -44,7 +44,7 @@ import { SequenceCache } from './sequences.ts'
 import type { ConnectOptions, Field, LoggedSession, MaybePromise, Sink } from './session.ts'
 import type { SessionSettings, SettingContext } from './settings.ts'
 import { AGREED_PARAMETER, SESSION_TOKEN } from './settings-cluster.ts'
-import { toSqlError } from './sqlstate-of.ts'
+import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
 import { type PreparedQuery, type Statement, type StatementCache, statementCache } from './statement.ts'
 import { StatementLog } from './statement-log.ts'
 import type { StatementStatistics } from './statement-statistics.ts'
@@ -322,6 +322,10 @@ export abstract class Backend implements ContextHost {
       beforeCommit: () => this.#beforeCommit(),
       ended: (committed, hasWritten) => this.#transactionEnded(committed, hasWritten),
       onLongWait: (wait) => this.log.waits(wait),
+      onCommitting:
+        identity.options.callerPid === undefined
+          ? undefined
+          : (mark) => identity.options.idleSink?.parameterStatus(COMMITTING, commitText(mark)),
     })
     this.changes = new RowChanges(() => server.kv.cleanings)
     this.transaction.marked.push(this.deferred, this.changes)

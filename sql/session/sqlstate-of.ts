@@ -22,8 +22,11 @@ const ENGINE_WORDS = {
 } as const satisfies { readonly [K in (KvReason & { kind: 'engine' })['reason']]: (message: string) => SqlError }
 
 /** A commit as clients keep it. */
-const commitText = ({ key: written, at }: CommitMark): string =>
+export const commitText = ({ key: written, at }: CommitMark): string =>
   `${at}.${Buffer.from(written, 'latin1').toString('base64url')}`
+export const askOutcome = (commit: string): string => `It is told by alopex_txn_outcome('${commit}').`
+/** The parameter by which a replica hears of a commit of its client's, in case the primary dies before the answer. */
+export const COMMITTING = 'alopex.committing'
 /** undefined: that is none. */
 export function readCommit(text: string): CommitMark | undefined {
   const [, at, written] = /^(\d{1,16})\.([\w-]+)$/.exec(text) ?? []
@@ -51,7 +54,7 @@ const WORDS = {
   'range-moved': () => sqlError('57P03', 'the range has moved'),
   'commit-unknown': ({ commit }: KvReason & { kind: 'commit-unknown' }) =>
     sqlError('08007', 'the outcome of the commit is not known', {
-      ...(commit && { detail: `It is told by alopex_txn_outcome('${commitText(commit)}').` }),
+      ...(commit && { detail: askOutcome(commitText(commit)) }),
     }),
   engine: ({ reason }: KvReason & { kind: 'engine' }, message: string) => ENGINE_WORDS[reason](message),
   'too-large': () =>

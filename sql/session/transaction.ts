@@ -6,7 +6,7 @@
  *     └──BEGIN──► block ──error──► failed ──ROLLBACK──► idle
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { Isolation, Kv, LongWait, Savepoint, Txn } from '../../storage/kv/kv.ts'
+import type { BeginOptions, Isolation, Kv, LongWait, Savepoint, Txn } from '../../storage/kv/kv.ts'
 import type { Editor } from '../catalog/editor.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import type { CatalogView } from '../catalog/view.ts'
@@ -51,6 +51,7 @@ export interface TransactionHost {
   ended(committed: boolean, hasWritten: boolean): void
   /** A lock is waited for long. */
   readonly onLongWait: (wait: LongWait) => void
+  readonly onCommitting?: BeginOptions['onCommitting']
 }
 
 export class Transaction {
@@ -93,6 +94,7 @@ export class Transaction {
       lockTimeoutMs: () => settings.number('lock_timeout'),
       deadlockTimeoutMs: () => settings.number('deadlock_timeout'),
       onLongWait: this.#host.onLongWait,
+      onCommitting: this.#host.onCommitting,
     })
     return this.txn
   }

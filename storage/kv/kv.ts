@@ -54,6 +54,8 @@ export interface BeginOptions {
   readonly deadlockTimeoutMs?: () => number
   /** Called when a lock has been waited for as long as the deadlock timeout. */
   readonly onLongWait?: (wait: LongWait) => void
+  /** Called as the commit goes out, with what `isCommitted` can be asked later. */
+  readonly onCommitting?: ((mark: CommitMark) => void) | undefined
 }
 
 /** A lock that is waited for, or was. */

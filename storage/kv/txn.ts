@@ -705,7 +705,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       this.#end()
       done(error, at)
     }
-    store.range.commit({ writes, check, addTo, makesRoom: hasRemovals }, finish)
+    store.range.commit({ writes, check, addTo, makesRoom: hasRemovals, stamped: this.options.onCommitting }, finish)
   }
 
   heldLocks(): HeldLocks {

@@ -10,14 +10,14 @@
  */
 
 import { type Batch, type Engine, EngineError } from '../engine/engine.ts'
-import { type Key, key, type RangeId, type Timestamp, timestamp } from '../keys/brand.ts'
+import { type Key, type RangeId, type Timestamp, timestamp } from '../keys/brand.ts'
 import { type Clock, createTimestamps, type Timestamps } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
 import { systemKey } from '../keys/map.ts'
 import { loadsOf, pagesOf } from '../mvcc/own-writes.ts'
 import { RecentWrites } from '../mvcc/recent-writes.ts'
 import type { Position, WriteBuffer } from '../mvcc/write-buffer.ts'
-import { KvError } from './errors.ts'
+import { type CommitMark, KvError } from './errors.ts'
 import { Feed } from './feed.ts'
 import { tellApplied } from './follower.ts'
 import { type Load, putPage, removePages } from './load.ts'
@@ -51,6 +51,8 @@ export interface Commit {
   readonly addTo?: ((batch: Batch) => void) | undefined
   /** It drops what has room: the store takes it on a full disk too. */
   readonly makesRoom?: boolean
+  /** Called when a commit with writes has its timestamp, before the log has it. */
+  readonly stamped?: ((mark: CommitMark) => void) | undefined
 }
 
 class InFlight {
@@ -261,6 +263,8 @@ export class Range {
     if (isApart || at >= this.#clockHigh || this.#nextId >= this.#idsHigh) this.#raiseClock(batch, at)
     if (this.#openLog().isReplicated) batch.putRaw('state', this.#commitKey, doubles(at))
     const entry = new InFlight(at, writes, done)
+    const mark = commit.stamped && markOf(entry)
+    if (mark !== undefined) commit.stamped?.(mark)
     if (writes === undefined) {
       this.#append(batch, entry)
     } else if (isLoad && this.#openLog().ingest) {
@@ -461,12 +465,14 @@ function doubles(...numbers: readonly number[]): Buffer {
 }
 
 /** Whoever is told that nobody knows has to be able to ask again. */
-function named(error: KvError, { at, writes }: InFlight): KvError {
-  const first = error.reason.kind === 'commit-unknown' ? writes?.entryAt({ leaf: 0, slot: 0 }) : undefined
-  if (writes === undefined || first === undefined) return error
-  const start = writes.keyStart(first)
-  const written = key(writes.bufferOf(first).toString('latin1', start, start + writes.keyLength(first)))
-  return new KvError({ kind: 'commit-unknown', commit: { key: written, at } }, error.message)
+function named(error: KvError, entry: InFlight): KvError {
+  const commit = error.reason.kind === 'commit-unknown' ? markOf(entry) : undefined
+  return commit === undefined ? error : new KvError({ kind: 'commit-unknown', commit }, error.message)
+}
+
+function markOf({ at, writes }: InFlight): CommitMark | undefined {
+  const first = writes?.entryAt({ leaf: 0, slot: 0 })
+  return writes === undefined || first === undefined ? undefined : { key: writes.keyOf(first), at }
 }
 
 /** Whatever became of a load's page, its commit was never proposed. */

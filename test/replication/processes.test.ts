@@ -202,6 +202,26 @@ test(
 )
 
 test(
+  'so can a client of a replica',
+  async () => {
+    const [first, second, third] = (await three()) as [TestServer, TestServer, TestServer]
+    await waitForReplicas(first, '1h')
+    await ask(first, "alter system set alopex.replication = 'sync'")
+    await untilAnswer(first, POLICY, [['sync']])
+    await ask(first, 'create table unsure (n int)')
+    process.kill(third.pid, 'SIGSTOP')
+    const writing = (await connect(second)).query('insert into unsure values (1)').catch((error) => error)
+    await untilAnswer(second, 'table unsure', [[1]])
+    await first.kill()
+    process.kill(third.pid, 'SIGCONT')
+    const { code, detail } = await writing
+    expect(code).toBe('08007')
+    await untilAnswer(second, `select ${/alopex_txn_outcome\(.*\)/.exec(detail)![0]}`, [['committed']])
+  },
+  LIMIT_MS,
+)
+
+test(
   'two nodes and a witness: the one that is left goes on',
   async () => {
     const start = nodeStarter()
