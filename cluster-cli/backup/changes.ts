@@ -45,8 +45,10 @@ export async function copyName(archive: string): Promise<string> {
 async function filesByStore(archive: string): Promise<ReadonlyMap<string, readonly string[]>> {
   const names = await readdir(folderOf(archive)).catch(() => [])
   const found = new Map<string, string[]>()
-  for (const name of names.filter((each) => each.endsWith('Z')).sort()) {
-    const path = join(folderOf(archive), name)
+  // Sorted without the Z: a second file from the same moment has more digits before it.
+  const stems = names.filter((name) => name.endsWith('Z')).map((name) => name.slice(0, -1))
+  for (const stem of stems.sort()) {
+    const path = join(folderOf(archive), `${stem}Z`)
     const head = await headOf(path)
     // Broken off before it began.
     if (head === undefined) continue

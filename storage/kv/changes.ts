@@ -99,6 +99,8 @@ export class ChangeReader {
   readonly #unfollow: readonly (() => void)[]
   /** Everything up to there has been given. */
   after: Timestamp
+  /** The end of the last piece with contents. The hold stays there: a copy need not write down empty ones. */
+  #filledUpTo: Timestamp
   /** By the steady clock: an idle store makes no new timestamps. */
   #renewedAt = performance.now()
   /** Commits since `after`, unless `#isBehind`. */
@@ -114,7 +116,7 @@ export class ChangeReader {
     this.#range = range
     this.#holds = holds
     this.#name = name
-    this.after = after
+    this.after = this.#filledUpTo = after
     this.#fresh = engine.createBatch()
     this.#unfollow = VERSIONED_SPANS.map(({ from }) =>
       range.feed.follow(from, (at, changes) => {
@@ -145,7 +147,7 @@ export class ChangeReader {
   /** The next piece; without any for `waitMs`, an empty one. Call it again when it has resolved. */
   async next(waitMs: number): Promise<Piece> {
     if (performance.now() - this.#renewedAt > RENEW_MS) {
-      await this.#holds.renew(this.#name, this.after)
+      await this.#holds.renew(this.#name, this.#filledUpTo)
       this.#renewedAt = performance.now()
     }
     if (this.#reading === undefined && !this.#isBehind && this.#fresh.count === 0) await this.#change(waitMs)
@@ -178,8 +180,7 @@ export class ChangeReader {
     this.#fresh = this.#engine.createBatch()
     this.#isBehind = false
     if (isKept) {
-      this.#addState(kept)
-      yield { batch: kept.serialize(), upTo }
+      yield this.#lastPiece(kept, upTo)
       return
     }
     const batch = this.#engine.createBatch()
@@ -187,8 +188,13 @@ export class ChangeReader {
       yield { batch: Buffer.from(batch.serialize()), upTo: undefined }
       batch.clear()
     }
+    yield this.#lastPiece(batch, upTo)
+  }
+
+  #lastPiece(batch: Batch, upTo: Timestamp): Piece {
     this.#addState(batch)
-    yield { batch: batch.serialize(), upTo }
+    if (batch.count > 0) this.#filledUpTo = upTo
+    return { batch: batch.serialize(), upTo }
   }
 
   /** Sequences and counters as they are now: not behind any row that was given. */

@@ -2,9 +2,14 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
-import { ChangeWriter, changesAfter } from '../../cluster-cli/backup/changes.ts'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { ChangeWriter, changesAfter, forgetChanges } from '../../cluster-cli/backup/changes.ts'
+import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
+import { systemClock } from '../../storage/keys/clock.ts'
+import { openKv } from '../../storage/kv/open-kv.ts'
+import { openLocalLog } from '../../storage/range/local-log.ts'
 
 const STEP = 2 ** 30
 let archive: string
@@ -50,4 +55,29 @@ test('a file of nothing but zeros is passed over', async () => {
   await keep([1, 2, 'a'])
   writeFileSync(await keep([2, 3, 'b']), Buffer.alloc(64))
   expect(await replayed(1, 2)).toBe('a')
+})
+
+test('a file that repeats the start of a broken one survives the removal of old changes', async () => {
+  await keep([1, 0, 'a'])
+  await keep([1, 2, 'ab'], [2, 3, 'c'])
+  const backups = new Archive(archive)
+  await backups.write({ taken: new Date(0).toISOString(), server: '', store: 'store', after: 2 * STEP, files: [] })
+  await forgetChanges(backups)
+  expect(await replayed(2, 3)).toBe('c')
+})
+
+test('a copy resumes although it did not write down that nothing happened', async () => {
+  const engine = openMemoryEngine()
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  const reader = (await kv.readChanges('copy', undefined))!
+  const { upTo: written } = await reader.next(0)
+  await reader.next(0)
+  const later = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000)
+  onTestFinished(() => later.mockRestore())
+  await reader.next(0)
+  reader.close()
+  const resumed = await kv.readChanges('copy', written)
+  expect(resumed?.after).toBe(written)
+  resumed!.close()
+  await kv.close()
 })
