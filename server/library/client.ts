@@ -19,6 +19,8 @@ export class Client extends pg.Client implements Target {
   hasEnded = false
   readonly #place: Place
   #local: LocalConnection | undefined
+  /** The last queued statement, until it ends. One may have to ask for its parameters' types first, and none may overtake it. */
+  #last: Promise<Outcome> | undefined
 
   constructor(place: Place, { user, database, vectors }: DatabaseOptions) {
     // What the environment says of servers is not about this one.
@@ -51,11 +53,23 @@ export class Client extends pg.Client implements Target {
   run(name: string, text: string, values: Values): Promise<Outcome> {
     const local = this.#local
     const mayBeSeveral = name === '' && values.length === 0
-    if (mayBeSeveral || local?.isIdle !== true || !this.readyForQuery) return this.#queued(name, text, values)
+    if (mayBeSeveral || this.#last !== undefined || local?.isIdle !== true || !this.readyForQuery)
+      return this.#queued(name, text, [...values])
     return local.call(new DirectCall(this, local, name, text, values))
   }
 
   async #queued(name: string, text: string, values: Values): Promise<Outcome> {
+    const send = (): Promise<Outcome> => this.#send(name, text, values)
+    const outcome = this.#last?.then(send, send) ?? send()
+    this.#last = outcome
+    try {
+      return await outcome
+    } finally {
+      if (this.#last === outcome) this.#last = undefined
+    }
+  }
+
+  async #send(name: string, text: string, values: Values): Promise<Outcome> {
     const given = values.length === 0 ? [] : await withVectors(this, text, values)
     const result: pg.QueryResult | pg.QueryResult[] = await this.query({ name, text, values: given })
     // Several statements in one text have as many results.

@@ -62,8 +62,7 @@ export class Database extends Runner {
     const overdue = new Promise((resolve) => {
       timer = setTimeout(resolve, GRACE_MS)
     })
-    // A query builder may have ended the pool already.
-    if (!this.pool.ending) await Promise.race([this.pool.end(), overdue])
+    await Promise.race([(this.pool as Pool).drain(), overdue])
     clearTimeout(timer)
     await this.#place.close(Math.max(0, end - Date.now()))
   }

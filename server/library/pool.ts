@@ -12,6 +12,7 @@ type Connected = Parameters<pg.Pool['connect']>[0]
 
 export class Pool extends pg.Pool implements Target {
   #atHand: Client | undefined
+  #isDraining = false
 
   constructor(place: Place, options: DatabaseOptions) {
     super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
@@ -39,7 +40,18 @@ export class Pool extends pg.Pool implements Target {
   override connect(callback: Connected): void
   override connect(callback?: Connected): unknown {
     this.#putBack()
-    return super.connect(callback!)
+    if (!this.#isDraining) return super.connect(callback!)
+    const error = new Error('Cannot use a pool after calling end on the pool')
+    return callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})
+  }
+
+  /** Ends the pool once those who wait for a session have one: `end` would leave them waiting forever. */
+  async drain(): Promise<void> {
+    this.#isDraining = true
+    // The last in the queue. If no session can be had, those before it have been told.
+    if (this.waitingCount > 0) await Promise.allSettled([super.connect().then((client) => client.release())])
+    // A query builder may have ended it already.
+    if (!this.ending) await this.end()
   }
 
   override end(): Promise<void>

@@ -6,6 +6,8 @@ export type Values = readonly unknown[]
 export interface Outcome {
   readonly rows: Row[]
   readonly rowCount: number | null
+  /** The first word of its tag. Always there for an unnamed statement without values. */
+  readonly command?: string
 }
 
 /** The pool, or one of its sessions. A statement with a name is planned once. */

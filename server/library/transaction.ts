@@ -70,11 +70,11 @@ async function once<T>(pool: Pool, begin: string, work: (transaction: Transactio
   try {
     await client.query(begin)
     const result = await work(new Transaction(client))
-    const { command } = await client.query('COMMIT')
+    const { command } = await client.run('', 'COMMIT', [])
     if (command === 'ROLLBACK') throw rolledBack()
     return result
   } catch (error) {
-    await client.query('ROLLBACK').catch(() => {
+    await client.run('', 'ROLLBACK', []).catch(() => {
       isBroken = true
     })
     throw error

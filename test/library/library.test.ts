@@ -274,3 +274,35 @@ test('a session that is ended fails its own work only', async () => {
   })
   expect(await db.query('SELECT $1::int AS n', [1])).toEqual([{ n: 1 }])
 })
+
+test("a transaction's statements run in the order of their calls, and before it ends", async () => {
+  const db = await open()
+  await db.execute('CREATE TABLE t (id serial, v vector(1))')
+  const insert = 'INSERT INTO t (v) VALUES ($1)'
+  const [, , , rows] = await db.transaction((tx) =>
+    Promise.all([
+      tx.execute(insert, ['[1]']),
+      tx.execute(insert, [[2]]),
+      tx.execute(insert, ['[3]']),
+      tx.query('SELECT v FROM t ORDER BY id'),
+    ]),
+  )
+  expect(rows).toEqual([{ v: [1] }, { v: [2] }, { v: [3] }])
+  let updates: Promise<number>[] = []
+  const failing = db.transaction(async (tx) => {
+    updates = [4, 5].map((n) => tx.execute('UPDATE t SET v = $1', [[n]]))
+    throw new Error('changed my mind')
+  })
+  await expect(failing).rejects.toThrow('changed my mind')
+  await Promise.all(updates)
+  expect(await db.query('SELECT v FROM t ORDER BY id')).toEqual(rows)
+})
+
+test('closing lets statements finish that wait for a session', async () => {
+  const db = await open(Config.default().path(':memory:').sessions(1))
+  await db.execute('CREATE TABLE t (n int)')
+  const counts: number[] = []
+  for (const n of [1, 2, 3]) void db.execute('INSERT INTO t VALUES ($1)', [n]).then((count) => counts.push(count))
+  await db.close()
+  expect(counts).toEqual([1, 1, 1])
+})
