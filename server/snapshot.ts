@@ -50,9 +50,14 @@ async function forgetPrepared(folder: string): Promise<void> {
   }
 }
 
+/** The copy is changed whatever its databases have set, and without firing their triggers. */
+const UNHINDERED = `set default_transaction_read_only = off; set statement_timeout = 0;
+  set session_replication_role = replica`
+
 async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
   const others = await Database.open(Config.default().path(folder).database('postgres').sessions(1))
   try {
+    await others.execute(UNHINDERED)
     const all = await others.query<{ datname: string }>('select datname from pg_database where not datistemplate')
     if (!all.some(({ datname }) => datname === database)) throw new Error(`database "${database}" does not exist`)
     for (const { datname } of all)
@@ -71,6 +76,7 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   }
   const chosen = await Database.open(Config.default().path(folder).database(database).sessions(1))
   try {
+    await chosen.execute(UNHINDERED)
     await forgetConnections(chosen)
     const kept = await dropTables(chosen, tables)
     await forgetRemains(chosen)
@@ -80,17 +86,30 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   }
 }
 
-/** Rows still hold the values of dropped columns, and statistics those of deleted rows. A volatile default has all rows rewritten. */
+/** Rows still hold the values of dropped columns, and statistics those of deleted rows. */
 async function forgetRemains(database: Database): Promise<void> {
   const tables = await database.query<{ name: string }>(
     `select distinct coalesce(pg_partition_root(c.oid), c.oid::regclass)::text as name
      from pg_attribute join pg_class c on c.oid = attrelid where attisdropped and relkind = 'r' and reloftype = 0`,
   )
-  for (const { name } of tables)
-    await database.execute(`set local session_replication_role = replica;
-      alter table ${name} add column alopex_rewriting boolean default nullif(random() < 0, false);
-      alter table ${name} drop column alopex_rewriting`)
+  for (const { name } of tables) await rewriteRows(database, name)
   await database.execute('analyze')
+}
+
+/** By a volatile default; by an update where that is refused because a column has the table's row type. */
+async function rewriteRows(database: Database, table: string): Promise<void> {
+  try {
+    // In a transaction, so that an error does not cost the session and its settings.
+    await database.transaction((transaction) =>
+      transaction.execute(`alter table ${table} add column alopex_rewriting boolean default nullif(random() < 0, false);
+        alter table ${table} drop column alopex_rewriting`),
+    )
+  } catch (error) {
+    if ((error as { code?: string }).code !== '0A000') throw error
+    await database.execute(`alter table ${table} add column alopex_rewriting boolean;
+      update ${table} set alopex_rewriting = null;
+      alter table ${table} drop column alopex_rewriting`)
+  }
 }
 
 /** User mappings hold passwords, and servers addresses. The servers stay: materialized views may depend on them. */

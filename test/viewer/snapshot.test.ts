@@ -27,6 +27,13 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
     alter table kept add column secret text;
     update kept set secret = 'xyzzy-column';
     alter table kept drop column secret;
+    create table kept_emptied as select 'xyzzy-emptied' as text from generate_series(1, 3);
+    analyze kept_emptied;
+    delete from kept_emptied;
+    create table kept_audited (id int generated always as identity, name text, secret text);
+    insert into kept_audited (name, secret) values ('ann', 'xyzzy-audited');
+    create table kept_audit (old kept_audited);
+    alter table kept_audited drop column secret;
     create table parted (id int) partition by range (id);
     create table part partition of parted for values from (0) to (10);
     insert into parted values (7);
@@ -40,10 +47,11 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
   const client = await db.pool.connect()
   await client.query("begin; insert into left_out values ('xyzzy-prepared'); prepare transaction 'p'")
   client.release()
+  await db.execute('alter database alopex set default_transaction_read_only = on')
   await db.close()
   const file = join(folder, 'snapshot')
-  expect(await writeSnapshot(data, file, { database: 'alopex', tables: ['kept', 'parted'] })).toMatchObject({
-    tables: 3,
+  expect(await writeSnapshot(data, file, { database: 'alopex', tables: ['kept*', 'parted'] })).toMatchObject({
+    tables: 6,
   })
 
   const bytes = readFileSync(file)
@@ -51,6 +59,7 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
   const reader = await SnapshotReader.open(source, codec)
   const rows = async (sql: string): Promise<unknown> => (await reader.query(sql)).rows
   expect(await rows('select * from kept')).toEqual([['2', 'shown at last']])
+  expect(await rows('select * from kept_audited')).toEqual([['1', 'ann']])
   expect(await rows('select * from parted')).toEqual([['7']])
   expect(await rows('select * from seen')).toEqual([['shown at last']])
   expect(await rows("select datname from pg_database where not datistemplate and datname <> 'postgres'")).toEqual([
