@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs'
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Described } from '../../sql/transfer/parquet/describe.ts'
+import { NAME_BYTES_MAX } from '../../sql/types/text/string-types.ts'
 import { ConfigError } from '../config.ts'
 
 export async function describeJsonLines(file: string): Promise<Described> {
@@ -14,6 +15,12 @@ export async function describeJsonLines(file: string): Promise<Described> {
       types.set(name, before === undefined || before === type ? type : 'jsonb')
     }
   if (types.size === 0) throw new ConfigError(`${basename(file)} has no columns`)
+  // A column with a shortened name would not find its key, and stay NULL.
+  for (const name of types.keys())
+    if (Buffer.byteLength(name) > NAME_BYTES_MAX)
+      throw new ConfigError(
+        `${basename(file)}: shorten the key ${JSON.stringify(name)}: a column name has at most ${NAME_BYTES_MAX} bytes`,
+      )
   return { metadata: undefined, columns: Array.from(types, ([name, type = 'text']) => ({ name, type })) }
 }
 
