@@ -168,3 +168,17 @@ id|s
 1|483410.12
 `)
 })
+
+test('rows without a stamp are frozen, and found by their ctid', async () => {
+  const text = await answers(
+    'renamed-label',
+    `
+delete from person where id in (2, 3);
+alter table person add note text;
+select id, ctid, xmin from person;
+delete from person where ctid = '(0,4)' and xmin = 2 returning id;
+`,
+  )
+  expect(text).toContain('1|(0,1)|2\n4|(0,4)|2\n')
+  expect(text).toContain('id\n4\nDELETE 1')
+})
