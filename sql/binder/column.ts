@@ -50,6 +50,8 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
     // t.* outside of a list of targets is the row itself.
     const path = namesOf(fields.slice(0, -1))
     const found = findItem(b, scope, path.at(-2), path.at(-1)!, node.location)
+    const parameter = found === undefined ? routineParameter(b, path.at(-2), path.at(-1)!) : undefined
+    if (parameter !== undefined) return parameter
     if (found === undefined) throw missingItem(b, scope, path, node.location)
     return wholeRow(found.item, found.level)
   }

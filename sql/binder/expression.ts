@@ -60,6 +60,7 @@ import {
   ownPlace,
   placeOf,
   requireNamespace,
+  routineParameter,
   typeName,
 } from './context.ts'
 import { placeAggregate, refuseSetReturning, refuseSubquery } from './placement.ts'
@@ -292,7 +293,10 @@ export function expandStar(b: BindContext, scope: Scope, star: Star): StarColumn
   if (star.qualifier.length > 0) {
     const alias = star.qualifier.at(-1)!
     const found = findItem(b, scope, star.qualifier.at(-2), alias, star.location)
-    const variable = found === undefined ? b.variables?.find(star.qualifier, true) : undefined
+    const variable =
+      found === undefined
+        ? (b.variables?.find(star.qualifier, true) ?? routineParameter(b, star.qualifier.at(-2), alias))
+        : undefined
     if (variable !== undefined) return expandRow(b, variable, star.location)
     if (found === undefined) throw missingItem(b, scope, star.qualifier, star.location)
     return found.item.columns.slice(0, found.item.starred).map((column) => ({
@@ -490,7 +494,7 @@ function bindJsonSubscript(
   slice: boolean,
   assign: Expression | undefined,
 ): Expression {
-  if (slice) throw errorAt(b, '0A000', 'jsonb subscript does not support slices')
+  if (slice) throw errorAt(b, '42804', 'jsonb subscript does not support slices')
   const upper = steps.map((step) => {
     const node = ('A_Indices' in step ? step.A_Indices.uidx : undefined)!
     const e = bindExpression(b, scope, node)

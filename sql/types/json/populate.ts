@@ -66,8 +66,15 @@ function viewNode(node: JsonNode): View {
 const viewOf = (json: string | Jsonb): View =>
   typeof json === 'string' ? viewSpan(json, parseSpans(json)) : viewNode(json.root)
 
-/** One value of `type` from JSON; `column` is the key it stands under, for the errors. */
-function populate(view: View, type: Oid, typmod: number, context: TypeContext, column: string | undefined): Value {
+/** One value of `type` from JSON; `column` is the key it stands under, for the errors. A row keeps of `base` what JSON leaves out. */
+function populate(
+  view: View,
+  type: Oid,
+  typmod: number,
+  context: TypeContext,
+  column: string | undefined,
+  base?: Value,
+): Value {
   if (view.kind === 'null') {
     context.type(type).checkNull?.(context)
     return null
@@ -81,7 +88,7 @@ function populate(view: View, type: Oid, typmod: number, context: TypeContext, c
   const value =
     columns === undefined
       ? populateArray(view, found.elementOid, typmod, context, column)
-      : populateRow(view, columns, undefined, context)
+      : populateRow(view, columns, (base as RecordValue | null | undefined) ?? undefined, context)
   if (found.checkNull !== undefined) context.checkDomain?.(type, value)
   return value
 }
@@ -150,7 +157,7 @@ function populateRow(
       context.type(column.type).checkNull?.(context)
       return null
     }
-    return populate(field, column.type, column.typmod, context, column.name)
+    return populate(field, column.type, column.typmod, context, column.name, base?.values[i])
   })
   return recordOf(columns, values)
 }

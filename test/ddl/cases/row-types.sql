@@ -83,3 +83,10 @@ SELECT jsonb_populate_recordset(NULL::positive_ct, '[{"c": 1}, {"c": -1}]');
 -- What functions are called by.
 SELECT json_extract_path('{"a": {"b": 1}}', ARRAY['a', 'b']);
 SELECT json_extract_path('{"a": {"b": 1}}', VARIADIC ARRAY['a', 'b']), json_extract_path('{"a": {"b": 1}}', 'a', 'b');
+create type inner_pair as (a int, b int);
+create type outer_pair as (p inner_pair);
+select * from jsonb_populate_record(row(row(1, 2))::outer_pair, '{"p": {"a": 9}}');
+create function spread_pair(v inner_pair) returns inner_pair language sql as 'select v.*';
+create function pair_json(v inner_pair) returns json language sql as 'select to_json(v.*)';
+select spread_pair('(1,2)'), pair_json('(1,2)');
+select ('{}'::jsonb)['a':'b'];
