@@ -2,13 +2,15 @@
  * `alopex-cli replication enable`: as many replicas as wanted. Those of a primary that only its own machine reaches are started
  * here, as processes that outlive the command; for others, their machines' commands are printed.
  */
+
 import { spawn } from 'node:child_process'
 import { openSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { freePortFrom } from './free-port.ts'
 import { addNode, addressOf, isHere, statusOfPrimary } from './replication.ts'
 
-const SERVER = new URL('../server/bin/alopex-server.js', import.meta.url).pathname
+const SERVER = fileURLToPath(new URL('../server/bin/alopex-server.js', import.meta.url))
 /** A large store takes its time to be copied; a process that ends is noticed at once. */
 const LOOK_MS = 250
 

@@ -7,7 +7,9 @@
  *     const near = await db.query('SELECT id FROM docs ORDER BY vec <=> $1 LIMIT 5', [[0.1, 0.2, 0.3]])
  *     await db.close()
  */
+
 import { setMaxListeners } from 'node:events'
+import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { Config } from './config.ts'
 import { live } from './live.ts'
@@ -32,7 +34,8 @@ export class Database extends Runner {
     setMaxListeners(0, this.#ending.signal)
   }
 
-  static async open(where: string | Config = Config.default()): Promise<Database> {
+  static async open(where: string | URL | Config = Config.default()): Promise<Database> {
+    if (where instanceof URL) return Database.open(fileURLToPath(where))
     const { options } = typeof where === 'string' ? Config.default().path(where) : where
     const place = new Place(options)
     await place.find()

@@ -4,15 +4,41 @@
  *
  *     for await (const rows of db.live('SELECT count(*)::int AS n FROM docs')) show(rows)
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import { Question, withVectors } from './parameters.ts'
 import type { Row, Values } from './runner.ts'
 
 const CHANNEL = 'alopex_follow'
 const NAME = 'live'
+const AGAIN_MS = 100
+const FAILURES_MAX = 20
+
+/** Goes on in a new session when the process that had the store ends. */
+export async function* live<R = Row>(
+  pool: pg.Pool,
+  closing: AbortSignal,
+  text: string,
+  values: Values = [],
+): AsyncGenerator<R[], void> {
+  for (let failures = 0; !closing.aborted; await sleep(AGAIN_MS)) {
+    try {
+      for await (const rows of inOneSession<R>(pool, closing, text, values)) {
+        failures = 0
+        yield rows
+      }
+      return
+    } catch (error) {
+      if (!isCutOff(error as Error) || ++failures > FAILURES_MAX) throw error
+    }
+  }
+}
+
+const isCutOff = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
+  /^(57P0[13]|ECONN\w+|EPIPE|ENOENT)$/.test(code) || /^Connection terminated|is not queryable$/.test(message)
 
 /** Holds a session until the program leaves the loop, or `closing` ends it. */
-export async function* live<R = Row>(
+async function* inOneSession<R>(
   pool: pg.Pool,
   closing: AbortSignal,
   text: string,

@@ -2,10 +2,12 @@
  * A transaction is a function: it commits when the function's promise resolves and rolls back when it rejects. One inside
  * another is a savepoint.
  */
+
 import type pg from 'pg'
 import { sqlError } from '../../sql/types/error.ts'
 import { reported } from './reported.ts'
 import { Runner, type Target } from './runner.ts'
+import { Scope } from './scope.ts'
 
 export interface TransactionOptions {
   readonly isolation?: 'read committed' | 'repeatable read' | 'serializable'
@@ -14,27 +16,18 @@ export interface TransactionOptions {
   readonly retries?: number
 }
 
-interface Pool {
+interface Pool extends Target {
   connect(): Promise<pg.PoolClient & Target>
 }
 
 export class Transaction extends Runner {
-  readonly #depth: number
-  constructor(on: Target, depth = 1) {
-    super(on)
-    this.#depth = depth
+  readonly #scope: Scope
+  constructor(scope: Scope) {
+    super(scope)
+    this.#scope = scope
   }
-  async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
-    const savepoint = `savepoint_${this.#depth}`
-    await this.execute(`SAVEPOINT ${savepoint}`)
-    try {
-      const result = await work(new Transaction(this.on, this.#depth + 1))
-      await this.execute(`RELEASE ${savepoint}`)
-      return result
-    } catch (error) {
-      await this.execute(`ROLLBACK TO ${savepoint}; RELEASE ${savepoint}`)
-      throw error
-    }
+  transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
+    return this.#scope.savepoint((scope) => work(new Transaction(scope)))
   }
 }
 
@@ -66,15 +59,16 @@ function rolledBack(): Error {
 
 async function once<T>(pool: Pool, begin: string, work: (transaction: Transaction) => Promise<T>): Promise<T> {
   const client = await pool.connect()
+  const scope = new Scope(client, pool)
   let isBroken = false
   try {
     await client.query(begin)
-    const result = await work(new Transaction(client))
-    const { command } = await client.run('', 'COMMIT', [])
+    const result = await work(new Transaction(scope))
+    const { command } = await scope.commit('COMMIT')
     if (command === 'ROLLBACK') throw rolledBack()
     return result
   } catch (error) {
-    await client.run('', 'ROLLBACK', []).catch(() => {
+    await scope.rollBack('ROLLBACK').catch(() => {
       isBroken = true
     })
     throw error

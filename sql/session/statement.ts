@@ -60,6 +60,8 @@ export interface PreparedQuery {
   readonly peeks: readonly Peek[]
   /** Calls a function that waits (pg_sleep …): its rows are held back until it is complete. */
   readonly suspends: boolean
+  /** Calls a user's function, which may read any table. */
+  readonly callsRoutine: boolean
   /** A materialized view among its relations has no rows yet: it may be planned, not run. */
   readonly unpopulated: string | undefined
   /** Planned with the policies that hold for this role; undefined: there are none. */
@@ -302,6 +304,7 @@ export function planQuery(
     settingsEpoch: b.dependsOnSettings ? host.settings.epoch : undefined,
     peeks: repeated && query.command === 'select' && peek === undefined ? peeksOf(query, host.catalog) : [],
     suspends: calls === 'volatile' || callsOne(query, WAITING),
+    callsRoutine: calls !== undefined,
     once: b.dependsOnClock,
     reader: host.catalog.hasRowSecurity ? reader : undefined,
     unpopulated: unpopulatedOf(host.catalog, b.relationsUsed),

@@ -182,12 +182,16 @@ test('a second process joins the first, and takes over when it ends', async () =
   const second = await open(Config.default().path(folder))
   expect(await second.query('SELECT v FROM t WHERE v <-> $1 = 0', [[1, 2]])).toEqual([{ v: [1, 2] }])
   await second.execute('INSERT INTO t VALUES (2)')
+  const counts = second.live('SELECT count(*)::int FROM t')
+  await counts.next()
   first.stdin.end('end\n')
   expect(await ended).toEqual([0, null])
   // What was under way to the first one fails.
   await expect
     .poll(() => second.query('SELECT n FROM t ORDER BY n').catch(() => undefined), { timeout: 60_000 })
     .toEqual([{ n: 1 }, { n: 2 }])
+  await second.execute('INSERT INTO t VALUES (3)')
+  expect((await counts.next()).value).toEqual([{ count: 3 }])
 })
 
 test('a program joins a server that has the folder', async () => {
@@ -305,4 +309,39 @@ test('closing lets statements finish that wait for a session', async () => {
   for (const n of [1, 2, 3]) void db.execute('INSERT INTO t VALUES ($1)', [n]).then((count) => counts.push(count))
   await db.close()
   expect(counts).toEqual([1, 1, 1])
+})
+
+test('a savepoint that fails takes back its own work only, whatever runs beside it', async () => {
+  const db = await open()
+  await db.execute('CREATE TABLE t (n int)')
+  await db.transaction((tx) =>
+    Promise.allSettled([
+      ...[1, 2, 3].map((n) =>
+        tx.transaction(async (inner) => {
+          await inner.execute('INSERT INTO t VALUES ($1)', [n])
+          await tx.execute('INSERT INTO t VALUES ($1)', [10 * n])
+          if (n === 2) throw new Error('no')
+        }),
+      ),
+      tx.execute('INSERT INTO t VALUES (4)'),
+    ]),
+  )
+  expect(await db.query('SELECT array_agg(n ORDER BY n) AS kept FROM t')).toEqual([{ kept: [1, 3, 4, 10, 30] }])
+})
+
+test('a transaction that was rolled back takes no more statements; those prepared in a committed one go on', async () => {
+  const db = await open()
+  const late = await db.transaction((tx) => Promise.reject(tx)).catch((tx) => tx)
+  await expect(late.execute('SELECT')).rejects.toMatchObject({ code: '25P01' })
+  const kept = await db.transaction(async (tx) => tx.prepare('SELECT 1 AS one'))
+  expect(await kept.first()).toEqual({ one: 1 })
+})
+
+test('a live query follows tables that its functions read', async () => {
+  const db = await open()
+  await db.execute("CREATE TABLE t (); CREATE FUNCTION f() RETURNS int STABLE LANGUAGE sql AS 'SELECT count(*) FROM t'")
+  const counts = db.live('SELECT f()')
+  await counts.next()
+  await db.execute('INSERT INTO t DEFAULT VALUES')
+  expect((await counts.next()).value).toEqual([{ f: 1 }])
 })

@@ -4,10 +4,11 @@
  *     PREPARE totals AS SELECT count(*) FROM orders;
  *     SELECT alopex_follow('totals');     → a notification on the channel alopex_follow, with the statement's name
  *
- * Whoever follows before the statement runs misses nothing. What is written to its tables counts, and what is defined anew.
+ * Whoever follows before the statement runs misses nothing. What is written to its tables counts, and what is defined anew; if it
+ * calls a user's function, what is written to any table.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { catalogSpan, rowKeyPrefix } from '../../../storage/keys/map.ts'
+import { catalogSpan, databaseSpan, rowKeyPrefix } from '../../../storage/keys/map.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Backend } from '../backend.ts'
 import { prepareQuery } from '../statement.ts'
@@ -20,11 +21,13 @@ const followed = new WeakMap<Backend, Map<string, () => void>>()
 export function follow(session: Backend, name: string): void {
   const statement = preparedStatement(session, name)
   if (!('SelectStmt' in statement.node)) throw sqlError('42809', `prepared statement "${name}" is not a SELECT`)
-  const { relationsUsed, planned } = prepareQuery(session, statement, true)
+  const { relationsUsed, planned, callsRoutine } = prepareQuery(session, statement, true)
   stopsOf(session).get(name)?.()
   const prefixes = [
     catalogSpan(session.databaseOid).from,
-    ...rowPrefixes(session, new Set([...relationsUsed, ...planned.reads])),
+    ...(callsRoutine
+      ? [databaseSpan(session.databaseOid).from]
+      : rowPrefixes(session, new Set([...relationsUsed, ...planned.reads]))),
   ]
   const stops = prefixes.map((prefix) =>
     session.kv.follow(prefix, () => {
