@@ -12,7 +12,6 @@ import type { Database } from '../sql/session/session.ts'
 import { type Config, ConfigError, hostsOf } from './config.ts'
 import type { ListenAddress, Listener } from './listener.ts'
 import type { Log } from './log.ts'
-import { serveMetrics } from './metrics.ts'
 
 /** What fits into the kernel's structure; libuv cuts off the rest without a word. */
 const SOCKET_PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
@@ -48,6 +47,8 @@ export async function listenForMetrics(
   log: Log,
 ): Promise<void> {
   if (metricsPort === undefined) return
+  // Loaded only here: most starts do without it and Node's HTTP.
+  const { serveMetrics } = await import('./metrics.ts')
   let port = metricsPort
   const listen = async (address: string): Promise<void> => {
     const server = serveMetrics(database, address, port)

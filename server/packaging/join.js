@@ -37,13 +37,13 @@ export async function joinedForCheckout(entry, maps) {
 function signature(maps) {
   const hash = createHash('sha256').update(`${ROOT} ${process.version} ${maps}`)
   const add = (name) => {
-    const { size, mtimeMs } = statSync(join(ROOT, name))
+    const { size, mtimeMs } = statSync(`${ROOT}/${name}`)
     hash.update(`${name} ${size} ${mtimeMs}\n`)
   }
   const walk = (folder) => {
     for (const entry of readdirSync(join(ROOT, folder), { withFileTypes: true })) {
       const name = `${folder}/${entry.name}`
-      if (entry.isDirectory()) walk(name)
+      if (entry.isDirectory() && !name.endsWith('/native/build')) walk(name)
       else if (/\.[jt]s$/.test(name)) add(name)
     }
   }
