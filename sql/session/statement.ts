@@ -104,6 +104,7 @@ export interface StatementHost {
 }
 
 const CACHE_STATEMENTS = 2000
+const CACHED_PATHS = 256
 const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
 
 export const isQueryNode = isQuery
@@ -129,7 +130,8 @@ export class StatementCache {
   }
 }
 
-const caches = new Map<string, StatementCache>()
+/** Bounded, because schemas and databases come and go. A session keeps the one it is using. */
+const caches = new LRUCache<string, StatementCache>({ max: CACHED_PATHS })
 export function statementCache(database: Oid, path: readonly Oid[], planning: string): StatementCache {
   const key = `${database}|${path.join(',')}|${planning}`
   let cache = caches.get(key)
