@@ -2,8 +2,10 @@
  * FOR UPDATE and its kin: which tables' rows a query locks. A lock on a subquery or view is one on the tables inside it; the
  * rows that come out at the top are locked, not those that later conditions drop.
  */
+
 import type { Node, SelectStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
+import { CLASS } from '../catalog/classes.ts'
 import type { Query, Relation, RowLock } from '../plan/query.ts'
 import type { SqlError } from '../types/error.ts'
 import { type BindContext, errorAt, wantAccess } from './context.ts'
@@ -133,7 +135,9 @@ function lockRelation(
     if (row?.kind === 'S') throw errorAt(b, '42809', `cannot lock rows in sequence "${row.name}"`)
     if (row?.kind === 'm') throw errorAt(b, '42809', `cannot lock rows in materialized view "${row.name}"`)
     if (row?.foreign !== undefined) throw errorAt(b, '0A000', 'locking rows of a foreign table is not supported')
-    if (row?.virtual !== true) locks.push({ relation: at, ...lock })
+    // Of the system catalogs only pg_class has rows to lock, its relations' descriptors, and only when it is read alone.
+    if (row?.virtual !== true || (row.oid === CLASS.relation && relations.length === 1 && lock.implied !== true))
+      locks.push({ relation: at, ...lock })
     if (row !== undefined && lock.implied !== true) wantAccess(b, row.oid, 'w')
   } else if (source.kind === 'subquery') {
     if (source.viewOid !== undefined && lock.implied !== true) wantAccess(b, source.viewOid, 'w')

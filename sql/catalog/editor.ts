@@ -142,7 +142,7 @@ export class Editor extends CatalogView implements CatalogEditor {
     const shared = isShared(kind) || (kind === 'comment' && comment !== undefined && isSharedClass(comment.classOid))
     const database = shared ? 0 : this.databaseOid
     const key = kind === 'statistics' ? statisticsKey(database, oid) : catalogKey(database, CLASS_OF[kind], oid)
-    const lock = (policy: WaitPolicy) => this.#txn.lock(key, 'update', policy)
+    const lock = (policy: WaitPolicy) => this.#txn.lock(key, row === undefined ? 'update' : 'no-key-update', policy)
     this.#granted(lock)
     if (row !== undefined) this.#granted((policy) => this.lockName(kind, row, policy))
     if (!this.current) {

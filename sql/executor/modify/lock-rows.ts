@@ -99,6 +99,7 @@ function* locked(
     const key = row[lock.key] as Key | null
     // The null side of an outer join.
     if (key === null) continue
+    if (lock.table.virtual === true) return yield* lockedDescriptor(lock, key, x)
     const isLost = () =>
       x.txn.isChanged(key) && !(lock.strength === 'key-share' && keepsKey(x.txn, key, lock.table, env))
     // With a snapshot that is kept, whoever has locked a row that was changed since is not waited for, nor passed by.
@@ -114,6 +115,13 @@ function* locked(
     outcome = 'changed'
   }
   return outcome
+}
+
+/** A row of pg_class: its lock keeps DDL and GRANT off the relation. It is shown as the statement found it, unless it is gone. */
+function* lockedDescriptor(lock: Lock, key: Key, x: Execution): Generator<Pause, 'locked' | 'skipped', undefined> {
+  const answer = lockOne(x, key, lock.strength, lock.policy, lock.table.name)
+  if (answer instanceof Promise) yield new Pause(answer)
+  return answer === false || (x.txn.isChanged(key) && x.txn.getNewest(key) === undefined) ? 'skipped' : 'locked'
 }
 
 function lockOne(

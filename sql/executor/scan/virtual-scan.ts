@@ -1,7 +1,10 @@
 /** System catalogs and sequences: rows that the catalog makes when asked, all or those alone that one column's value picks out. */
+
+import { catalogKey } from '../../../storage/keys/map.ts'
 import type { Txn } from '../../../storage/kv/kv.ts'
 import { objects, pages } from '../../access/large-objects.ts'
 import type { Catalog, VirtualContext } from '../../catalog/catalog.ts'
+import { CLASS } from '../../catalog/classes.ts'
 import { CTID, XMIN } from '../../catalog/system-columns.ts'
 import { aclValue } from '../../catalog/system-tables/virtual-source.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -36,7 +39,10 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
     if (attribute === TABLE_OID) return (): Value => plan.table
     return (_: Row, place: number): Value => (attribute === CTID ? place : attribute === XMIN ? AGELESS : 0)
   })
-  if (plan.withKey) throw notSupported('changing or locking rows of a system catalog')
+  if (plan.withKey) {
+    if (plan.table !== CLASS.relation) throw notSupported('changing or locking rows of a system catalog')
+    wanted.push(([oid]) => catalogKey(env.catalog.databaseOid, CLASS.relation, oid as number))
+  }
   const column = plan.lookup?.column ?? 0
   // A row's ctid is its place among all rows.
   const value = plan.wanted.includes(CTID) ? undefined : plan.lookup && compileValue(plan.lookup.value, env)
