@@ -142,14 +142,14 @@ export class Dependencies {
     reads.settle(Math.min(READS_MAX, Math.max(READS_LEAST, Math.floor(ENTRIES_MAX / this.#active.size))))
   }
 
-  /** Whether someone who comes before the transaction ends after its `next` did. One that has written nothing yet may still end well. */
+  /** Whether someone who comes before the transaction ends after its `next` did. One that is not READ ONLY may write yet. */
   #readBefore(txn: SerialTxn, written: Footprint): Key | undefined {
     for (const { reach, reads } of this.#committed) {
       const key = reach >= txn.next ? reads.meets(written) : undefined
       if (key !== undefined) return key
     }
     for (const other of this.#active) {
-      if (other === txn || (!other.hasWritten && other.snapshot < txn.next)) continue
+      if (other === txn || (other.isReadOnly && other.snapshot < txn.next)) continue
       const key = other.reads.meets(written, false)
       if (key !== undefined) return key
     }
