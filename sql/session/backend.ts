@@ -13,7 +13,7 @@ import { rowSpan } from '../access/keys.ts'
 import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import type { CatalogStore } from '../catalog/store.ts'
-import { type Counters, RowChanges } from '../executor/counters.ts'
+import { Counters, RowChanges } from '../executor/counters.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
 import type { Execution, Instruments, MutableRow, Pause } from '../executor/operator.ts'
 import type { Wait } from '../executor/suspend.ts'
@@ -222,6 +222,9 @@ export interface NamedQueries {
   closePortalNow(portal: Portal): void
 }
 
+/** Nobody reads them. */
+const UNTRACKED = new Counters(() => false)
+
 export abstract class Backend implements ContextHost {
   readonly pid: number
   readonly secret: number
@@ -382,6 +385,10 @@ export abstract class Backend implements ContextHost {
   }
   get catalog(): Catalog {
     return this.transaction.catalog
+  }
+  /** Where statements count the rows they read and change. */
+  get tracked(): Counters {
+    return this.settings.quick.tracksCounts ? this.counters : UNTRACKED
   }
   /** What the transaction has written counts too. */
   readonly sizes: TableSizes = {

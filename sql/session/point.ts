@@ -49,7 +49,7 @@ interface PointHost {
   readonly transaction: { ensure(): Txn }
   readonly server: { readonly vectors: VectorIndexes }
   readonly settings: { readonly vector: VectorSettings }
-  readonly counters: Counters
+  readonly tracked: Counters
   readonly changes: RowChanges
 }
 
@@ -66,16 +66,17 @@ export class PointExecution implements Execution {
   stoppedBy = undefined
   readonly instruments = undefined
   readonly get: GetKey
-  readonly counters: Counters
   readonly #host: PointHost
 
   constructor(host: PointHost) {
     this.#host = host
-    this.counters = host.counters
     const { kv } = host
     this.get = (key: Key): Found | undefined => kv.get(key)
   }
 
+  get counters(): Counters {
+    return this.#host.tracked
+  }
   get txn(): Txn {
     return this.#host.transaction.ensure()
   }

@@ -378,7 +378,7 @@ export class Runner implements Runs {
       currentOf: (cursor, table) => currentRow(session.portals, cursor, table, session.catalog, txn),
       vectors: this.#session.server.vectors,
       vectorSettings: this.#session.settings.vector,
-      counters: this.#session.counters,
+      counters: this.#session.tracked,
       changes: this.#session.changes,
     }
   }

@@ -429,6 +429,7 @@ export interface QuickSettings {
   idleSessionMs: number
   idleInTransactionMs: number
   workMemBytes: number
+  tracksCounts: boolean
   spillBytesMax: number
   quotesAll: boolean
   searchPath: string
@@ -458,6 +459,9 @@ const QUICK: Readonly<Record<string, (quick: QuickSettings, value: string) => vo
   },
   idle_in_transaction_session_timeout: (quick, value) => {
     quick.idleInTransactionMs = Number(value)
+  },
+  track_counts: (quick, value) => {
+    quick.tracksCounts = value === 'on'
   },
   work_mem: (quick, value) => {
     quick.workMemBytes = Number(value) * 1024
@@ -554,6 +558,7 @@ export class SessionSettings {
     idleSessionMs: 0,
     idleInTransactionMs: 0,
     workMemBytes: 4 << 20,
+    tracksCounts: true,
     spillBytesMax: Number.POSITIVE_INFINITY,
     quotesAll: false,
     searchPath: '',

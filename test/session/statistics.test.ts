@@ -37,6 +37,15 @@ test('how many rows a table has, whatever becomes of transactions', async () => 
   await db.ask('drop table live')
 })
 
+test('nothing is counted without track_counts', async () => {
+  await db.ask('create table untracked (i int); insert into untracked values (1)')
+  await db.ask('set track_counts = off; insert into untracked values (2); table untracked; reset track_counts')
+  expect(await db.ask("select n_tup_ins, seq_scan from pg_stat_user_tables where relname = 'untracked'")).toBe(
+    '1|0\nSELECT 1',
+  )
+  await db.ask('drop table untracked')
+})
+
 test('tables and indexes', async () => {
   for (const sql of [
     'create table counted (id int primary key, v text)',
