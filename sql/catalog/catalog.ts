@@ -35,6 +35,8 @@ export interface Catalog extends TypeLookup {
   referencing(table: Oid): readonly { readonly table: RelationRow; readonly constraint: ConstraintRow }[]
   /** Tables that inherit from this one directly, its partitions among them; of an index those attached to it. By oid. */
   children(parent: Oid): readonly RelationRow[]
+  /** Whether its detach had begun by the transaction's snapshot. */
+  isLeftOut(partition: RelationRow): boolean
 
   /** pg_type row; `type(oid)` (TypeLookup) gives its behaviour, making arrays, enums and row types on demand. */
   typeRow(oid: Oid): TypeRow | undefined

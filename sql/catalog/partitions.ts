@@ -80,7 +80,7 @@ function arranged(catalog: Catalog, table: RelationRow): Partitions {
   const { partitioning } = table
   invariant(partitioning !== undefined, `${table.name} is partitioned`)
   const orders = partitioning.strategy === 'hash' ? [] : partitioning.keys.map((key) => keyOrder(catalog, key))
-  const children = catalog.children(table.oid).filter((child) => child.bound !== undefined && child.detaching !== true)
+  const children = catalog.children(table.oid).filter((child) => child.bound !== undefined && !catalog.isLeftOut(child))
   const fallback = children.find((child) => child.bound?.kind === 'default')
   const bounded = children.filter((child) => child !== fallback)
   const { all, find } = { range: byRange, list: byList, hash: byHash }[partitioning.strategy](bounded, orders)

@@ -37,19 +37,21 @@ import type { MapState } from './layered-map.ts'
 import { commentName, nextVersion, type Objects, qualified, type Reference, type RowOf } from './objects.ts'
 import { virtualRows, virtualSize } from './system-tables/virtual.ts'
 
+/** What came after a snapshot: the entries of an index, by its storage id, or the beginning of a partition's detach. */
+export type Unseen = number | `detach ${number}`
+
 export class CatalogView implements Catalog {
   readonly databaseOid: Oid
   protected local: Objects
   protected shared: Objects
   readonly #version: number
-  /** Storage ids of indexes that are not read. */
-  readonly #unread: ReadonlySet<number> | undefined
+  readonly #unread: ReadonlySet<Unseen> | undefined
   #types = new Map<Oid, Type>()
   #btree = new Map<Oid, OrderOperators | undefined>()
   /** undefined: not looked for yet. */
   #homes: ExtensionHomes | undefined
 
-  constructor(version: number, databaseOid: Oid, local: Objects, shared: Objects, unread?: ReadonlySet<number>) {
+  constructor(version: number, databaseOid: Oid, local: Objects, shared: Objects, unread?: ReadonlySet<Unseen>) {
     this.#version = version
     this.#unread = unread
     this.databaseOid = databaseOid
@@ -57,9 +59,13 @@ export class CatalogView implements Catalog {
     this.shared = shared
   }
 
-  /** The same, but plans do not read the indexes of these storage ids. */
-  without(unread: ReadonlySet<number>): CatalogView {
+  /** The same for an older snapshot: plans do not read these indexes, and still read these partitions. */
+  without(unread: ReadonlySet<Unseen>): CatalogView {
     return new CatalogView(nextVersion(), this.databaseOid, this.local, this.shared, unread)
+  }
+
+  isLeftOut(partition: RelationRow): boolean {
+    return partition.detaching === true && this.#unread?.has(`detach ${partition.oid}`) !== true
   }
 
   get version(): number {

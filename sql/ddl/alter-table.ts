@@ -97,6 +97,10 @@ export function registerAlterTable(): void {
       const row = await openAltered(ddl, node)
       if (row === undefined) return alterTag(node.objtype)
       requireNotInUse(ddl, row, 'ALTER TABLE')
+      if (row.detaching === true)
+        throw sqlError('55000', `cannot alter partition "${row.name}" with an incomplete detach`, {
+          hint: 'Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.',
+        })
       const commands = (node.cmds ?? []).flatMap((each) => ('AlterTableCmd' in each ? [each.AlterTableCmd] : []))
       const ordered = commands
         .map((command, i) => ({ command, i }))

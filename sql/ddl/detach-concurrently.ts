@@ -37,11 +37,17 @@ export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command:
   keepBound(ddl, child)
   update(ddl, { ...current(ddl, child.oid), detaching: true })
   update(ddl, { ...current(ddl, parent.oid) })
+  const { hooks, server, kv } = ddl.session
+  hooks.ended.push((committed) => {
+    if (committed) server.young.filled(`detach ${child.oid}`, kv.now(), kv.watermark())
+  })
   await nextTransaction(ddl)
   await untilUnused(ddl.session, parent.oid)
   const last = beginDdl(ddl.session, ddl.call, ddl.statement)
   await lockRelation(last, parent.oid, 'share-update-exclusive')
   await lockRelation(last, child.oid, 'access-exclusive')
+  for (const { table } of last.editor.referencing(parent.oid))
+    if (table.oid !== parent.oid) await lockRelation(last, table.oid, 'access-exclusive')
   if (last.editor.relation(child.oid)?.detaching !== true)
     throw sqlError('55000', `partition "${child.name}" was removed concurrently`)
   await detach(last, current(last, parent.oid), current(last, child.oid))

@@ -71,6 +71,12 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
       for (const relation of relations) {
         if (locked.has(relation)) continue
         locked.add(relation)
+        // Readers lock a partitioned table before its partitions.
+        const row = ddl.editor.relation(relation)
+        const isDropped = targets.some(
+          ({ classOid, object, sub }) => classOid === CLASS.relation && object === relation && sub === 0,
+        )
+        if (isDropped && row?.bound !== undefined) await lockRelation(ddl, row.parents![0]!, 'access-exclusive')
         await lockRelation(ddl, relation, 'access-exclusive')
       }
       continue

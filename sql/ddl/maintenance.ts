@@ -51,7 +51,8 @@ export function registerMaintenance(): void {
     checkOptions(options, vacuum)
     if (vacuum) preventInBlock(session, call, 'VACUUM')
     const ddl = beginDdl(session, call, statement)
-    const targets = await tablesOf(ddl, node, command, truth(options, 'skip_locked'))
+    const analyzes = !vacuum || truth(options, 'analyze')
+    const targets = await tablesOf(ddl, node, command, truth(options, 'skip_locked'), analyzes)
     if (vacuum)
       await collect(
         session,
@@ -65,7 +66,7 @@ export function registerMaintenance(): void {
         // What the columns hold is ANALYZE's to say.
         if (known !== undefined && known.rows !== rows) ddl.editor.put('statistics', { ...known, rows })
       }
-    if (!vacuum || truth(options, 'analyze'))
+    if (analyzes)
       for (const { table, columns } of targets) {
         const progress: Progress = { command: 'ANALYZE', relation: table.oid, parameters: () => ({ 1: SCANNING }) }
         await reporting(session, progress, () => analyzeTable(ddl, table, columns))
@@ -145,7 +146,13 @@ interface Target {
   readonly columns: readonly number[] | undefined
 }
 
-async function tablesOf(ddl: Ddl, node: VacuumStmt, command: string, skipLocked: boolean): Promise<Target[]> {
+async function tablesOf(
+  ddl: Ddl,
+  node: VacuumStmt,
+  command: string,
+  skipLocked: boolean,
+  analyzes: boolean,
+): Promise<Target[]> {
   const out: Target[] = []
   const verb = command === 'VACUUM' ? 'vacuum' : 'analyze'
   const mine = (row: RelationRow): boolean => {
@@ -222,7 +229,13 @@ async function tablesOf(ddl: Ddl, node: VacuumStmt, command: string, skipLocked:
         refused(below)
         continue
       }
-      const table = (await lock(below)) ? ddl.editor.relation(below.oid) : undefined
+      // One that was not named is skipped in silence; its rows are still sampled for the table that was.
+      if (skipLocked && !tryLockRelation(ddl, below.oid, 'share-update-exclusive')) {
+        if (analyzes) await lockRelation(ddl, below.oid, 'access-share')
+        continue
+      }
+      await lock(below)
+      const table = ddl.editor.relation(below.oid)
       if (table !== undefined)
         out.push({
           table,

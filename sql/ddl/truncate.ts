@@ -70,8 +70,8 @@ export function registerTruncate(): void {
 
 /** The right to empty a table is one to empty those that inherit from it, but for other sessions' temporary ones. */
 async function addChildren(ddl: Ddl, table: RelationRow, tables: Map<Oid, RelationRow>): Promise<void> {
-  for (const { oid, session } of ddl.editor.children(table.oid)) {
-    if (session !== undefined && session !== ddl.session.pid) continue
+  for (const { oid, session, detaching } of ddl.editor.children(table.oid)) {
+    if (detaching === true || (session !== undefined && session !== ddl.session.pid)) continue
     await lockRelation(ddl, oid, 'access-exclusive')
     const child = ddl.editor.relation(oid)
     if (child === undefined) continue

@@ -3,24 +3,26 @@
  * older snapshot sees none of them. Plans of such a snapshot do without the index, as PostgreSQL's do (pg_index.indcheckxmin).
  *
  *     snapshot 5 …        CREATE INDEX commits at 9        snapshot 5 asks again: the table is read
+ *
+ * In the same way a snapshot keeps a partition whose concurrent detach began after it.
  */
 import type { Timestamp } from '../../storage/keys/brand.ts'
-import type { CatalogView } from '../catalog/view.ts'
+import type { CatalogView, Unseen } from '../catalog/view.ts'
 
 export class YoungIndexes {
-  /** By storage id: the commit that filled them. */
-  readonly #filled = new Map<number, Timestamp>()
+  /** The commit that brought each. */
+  readonly #filled = new Map<Unseen, Timestamp>()
 
   /** `oldest`: no snapshot in use is older. */
-  filled(storageId: number, at: Timestamp, oldest: Timestamp): void {
+  filled(what: Unseen, at: Timestamp, oldest: Timestamp): void {
     for (const [each, when] of this.#filled) if (when <= oldest) this.#filled.delete(each)
-    if (at > oldest) this.#filled.set(storageId, at)
+    if (at > oldest) this.#filled.set(what, at)
   }
 
-  /** Storage ids of those that a snapshot cannot read; undefined: it can read all. */
-  since(snapshot: Timestamp): ReadonlySet<number> | undefined {
-    let young: Set<number> | undefined
-    for (const [storageId, at] of this.#filled) if (at > snapshot) (young ??= new Set()).add(storageId)
+  /** What came after a snapshot; undefined: nothing. */
+  since(snapshot: Timestamp): ReadonlySet<Unseen> | undefined {
+    let young: Set<Unseen> | undefined
+    for (const [what, at] of this.#filled) if (at > snapshot) (young ??= new Set()).add(what)
     return young
   }
 }

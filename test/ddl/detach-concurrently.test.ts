@@ -28,3 +28,19 @@ test.each(['waited for', 'cancelled'])('others go on while a detach is %s', asyn
   expect(await state()).toContain('pending: 0 of 1')
   expect(await ask('table p1')).toContain('leaves')
 })
+
+test('an older snapshot keeps the partition, but cannot refer to its rows', async () => {
+  const { ask, close } = await openEmbedded()
+  onTestFinished(close)
+  await ask(`create table p (k int primary key) partition by list (k); create table p1 partition of p for values in (1);
+    insert into p values (1); create table r (k int references p)`)
+  await ask('begin isolation level repeatable read; prepare every_row as table p', 'reader')
+  const detaching = ask('alter table p detach partition p1 concurrently', 'detacher')
+  await expect
+    .poll(() => ask('select from pg_inherits where inhdetachpending'), { timeout: 60_000 })
+    .toContain('SELECT 1')
+  expect(await ask('table p')).toBe('SELECT 0')
+  expect(await ask('table p', 'reader')).toBe('1\nSELECT 1')
+  expect(await ask('insert into r values (1)', 'reader')).toContain('23503')
+  expect(await detaching).toContain('ALTER TABLE')
+})

@@ -32,13 +32,13 @@ function* treeOf(catalog: Catalog, row: RelationRow): Iterable<Value> {
   let level: readonly RelationRow[] = [row]
   for (let depth = 0; level.length > 0; depth++) {
     for (const each of level) {
-      const parent: Oid | null = isPartition(catalog, each) ? each.parents![0]! : null
+      const parent: Oid | null = isPartition(catalog, each) && !catalog.isLeftOut(each) ? each.parents![0]! : null
       yield new RecordValue(
         [each.oid, parent, !isPartitioned(catalog, each), depth],
         [OID.regclass, OID.regclass, OID.bool, OID.int4],
       )
     }
-    level = level.flatMap((each) => catalog.children(each.oid))
+    level = level.flatMap((each) => catalog.children(each.oid)).filter((each) => !catalog.isLeftOut(each))
   }
 }
 

@@ -715,7 +715,14 @@ function placeOfKey(x: Execution, fk: ForeignKey, key: Row): ParentPlace | undef
   const row: MutableRow = new Array(parentTable.columns.length).fill(null)
   for (let i = 0; i < key.length; i++) row[fk.parentPositions[i]!] = key[i]!
   const found = router.look(row)
-  return found && fk.parentIn(found.table)
+  return found === undefined || isLeaving(x, fk, found.table) ? undefined : fk.parentIn(found.table)
+}
+
+/** An older snapshot still reads a partition that is being detached, but nothing may come to refer to its rows. */
+function isLeaving({ catalog }: Execution, { parentTable }: ForeignKey, table: RelationRow): boolean {
+  for (let at = table; at.oid !== parentTable.oid && at.bound !== undefined; at = catalog.relation(at.parents![0]!)!)
+    if (at.detaching === true) return true
+  return false
 }
 
 function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Key> | undefined): Waits<boolean> {
@@ -790,6 +797,7 @@ const pick = (row: Row, positions: readonly number[]): Row => positions.map((at)
 function* searchParent(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
   const equals = fk.equals(x)
   for (const { table } of membersOf(x.catalog, fk.parentTable)) {
+    if (isLeaving(x, fk, table)) continue
     const { writer, positions } = fk.parentIn(table)
     for (const { key, row } of newestRows(x, rowSpan(x.catalog.databaseOid, table), writer)) {
       if (!equals(pick(row, positions), values)) continue

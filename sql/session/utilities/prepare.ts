@@ -23,7 +23,7 @@ import { bindContext, isQueryNode, makeStatement, prepareQuery, type Statement }
 import { define, utilityFor } from '../utility.ts'
 
 export function registerPrepare(): void {
-  define('PrepareStmt', (session, node, _call, statement) => {
+  define('PrepareStmt', async (session, node, _call, statement) => {
     const name = node.name!
     if (session.prepared.has(name)) throw sqlError('42P05', `prepared statement "${name}" already exists`)
     const b = bindContext(session, statement.source, [], true)
@@ -32,6 +32,7 @@ export function registerPrepare(): void {
       return resolved?.type ?? OID.text
     })
     const inner = makeStatement(node.query!, statement.text, statement.source, types)
+    if (session.transaction.inBlock) await lockTables(session, inner)
     const { fields } = prepareQuery(session, inner, true)
     session.extended.keepPrepared(name, inner, fields, true, statement.text)
     return 'PREPARE'
@@ -57,6 +58,18 @@ export function registerPrepare(): void {
     if (!session.prepared.delete(node.name)) throw unknownStatement(node.name)
     return 'DEALLOCATE'
   })
+}
+
+/** In a transaction block PREPARE takes the snapshot, and keeps its tables locked as running the statement would. */
+async function lockTables(session: Backend, statement: Statement): Promise<void> {
+  const { transaction, waits } = session
+  const txn = transaction.ensure()
+  if (transaction.isolation !== 'read-committed' && !transaction.deferrable && !txn.hasBegun) txn.beginStatement()
+  for (const { target, mode } of prepareQuery(session, statement, true).planned.locks) {
+    const granted = txn.lockTarget(target, mode, 'wait')
+    if (granted instanceof Promise) await waits.interruptible(granted, 'Lock')
+  }
+  transaction.refreshCatalog()
 }
 
 const unknownStatement = (name: string) => sqlError('26000', `prepared statement "${name}" does not exist`)
