@@ -17,6 +17,7 @@
  * find its own, and the commit joins them.
  */
 import type { Key, Timestamp, TxnId } from '../keys/brand.ts'
+import { successor } from '../keys/map.ts'
 import { Footprint } from './footprint.ts'
 import { READS_MAX, Reads } from './reads.ts'
 
@@ -151,9 +152,19 @@ export class Dependencies {
     for (const other of this.#active) {
       if (other === txn || (other.isReadOnly && other.snapshot < txn.next)) continue
       const key = other.reads.meets(written, false)
-      if (key !== undefined) return key
+      if (key === undefined) continue
+      // If it does write, its own check finds this transaction.
+      const mayEndWell = !other.hasWritten && other.snapshot < txn.next
+      if (!mayEndWell || !this.#isOverwritten(key, other.snapshot)) return key
     }
     return undefined
+  }
+
+  /** Whether a snapshot has an older version of the key than the one that is being replaced now. */
+  #isOverwritten(key: Key, snapshot: Timestamp): boolean {
+    return this.#committed.some(
+      ({ latest, writes }) => latest > snapshot && writes.anyIn(key, successor(key)) !== undefined,
+    )
   }
 
   /** It commits at `at`, having been checked just before. `written` undefined: it wrote nothing, and `at` does not matter. */
