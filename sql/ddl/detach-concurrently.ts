@@ -19,7 +19,7 @@ import { append } from './constraint-rows.ts'
 import { checkName, usedColumns } from './constraints.ts'
 import { beginDdl, current, type Ddl, lockRelation, update } from './context.ts'
 import { releasePartition } from './foreign-parts.ts'
-import { nextTransaction, untilUnused } from './index-concurrently.ts'
+import { nextTransaction, untilUnseen, untilUnused } from './index-concurrently.ts'
 
 export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
   preventInBlock(ddl.session, ddl.call, 'ALTER TABLE ... DETACH CONCURRENTLY')
@@ -60,7 +60,7 @@ export async function finalizeDetach(ddl: Ddl, parent: RelationRow, command: Alt
     throw sqlError('55000', `cannot complete detaching partition "${child.name}"`, {
       detail: "There's no pending concurrent detach.",
     })
-  await untilUnused(ddl.session, parent.oid)
+  await untilUnseen(ddl.session)
   await detach(ddl, parent, child)
 }
 

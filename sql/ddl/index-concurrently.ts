@@ -176,6 +176,9 @@ const using =
 
 export const untilUnused = (session: Backend, table: Oid): Promise<void> => until(session, using(table))
 
+/** Until the snapshots that are in use now are given up. */
+export const untilUnseen = (session: Backend): Promise<void> => until(session, reading)
+
 /** Until nobody is left who knows the table's indexes as they were. */
 export async function untilLetGo(session: Backend, table: Oid): Promise<void> {
   await until(session, writing)

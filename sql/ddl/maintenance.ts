@@ -197,6 +197,7 @@ async function tablesOf(
       continue
     }
     if (skipLocked && found !== undefined && !(await lock(found))) continue
+    if (!skipLocked && found !== undefined) await untilFree(ddl, partitionsBelow(ddl.editor, found).filter(mine))
     const row = await openRelation(ddl, relation!, 'share-update-exclusive')
     if (row === undefined) {
       warning(ddl, '42P01', `skipping ${verb} of "${relation!.relname}" --- relation no longer exists`)
@@ -244,6 +245,16 @@ async function tablesOf(
     }
   }
   return out
+}
+
+/** Partitions are waited for before their table is locked: whoever holds one may want the table too, to drop another. */
+async function untilFree(ddl: Ddl, partitions: readonly RelationRow[]): Promise<void> {
+  const txn = ddl.session.transaction.ensure()
+  for (const { oid } of partitions) {
+    const unlocked = txn.savepoint()
+    await lockRelation(ddl, oid, 'share-update-exclusive')
+    txn.rollbackTo(unlocked)
+  }
 }
 
 async function collect(session: Backend, tables: readonly RelationRow[] | undefined): Promise<void> {
