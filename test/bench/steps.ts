@@ -31,6 +31,7 @@ export const steps = (plan: Plan): Step[] => [
   ...deletes(plan),
   ...programs(plan),
   ...tpcb(plan),
+  memory('memory, after loads and transactions', { floorValue: 700, aimValue: 400 }),
   besideLongStatement(plan),
   longestWait(),
   ...orderSteps(plan.rounds),
