@@ -17,7 +17,6 @@
  * find its own, and the commit joins them.
  */
 import type { Key, Timestamp, TxnId } from '../keys/brand.ts'
-import { successor } from '../keys/map.ts'
 import { Footprint } from './footprint.ts'
 import { READS_MAX, Reads } from './reads.ts'
 
@@ -155,16 +154,14 @@ export class Dependencies {
       if (key === undefined) continue
       // If it does write, its own check finds this transaction.
       const mayEndWell = !other.hasWritten && other.snapshot < txn.next
-      if (!mayEndWell || !this.#isOverwritten(key, other.snapshot)) return key
+      if (!mayEndWell || !this.#isOverwritten(written, other.snapshot)) return key
     }
     return undefined
   }
 
-  /** Whether a snapshot has an older version of the key than the one that is being replaced now. */
-  #isOverwritten(key: Key, snapshot: Timestamp): boolean {
-    return this.#committed.some(
-      ({ latest, writes }) => latest > snapshot && writes.anyIn(key, successor(key)) !== undefined,
-    )
+  /** Whether one of these rows has had another version since the snapshot: a reader then saw an older one than is replaced now. */
+  #isOverwritten(written: Footprint, snapshot: Timestamp): boolean {
+    return this.#committed.some(({ latest, writes }) => latest > snapshot && writes.meets(written) !== undefined)
   }
 
   /** It commits at `at`, having been checked just before. `written` undefined: it wrote nothing, and `at` does not matter. */

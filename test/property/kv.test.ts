@@ -307,8 +307,14 @@ class World {
     const me: Past = { snapshot, commit, reads, writes: new Set(writes.keys()) }
     const others = this.sessions.filter((it): it is Session => it !== undefined && it !== session)
     const readers = others.filter((it) => it.isolation === 'serializable' && it.txn.hasBegun)
-    // Of those that go on only a few are known to write.
-    const going = readers.map((it) => ({ ...it, commit: it.isWriter ? NEVER : it.snapshot, writes: new Set<Key>() }))
+    // Those that go on may write yet. That is left to their own check where they see older versions than this one replaces.
+    const seesOlder = (it: Session) =>
+      this.past.some((past) => past.commit > it.snapshot && [...past.writes].some((key) => writes.has(key)))
+    const going = readers.map((it) => ({
+      ...it,
+      commit: it.isWriter || !seesOlder(it) ? NEVER : it.snapshot,
+      writes: new Set<Key>(),
+    }))
     const comesBefore = (one: Past, other: Past) =>
       one !== other && one.snapshot < other.commit && [...one.reads].some((key) => other.writes.has(key))
     const hasFirst = (reader: Past, pivot: Past) =>
