@@ -431,15 +431,16 @@ export class TableRun {
 
   /** Entries of terms need no locks: each has its row's key, and whoever changes the row holds it. */
   #replaceTerms(index: IndexRun, before: ReadonlySet<Key>, after: ReadonlySet<Key>, key: Key): void {
-    const kept: Key[] = []
+    let kept = 0
     for (const entry of before) {
-      if (after.has(entry)) kept.push(entry)
+      if (after.has(entry)) kept++
       else this.#txn.remove(entry)
     }
-    if (kept.length === before.size && kept.length === after.size) return
-    // A row has all of its loose entries or, while only packs name it, none.
-    const isLoose = kept.length > 0 && this.#txn.getNewest(kept[0]!) !== undefined
-    for (const entry of after) if (!isLoose || !before.has(entry)) this.#txn.put(entry, index.termLength(entry, key))
+    if (kept === before.size && kept === after.size) return
+    // A packed row has no loose entries, or only some if it changed as a concurrent build began.
+    for (const entry of after)
+      if (!before.has(entry) || this.#txn.getNewest(entry) === undefined)
+        this.#txn.put(entry, index.termLength(entry, key))
   }
 
   /** `entry` is the last one that the index gave: of an ordered index it holds the row's key. */
