@@ -222,6 +222,8 @@ const HANDLERS: Handlers = {
     // Of UPDATE and DELETE, whose target is the first relation.
     const relation = scope.relations[0]
     if (relation?.kind === 'subquery') throw errorAt(b, '0A000', 'WHERE CURRENT OF on a view is not implemented')
+    if (relation?.kind === 'table' && b.catalog.relation(relation.oid)?.foreign !== undefined)
+      throw errorAt(b, '0A000', 'WHERE CURRENT OF is not supported for this table type')
     if (node.cursor_name === undefined) throw notSupported('WHERE CURRENT OF a parameter')
     return { kind: 'current-of', cursor: node.cursor_name, relation: 0, ...BOOL }
   },

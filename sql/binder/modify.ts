@@ -615,7 +615,8 @@ export function bindAssignments(
   for (const node of nodes) {
     if (!('ResTarget' in node)) throw notSupported('this assignment')
     const { name, val, indirection, location } = node.ResTarget
-    if (row.kind === 'r' && SYSTEM_COLUMNS.some((each) => each.name === name))
+    const isNamed = (each: { readonly name: string }): boolean => each.name === name
+    if (row.kind === 'r' && SYSTEM_COLUMNS.some(isNamed) && !row.columns.some(isNamed))
       throw errorAt(b, '0A000', `cannot assign to system column "${name}"`, location)
     const column = findTargetColumn(b, row, name!, location)
     const value = within(scope, 'update', () => assignedValue(b, scope, val!))

@@ -113,6 +113,7 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
       'truncate items',
       'copy items from stdin',
       'select from items for update',
+      'declare c cursor for table items; fetch c; delete from items where current of c',
       'merge into items using (select) s on true when matched then delete',
     ])('refuses %s', (text) => fails(text, '0A000'))
 
