@@ -4,7 +4,7 @@
  *     1   the first
  *     2   leases (../log/leases.ts); signs of life on connections (mesh.ts)
  *     3   leaders that run ahead (../log/group.ts)
- *     4   loads (storage/range/load.ts); questions about other nodes' sessions
+ *     4   loads (storage/range/load.ts); questions about other nodes' sessions; packs in GIN indexes; foreign and text search objects
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.

@@ -640,6 +640,10 @@ export class Node implements Cluster {
   nodes(): readonly ClusterNode[] {
     return this.#roster.nodes()
   }
+  get hasOlderNodes(): boolean {
+    return this.#roster.version < VERSION
+  }
+
   get firstPid(): number {
     return firstPidOf(this.#self)
   }

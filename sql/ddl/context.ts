@@ -90,6 +90,17 @@ export function beginDdl(session: Backend, call: UtilityCall, statement: Stateme
 export const binder = (ddl: Ddl): BindContext =>
   bindContext(ddl.session, ddl.statement.source, ddl.statement.givenTypes, true)
 
+/** False during a cluster's upgrade, when nothing may be stored that only this release reads. */
+export const isUpgraded = (ddl: Ddl): boolean => ddl.session.server.cluster?.hasOlderNodes !== true
+
+/** A node stops at a kind of descriptor that it does not know. */
+export function requireUpgraded(ddl: Ddl, objects: string): void {
+  if (!isUpgraded(ddl))
+    throw sqlError('55000', `cannot create ${objects} while nodes of an earlier release are in the cluster`, {
+      hint: 'Upgrade or remove them first.',
+    })
+}
+
 export function notice(ddl: Ddl, message: string, code = '00000', fields: ErrorFields = {}): void {
   ddl.session.notice({ severity: 'NOTICE', code, message, fields })
 }

@@ -6,7 +6,17 @@ import { CLASS } from '../catalog/classes.ts'
 import type { ServerRow, UserMappingRow, WrapperRow } from '../catalog/foreign.ts'
 import { ownedBy } from '../catalog/privileges.ts'
 import { notSupported, sqlError } from '../types/error.ts'
-import { type Ddl, defineDdl, hasRight, lockName, notice, requireOwner, roleFrom, roleOf } from './context.ts'
+import {
+  type Ddl,
+  defineDdl,
+  hasRight,
+  lockName,
+  notice,
+  requireOwner,
+  requireUpgraded,
+  roleFrom,
+  roleOf,
+} from './context.ts'
 import { changedOptions } from './foreign-options.ts'
 import { findNamed, ownNamed, placeNamed, requireNamed } from './named-objects.ts'
 
@@ -14,7 +24,11 @@ const WRAPPER = 'foreign-data-wrapper'
 const SERVER = 'foreign-server'
 const NONE = oid(0)
 const parts = (name = ''): Node[] => [{ String: { sval: name } }]
-const newObject = (ddl: Ddl, name = '') => ({ oid: ddl.editor.nextOid(), name, namespace: NONE, owner: roleOf(ddl) })
+
+function newObject(ddl: Ddl, name = '') {
+  requireUpgraded(ddl, 'foreign objects')
+  return { oid: ddl.editor.nextOid(), name, namespace: NONE, owner: roleOf(ddl) }
+}
 
 export const wrapperOf = ({ editor }: Ddl, server: Oid): WrapperRow =>
   editor.own(WRAPPER, editor.own(SERVER, server)!.wrapper)!

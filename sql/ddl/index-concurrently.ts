@@ -20,7 +20,7 @@ import { addMissing, catchUp } from '../executor/modify/index-catch-up.ts'
 import { asOwner } from '../routines/rights.ts'
 import type { Backend } from '../session/backend.ts'
 import { sqlError } from '../types/error.ts'
-import { beginDdl, current, type Ddl, lockRelation, update } from './context.ts'
+import { beginDdl, current, type Ddl, isUpgraded, lockRelation, update } from './context.ts'
 import { chooseRelationName } from './names.ts'
 import { drivePauses } from './query.ts'
 import { removeStorage } from './storage.ts'
@@ -122,7 +122,7 @@ async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => v
     const env = compileEnv(now.editor, 'often')
     const [table, index] = [current(now, tableOid), current(now, indexOid)]
     const { next, held: left } = await asOwner(now.session, table.owner, () =>
-      drivePauses(now, catchUp(execution(now), env, table, index, from)),
+      drivePauses(now, catchUp(execution(now), env, table, index, from, isUpgraded(now))),
     )
     held.push(...left)
     from = next

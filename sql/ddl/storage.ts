@@ -15,7 +15,7 @@ import { asOwner } from '../routines/rights.ts'
 import { type Progress, reporting } from '../session/progress.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import type { Row } from '../types/value.ts'
-import { current, type Ddl, update } from './context.ts'
+import { current, type Ddl, isUpgraded, update } from './context.ts'
 import { indexProgress } from './index-progress.ts'
 import { checkVectorKeys, isVectorMethod, noticeOfLittleData } from './index-vector.ts'
 import { drivePauses } from './query.ts'
@@ -43,7 +43,10 @@ export async function fillIndex(ddl: Ddl, table: RelationRow, index: RelationRow
   }
   const building = asOwner(ddl.session, table.owner, () =>
     reporting(ddl.session, progress, () =>
-      drivePauses(ddl, buildIndex(execution(ddl), compileEnv(ddl.editor, 'often'), table, index, done)),
+      drivePauses(
+        ddl,
+        buildIndex(execution(ddl), compileEnv(ddl.editor, 'often'), table, index, done, isUpgraded(ddl)),
+      ),
     ),
   )
   const rows = await building.catch((error: unknown) => {

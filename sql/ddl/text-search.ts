@@ -13,7 +13,16 @@ import { quoteLiteral } from '../types/text/quote.ts'
 import { makeDictionary } from '../types/tsearch/dictionaries.ts'
 import { parseOptions } from '../types/tsearch/options.ts'
 import { TOKEN } from '../types/tsearch/token-parser.ts'
-import { creationNamespace, type Ddl, defineDdl, lockName, notice, qualifiedName, roleOf } from './context.ts'
+import {
+  creationNamespace,
+  type Ddl,
+  defineDdl,
+  lockName,
+  notice,
+  qualifiedName,
+  requireUpgraded,
+  roleOf,
+} from './context.ts'
 import { ownNamed, partsOf, requireNamed, schemasFor } from './named-objects.ts'
 
 export function registerTextSearchStatements(): void {
@@ -67,6 +76,7 @@ export async function createDictionary(ddl: Ddl, node: DefineStmt): Promise<void
 }
 
 async function newObject(ddl: Ddl, kind: NamedKind, node: DefineStmt): Promise<NamedObject> {
+  requireUpgraded(ddl, 'text search objects')
   const { schema, name } = qualifiedName(node.defnames ?? [])
   const namespace = creationNamespace(ddl, schema).oid
   await lockName(ddl, kind, { name, namespace })

@@ -99,6 +99,8 @@ export interface Cluster {
    * answer waits until a majority has said so. Rejects when this node is not the primary any more.
    */
   readonly confirm: () => Promise<void> | undefined
+  /** Some member still runs an earlier release. */
+  readonly hasOlderNodes: boolean
   nodes(): readonly ClusterNode[]
   /** This node's sessions have process ids above it. */
   readonly firstPid: number

@@ -37,9 +37,10 @@ export function* catchUp(
   table: RelationRow,
   index: RelationRow,
   from: Key | undefined,
+  mayPack: boolean,
 ): Generator<Pause, CaughtUp, undefined> {
   const writer = indexWriter(table, index, env)
-  if (isPacked(writer)) {
+  if (mayPack && isPacked(writer)) {
     const run = new IndexRun(writer, tableWriter(table, env).prefix.length, x)
     return { next: yield* packRows(x, table, run, from), held: [] }
   }

@@ -33,11 +33,12 @@ export function* buildIndex(
   table: RelationRow,
   index: RelationRow,
   done: { rows: number } = { rows: 0 },
+  mayPack = true,
 ): Generator<Pause, number, undefined> {
   if (index.index?.clustered === true) return 0
   const writer = tableWriter(table, env)
   const run = new IndexRun(indexWriter(table, index, { ...env, mode: 'often' }), writer.prefix.length, x)
-  if (isPacked(run.writer)) {
+  if (mayPack && isPacked(run.writer)) {
     let from: Key | undefined
     do from = yield* packRows(x, table, run, from, done)
     while (from !== undefined)

@@ -1,0 +1,41 @@
+/** While a cluster has nodes of an earlier release, DDL writes nothing that they would misread. */
+import { expect, onTestFinished, test } from 'vitest'
+import { openEmbedded } from '../session/embedded.ts'
+
+async function open() {
+  const { ask, close, database } = await openEmbedded()
+  onTestFinished(close)
+  await ask('set enable_seqscan = off')
+  const cluster = { hasOlderNodes: true }
+  Object.assign(database, { cluster })
+  return { ask, upgrade: () => Object.assign(cluster, { hasOlderNodes: false }) }
+}
+
+test.each(['index', 'index concurrently'])('create %s packs rows only after the upgrade', async (words) => {
+  const { ask, upgrade } = await open()
+  await ask(`create table t as select id, array[1] as a from generate_series(1, 5) id`)
+  // Only a pack goes on proposing a deleted row.
+  const proposedWithout = async (id: number) => {
+    await ask(`delete from t where id = ${id}`)
+    const plan = await ask(`explain (analyze, costs off) select * from t where a @> '{1}'`)
+    return /Bitmap Index Scan.* rows=(\d+)/.exec(plan)?.[1]
+  }
+  await ask(`create ${words} i on t using gin (a)`)
+  expect(await proposedWithout(1)).toBe('4')
+  upgrade()
+  await ask(`reindex ${words} i`)
+  expect(await proposedWithout(2)).toBe('4')
+})
+
+test('new kinds of objects are refused until the upgrade', async () => {
+  const { ask, upgrade } = await open()
+  const statements = [
+    'create extension postgres_fdw',
+    'create foreign data wrapper w',
+    'create text search configuration c (copy = english)',
+    'create text search dictionary d (template = simple)',
+  ]
+  for (const statement of statements) expect(await ask(statement)).toContain('55000')
+  upgrade()
+  for (const statement of statements) expect(await ask(statement)).toMatch(/^CREATE/)
+})
