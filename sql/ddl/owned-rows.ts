@@ -2,6 +2,9 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import { parseAclItem, printAclItem } from '../catalog/acl.ts'
 
+/** What has an owner, and no privileges to grant. */
+export const ONLY_OWNED = ['collation', 'operator', 'publication', 'event-trigger', 'extension'] as const
+
 /** An acl after a change of owner: what the old one had and granted is the new one's. */
 export function aclOwner(acl: readonly string[] | undefined, from: Oid, to: Oid): readonly string[] | undefined {
   if (acl === undefined) return undefined

@@ -15,7 +15,7 @@ import { forgetDefaults } from './default-acl.ts'
 import type { ObjectAddress } from './depend.ts'
 import { drop } from './drop.ts'
 import { dropLargeObjects, reassignLargeObjects } from './large-objects.ts'
-import { owned } from './owned-rows.ts'
+import { ONLY_OWNED, owned } from './owned-rows.ts'
 import { giveTo } from './owner.ts'
 import { changeType } from './types.ts'
 
@@ -79,7 +79,7 @@ function ownedBy(ddl: Ddl, role: Oid): ObjectAddress[] {
   for (const row of editor.ownAll('type'))
     if (row.owner === role && standsAlone.type(row, ddl)) add(CLASS.type, row.oid)
   for (const row of editor.ownAll('function')) if (row.owner === role) add(CLASS.function, row.oid)
-  for (const kind of ['collation', ...NAMED_KINDS] as const)
+  for (const kind of [...ONLY_OWNED, ...NAMED_KINDS] as const)
     for (const row of editor.ownAll(kind)) if (row.owner === role) add(CLASS_OF[kind], row.oid)
   for (const row of editor.ownAll('user-mapping')) if (row.role === role) add(CLASS.userMapping, row.oid)
   return found
@@ -97,7 +97,7 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
     changeType(ddl, row.oid, { owner })
   }
   for (const row of [...editor.ownAll('function')]) if (row.owner === role) editor.put('function', owned(row, owner))
-  for (const kind of ['collation', ...NAMED_KINDS] as const)
+  for (const kind of [...ONLY_OWNED, ...NAMED_KINDS] as const)
     for (const row of [...editor.ownAll(kind)])
       if (row.owner === role) editor.put(kind, owned({ ...row, owner: role }, owner))
   for (const row of [...editor.databases()]) if (row.owner === role) editor.put('database', owned(row, owner))

@@ -1,4 +1,5 @@
 /** Roles: CREATE, ALTER, DROP, membership, settings. Passwords are kept as verifiers only. */
+
 import type { Node, VariableSetStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { objects } from '../access/large-objects.ts'
@@ -12,6 +13,7 @@ import { settingDefinition } from '../session/settings.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { type Ddl, defineDdl, describe, lockName, notice, requireRole, roleFrom, roleOf, warning } from './context.ts'
+import { ONLY_OWNED } from './owned-rows.ts'
 
 const FLAGS = {
   superuser: 'superuser',
@@ -335,8 +337,9 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
       }
     }
   }
-  for (const row of ddl.editor.ownAll('collation'))
-    if (row.owner === role) out.push(`owner of ${describe(ddl, CLASS.collation, row.oid)}`)
+  for (const kind of ONLY_OWNED)
+    for (const row of ddl.editor.ownAll(kind))
+      if (row.owner === role) out.push(`owner of ${describe(ddl, CLASS_OF[kind], row.oid)}`)
   for (const row of ddl.editor.ownAll('user-mapping'))
     if (row.role === role) out.push(`owner of ${describe(ddl, CLASS.userMapping, row.oid)}`)
   for (const [object, row] of objects(ddl.session.transaction.ensure(), ddl.session.databaseOid)) {
@@ -354,6 +357,7 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
     const other = ddl.session.server.catalogs.catalog(database.oid)
     let count = 0
     for (const [kind] of kinds) for (const row of other.ownAll(kind)) if (row.owner === role || has(row.acl)) count++
+    for (const kind of ONLY_OWNED) for (const row of other.ownAll(kind)) if (row.owner === role) count++
     if (count > 0) out.push(`${count} object${count === 1 ? '' : 's'} in database ${database.name}`)
   }
   return out

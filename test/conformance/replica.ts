@@ -15,7 +15,8 @@ if (corpus === undefined) throw new Error('the regression scripts are not there:
 
 /** Without pg_dump's random key, and without sequences' positions: a replica's are ahead, as a standby's are. */
 function dump({ host, port }: TestServer): readonly string[] {
-  const args = ['-h', host, '-p', String(port), '-U', 'postgres', 'regression']
+  // pg_dump leaves those out on any standby.
+  const args = ['--no-unlogged-table-data', '-h', host, '-p', String(port), '-U', 'postgres', 'regression']
   const env = { PGOPTIONS: '-c alopex.max_staleness=0 -c alopex.pass_writes=off' }
   const text = execFileSync(clientProgram('pg_dump')!, args, { env, encoding: 'utf8', maxBuffer: 1 << 29 })
   return text.split('\n').filter((line) => !/^(\\(un)?restrict |SELECT pg_catalog.setval\()/.test(line))

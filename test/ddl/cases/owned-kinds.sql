@@ -1,0 +1,16 @@
+set client_min_messages = error;
+create role kinds_first superuser;
+create role kinds_second superuser;
+create function noted() returns event_trigger language plpgsql as 'begin end';
+set role kinds_first;
+create operator === (leftarg = int, rightarg = int, function = int4eq);
+create publication everything;
+create event trigger noting on table_rewrite execute function noted();
+reset role;
+drop role kinds_first;
+reassign owned by kinds_first to kinds_second;
+drop role kinds_first;
+select pubowner::regrole, evtowner::regrole, oprowner::regrole from pg_publication, pg_event_trigger, pg_operator where oprname = '===';
+drop owned by kinds_second;
+drop role kinds_second;
+select count(*) from (select from pg_publication union all select from pg_event_trigger union all select from pg_operator where oprname = '===') left_over;
