@@ -225,7 +225,12 @@ const HANDLERS: Handlers = {
     if (relation?.kind === 'table' && b.catalog.relation(relation.oid)?.foreign !== undefined)
       throw errorAt(b, '0A000', 'WHERE CURRENT OF is not supported for this table type')
     if (node.cursor_name === undefined) throw notSupported('WHERE CURRENT OF a parameter')
-    return { kind: 'current-of', cursor: node.cursor_name, relation: 0, ...BOOL }
+    const variable = b.variables?.find([node.cursor_name], false)
+    const cursor =
+      variable?.kind === 'param' && b.catalog.typeRow(variable.type)?.name === 'refcursor'
+        ? variable.index
+        : node.cursor_name
+    return { kind: 'current-of', cursor, relation: 0, ...BOOL }
   },
   List: (b, scope, node) => ({
     kind: 'row',

@@ -3,6 +3,7 @@
  * primary key is grouped (parse_agg.c's check_ungrouped_columns and finalize_grouping_exprs).
  */
 
+import type { Oid } from '../../storage/keys/brand.ts'
 import { systemColumn } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { GroupKey, Query, Target } from '../plan/query.ts'
@@ -71,14 +72,17 @@ export function resolveGrouping<T>(b: BindContext, tree: T, list: readonly Targe
 const lowered = (e: Expression, depth: number): Expression =>
   rebuild(e, 0, (node) => (node.kind === 'var' ? { ...node, level: node.level - depth } : undefined))
 
-/** Throws 42803 for the first column that is neither grouped nor inside an aggregate. `trees`: targets, windows, HAVING. */
+/**
+ * Throws 42803 for the first column that is neither grouped nor inside an aggregate. `trees`: targets, windows, HAVING. Returns the
+ * primary keys that it relied on.
+ */
 export function checkGrouped(
   b: BindContext,
   scope: Scope,
   list: readonly Target[],
   trees: readonly unknown[],
   grouping: Grouping,
-): void {
+): Oid[] {
   const keys = grouping.groupBy.map((key) => list[key.target]!.expression)
   const sets = grouping.groupingSets
   const common = sets === undefined ? keys : keys.filter((_, i) => sets.every((set) => set.includes(i)))
@@ -86,6 +90,7 @@ export function checkGrouped(
   const check: Check = { b, scope, keys, known: new ExpressionList(keys), common, complex, dependent: new Map() }
   for (const target of list) checkTree(check, target.expression, 0, false)
   for (const tree of trees) checkTree(check, tree, 0, false)
+  return [...check.dependent.values()]
 }
 
 interface Check {
@@ -95,7 +100,7 @@ interface Check {
   readonly known: ExpressionList
   readonly common: readonly Expression[]
   readonly complex: boolean
-  readonly dependent: Map<number, boolean>
+  readonly dependent: Map<number, Oid>
 }
 
 function checkTree(c: Check, node: unknown, depth: number, direct: boolean): void {
@@ -131,15 +136,14 @@ const sameColumn = (key: Expression, relation: number, column: number): boolean 
 
 function checkColumn(c: Check, e: Expression & { kind: 'var' }, depth: number, direct: boolean): void {
   if (c.keys.some((key) => sameColumn(key, e.relation, e.column))) return
-  let known = c.dependent.get(e.relation)
-  if (known === undefined) {
-    const source = c.scope.relations[e.relation]
-    const row = source?.kind === 'table' ? c.b.catalog.relation(source.oid) : undefined
-    const primary = row?.constraints.find((constraint) => constraint.type === 'p')
-    known = primary?.columns.every((column) => c.common.some((key) => sameColumn(key, e.relation, column))) === true
-    c.dependent.set(e.relation, known)
+  if (c.dependent.has(e.relation)) return
+  const source = c.scope.relations[e.relation]
+  const row = source?.kind === 'table' ? c.b.catalog.relation(source.oid) : undefined
+  const primary = row?.constraints.find((constraint) => constraint.type === 'p')
+  if (primary?.columns.every((column) => c.common.some((key) => sameColumn(key, e.relation, column))) === true) {
+    c.dependent.set(e.relation, primary.oid)
+    return
   }
-  if (known) return
   const relation = c.scope.relations[e.relation]!
   const name = `${relation.alias}.${e.column === 0 ? '*' : (relation.columns[e.column - 1]?.name ?? systemColumn(e.column).name)}`
   throw errorAt(

@@ -92,7 +92,17 @@ export function bindRoutineResult(
   }
   if (columns.length < types.length) throw mismatch(b, wanted, 'Final statement returns too few columns.')
   if (columns.length > types.length) throw mismatch(b, wanted, 'Final statement returns too many columns.')
-  return { query: converted(b, final, types, wanted, true), result: { kind: 'row', types, names } }
+  return {
+    query: converted(
+      b,
+      final,
+      types,
+      wanted,
+      true,
+      fields?.map((field) => field.typmod),
+    ),
+    result: { kind: 'row', types, names },
+  }
 }
 
 const isRow = (b: BindContext, type: Oid): boolean =>
@@ -102,9 +112,17 @@ const mismatch = (b: BindContext, returns: Oid, detail: string): SqlError =>
   sqlError('42P13', `return type mismatch in function declared to return ${typeName(b, returns)}`, { detail })
 
 /** The query with its columns of these types, as on assignment. */
-function converted(b: BindContext, query: Query, types: readonly Oid[], returns: Oid, several: boolean): Query {
+function converted(
+  b: BindContext,
+  query: Query,
+  types: readonly Oid[],
+  returns: Oid,
+  several: boolean,
+  typmods: readonly number[] = [],
+): Query {
   const columns = outputColumns(query)
-  if (columns.every((column, i) => column.type === types[i])) return query
+  if (columns.every((column, i) => column.type === types[i] && [-1, column.typmod].includes(typmods[i] ?? -1)))
+    return query
   const convert = (e: Expression, i: number): Expression => {
     if (e.type !== OID.unknown && !canCoerce(b, [e.type], [types[i]!], 'assignment')) {
       throw mismatch(
@@ -115,7 +133,7 @@ function converted(b: BindContext, query: Query, types: readonly Oid[], returns:
           : `Actual return type is ${typeName(b, e.type)}.`,
       )
     }
-    return coerceTo(b, e, types[i]!, -1, 'assignment', 'implicit')
+    return coerceTo(b, e, types[i]!, typmods[i] ?? -1, 'assignment', 'implicit')
   }
   if (query.command !== 'select') {
     const returning = query.modify!.returning.map((target, i) => ({
@@ -124,10 +142,15 @@ function converted(b: BindContext, query: Query, types: readonly Oid[], returns:
     }))
     return { ...query, modify: { ...query.modify!, returning } }
   }
-  // A row constructor is converted field by field, which is possible only where it is written.
-  const [first] = query.targets
-  if (!several && first?.expression.kind === 'row')
-    return { ...query, targets: query.targets.with(0, { ...first, expression: convert(first.expression, 0) }) }
+  // ROW(…) becomes a composite field by field, which can be done only where it is written.
+  const isRowWritten = (target: Target, i: number): boolean =>
+    !target.junk && target.expression.kind === 'row' && target.expression.type === OID.record && types[i] !== OID.record
+  if (query.targets.some(isRowWritten)) {
+    const targets = query.targets.map((target, i) =>
+      target.junk ? target : { ...target, expression: convert(target.expression, i) },
+    )
+    return { ...query, targets }
+  }
   const targets = columns.map((column, i): Target => {
     const e: Expression = {
       kind: 'var',

@@ -125,7 +125,7 @@ export function outColumns(
     const settled = isPolymorphic(declared) ? resolvePolymorphic(b, given, row.argTypes, declared)?.result : undefined
     const type = settled ?? declared
     if ('obt'.includes(row.argModes![i]!))
-      columns.push({ name: row.argNames?.[i] ?? `column${columns.length + 1}`, type, typmod: -1 })
+      columns.push({ name: row.argNames?.[i] || `column${columns.length + 1}`, type, typmod: -1 })
   })
   return columns
 }

@@ -5,7 +5,7 @@
  *   → LIMIT → locks → is every column grouped?
  */
 import type { Node, SelectStmt } from '@pgsql/types'
-import { oid } from '../../storage/keys/brand.ts'
+import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { commonCollation } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
@@ -112,9 +112,10 @@ export function bindSelect(
   const hasAggregates = scope.hasAggregates || having !== undefined
   const list = resolveGrouping(b, targets.list, targets.list, grouping.groupBy)
   const resolvedHaving = resolveGrouping(b, having, targets.list, grouping.groupBy)
+  let groupedKeys: readonly Oid[] = []
   if (hasAggregates || grouping.groupBy.length > 0 || grouping.groupingSets !== undefined) {
     const above = scope.windows.map((window) => [window.partitionBy, window.orderBy])
-    checkGrouped(b, scope, list, [above, resolvedHaving], grouping)
+    groupedKeys = checkGrouped(b, scope, list, [above, resolvedHaving], grouping)
     if (scope.hasAggregates && scope.relations.some((relation) => relation.kind === 'cte' && relation.self)) {
       const place = firstAggregate([list, resolvedHaving])
       throw errorAt(b, '42P19', `aggregate functions are not allowed in a recursive query's recursive term`, place)
@@ -141,6 +142,7 @@ export function bindSelect(
     groupBy: grouping.groupBy,
     groupingSets: grouping.groupingSets,
     hasAggregates,
+    ...(groupedKeys.length === 0 ? {} : { groupedKeys }),
     having: resolvedHaving,
     windows: scope.windows,
     distinct,

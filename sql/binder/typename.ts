@@ -5,7 +5,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { TypeRow } from '../catalog/catalog.ts'
 import { namespaceNamed } from '../catalog/names.ts'
 import { OID } from '../types/oids.ts'
-import { arrayTypeOf, at, type BindContext, errorAt, requireNamespace } from './context.ts'
+import { arrayTypeOf, at, type BindContext, errorAt, findRelation, requireNamespace, typeName } from './context.ts'
 
 export interface ResolvedType {
   readonly type: Oid
@@ -35,7 +35,7 @@ export function resolveTypeName(b: BindContext, node: TypeName): ResolvedType {
   const names = namesOf(node.names)
   const name = names.at(-1)!
   const schema = names.length > 1 ? names.at(-2) : undefined
-  if (node.pct_type) throw errorAt(b, '0A000', '%TYPE is not supported', node.location)
+  if (node.pct_type) return typeOfColumn(b, names, node)
   let row = findType(b, schema, name, node.location)
   if (row === undefined) {
     throw errorAt(
@@ -53,6 +53,18 @@ export function resolveTypeName(b: BindContext, node: TypeName): ResolvedType {
     if (row === undefined) throw errorAt(b, '42704', `could not find array type for data type ${name}`, node.location)
   }
   return { type: row.oid, typmod, setOf: node.setof === true }
+}
+
+/** `table.column%TYPE`, in a routine's signature. */
+function typeOfColumn(b: BindContext, names: readonly string[], { location, setof }: TypeName): ResolvedType {
+  const table = findRelation(b, names.at(-3), names.at(-2)!)
+  if (table === undefined)
+    throw errorAt(b, '42P01', `relation "${names.slice(0, -1).join('.')}" does not exist`, location)
+  const column = table.columns.find((each) => !each.dropped && each.name === names.at(-1))
+  if (column === undefined)
+    throw errorAt(b, '42703', `column "${names.at(-1)}" of relation "${table.name}" does not exist`, location)
+  b.notice('NOTICE', '00000', `type reference ${names.join('.')}%TYPE converted to ${typeName(b, column.type)}`)
+  return { type: column.type, typmod: -1, setOf: setof === true }
 }
 
 function typmodOf(b: BindContext, row: TypeRow, node: TypeName): number {

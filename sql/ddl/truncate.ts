@@ -50,6 +50,7 @@ export function registerTruncate(): void {
         const row = current(ddl, other.oid)
         check(ddl, row)
         tables.set(row.oid, row)
+        if (row.partitioning !== undefined) await addChildren(ddl, row, tables)
       }
     }
     for (const table of tables.values()) requireNotInUse(ddl, table, 'TRUNCATE')

@@ -175,7 +175,7 @@ export type Expression =
   | ({ readonly kind: 'sql-value'; readonly op: SqlValueOp } & Typed)
   /** DEFAULT in VALUES and SET: replaced by the column's default before planning. */
   | ({ readonly kind: 'default' } & Typed)
-  | ({ readonly kind: 'current-of'; readonly cursor: string; readonly relation: number } & Typed)
+  | ({ readonly kind: 'current-of'; readonly cursor: string | number; readonly relation: number } & Typed)
 
 export type SubqueryLink =
   | { readonly kind: 'exists' }

@@ -80,8 +80,8 @@ export type PlanNode =
   /** One row without input; no row when `filter` is not true. */
   | { readonly kind: 'result'; readonly targets: readonly Expression[]; readonly filter: Expression | undefined }
   | { readonly kind: 'values'; readonly rows: readonly (readonly Expression[])[] }
-  /** `currentOf`: only the row that this cursor stands on. */
-  | ({ readonly kind: 'seq-scan'; readonly currentOf?: string } & RowSource)
+  /** `currentOf`: only the row that this cursor stands on. A number: the parameter that holds its name. */
+  | ({ readonly kind: 'seq-scan'; readonly currentOf?: string | number } & RowSource)
   /** `index` is the primary key's oid too: then rows lie in it. `bounds.equal` on all columns of a unique index: at most one row. */
   | ({
       readonly kind: 'index-scan'

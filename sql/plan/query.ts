@@ -18,6 +18,8 @@ export interface Query {
   readonly groupBy: readonly GroupKey[]
   /** Each set lists positions in groupBy; undefined: one set of all keys (when groupBy is not empty or there are aggregates). */
   readonly groupingSets: readonly (readonly number[])[] | undefined
+  /** Primary keys that let columns stand outside of GROUP BY: a view depends on them. */
+  readonly groupedKeys?: readonly Oid[]
   readonly hasAggregates: boolean
   readonly having: Expression | undefined
   readonly windows: readonly Window[]

@@ -13,7 +13,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { type NameScope, quoteIdentifier } from '../catalog/names.ts'
-import { direction, functionName, printExpression } from '../catalog/print/deparse-expression.ts'
+import { cursorName, direction, functionName, printExpression } from '../catalog/print/deparse-expression.ts'
 import { printQuery } from '../catalog/print/deparse-query.ts'
 import { type Level, Printer } from '../catalog/print/printer.ts'
 import { systemColumn } from '../catalog/system-columns.ts'
@@ -288,7 +288,7 @@ class Builder {
       case 'seq-scan':
         if (plan.currentOf === undefined) return this.#scan(plan, 'Seq Scan', slots, level)
         return this.#scan(plan, 'Tid Scan', slots, level, (node) => {
-          node.lines.push({ key: 'TID Cond', value: `CURRENT OF ${quoteIdentifier(plan.currentOf!)}` })
+          node.lines.push({ key: 'TID Cond', value: `CURRENT OF ${cursorName(plan.currentOf!)}` })
         })
       case 'virtual-scan':
         return this.#scan(plan, this.#catalog.relation(plan.table)?.foreign ? 'Foreign Scan' : 'Seq Scan', slots, level)

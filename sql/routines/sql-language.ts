@@ -32,6 +32,7 @@ import {
 import { withInterludes } from '../types/deadline.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
+import { OID } from '../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../types/value.ts'
 import { type Caller, inside } from './context.ts'
 import { generationOf } from './plpgsql/generation.ts'
@@ -82,9 +83,16 @@ export function standardBody(node: Node): readonly Node[] {
 export function routineContext(session: Backend, row: FunctionRow, source: string, types: readonly Oid[]): BindContext {
   return {
     ...bindContext(session, source, types, true),
-    routine: { name: row.name, parameters: parameterNames(row) },
+    routine: namesIn(row),
   }
 }
+
+const namesIn = (row: FunctionRow) => ({ name: row.name, parameters: parameterNames(row) })
+
+const statementOf = (row: FunctionRow, node: Node, source: string, types: readonly Oid[]): Statement => ({
+  ...makeStatement(node, source, source, types),
+  routine: namesIn(row),
+})
 
 /** Refuses what no function's statement may be. */
 function checkStatement(node: Node): void {
@@ -134,7 +142,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
   let result: RoutineResult = { kind: 'void' }
   const statements = nodes.map((node, i) => {
     checkStatement(node)
-    const statement = makeStatement(node, source, source, types)
+    const statement = statementOf(row, node, source, types)
     const isLast = i === nodes.length - 1
     if (!isQueryNode(statement.node)) {
       if (isLast) bindRoutineResult(routineContext(session, row, source, types), row, types, returns, undefined)
@@ -270,11 +278,25 @@ const RECORD = 2249
 const VOID_TYPE = 2278
 
 function resultOf(result: RoutineResult, values: Row, call: CallInfo): Value {
-  if (result.kind !== 'row') return values[0] ?? null
+  if (result.kind !== 'row') {
+    const [value = null] = values
+    if (call.returnType === RECORD && call.columns !== undefined && value instanceof RecordValue)
+      checkRecord(call.columns, value)
+    return value
+  }
   const columns = call.columns
   if (columns !== undefined) checkColumns(columns, result.types)
   return new RecordValue(values, result.types, result.names)
 }
+/** A record that comes as one value is read by the columns that the query expects. */
+function checkRecord(columns: NonNullable<CallInfo['columns']>, { types }: RecordValue): void {
+  const isText = (type: Oid): boolean => type === OID.text || type === OID.varchar || type === OID.unknown
+  const fits = (type: Oid, i: number): boolean =>
+    type === columns[i]!.type || (isText(type) && isText(columns[i]!.type))
+  if (types.length !== columns.length || !types.every(fits))
+    throw sqlError('42804', 'function return row and query-specified return row do not match')
+}
+
 /** A column definition list says what the function gives. */
 function checkColumns(columns: NonNullable<CallInfo['columns']>, types: readonly Oid[]): void {
   if (columns.length === types.length && columns.every((column, i) => column.type === types[i])) return
@@ -340,7 +362,7 @@ export async function runSqlProcedure(
       const at = ++caller.at
       checkStatement(node)
       const isLast = at === nodes.length
-      const statement = makeStatement(node, source, source, types)
+      const statement = statementOf(row, node, source, types)
       const rows: Row[] = []
       const sink: Sink = { ...silentSink(session), row: (values) => void rows.push([...values]) }
       session.transaction.refreshCatalog()
@@ -348,7 +370,7 @@ export async function runSqlProcedure(
         // A utility statement begins within the scope and may go on outside of it only where none was asked for.
         if (row.securityDefiner || (row.config?.length ?? 0) > 0)
           throw notSupported(`${words(statement.tag)} in a procedure with SECURITY DEFINER or SET`)
-        await session.runner.runStatement(statement, [], sink, true, true)
+        await session.runner.runStatement(statement, args, sink, true, true)
         continue
       }
       const ready = scope(() => prepareStatement(session, row, statement, types, isLast ? row.returnType : undefined))

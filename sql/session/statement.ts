@@ -85,6 +85,8 @@ export interface Statement {
   readonly givenTypes: readonly Oid[]
   /** Names for its parameters: PL/pgSQL's variables. */
   readonly variables?: NonNullable<BindContext['variables']>
+  /** The same for a statement of an SQL function. */
+  readonly routine?: NonNullable<BindContext['routine']>
   /** How it is read whenever it is bound; absent: as the session's settings and clock are then. */
   readonly reading?: Reading | undefined
   prepared: PreparedQuery | undefined
@@ -453,3 +455,9 @@ function callsOne(tree: unknown, functions: ReadonlySet<number>): boolean {
   if (node.kind === 'call' && functions.has(node.function as number)) return true
   return Object.values(tree).some((value) => callsOne(value, functions))
 }
+
+/** The names that a routine gives to the parameters of its statement. */
+export const parameterNamesOf = ({ variables, routine }: Statement): Pick<Statement, 'variables' | 'routine'> => ({
+  ...(variables === undefined ? {} : { variables }),
+  ...(routine === undefined ? {} : { routine }),
+})

@@ -186,7 +186,7 @@ export function printExpression(p: Printer, e: Expression, implicit: boolean): v
       p.text += 'DEFAULT'
       return
     case 'current-of':
-      p.text += `CURRENT OF ${quoteIdentifier(e.cursor)}`
+      p.text += `CURRENT OF ${cursorName(e.cursor)}`
       return
     default:
       throw notSupported(`printing a ${(e as { kind: string }).kind} expression`)
@@ -720,3 +720,6 @@ function printFrame(p: Printer, window: Window): void {
   if (window.exclude !== 'none')
     p.text += ` EXCLUDE ${{ 'current-row': 'CURRENT ROW', group: 'GROUP', ties: 'TIES' }[window.exclude]}`
 }
+
+export const cursorName = (cursor: string | number): string =>
+  typeof cursor === 'string' ? quoteIdentifier(cursor) : `$${cursor}`

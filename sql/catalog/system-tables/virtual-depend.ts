@@ -85,6 +85,7 @@ function walk(
     add(address(NAMING_TYPES.get(record['type'])!, oid(record['value'])))
   }
   if (kind === 'relabel' && record['collation'] !== undefined) add(address(CLASS.collation, record['collation'] as Oid))
+  for (const key of (record['groupedKeys'] as readonly Oid[] | undefined) ?? []) add(address(CLASS.constraint, key))
   const { operator } = record
   if (typeof operator === 'number' && mayGo(CLASS.operator, oid(operator))) add(address(CLASS.operator, oid(operator)))
   else if (typeof record['function'] === 'number') add(address(CLASS.function, record['function'] as Oid))

@@ -106,8 +106,10 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     if (currentOf !== undefined) {
       return {
         *run(x) {
-          if (x.currentOf === undefined) throw sqlError('34000', `cursor "${currentOf}" does not exist`)
-          const key = x.currentOf(currentOf, plan.table)
+          const cursor = typeof currentOf === 'string' ? currentOf : (x.parameters[currentOf - 1] as string | null)
+          if (cursor === null) throw sqlError('42704', `no value found for parameter ${currentOf}`)
+          if (x.currentOf === undefined) throw sqlError('34000', `cursor "${cursor}" does not exist`)
+          const key = x.currentOf(cursor, plan.table)
           if (key !== undefined) yield* source.paged(x, rowsOfKeys(x, [key], false))
         },
       }

@@ -5,7 +5,14 @@ import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import type { Sink } from '../session.ts'
-import { bindContext, type PreparedQuery, planQuery, refuseFailed, type Statement } from '../statement.ts'
+import {
+  bindContext,
+  type PreparedQuery,
+  parameterNamesOf,
+  planQuery,
+  refuseFailed,
+  type Statement,
+} from '../statement.ts'
 
 export interface InnerQuery {
   readonly prepared: PreparedQuery
@@ -19,7 +26,7 @@ export const contextOf = (
   parameters: readonly Value[] | undefined,
 ): BindContext => {
   const b = bindContext(session, statement.source, statement.givenTypes, parameters?.length === 0)
-  return statement.variables === undefined ? b : { ...b, variables: statement.variables }
+  return { ...b, ...parameterNamesOf(statement) }
 }
 
 /** Binds and plans. `parameters` undefined: only to describe it. */

@@ -37,3 +37,13 @@ create table template (z int default 5, y int default 7 check (y > 0));
 create table e (like template including all) inherits (template);
 insert into e default values returning *;
 insert into e values (1, 0);
+-- TRUNCATE of a partition cascades to all of a partitioned table.
+create table keys (k int primary key) partition by list (k);
+create table keys1 partition of keys default;
+create table uses (k int references keys) partition by list (k);
+create table uses1 partition of uses default;
+insert into keys values (1);
+insert into uses values (1);
+set client_min_messages = warning;
+truncate keys1 cascade;
+table uses;
