@@ -254,6 +254,8 @@ async function runOnAll(
   await run(ddl, oid, command, node)
   if (!only) await switchCopies(ddl, table, command)
   if (only || !REACHES_CHILDREN.has(command.subtype!)) return
+  const validated = command.subtype === 'AT_ValidateConstraint' ? constraintNamed(table, command.name!) : undefined
+  if (validated?.noInherit === true || (validated?.type === 'f' && table.partitioning === undefined)) return
   for (const child of await childrenOf(ddl, table)) await runOnAll(ddl, child.oid, command, node, false)
 }
 

@@ -418,12 +418,19 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
         throw sqlError('42704', `constraint "${node.subname}" for table "${row.name}" does not exist`)
       if (constraint.type !== 'f' && constraint.index !== undefined)
         return renameRelation(ddl, current(ddl, constraint.index), name)
-      if (constraintNamed(row, name) !== undefined)
-        throw sqlError('42710', `constraint "${name}" for relation "${row.name}" already exists`)
-      update(ddl, {
-        ...row,
-        constraints: row.constraints.map((each) => (each === constraint ? { ...each, name } : each)),
-      })
+      if (constraint.type === 'c' && constraint.inheritance !== undefined && row.parents !== undefined)
+        throw sqlError('42P16', `cannot rename inherited constraint "${constraint.name}"`)
+      for (const each of constraint.type === 'c' && constraint.noInherit !== true
+        ? await lockFamily(ddl, row)
+        : [row.oid]) {
+        const table = current(ddl, each)
+        if (constraintNamed(table, name) !== undefined)
+          throw sqlError('42710', `constraint "${name}" for relation "${table.name}" already exists`)
+        update(ddl, {
+          ...table,
+          constraints: table.constraints.map((own) => (own.name === constraint.name ? { ...own, name } : own)),
+        })
+      }
       return
     }
     case 'OBJECT_EVENT_TRIGGER': {

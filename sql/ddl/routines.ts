@@ -37,7 +37,7 @@ import { runProcedure } from '../routines/procedures.ts'
 import { bodyStatements, routineContext, standardBody } from '../routines/sql-language.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Field } from '../session/session.ts'
-import { bindContext, fieldOf, isQueryNode, parameterNamesOf, type Statement } from '../session/statement.ts'
+import { bindContext, fieldOf, isQueryNode, routineNamesOf, type Statement } from '../session/statement.ts'
 import { define } from '../session/utility.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
@@ -545,7 +545,7 @@ function alterRoutine(ddl: Ddl, node: AlterFunctionStmt): string {
 // ── CALL ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
 function boundCall(session: Backend, node: FuncCall, statement: Statement) {
-  const b = { ...bindContext(session, statement.source, statement.givenTypes, false), ...parameterNamesOf(statement) }
+  const b = { ...bindContext(session, statement.source, statement.givenTypes, false), ...routineNamesOf(statement) }
   const bound = bindProcedureCall(b, node)
   const schema = securable(session.catalog, 'namespace', bound.row.namespace)
   if (schema !== undefined && !allows(session.catalog, session.userOid, schema, 'U'))

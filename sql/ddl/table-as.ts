@@ -3,7 +3,7 @@ import type { CreateTableAsStmt, InsertStmt, IntoClause, Node } from '@pgsql/typ
 import { oid } from '../../storage/keys/brand.ts'
 import { bind, namesOf, outputColumns } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
-import { bindContext, makeStatement, parameterNamesOf, planQuery, type Statement } from '../session/statement.ts'
+import { bindContext, makeStatement, planQuery, routineNamesOf, type Statement } from '../session/statement.ts'
 import { executeParameters } from '../session/utilities/prepare.ts'
 import { sqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
@@ -51,7 +51,7 @@ async function createTableAs(ddl: Ddl, node: CreateTableAsStmt): Promise<string>
   const content = {
     ...makeStatement(query, ddl.statement.text, source, types),
     reading,
-    ...(query === node.query ? parameterNamesOf(ddl.statement) : {}),
+    ...(query === node.query ? routineNamesOf(ddl.statement) : {}),
   }
   const table = await makeTable(ddl, into, content, node.if_not_exists === true)
   if (table === undefined) return 'CREATE TABLE AS'
@@ -69,7 +69,7 @@ async function makeTable(
   if (into.tableSpaceName !== undefined && into.tableSpaceName !== '' && into.tableSpaceName !== 'pg_default')
     throw sqlError('42704', `tablespace "${into.tableSpaceName}" does not exist`)
   const { node, source, givenTypes, reading } = content
-  const b = { ...bindContext(ddl.session, source, givenTypes, false, reading), ...parameterNamesOf(content) }
+  const b = { ...bindContext(ddl.session, source, givenTypes, false, reading), ...routineNamesOf(content) }
   const bound = settled(ddl, bind(b, node))
   const names = namesOf(into.colNames)
   const infos = outputColumns(bound)
@@ -107,7 +107,7 @@ async function fill(ddl: Ddl, table: RelationRow, content: Statement, parameters
   const node: Node = { InsertStmt: insert }
   const { session } = ddl
   const statement = makeStatement(node, content.text, source, types)
-  const b = { ...bindContext(session, source, types, false, reading), ...parameterNamesOf(content) }
+  const b = { ...bindContext(session, source, types, false, reading), ...routineNamesOf(content) }
   const prepared = planQuery(session, b, bind(b, node), false)
   const given = parameters.map((value, i) => {
     const type = prepared.parameterTypes[i] ?? oid(25)

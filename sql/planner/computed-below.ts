@@ -1,9 +1,11 @@
 /**
- * Aggregates and windows evaluate their inputs in loops that cannot stop halfway. A user's volatile function may have to, for it may
- * run DDL or wait for a lock, so such inputs are computed by a projection below:
+ * Aggregates and windows evaluate their inputs in loops that cannot stop halfway. A user's function may have to, for it may
+ * loop, run DDL or wait for a lock, so such inputs are computed by a projection below:
  *
  *     count(create_partition(day))    →    Aggregate count(column 1) ← Project day, create_partition(day)
  */
+
+import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import { collationPart } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -58,6 +60,6 @@ export class ComputedBelow {
 function callsProgram({ shared }: Level, e: Expression): boolean {
   return some(e, (node) => {
     const called = node.kind === 'call' ? shared.catalog.function(node.function) : undefined
-    return called?.body !== undefined && called.volatility === 'v'
+    return called?.body !== undefined && called.oid >= FIRST_USER_OID
   })
 }

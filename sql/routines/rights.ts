@@ -20,15 +20,62 @@ export function scopeOf(session: Backend, row: FunctionRow): Inside {
     for (const [name, value] of own) checkIdentity(session, name, value)
     const leave = session.settings.enter(own)
     let failed = true
+    entered.push({ session, own })
     try {
       const result = inside(work)
       failed = false
       return result
     } finally {
+      entered.pop()
       leave(failed)
     }
   }
 }
+/** The SET clauses of the calls that are on the stack. */
+const entered: { readonly session: Backend; readonly own: ReadonlyMap<string, string> }[] = []
+
+/**
+ * Starts a routine's statement that may go on asynchronously, as DDL does. By then the routine has paused and left its scope, so its
+ * user, settings and transition tables are put back before the statement's next step, and stay until it ends.
+ */
+export function keepingScope<T>(session: Backend, start: () => T | Promise<T>): T | Promise<T> {
+  const { context, settings } = session
+  const names = entered.flatMap((each) => (each.session === session ? [...each.own.keys()] : []))
+  const hasScope = session.isDefiner || names.length > 0 || (context.transitions?.size ?? 0) > 0
+  // Where the caller cannot wait, nothing may outlast it.
+  if (!hasScope || session.mustAnswer) return start()
+  let resume: (() => void) | undefined
+  let leave: (() => void) | undefined
+  queueMicrotask(() => resume?.())
+  const running = start()
+  if (!(running instanceof Promise)) return running
+  const inner = identityOf(session)
+  const own = new Map(names.map((name) => [name, settings.get(name)]))
+  resume = () => {
+    if (!session.running || session.isInterrupted) return
+    const outer = identityOf(session)
+    const leaveSettings = settings.enter(own)
+    assume(session, inner)
+    leave = () => {
+      leaveSettings(false)
+      assume(session, outer)
+    }
+  }
+  return running.finally(() => leave?.())
+}
+
+const identityOf = ({ userOid, isDefiner, context }: Backend) => ({
+  userOid,
+  isDefiner,
+  transitions: context.transitions,
+})
+
+function assume(session: Backend, { userOid, isDefiner, transitions }: ReturnType<typeof identityOf>): void {
+  session.userOid = userOid
+  session.isDefiner = isDefiner
+  session.context.transitions = transitions
+}
+
 const splitAt = (text: string, at: number): [string, string] => [text.slice(0, at), text.slice(at + 1)]
 
 function asUser<T>(session: Backend, owner: Oid, work: () => T): T {

@@ -4,15 +4,22 @@
  * Between two stretches the calling statement reads on as before, and nothing of what the function wrote.
  */
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { LANGUAGE } from './languages.ts'
+import { paceOf } from './plpgsql/machine.ts'
 import { scopeOf } from './rights.ts'
+
+/** Calls that are running inside one another now. */
+let depth = 0
 
 export function* inStretches<Y, T>(
   session: Backend,
   row: FunctionRow,
   steps: Generator<Y, T, undefined>,
-): Generator<Y, T, undefined> {
+): Generator<Y | Pause, T, undefined> {
+  // Recursion has no loop that would look at the time slice.
+  if (depth > 1 && paceOf(session).over()) yield SLICE_OVER
   const scope = scopeOf(session, row)
   const next = () => steps.next()
   const isVolatile = row.volatility === 'v'
@@ -33,12 +40,14 @@ export function* inStretches<Y, T>(
       own = undefined
       let step: IteratorResult<Y, T>
       txn.beginInner()
+      depth++
       try {
         step = scope(next)
       } catch (error) {
         if (outer !== undefined) back(outer)
         throw error
       } finally {
+        depth--
         txn.endInner()
       }
       if (outer !== undefined) {

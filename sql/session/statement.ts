@@ -87,6 +87,8 @@ export interface Statement {
   readonly variables?: NonNullable<BindContext['variables']>
   /** The same for a statement of an SQL function. */
   readonly routine?: NonNullable<BindContext['routine']>
+  /** A trigger's transition tables. */
+  readonly transitions?: BindContext['transitions']
   /** How it is read whenever it is bound; absent: as the session's settings and clock are then. */
   readonly reading?: Reading | undefined
   prepared: PreparedQuery | undefined
@@ -456,8 +458,13 @@ function callsOne(tree: unknown, functions: ReadonlySet<number>): boolean {
   return Object.values(tree).some((value) => callsOne(value, functions))
 }
 
-/** The names that a routine gives to the parameters of its statement. */
-export const parameterNamesOf = ({ variables, routine }: Statement): Pick<Statement, 'variables' | 'routine'> => ({
+/** What a routine's statement can name besides the catalog's objects. */
+export const routineNamesOf = ({
+  variables,
+  routine,
+  transitions,
+}: Statement): Pick<Statement, 'variables' | 'routine' | 'transitions'> => ({
+  transitions,
   ...(variables === undefined ? {} : { variables }),
   ...(routine === undefined ? {} : { routine }),
 })

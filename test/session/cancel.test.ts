@@ -17,6 +17,8 @@ beforeAll(async () => {
   await busy.query('insert into big select g, g % 1000, md5(g::text) from generate_series(1, 60000) g')
   await busy.query('create table sink (a int, s text)')
   await busy.query('create function forever() returns int language plpgsql as $$ begin loop end loop; end $$')
+  await busy.query(`create function branching(n int) returns int language plpgsql as $$
+    begin return case when n < 2 then n else branching(n - 1) + branching(n - 2) end; end $$`)
 })
 afterAll(async () => {
   await busy.end()
@@ -39,6 +41,8 @@ const STATEMENTS: Readonly<Record<string, string>> = {
   'a function in FROM': `select count(*) from ${ENDLESS}`,
   'a function among the targets': `select count(*) from (select ${ENDLESS}) x`,
   'a looping function': 'select forever()',
+  'a recursive function': 'select branching(60)',
+  'a looping function under an aggregate': 'select count(forever())',
   'a looping function in FROM': 'select * from forever()',
   'a looping block': 'do $$ begin loop perform 1; end loop; end $$',
   'an aggregate': `select max(md5(g::text)) from ${ENDLESS} g`,

@@ -109,7 +109,7 @@ export class Frame implements Retry, Caller {
 }
 
 const paces = new WeakMap<Backend, Pace>()
-function paceOf(session: Backend): Pace {
+export function paceOf(session: Backend): Pace {
   let pace = paces.get(session)
   if (pace === undefined) {
     pace = new Pace({

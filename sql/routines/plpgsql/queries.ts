@@ -29,6 +29,7 @@ import { sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { OwnWork } from '../call.ts'
 import { inside } from '../context.ts'
+import { keepingScope } from '../rights.ts'
 import { silentSink } from '../silent-sink.ts'
 import { type Generation, generationOf } from './generation.ts'
 import { type Frame, waitFor } from './machine.ts'
@@ -289,7 +290,9 @@ export function* utilityRows(
     row: (row: Row) => void rows.push([...row]),
   }
   try {
-    const running = session.runner.runInside(utility, parameters, sink)
+    const running = keepingScope(session, () =>
+      session.runner.runInside({ ...utility, transitions: frame.transitions }, parameters, sink),
+    )
     const tag = running instanceof Promise ? yield* ownWork(frame, running) : running
     return { rows, fields, tag }
   } catch (thrown) {

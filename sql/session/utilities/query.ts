@@ -8,9 +8,9 @@ import type { Sink } from '../session.ts'
 import {
   bindContext,
   type PreparedQuery,
-  parameterNamesOf,
   planQuery,
   refuseFailed,
+  routineNamesOf,
   type Statement,
 } from '../statement.ts'
 
@@ -26,7 +26,7 @@ export const contextOf = (
   parameters: readonly Value[] | undefined,
 ): BindContext => {
   const b = bindContext(session, statement.source, statement.givenTypes, parameters?.length === 0)
-  return { ...b, ...parameterNamesOf(statement) }
+  return { ...b, ...routineNamesOf(statement) }
 }
 
 /** Binds and plans. `parameters` undefined: only to describe it. */
