@@ -40,6 +40,7 @@ export class Calls {
   /** It is done. */
   clear(): void {
     this.#next = 0
-    if (this.#results.length > 0) this.#results.length = 0
+    // Setting the length would give the array's room away after every row.
+    while (this.#results.length > 0) this.#results.pop()
   }
 }

@@ -10,6 +10,7 @@ import { allows, securable } from '../../catalog/privileges.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'
+import { Calls } from '../../types/calls.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { type CallContext, type CallInfo, type FunctionBody, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -113,6 +114,7 @@ const COMPARES_PARTS: ReadonlySet<string> = new Set(
 /** A user's function is run by the session, which plans its statements. */
 function bodyOf(row: FunctionRow): FunctionBody | undefined {
   const { oid, body, returnsSet } = row
+  if (DRAWN.has(row.source)) return drawnOnce(functionBodies.get(row.source))
   if (body === undefined || oid < FIRST_USER_OID)
     return functionBodies.get(row.source) ?? (row.kind === 'f' ? rareBody(row.source) : undefined)
   if (returnsSet)
@@ -132,6 +134,28 @@ function bodyOf(row: FunctionRow): FunctionBody | undefined {
     },
   }
 }
+/** nextval and random: an evaluation that was given up and is repeated (types/calls.ts) must get the same from them. */
+const DRAWN: ReadonlySet<string> = new Set(['nextval_oid', 'drandom'])
+
+function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
+  if (body === undefined || body.kind === 'set') return body
+  return {
+    kind: 'bound',
+    bind(call) {
+      const draw = (body.kind === 'scalar' ? body.run : body.bind(call)) as unknown as Callable
+      return (...args: Value[]) => {
+        const { retry } = call.context
+        if (retry === undefined) return draw(...args)
+        const calls = (retry.calls ??= new Calls())
+        if (calls.isKnown) return calls.take() as Value
+        const value = draw(...args)
+        calls.add(value)
+        return value
+      }
+    },
+  }
+}
+
 const noSession = (): never => {
   throw notSupported("a user's function here")
 }

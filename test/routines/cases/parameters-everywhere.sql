@@ -29,3 +29,7 @@ create function mistyped(out int, out numeric) language sql as 'select (1, 2)';
 do $$ begin perform * from mistyped(); exception when others then raise notice '%', sqlstate; end $$;
 create view grouped as select id, price from t group by id;
 alter table t drop constraint t_pkey;
+-- An expression that pauses in a call draws its numbers once.
+create sequence drawn;
+create function pausing() returns int language plpgsql as $$ begin create table paused (); drop table paused; return 0; end $$;
+select nextval('drawn') + pausing() from t;
