@@ -4,6 +4,8 @@ import { type IDBPDatabase, openDB } from 'idb'
 export interface Kept {
   readonly size: number
   readonly tag: string | undefined
+  /** The file's last bytes, whose checksums identify it when there is no tag. */
+  readonly ending?: string
 }
 
 export interface Shelf {
@@ -11,6 +13,8 @@ export interface Shelf {
   readonly last: Kept | undefined
   /** From now on pages are those of this file; others are forgotten when the tag is another one. */
   begin(file: Kept): Promise<void>
+  forget(): Promise<void>
+  count(): Promise<number>
   get(page: number): Promise<Uint8Array | undefined>
   put(pages: readonly (readonly [number, Uint8Array])[]): Promise<void>
 }
@@ -31,13 +35,24 @@ export async function openShelf(url: string): Promise<Shelf> {
     last = (await database.get(FILES, url)) as Kept | undefined
   } catch {
     // Private windows and full disks: everything is loaded each time.
-    return { last: undefined, async begin() {}, async get() {}, async put() {} }
+    return {
+      last: undefined,
+      async begin() {},
+      async forget() {},
+      count: async () => 0,
+      async get() {},
+      async put() {},
+    }
   }
+  const everyPage = IDBKeyRange.bound([url, 0], [url, Number.POSITIVE_INFINITY])
+  const forget = (): Promise<void> => database.delete(PAGES, everyPage)
   return {
     last,
+    forget,
+    count: () => database.count(PAGES, everyPage),
     async begin(file) {
-      if (file.tag !== undefined && file.tag === last?.tag && file.size === last.size) return
-      await database.delete(PAGES, IDBKeyRange.bound([url, 0], [url, Number.POSITIVE_INFINITY]))
+      if (file.size === last?.size && file.tag === last.tag && file.ending === last.ending) return
+      await forget()
       await database.put(FILES, file, url)
     },
     async get(page) {

@@ -5,41 +5,90 @@
  *     read ─► pages in memory ─► pages kept ─► ranges of what is missing, neighbours in one request
  *
  * The first request asks the server for the file's size and tag (ETag, or its date): pages of another tag are forgotten. A server
- * without ranges sends the whole file.
+ * without ranges sends the whole file, which is kept too. A file without a readable tag is recognized by its last bytes.
  */
 import type { SnapshotSource } from '../storage/engine/snapshot.ts'
 import { type Kept, openShelf, type Shelf } from './shelf.ts'
 
 const PAGE_BYTES = 32 << 10
 
-export async function openSource(from: string | Blob): Promise<SnapshotSource> {
+/** Enough to cover the footer. */
+const ENDING_BYTES = 64
+
+export interface Source extends SnapshotSource {
+  /** Drops the cached bytes, once they have proved damaged. */
+  forget?(): Promise<void>
+}
+
+class LoadError extends Error {
+  readonly code: string
+  /** The network or the server is down, as opposed to the file being gone or forbidden. */
+  readonly isOutage: boolean
+  constructor(url: string, reason: string, status?: number) {
+    super(`could not load ${url}: ${reason}`)
+    this.code = status === 404 || status === 410 ? '58P01' : '58030'
+    this.isOutage = status === undefined || status >= 500 || status === 408 || status === 429
+  }
+}
+
+export async function openSource(from: string | Blob): Promise<Source> {
   if (typeof from !== 'string') return ofBlob(from)
   const shelf = await openShelf(from)
-  let about: Response
   try {
-    about = await fetch(from, { method: 'HEAD', cache: 'no-store' })
+    return await openOnline(from, shelf)
   } catch (error) {
-    // Without a network, what was kept is what there is.
-    if (shelf.last === undefined) throw new Error(`could not load ${from}: ${(error as Error).message}`)
+    if (!(error instanceof LoadError && error.isOutage) || shelf.last === undefined) throw error
     return new Remote(from, shelf, shelf.last)
   }
-  const size = Number(about.headers.get('Content-Length'))
-  if (!about.ok || size === 0 || about.headers.has('Content-Encoding')) return await wholeFile(from)
-  const file = { size, tag: tagOf(about) }
-  await shelf.begin(file)
-  const remote = new Remote(from, shelf, file)
-  return (await remote.hasRanges()) ? remote : await wholeFile(from)
 }
+
+async function openOnline(url: string, shelf: Shelf): Promise<Source> {
+  const about = await fetch(url, { method: 'HEAD', cache: 'no-store' }).catch(unreachable(url))
+  const size = Number(about.headers.get('Content-Length'))
+  const hasSize = about.ok && size > 0 && !about.headers.has('Content-Encoding')
+  const { last } = shelf
+  if (about.ok && last?.tag !== undefined && last.tag === tagOf(about) && (!hasSize || size === last.size)) {
+    const kept = await shelf.count()
+    if (hasSize ? kept > 0 : kept === pageCount(last.size)) return new Remote(url, shelf, last)
+  }
+  // The file's end is needed in any case.
+  const from = Math.max(0, pageCount(size) - 2) * PAGE_BYTES
+  const { bytes, tag, isRange } = await download(url, hasSize ? [from, size] : undefined)
+  const file = { size: isRange ? size : bytes.length, tag, ending: bytes.subarray(-ENDING_BYTES).join() }
+  await shelf.begin(file)
+  const remote = new Remote(url, shelf, file)
+  await remote.take(isRange ? from : 0, bytes)
+  return remote
+}
+
+const pageCount = (size: number): number => Math.ceil(size / PAGE_BYTES)
+
+const unreachable =
+  (url: string) =>
+  (error: unknown): never => {
+    throw new LoadError(url, (error as Error).message)
+  }
 
 /** ETag is hidden from pages of another origin, the date is not. */
 const tagOf = ({ headers }: Response): string | undefined =>
   headers.get('ETag') ?? headers.get('Last-Modified') ?? undefined
 
-async function wholeFile(url: string): Promise<SnapshotSource> {
-  const response = await fetch(url)
-  if (!response.ok)
-    throw new Error(`could not load ${url}: the server answered ${response.status} ${response.statusText}`)
-  return ofBlob(await response.blob())
+interface Download {
+  readonly bytes: Uint8Array
+  readonly tag: string | undefined
+  readonly isRange: boolean
+}
+
+async function download(url: string, range: readonly [from: number, to: number] | undefined): Promise<Download> {
+  // A range of this form needs no CORS preflight.
+  const headers = range === undefined ? {} : { Range: `bytes=${range[0]}-${range[1] - 1}` }
+  const response = await fetch(url, { headers, cache: 'no-store' }).catch(unreachable(url))
+  const { ok, status, statusText } = response
+  // Some servers refuse a range instead of ignoring it.
+  if (range !== undefined && [400, 416, 501].includes(status)) return await download(url, undefined)
+  if (!ok) throw new LoadError(url, `the server answered ${status} ${statusText}`, status)
+  const bytes = new Uint8Array(await response.arrayBuffer().catch(unreachable(url)))
+  return { bytes, tag: tagOf(response), isRange: status === 206 }
 }
 
 const ofBlob = (blob: Blob): SnapshotSource => ({
@@ -49,12 +98,12 @@ const ofBlob = (blob: Blob): SnapshotSource => ({
   },
 })
 
-class Remote implements SnapshotSource {
+class Remote implements Source {
   readonly size: number
   readonly #url: string
   readonly #tag: string | undefined
   readonly #shelf: Shelf
-  /** Only for a moment: the engine keeps what it has made of them. */
+  /** The last download's pages: the engine keeps what it has made of earlier ones. */
   readonly #recent = new Map<number, Uint8Array>()
 
   constructor(url: string, shelf: Shelf, { size, tag }: Kept) {
@@ -89,41 +138,22 @@ class Remote implements SnapshotSource {
     return bytes
   }
 
-  /** Asks for the file's end, which is needed in any case. */
-  async hasRanges(): Promise<boolean> {
-    const last = Math.floor((this.size - 1) / PAGE_BYTES)
-    const first = Math.max(0, last - 1)
-    if ((await this.#shelf.get(first)) !== undefined && (await this.#shelf.get(last)) !== undefined) return true
-    const response = await this.#ask(first, last + 1)
-    if (response.status !== 206) {
-      await response.body?.cancel()
-      return false
-    }
-    await this.#take(first * PAGE_BYTES, new Uint8Array(await response.arrayBuffer()))
-    return true
-  }
-
-  /** A range of this form needs no leave of a server of another origin. */
-  #ask(first: number, end: number): Promise<Response> {
-    const range = `bytes=${first * PAGE_BYTES}-${Math.min(end * PAGE_BYTES, this.size) - 1}`
-    return fetch(this.#url, { headers: { Range: range }, cache: 'no-store' })
+  async forget(): Promise<void> {
+    this.#recent.clear()
+    await this.#shelf.forget()
   }
 
   async #fetch(first: number, end: number): Promise<Uint8Array> {
-    const response = await this.#ask(first, end)
-    if (response.status !== 206 || tagOf(response) !== this.#tag)
-      throw new Error(
-        response.ok
-          ? `${this.#url} has changed: load the snapshot again`
-          : `could not load ${this.#url}: the server answered ${response.status} ${response.statusText}`,
-      )
-    const bytes = new Uint8Array(await response.arrayBuffer())
-    await this.#take(first * PAGE_BYTES, bytes)
-    return bytes
+    const from = first * PAGE_BYTES
+    const to = Math.min(end * PAGE_BYTES, this.size)
+    const { bytes, tag, isRange } = await download(this.#url, [from, to])
+    if (tag !== this.#tag) throw new LoadError(this.#url, 'it has changed: load the snapshot again', 200)
+    await this.take(isRange ? from : 0, bytes)
+    return isRange ? bytes : bytes.subarray(from, to)
   }
 
   /** Keeps the pages that are whole. */
-  async #take(from: number, bytes: Uint8Array): Promise<void> {
+  async take(from: number, bytes: Uint8Array): Promise<void> {
     const pages: [number, Uint8Array][] = []
     for (let page = Math.ceil(from / PAGE_BYTES); page * PAGE_BYTES < from + bytes.length; page++) {
       const start = page * PAGE_BYTES - from
@@ -132,6 +162,6 @@ class Remote implements SnapshotSource {
     }
     this.#recent.clear()
     for (const [page, content] of pages) this.#recent.set(page, content)
-    if (this.#tag !== undefined) await this.#shelf.put(pages)
+    await this.#shelf.put(pages)
   }
 }

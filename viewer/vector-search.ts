@@ -35,7 +35,7 @@ export function searchOf(
   const [chosen, type] = found[0]!
   const distance = `${name(chosen)} ${operator} $${values.length + 1}::${type}`
   const vector = `[${Array.from(queryVector).join(',')}]`
-  const filter = where === undefined ? '' : `where (${numbered(where)})`
+  const filter = where === undefined ? '' : `where (${numbered(where, true)})`
   return {
     text: `select *, ${distance} as distance from ${table} ${filter} order by ${distance} limit ${limit}`,
     values: [...values, vector],

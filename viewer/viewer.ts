@@ -45,7 +45,8 @@ export class AlopexViewer {
     this.#worker = worker
     worker.onmessage = ({ data: response }: MessageEvent<Response>) => this.#answered(response)
     worker.onerror = ({ message }) => {
-      for (const { reject } of this.#waiting.values()) reject(new Error(`the viewer's worker failed: ${message}`))
+      for (const { reject } of this.#waiting.values())
+        reject(new AlopexError(`the viewer's worker failed: ${message}`, '58000', {}))
       this.#waiting.clear()
     }
   }
@@ -82,12 +83,12 @@ export class AlopexViewer {
 
   close(): void {
     this.#worker.terminate()
-    for (const { reject } of this.#waiting.values()) reject(new Error('the viewer was closed'))
+    for (const { reject } of this.#waiting.values()) reject(new AlopexError('the viewer was closed', '08003', {}))
     this.#waiting.clear()
   }
 
   async #run(text: string, values: readonly unknown[] | undefined, isExact = false): Promise<Answer> {
-    return (await this.#ask({ text: values === undefined ? text : numbered(text), values, isExact }))!
+    return (await this.#ask({ text: numbered(text, values !== undefined), values, isExact }))!
   }
 
   #ask(asked: Asked): Promise<Answer | undefined> {

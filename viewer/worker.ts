@@ -6,7 +6,7 @@ import { inflated } from './host/inflate.ts'
 import { laterParts } from './host/later.ts'
 import { crc32 } from './host/node.ts'
 import type { SnapshotReader } from './reader.ts'
-import { openSource } from './source.ts'
+import { openSource, type Source } from './source.ts'
 
 /** From the page: open first, then queries. */
 export type Request = { readonly number: number } & (
@@ -15,7 +15,7 @@ export type Request = { readonly number: number } & (
 )
 export interface Failure {
   readonly message: string
-  readonly code?: string
+  readonly code: string
   readonly fields: Readonly<Record<string, unknown>>
 }
 export type Response = { readonly number: number; readonly loadedBytes: number } & (
@@ -26,6 +26,7 @@ export type Response = { readonly number: number; readonly loadedBytes: number }
 /** After so long without a query, the deferred code is fetched: it is then there if the network goes. */
 const IDLE_MS = 3000
 let idle: ReturnType<typeof setTimeout> | undefined
+let source: Source | undefined
 let reader: SnapshotReader | undefined
 
 async function answered(request: Request): Promise<Answer | undefined> {
@@ -41,11 +42,20 @@ async function answered(request: Request): Promise<Answer | undefined> {
     ),
   ])
   const engine = await import('./reader.ts')
-  reader = await engine.SnapshotReader.open(await openSource(request.open), { crc32, inflate: inflated }, [
-    data,
-    laterParts,
-  ])
+  source = await openSource(request.open)
+  reader = await engine.SnapshotReader.open(source, { crc32, inflate: inflated }, [data, laterParts])
   return undefined
+}
+
+async function failureOf(error: unknown): Promise<Failure> {
+  const { name, message, code, fields = {} } = error as Error & Partial<Failure>
+  if (name !== 'SnapshotDamage') return { message, fields, code: typeof code === 'string' ? code : '58000' }
+  try {
+    await source?.forget?.()
+    return { message, fields, code: 'XX001' }
+  } catch (cause) {
+    return { message, fields: { detail: `The cache could not be cleared: ${(cause as Error).message}` }, code: 'XX001' }
+  }
 }
 
 const { self } = globalThis as unknown as { readonly self: Worker }
@@ -57,8 +67,7 @@ self.onmessage = async ({ data: request }: { data: Request }) => {
     const answer = await answered(request)
     response = { ...about(), answer }
   } catch (error) {
-    const { message, code, fields = {} } = error as Error & { code?: string; fields?: Record<string, unknown> }
-    response = { ...about(), failure: { message, fields, ...(code !== undefined && { code }) } }
+    response = { ...about(), failure: await failureOf(error) }
   }
   self.postMessage(response)
   // A failure is reported by the query that needs the code.

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { viewSnapshot } from '../../cluster-cli/view.ts'
 import { Database } from '../../server/library/alopex.ts'
 import { writeSnapshot } from '../../server/snapshot.ts'
@@ -22,6 +22,8 @@ const scripts = join(folder, 'scripts')
 const sent = { snapshot: 0, scripts: new Map<string, number>() }
 let isCut = false
 let hasRanges = true
+let isDamaged = false
+let refusal: number | undefined
 
 function serve(request: IncomingMessage, response: ServerResponse): void {
   const path = new URL(request.url!, 'http://localhost').pathname
@@ -41,7 +43,10 @@ function serveScript(path: string, script: string, response: ServerResponse): vo
 
 function serveSnapshot(request: IncomingMessage, response: ServerResponse): void {
   if (isCut) return void response.destroy()
+  response.setHeader('Access-Control-Allow-Origin', '*')
+  if (refusal !== undefined) return void response.writeHead(refusal).end()
   const bytes = readFileSync(file)
+  if (isDamaged) bytes.fill(0, 0, bytes.length >> 1)
   const range = /^bytes=(\d*)-(\d*)$/.exec(request.headers.range ?? '')
   response.setHeader('ETag', `"${bytes.length}"`)
   response.setHeader('Content-Length', bytes.length)
@@ -189,15 +194,45 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     }
   }, 60_000)
 
-  test('a server without ranges sends the whole file', async () => {
+  const TOTAL = 'return (await viewer.table("SELECT sum(price) FROM products")).rows'
+  const codeOf = (snapshot: string): Promise<unknown> =>
+    page.evaluate(`import('/viewer.js').then(({ AlopexViewer }) => AlopexViewer.loadSnapshot('${snapshot}'))
+      .then((viewer) => viewer.query('SELECT sum(price) FROM products').finally(() => viewer.close())).catch(({ code }) => code)`)
+  afterEach(() => {
+    hasRanges = true
+    isCut = false
+    isDamaged = false
+    refusal = undefined
+  })
+
+  test('a server without ranges sends the whole file, which is kept', async () => {
     hasRanges = false
-    try {
-      expect(await inPage('return await viewer.query(`SELECT max(id) FROM products`)', '/other.alopex')).toEqual([
-        { max: 30000 },
-      ])
-    } finally {
-      hasRanges = true
-    }
+    await inPage('', '/other.alopex')
+    isCut = true
+    expect(await inPage(TOTAL, '/other.alopex')).toEqual([['1485000']])
+    expect(await codeOf('/never.alopex')).toBe('58030')
+  }, 60_000)
+
+  test('a file from another origin is kept, and stands in after a 503 but not a 404', async () => {
+    const foreign = `${address.replace('127.0.0.1', 'localhost')}/shop.alopex`
+    await inPage(TOTAL, foreign)
+    await inPage('', foreign)
+    refusal = 503
+    expect(await inPage(TOTAL, foreign)).toEqual([['1485000']])
+    refusal = 404
+    expect(await codeOf(foreign)).toBe('58P01')
+  }, 60_000)
+
+  test('a damaged download is not kept', async () => {
+    isDamaged = true
+    expect(await codeOf('/damaged.alopex')).toBe('XX001')
+    isDamaged = false
+    expect(await inPage(TOTAL, '/damaged.alopex')).toEqual([['1485000']])
+  }, 60_000)
+
+  test('without values, ? and ?? are both the operator', async () => {
+    const text = "SELECT tags ?? 'new', tags ? 'new', '??' FROM products WHERE id = 2"
+    expect(await inPage(`return (await viewer.table("${text}")).rows`)).toEqual([['t', 't', '??']])
   }, 60_000)
 
   test('a page shows the tables, runs SQL and draws the nearest vectors', async () => {
