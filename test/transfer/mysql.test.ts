@@ -109,3 +109,28 @@ CREATE VIEW ${'`v`'} AS SELECT '\'; DROP TABLE kept; -- ' AS ${'`a`'};
   ])
   expect(await db.query('SELECT * FROM kept')).toEqual([{ a: 1 }])
 })
+
+test("timestamps and their defaults are in the dump's time zone", async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-mysql-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const path = join(folder, 'zones.sql')
+  writeFileSync(
+    path,
+    `/*!40103 SET @OLD_TIME_ZONE=@@TIME_ZONE */;
+    /*!40103 SET TIME_ZONE='+02:00' */;
+    CREATE TABLE events (id int, seen timestamp NULL DEFAULT '2024-01-01 11:00:00');
+    INSERT INTO events VALUES (1,'2024-01-01 12:00:00');
+    SET time_zone = "-03:30";
+    INSERT INTO events VALUES (2,'2024-01-01 12:00:00');
+    SET @@session.time_zone = 'Asia/Tokyo';
+    INSERT INTO events VALUES (3,'2024-01-01 12:00:00');
+    /*!40103 SET TIME_ZONE=@OLD_TIME_ZONE */;
+    INSERT INTO events VALUES (4,'2024-01-01 12:00:00');
+    INSERT INTO events (id) VALUES (5);`,
+  )
+  const { loaded, db } = await load(path)
+  expect(loaded.left).toEqual([])
+  expect(await db.query('SELECT seen FROM events ORDER BY id')).toEqual(
+    ['10:00', '15:30', '03:00', '12:00', '09:00'].map((time) => ({ seen: new Date(`2024-01-01T${time}Z`) })),
+  )
+})

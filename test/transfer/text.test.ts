@@ -126,3 +126,8 @@ test("COPY's own CSV, without a header, goes into its table", async () => {
     '(2,f)',
   ])
 })
+
+test('a Markdown fence among the rows is never skipped', async () => {
+  await expect(load('id,name\n1,Ann\n```\n2,Bo\n')).rejects.toThrow('line 3 is a Markdown fence')
+  expect((await load('line\na\n```js\nb\n```\n')).rows).toEqual(['(a)', '(```js)', '(b)', '(```)'])
+})

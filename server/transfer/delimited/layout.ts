@@ -20,8 +20,9 @@ const SAMPLE_RECORDS = 200
 /** Markdown's, around a table that was copied from a page. */
 const FENCE = /^```\w*$/
 
-export const isEmpty = ({ fields }: TextRecord): boolean =>
-  (fields.length === 1 && FENCE.test(fields[0]!)) || fields.every((field) => field.trim() === '')
+export const isFence = ({ fields }: TextRecord): boolean => fields.length === 1 && FENCE.test(fields[0]!)
+export const isBlank = ({ fields }: TextRecord): boolean => fields.every((field) => field.trim() === '')
+const isEmpty = (record: TextRecord): boolean => isFence(record) || isBlank(record)
 const filled = ({ fields }: TextRecord): number => fields.filter((field) => field.trim() !== '').length
 
 /** `text` is the file's beginning. */
@@ -36,7 +37,7 @@ export function layoutOf(
   const records = excel === null ? all : all.slice(1)
   const width = widthOf(records)
   const first = records.findIndex(
-    (record) => filled(record) >= Math.max(1, Math.min(width, 2)) && reaches(record, width),
+    (record) => !isFence(record) && filled(record) >= Math.max(1, Math.min(width, 2)) && reaches(record, width),
   )
   if (first < 0) throw new ConfigError('the file has no rows')
   const top = records[first]!

@@ -13,7 +13,7 @@ import type { Progress } from '../progress.ts'
 import { type Conventions, isNothing, isNullText, momentOf, numberOf, truthOf } from './cells.ts'
 import { type FoundColumn, TableStudy } from './columns.ts'
 import { encodingOf, textOf } from './decode.ts'
-import { isEmpty, type Layout, layoutOf } from './layout.ts'
+import { isBlank, isFence, type Layout, layoutOf } from './layout.ts'
 import { RecordReader, type TextRecord } from './records.ts'
 
 /** What the user says of the file; the rest is found. */
@@ -77,9 +77,10 @@ async function* rowsOf(
     yield* textOf(path, encoding, (bytes) => progress.add(bytes))
     yield undefined
   }
+  const isTableRow = fenceFilter(firstLine, width)
   for await (const piece of pieces())
     for (const record of reader.push(piece)) {
-      if (record.line < firstLine || record.line === header?.line || isEmpty(record)) continue
+      if (record.line === header?.line || isBlank(record) || !isTableRow(record)) continue
       const extra = record.fields.slice(width).find((field) => field.trim() !== '')
       if (extra !== undefined)
         throw new ConfigError(
@@ -87,6 +88,24 @@ async function* rowsOf(
         )
       yield isSpaced ? { ...record, fields: record.fields.map((field) => field.replace(/^ /, '')) } : record
     }
+}
+
+/** Drops what is above the table and the Markdown fence that closes it. In an unfenced single column, backticks are data. */
+function fenceFilter(firstLine: number, width: number): (record: TextRecord) => boolean {
+  let isOpened = false
+  let closingLine: number | undefined
+  return (record) => {
+    if (record.line < firstLine) {
+      isOpened ||= isFence(record)
+      return false
+    }
+    if (closingLine !== undefined)
+      throw new ConfigError(
+        `line ${closingLine} is a Markdown fence, but line ${record.line} follows it: remove the fence or what follows`,
+      )
+    if (isFence(record) && (isOpened || width > 1)) closingLine = record.line
+    return closingLine === undefined
+  }
 }
 
 /** As SQL likes them: small letters, no blanks; each once. */

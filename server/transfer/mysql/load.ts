@@ -10,6 +10,7 @@ import { runOne } from '../from-files.ts'
 import type { Progress } from '../progress.ts'
 import { type DumpStatement, statementsOf } from './statements.ts'
 import { addedBy, type Later, type MysqlColumn, type MysqlTable, sqlOf, tableOf } from './tables.ts'
+import { DumpTimeZone } from './time-zone.ts'
 import { rowsOf } from './values.ts'
 
 export interface LeftOut {
@@ -58,7 +59,8 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
   const { tables, added, counters, views } = await schemaOf(path, progress, left)
-  for (const { table, line } of tables.values()) {
+  for (const { table, line, zoneSetting } of tables.values()) {
+    await attempt(line, 'the time zone', zoneSetting)
     for (const text of table.before) await attempt(line, 'a type', text)
     const columns = table.columns.map((column) => described(column, counters.has(`${table.name}.${column.name}`)))
     if (!(await attempt(line, `table ${table.name}`, `CREATE TABLE ${quoted(table.name)} (${columns.join(', ')})`)))
@@ -66,12 +68,16 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   }
   progress.begin('rows', size)
   let rows = 0
+  const zone = new DumpTimeZone()
   for await (const statement of statementsOf(path, (bytes) => progress.add(bytes))) {
     const found = INSERT.exec(statement.text)
-    if (found === null) continue
+    if (found === null) {
+      zone.follow(opened(statement.text))
+      continue
+    }
     await client.query('SAVEPOINT alopex_dump')
     try {
-      rows += await insert(client, statement, found, tables)
+      rows += await insert(client, statement, found, tables, zone)
       await client.query('RELEASE alopex_dump')
     } catch (error) {
       await client.query('ROLLBACK TO alopex_dump')
@@ -107,13 +113,16 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
 }
 
 async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
-  const tables = new Map<string, Known>()
+  // Defaults of TIMESTAMP columns are in the dump's zone too.
+  const zone = new DumpTimeZone()
+  const tables = new Map<string, Known & { readonly zoneSetting: string }>()
   const added: Known[] = []
   const counters = new Set<string>()
   const views: DumpStatement[] = []
   for await (const { text, line } of statementsOf(path, (bytes) => progress.add(bytes))) {
     if (INSERT.test(text)) continue
     const statement = opened(text)
+    zone.follow(statement)
     if (statement === '' || NEEDLESS.test(statement)) continue
     try {
       const counter = COUNTER.exec(statement)
@@ -121,7 +130,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       const view = /^CREATE\b(?:(?!\bAS\b)[\s\S])*?\bVIEW\s+(`[^`]+`|\w+)\s+AS\s+([\s\S]*)$/i.exec(statement)
       if (/^CREATE TABLE\b/i.test(statement)) {
         const table = tableOf(statement)
-        tables.set(table.name, { table, line })
+        tables.set(table.name, { table, line, zoneSetting: zone.setting })
       } else if (counter !== null) counters.add(`${bare(counter[1]!)}.${bare(counter[2]!)}`)
       else if (more !== undefined) added.push({ table: more, line })
       else if (view !== null) {
@@ -149,6 +158,7 @@ async function insert(
   { text }: DumpStatement,
   [head, name, list]: RegExpExecArray,
   tables: ReadonlyMap<string, Known>,
+  zone: DumpTimeZone,
 ): Promise<number> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table')
@@ -156,6 +166,7 @@ async function insert(
   const columns =
     named === undefined ? table.columns : named.map((each) => table.columns.find((column) => column.name === each)!)
   const into = columns.filter((column) => column.isLeftOut !== true).map((column) => quoted(column.name))
+  if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, zone.setting)
   function* pieces(): Generator<Buffer> {
     let piece = ''
     for (const row of rowsOf(text, head.length, columns)) {

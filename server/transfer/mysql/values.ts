@@ -92,7 +92,7 @@ function fieldOf(text: string, { kind, length }: ValueColumn, isQuoted = false):
     case 'instant':
       // MySQL's nought is no day.
       if (/^0000-00-00|-00(?:-|\b)/.test(text)) return NULL
-      return kind === 'instant' ? `${text}+00` : text
+      return copied(text)
     case 'enum':
       // What was no label when it came.
       return text === '' ? NULL : copied(text)
