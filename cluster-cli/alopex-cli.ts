@@ -80,7 +80,7 @@ function commands(): Command {
   const revision = ['-b, --backup <name>', 'which one (the newest)'] as const
 
   /** How to reach the server, as psql takes it. */
-  const connecting = (command: Command): Command =>
+  const connecting = (command: Command, database = 'postgres'): Command =>
     command
       .helpOption('--help', 'show this')
       .option('-h, --host <host>', 'host or socket folder (PGHOST, localhost)')
@@ -89,7 +89,7 @@ function commands(): Command {
         '-U, --username <name>',
         'a superuser, or a role with REPLICATION (PGUSER, postgres); its password: PGPASSWORD or ~/.pgpass',
       )
-      .option('-d, --dbname <name>', 'database to connect to (PGDATABASE, postgres)')
+      .option('-d, --dbname <name>', `database to connect to (PGDATABASE, ${database})`)
 
   connecting(program.command('backup'))
     .description(

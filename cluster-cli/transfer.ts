@@ -31,7 +31,7 @@ const counted = (count: number, what: string): string => `${count} ${what}${coun
 
 export function addTransfer(
   program: Command,
-  connecting: (command: Command) => Command,
+  connecting: (command: Command, database: string) => Command,
   connectionOf: (server: Server) => pg.ClientConfig,
 ): void {
   /** Loaded for these alone: the whole engine is behind them. */
@@ -47,7 +47,7 @@ export function addTransfer(
     return folder === undefined ? { server: { ...connectionOf(server), database } } : { folder, database }
   }
 
-  connecting(program.command('export'))
+  connecting(program.command('export'), DATABASE)
     .description('Writes tables as files: one table as a file, several as a folder of files.')
     .requiredOption('--to <file>', 'a name that ends in .parquet, .csv or .jsonl')
     .option('--from <folder>', 'the data folder of a program or a server; without it, a running server is asked')
@@ -63,7 +63,7 @@ export function addTransfer(
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
     })
 
-  connecting(program.command('import'))
+  connecting(program.command('import'), DATABASE)
     .description(
       'Reads tables from what export wrote, from any Parquet file, and from CSV and other text as people save it.',
     )

@@ -12,7 +12,8 @@ import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { ConfigError } from '../config.ts'
 import { copyOut } from './copy-streams.ts'
-import { FORMATS, type FormatName, formatOf } from './formats.ts'
+import { FORMATS, type FormatName, formatOf, nameOf } from './formats.ts'
+import { columnsChangedByJson } from './json-columns.ts'
 import type { Progress } from './progress.ts'
 import { type Found, schemaOf, type Table, tablesOf } from './schema.ts'
 
@@ -41,8 +42,11 @@ export async function exportTables(
   const to = resolve(options.to)
   const format = options.format ?? formatOf(to) ?? 'parquet'
   const all = await tablesOf(client)
-  const tables = options.tables === undefined ? all : options.tables.map((name) => named(all, name))
-  if (tables.length === 0) throw new ConfigError('there are no tables in this database')
+  const chosen = options.tables === undefined ? all : options.tables.map((name) => named(all, name))
+  if (chosen.length === 0) throw new ConfigError('there are no tables in this database')
+  const tables: Found[] = []
+  // A lone file of JSON lines has no schema in which to list its text columns.
+  for (const table of chosen) tables.push(await examined(client, table, format === 'jsonl' && chosen.length > 1))
   const isWhole = options.tables === undefined
   const workplace = await mkdtemp(`${to}.partial-`)
   const partial = join(workplace, 'export')
@@ -50,8 +54,10 @@ export async function exportTables(
   const write = async (table: Found, file: string, metadata: object): Promise<void> => {
     progress.begin(`${table.schema}.${table.name}`)
     const { options: copyOptions, source } = FORMATS[format]
-    const text = `COPY ${source(table)} TO STDOUT (${copyOptions(JSON.stringify(metadata))})`
-    rows += await writeFrom(copyOut(client, text), file, progress)
+    rows += await withTextFallback(client, table, (each) => {
+      const text = `COPY ${source(each)} TO STDOUT (${copyOptions(JSON.stringify(metadata))})`
+      return writeFrom(copyOut(client, text), file, progress)
+    })
   }
   try {
     if (tables.length === 1 && tables[0] !== undefined)
@@ -81,6 +87,36 @@ function named(tables: readonly Found[], name: string): Found {
   return one
 }
 
+/** Adds what an import must know beyond the rows in the file. */
+async function examined(client: pg.ClientBase, table: Found, isJson: boolean): Promise<Found> {
+  if (table.columns.length === 0) {
+    const { rows } = await client.query<{ count: string }>(`SELECT count(*) FROM ONLY ${nameOf(table)}`)
+    return { ...table, emptyRows: Number(rows[0]!.count) }
+  }
+  const textColumns = isJson ? await columnsChangedByJson(client, table) : []
+  return textColumns.length === 0 ? table : { ...table, textColumns }
+}
+
+/** When Parquet refuses a value, starts the table again with that column as text. Other tables are read only once. */
+async function withTextFallback(
+  client: pg.ClientBase,
+  table: Table,
+  write: (table: Table) => Promise<number>,
+): Promise<number> {
+  await client.query('SAVEPOINT alopex_export')
+  try {
+    const rows = await write(table)
+    await client.query('RELEASE alopex_export')
+    return rows
+  } catch (error) {
+    const { code, column } = error as pg.DatabaseError
+    const { textColumns = [] } = table
+    if (code !== '22003' || column === undefined || textColumns.includes(column)) throw error
+    await client.query('ROLLBACK TO alopex_export; RELEASE alopex_export')
+    return await withTextFallback(client, { ...table, textColumns: [...textColumns, column] }, write)
+  }
+}
+
 async function writeFrom(pieces: AsyncGenerator<Buffer, number>, file: string, progress: Progress): Promise<number> {
   let rows = 0
   async function* counted(): AsyncGenerator<Buffer, void> {
@@ -94,7 +130,10 @@ async function writeFrom(pieces: AsyncGenerator<Buffer, number>, file: string, p
       yield value
     }
   }
-  await pipeline(counted, createWriteStream(file))
+  const stream = createWriteStream(file)
+  const closed = new Promise<void>((resolve) => stream.once('close', resolve))
+  // A failed attempt must finish writing before the next one opens the file.
+  await pipeline(counted, stream).finally(() => closed)
   return rows
 }
 

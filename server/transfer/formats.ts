@@ -17,21 +17,32 @@ export const listed = ({ columns }: Table): string => `(${columns.map(quoted).jo
 /** JSON has none of these characters: a line comes out as it is. */
 export const AS_IT_IS = String.raw`FORMAT csv, QUOTE e'\x01', DELIMITER e'\x02'`
 
-const table = (each: Table): string => `${nameOf(each)} ${listed(each)}`
+/** The row `r` as a line of JSON. */
+export const JSON_LINE = String.raw`translate(row_to_json(r.*)::text, e'\r\n', '  ')`
+
+function query(each: Table): string {
+  const values = each.columns.map((name) =>
+    each.textColumns?.includes(name) === true ? `${quoted(name)}::text AS ${quoted(name)}` : quoted(name),
+  )
+  return `(SELECT ${values.join(', ')} FROM ONLY ${nameOf(each)})`
+}
+
+const table = (each: Table): string =>
+  each.columns.length > 0 && each.textColumns === undefined ? `${nameOf(each)} ${listed(each)}` : query(each)
 
 export const FORMATS = {
   parquet: {
     extension: '.parquet',
     options: (metadata) => `FORMAT parquet, METADATA ${literal(metadata)}`,
-    source: table,
+    // Parquet readers need at least one column.
+    source: (each) =>
+      each.columns.length > 0 ? table(each) : `(SELECT NULL::boolean AS empty FROM ONLY ${nameOf(each)})`,
   },
   csv: { extension: '.csv', options: () => 'FORMAT csv, HEADER', source: table },
   jsonl: {
     extension: '.jsonl',
     options: () => AS_IT_IS,
-    // Line feeds between a json value's parts may as well be blanks.
-    source: (each) =>
-      `(SELECT translate(row_to_json(r)::text, e'\\r\\n', '  ') FROM (SELECT ${each.columns.map(quoted).join(', ')} FROM ONLY ${nameOf(each)}) r)`,
+    source: (each) => `(SELECT ${JSON_LINE} FROM ${query(each)} r)`,
   },
 } as const satisfies Readonly<Record<string, Format>>
 

@@ -9,6 +9,7 @@ import { copyIn } from './copy-streams.ts'
 import { type FolderSchema, SCHEMA_FILE } from './export.ts'
 import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted } from './formats.ts'
 import { requireExported, runOne } from './from-files.ts'
+import { rowsFromJson } from './json-columns.ts'
 import { describeJsonLines } from './json-lines.ts'
 import { counting, type Progress } from './progress.ts'
 import type { Schema, Table } from './schema.ts'
@@ -106,6 +107,10 @@ async function runAll(client: pg.ClientBase, statements: readonly string[]): Pro
 }
 
 async function load(client: pg.ClientBase, table: Table, file: string, progress: Progress): Promise<number> {
+  if (table.emptyRows !== undefined) {
+    const text = `INSERT INTO ${nameOf(table)} SELECT FROM generate_series(1, $1::bigint)`
+    return (await client.query(text, [table.emptyRows])).rowCount ?? 0
+  }
   const format = formatOf(file)
   if (format === undefined) throw new ConfigError(`${file} is neither Parquet, CSV nor JSON lines`)
   progress.begin(`${table.schema}.${table.name}`, (await stat(file)).size)
@@ -125,10 +130,11 @@ const LOADS: Readonly<Record<FormatName, Load>> = {
   async jsonl(client, table, pieces) {
     await client.query('CREATE TEMPORARY TABLE alopex_lines (line text) ON COMMIT DROP')
     await copyIn(client, `COPY pg_temp.alopex_lines FROM STDIN (${AS_IT_IS})`, pieces)
-    const names = table.columns.map((name) => `given.${quoted(name)}`).join(', ')
-    const { rowCount } = await client.query(`INSERT INTO ${nameOf(table)} ${listed(table)} OVERRIDING SYSTEM VALUE
-      SELECT ${names} FROM (SELECT btrim(line, e' \\t\\uFEFF') AS line FROM pg_temp.alopex_lines) lines,
-        json_populate_record(NULL::${nameOf(table)}, nullif(lines.line, '')::json) given WHERE lines.line <> ''`)
+    const lines = `(SELECT btrim(line, e' \\t\\uFEFF') AS line FROM pg_temp.alopex_lines)`
+    const rows = await rowsFromJson(client, table, lines)
+    const { rowCount } = await client.query(
+      `INSERT INTO ${nameOf(table)} ${listed(table)} OVERRIDING SYSTEM VALUE ${rows}`,
+    )
     await client.query('DROP TABLE pg_temp.alopex_lines')
     return rowCount ?? 0
   },

@@ -12,6 +12,10 @@ export interface Table {
   readonly name: string
   /** Those that rows are read into: not the generated ones. */
   readonly columns: readonly string[]
+  /** Columns written in SQL's text form, because the format cannot hold one of their values. */
+  readonly textColumns?: readonly string[]
+  /** The row count of a table without columns, which is all there is to restore. */
+  readonly emptyRows?: number
 }
 /** What a file or folder carries beside the rows. */
 export interface Schema {
@@ -140,7 +144,7 @@ export async function schemaOf(client: pg.ClientBase, tables: readonly Found[], 
     return found
   }
   return {
-    tables: tables.map(({ schema, name, columns }) => ({ schema, name, columns })),
+    tables: tables.map(({ oid: _, ...table }) => table),
     before: await statements(BEFORE),
     after: await statements([...AFTER, POSITIONS]),
   }

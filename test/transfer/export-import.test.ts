@@ -107,3 +107,7 @@ test('a JSON key too long for a column name is refused rather than loaded as NUL
   writeFileSync(file, JSON.stringify({ ['ü'.repeat(32)]: 1 }))
   await expect(describeJsonLines(file)).rejects.toThrow('at most 63 bytes')
 })
+
+test('the help of import names its default database', PATIENT, async () => {
+  expect(await cli(ROOT, 'import', '--help')).toMatch(/PGDATABASE,\s+alopex/)
+})

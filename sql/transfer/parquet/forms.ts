@@ -38,7 +38,9 @@ const EPOCH = BigInt(EPOCH_MICROS)
 const micros = (value: Int64): bigint => {
   if (value === Infinity) return INFINITE_MICROS
   if (value === -Infinity) return -INFINITE_MICROS
-  return BigInt(value) + EPOCH
+  const since1970 = BigInt(value) + EPOCH
+  if (since1970 >= INFINITE_MICROS) throw new Unfit('a timestamp is too far in the future')
+  return since1970
 }
 const days = (value: number): number => {
   if (value === Infinity) return INFINITE_DAYS

@@ -81,6 +81,7 @@ export function parquetWriter(
         } catch (error) {
           if (!(error instanceof Unfit)) throw error
           throw sqlError('22003', `column "${columns[i]!.name}" does not fit into Parquet: ${error.message}`, {
+            column: columns[i]!.name,
             hint: 'Cast it to text.',
           })
         }
