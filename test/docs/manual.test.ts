@@ -7,7 +7,12 @@ import { settingEffect } from '../../sql/session/setting-effects.ts'
 import { allSettings } from '../../sql/session/settings.ts'
 
 const ROOT = new URL('../../', import.meta.url).pathname
-const pages = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)]
+const pages = [
+  'README.md',
+  ...readdirSync(join(ROOT, 'docs'))
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name}`),
+]
 const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8')
 
 /** As forges make them of headings. */
