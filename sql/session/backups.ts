@@ -10,12 +10,14 @@
  *
  *     select alopex_backup_changes('7f3c…', 5)                  after the moment 5 (null: from now on), a piece at a time
  */
-import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { copyFile, open, readdir, rm, stat } from 'node:fs/promises'
+import { existsSync, rmSync } from 'node:fs'
+import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { timestamp } from '../../storage/keys/brand.ts'
 import type { ChangeReader, Kv } from '../../storage/kv/kv.ts'
+import { KvError } from '../../storage/range/errors.ts'
 import { sqlError } from '../types/error.ts'
+import { fileErrorWords } from '../types/file-error.ts'
 
 export interface BackupFile {
   readonly name: string
@@ -50,6 +52,8 @@ export class Backups {
   readonly store: string
   /** By session. */
   readonly #open = new Map<number, string>()
+  /** The settings as each session's backup found them; in memory, because the disk may be full. */
+  readonly #settingsCopies = new Map<number, { readonly name: string; readonly contents: Buffer }>()
   /** Who reads changes, by session. */
   readonly #readers = new Map<number, { readonly name: string; readonly reader: ChangeReader }>()
   #count = 0
@@ -68,15 +72,22 @@ export class Backups {
     if (this.#folder === undefined) throw sqlError('0A000', 'this store is in memory and has no files to back up')
     await this.end(pid)
     const path = join(this.#folder, String(++this.#count))
-    mkdirSync(this.#folder, { recursive: true, mode: 0o700 })
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
+      // On a full disk the checkpoint makes it, with room from the reserve.
+      if (fileErrorWords(error)[0] !== '53100') throw error
+    })
     this.#open.set(pid, path)
     try {
       const after = this.#kv.now()
       await this.#kv.checkpoint(path)
       const upTo = this.#kv.now()
-      if (this.#settings !== undefined && existsSync(this.#settings))
-        await copyFile(this.#settings, join(path, basename(this.#settings)))
       const files: BackupFile[] = []
+      if (this.#settings !== undefined && existsSync(this.#settings)) {
+        const name = basename(this.#settings)
+        const contents = await readFile(this.#settings)
+        this.#settingsCopies.set(pid, { name, contents })
+        files.push({ name, bytes: contents.length, modifiedAt: (await stat(this.#settings)).mtimeMs })
+      }
       for (const name of (await readdir(path)).sort()) {
         const { size, mtimeMs } = await stat(join(path, name))
         files.push({ name, bytes: size, modifiedAt: mtimeMs })
@@ -84,7 +95,11 @@ export class Backups {
       return { files, after, upTo }
     } catch (error) {
       await this.end(pid)
-      throw error
+      if (!(error instanceof KvError) || error.reason.kind !== 'engine' || error.reason.reason !== 'disk-full')
+        throw error
+      throw sqlError('53100', "could not begin the backup: No space left on the server's device", {
+        hint: "Free a few megabytes on the data folder's disk; without hard links, as much as the store takes.",
+      })
     }
   }
 
@@ -93,6 +108,8 @@ export class Backups {
     const path = this.#open.get(pid)
     if (path === undefined) throw sqlError('55000', 'a backup is not in progress')
     if (basename(name) !== name || name === '..') throw sqlError('22023', `"${name}" is no file of the backup`)
+    const settings = this.#settingsCopies.get(pid)
+    if (settings?.name === name) return settings.contents.subarray(position, position + length)
     const file = await open(join(path, name)).catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? sqlError('22023', `"${name}" is no file of the backup`) : error
     })
@@ -146,6 +163,7 @@ export class Backups {
     const path = this.#open.get(pid)
     if (path === undefined) return
     this.#open.delete(pid)
+    this.#settingsCopies.delete(pid)
     await rm(path, { recursive: true, force: true })
   }
 }

@@ -19,7 +19,7 @@ import { WriteBuffer } from '../mvcc/write-buffer.ts'
 import type { CommitMark } from '../range/errors.ts'
 import type { Follower } from '../range/feed.ts'
 import type { OpenLog } from '../range/log.ts'
-import { openRange, type Range } from '../range/range.ts'
+import { kvError, openRange, type Range } from '../range/range.ts'
 import { ChangeReader, Holds } from './changes.ts'
 import type { BeginOptions, Kv, LockRow, LockTarget, Span, TableLockMode, Txn, TxnOutcome, WaitPolicy } from './kv.ts'
 import { Locks } from './lock-waits.ts'
@@ -375,7 +375,9 @@ export class LocalKv implements Kv {
   }
 
   checkpoint(path: string): Promise<void> {
-    return this.engine.checkpoint(path)
+    return this.engine.checkpoint(path).catch((error: Error) => {
+      throw kvError(error)
+    })
   }
 
   async changeLog(openLog: OpenLog): Promise<void> {

@@ -481,7 +481,7 @@ const notCommitted = (error: KvError): KvError =>
     ? new KvError({ kind: 'not-leader', leader: undefined }, 'this node stopped leading')
     : error
 
-function kvError(error: Error): KvError {
+export function kvError(error: Error): KvError {
   if (error instanceof KvError) return error
   if (error instanceof EngineError) return new KvError({ kind: 'engine', reason: error.reason }, error.message)
   return new KvError({ kind: 'commit-unknown' }, error.message)

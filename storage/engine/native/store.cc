@@ -71,7 +71,7 @@ std::map<std::string, std::weak_ptr<Store>>& OpenStores() {
 
 Status Errno(const std::string& what) {
   const std::string text = strerror(errno);
-  return errno == ENOSPC ? Status::NoSpace(what, text) : Status::IOError(what, text);
+  return errno == ENOSPC || errno == EDQUOT ? Status::NoSpace(what, text) : Status::IOError(what, text);
 }
 
 Status SyncFolder(const std::string& path) {
@@ -82,11 +82,19 @@ Status SyncFolder(const std::string& path) {
   return status;
 }
 
+// Repeats a system call that finds the disk full, with room from the reserve if there is one.
+template <typename Call>
+auto WithRoom(Reserve* reserve, Call call) {
+  const auto result = call();
+  const bool is_full = result < 0 && (errno == ENOSPC || errno == EDQUOT);
+  return is_full && reserve != nullptr && reserve->Give(0) ? call() : result;
+}
+
 // Copies the first `bytes` of a file and makes the copy durable.
-Status CopyFile(const std::string& from, const std::string& to, uint64_t bytes) {
+Status CopyFile(const std::string& from, const std::string& to, uint64_t bytes, Reserve* reserve) {
   const int in = open(from.c_str(), O_RDONLY);
   if (in < 0) return Errno(from);
-  const int out = open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL, 0644);
+  const int out = WithRoom(reserve, [&] { return open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL, 0644); });
   if (out < 0) {
     close(in);
     return Errno(to);
@@ -98,7 +106,7 @@ Status CopyFile(const std::string& from, const std::string& to, uint64_t bytes) 
     if (got < 0) status = Errno(from);
     if (got <= 0) break;
     for (ssize_t done = 0; done < got && status.ok();) {
-      const ssize_t put = write(out, buffer.data() + done, got - done);
+      const ssize_t put = WithRoom(reserve, [&] { return write(out, buffer.data() + done, got - done); });
       if (put < 0) status = Errno(to);
       done += std::max<ssize_t>(put, 0);
     }
@@ -467,7 +475,12 @@ Status Store::Resume(uint32_t refusals_heard) {
 Status Store::Checkpoint(const std::string& to) {
   Status status = Flush();  // most of the work, with writers running
   if (!status.ok()) return status;
-  if (mkdir(to.c_str(), 0755) != 0) return Errno(to);
+  Reserve* reserve = files_->reserve();  // for folders, links and small files; copies of data files would drain it
+  const std::string parent = to.substr(0, to.rfind('/') + 1);
+  if (!parent.empty() && WithRoom(reserve, [&] { return mkdir(parent.c_str(), 0700); }) != 0 && errno != EEXIST) {
+    return Errno(parent);
+  }
+  if (WithRoom(reserve, [&] { return mkdir(to.c_str(), 0755); }) != 0) return Errno(to);
   std::vector<std::string> files;
   uint64_t manifest_bytes = 0;
   status = db_->DisableFileDeletions();
@@ -480,10 +493,10 @@ Status Store::Checkpoint(const std::string& to) {
     if (!status.ok()) break;
     const std::string source = path() + file, target = to + file;
     if (EndsWith(file, ".sst")) {
-      if (link(source.c_str(), target.c_str()) == 0) continue;
-      status = HasNoLinks(errno) ? CopyFile(source, target, UINT64_MAX) : Errno(target);
+      if (WithRoom(reserve, [&] { return link(source.c_str(), target.c_str()); }) == 0) continue;
+      status = HasNoLinks(errno) ? CopyFile(source, target, UINT64_MAX, nullptr) : Errno(target);
     } else {
-      status = CopyFile(source, target, file.find("MANIFEST") == std::string::npos ? UINT64_MAX : manifest_bytes);
+      status = CopyFile(source, target, file.find("MANIFEST") == std::string::npos ? UINT64_MAX : manifest_bytes, reserve);
     }
   }
   db_->EnableFileDeletions(false);
