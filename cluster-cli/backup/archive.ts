@@ -34,6 +34,8 @@ export interface Backup {
    */
   readonly after?: number
   readonly upTo?: number
+  /** When the checkpoint was complete, by the command's clock. Older backups do not say. */
+  readonly readyMs?: number
   readonly files: readonly StoredFile[]
 }
 

@@ -4,7 +4,8 @@
  *
  *     changes/2026-12-21T04-40-12.345Z      frames: u32 length, u32 CRC-32, contents
  *     the first frame                       { format, store }
- *     the others                            f64 after, f64 up to (0: more comes), a batch of what was committed between
+ *     the others                            f64 after, f64 up to (0: more comes), timing, a batch of what was committed between
+ *     timing (timing.ts; not in format 1)   f64 since, f64 seen, u8 state of the clocks
  *
  * What lies between the two moments is complete with the frame that names its end.
  */
@@ -14,10 +15,12 @@ import { crc32 } from 'node:zlib'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
 import { type Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
+import { CLOCK_STATES, type Timing } from './timing.ts'
 
-const FORMAT = 1
+const FORMAT = 2
 const HEAD_BYTES = 8
 const MOMENTS_BYTES = 16
+const TIMING_BYTES = 17
 /** A file that has grown so large is followed by a new one. */
 const FILE_BYTES = 64 << 20
 
@@ -25,6 +28,8 @@ export interface Frame {
   readonly after: Timestamp
   /** undefined: more comes. */
   readonly upTo: Timestamp | undefined
+  /** undefined: an earlier release wrote it. */
+  readonly timing: Timing | undefined
   /** Throws when it is not what was written. */
   batch(): Promise<Buffer>
 }
@@ -99,23 +104,37 @@ async function* framesOf(path: string): AsyncGenerator<Frame> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
-    const moments = Buffer.alloc(MOMENTS_BYTES)
+    const isTimed = (await headOf(path))?.format !== 1
+    const moments = Buffer.alloc(MOMENTS_BYTES + (isTimed ? TIMING_BYTES : 0))
     let place = await frameAt(file, 0, size)
     while (place !== undefined) {
       place = await frameAt(file, place.start + place.length, size)
-      if (place === undefined || place.length < MOMENTS_BYTES) return
+      if (place === undefined || place.length < moments.length) return
       const found = place
-      await file.read(moments, 0, MOMENTS_BYTES, found.start)
+      await file.read(moments, 0, moments.length, found.start)
       const upTo = moments.readDoubleLE(8)
       yield {
         after: timestamp(moments.readDoubleLE(0)),
         upTo: upTo === 0 ? undefined : timestamp(upTo),
-        batch: async () => (await checked(file, path, found)).subarray(MOMENTS_BYTES),
+        timing: isTimed ? decodeTiming(moments.subarray(MOMENTS_BYTES)) : undefined,
+        batch: async () => (await checked(file, path, found)).subarray(moments.length),
       }
     }
   } finally {
     await file.close()
   }
+}
+
+function decodeTiming(bytes: Buffer): Timing {
+  return { sinceMs: bytes.readDoubleLE(0), seenMs: bytes.readDoubleLE(8), clocks: CLOCK_STATES[bytes.readUInt8(16)]! }
+}
+
+function encodeTiming({ sinceMs, seenMs, clocks }: Timing): Buffer {
+  const bytes = Buffer.alloc(TIMING_BYTES)
+  bytes.writeDoubleLE(sinceMs, 0)
+  bytes.writeDoubleLE(seenMs, 8)
+  bytes.writeUInt8(CLOCK_STATES.indexOf(clocks), 16)
+  return bytes
 }
 
 /** Frames that go on from a moment without a gap, up to the one that reaches `until`. */
@@ -227,9 +246,12 @@ export class ChangeWriter {
   }
 
   /** Resolves when it is on the disk, at the latest with the piece that ends its moment. */
-  async add(piece: Buffer): Promise<void> {
+  async add(piece: Buffer, timing: Timing): Promise<void> {
     const file = (this.#file ??= await this.#begin(timestamp(piece.readDoubleLE(0))))
-    await this.#frame(file, piece)
+    await this.#frame(
+      file,
+      Buffer.concat([piece.subarray(0, MOMENTS_BYTES), encodeTiming(timing), piece.subarray(MOMENTS_BYTES)]),
+    )
     if (piece.readDoubleLE(8) === 0) return
     await file.datasync()
     if (this.#bytes > FILE_BYTES) await this.close()

@@ -5,11 +5,11 @@
  */
 import pg from 'pg'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
-import { millisecondsOf } from '../../storage/keys/clock.ts'
 import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
-import { showMoment } from './moment.ts'
+import { showMoment, showTime } from './moment.ts'
 import { takeFrom } from './take.ts'
+import { Timekeeper, type Timing } from './timing.ts'
 
 /** That nothing was committed is written down so often. */
 const QUIET_MS = 5000
@@ -46,10 +46,10 @@ export async function followServer(
   }
 }
 
-/** The server stops or starts, nothing answers there, or it has let changes go and a new backup is due. */
+/** The server stops, starts or has no free connection, nothing answers there, or it has let changes go and a new backup is due. */
 function isPassing(error: unknown): boolean {
   const { code, syscall, message } = error as NodeJS.ErrnoException
-  if (error instanceof pg.DatabaseError) return code?.startsWith('57P') === true || code === '55000'
+  if (error instanceof pg.DatabaseError) return code?.startsWith('57P') === true || code === '53300' || code === '55000'
   return (
     syscall === 'connect' || code === 'ECONNRESET' || code === 'EPIPE' || message.startsWith('Connection terminated')
   )
@@ -58,28 +58,37 @@ function isPassing(error: unknown): boolean {
 async function follow(archive: Archive, client: pg.Client, say: (line: string) => void): Promise<never> {
   await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
   const name = await copyName(archive.folder)
-  const next = async (after: Timestamp | null): Promise<Buffer> => {
-    const { rows } = await client.query<{ piece: Buffer }>('select alopex_backup_changes($1, $2) as piece', [
-      name,
-      after,
-    ])
-    return rows[0]!.piece
+  const timekeeper = new Timekeeper()
+  const next: Next = async (after) => {
+    const askedMs = Date.now()
+    const { rows } = await client.query<{ piece: Buffer; clock: number }>(
+      "select alopex_backup_changes($1, $2) as piece, date_part('epoch', clock_timestamp()) as clock",
+      [name, after],
+    )
+    const { piece, clock } = rows[0]!
+    return { piece, timing: timekeeper.answered(askedMs, clock * 1000, timestamp(piece.readDoubleLE(8))) }
   }
-  const { store, piece: first } = (await goOn(archive, next, say)) ?? (await begin(archive, client, next, say))
+  const { store, first } = (await goOn(archive, next, say)) ?? (await begin(archive, client, next, say))
   const writer = new ChangeWriter(archive.folder, store)
-  let written = timestamp(first.readDoubleLE(0))
-  say(`every commit from ${showMoment(written)} on is kept in ${archive.folder}; Ctrl+C ends it`)
+  let written = timestamp(first.piece.readDoubleLE(0))
+  /** Of the last frame; undefined while that one awaits its end. */
+  let last: Timing | undefined = first.timing
+  const from = last.clocks === 'agree' ? showMoment(written) : showTime(Date.now())
+  say(`every commit from ${from} on is kept in ${archive.folder}; Ctrl+C ends it`)
   try {
-    for (let piece = first; ; ) {
+    for (let answer = first; ; ) {
+      const { piece, timing } = answer
       const after = timestamp(piece.readDoubleLE(0))
       const upTo = timestamp(piece.readDoubleLE(8))
-      const isQuiet = piece.length <= EMPTY_BYTES && millisecondsOf(upTo) - millisecondsOf(written) < QUIET_MS
-      if (!isQuiet) {
+      const isDue =
+        last?.clocks !== timing.clocks || (upTo > written && Math.abs(timing.seenMs - last.seenMs) >= QUIET_MS)
+      if (piece.length > EMPTY_BYTES || isDue) {
         piece.writeDoubleLE(written, 0)
-        await writer.add(piece)
+        await writer.add(piece, timing)
+        last = upTo === 0 ? undefined : timing
         if (upTo !== 0) written = upTo
       }
-      piece = await next(upTo === 0 ? after : upTo)
+      answer = await next(upTo === 0 ? after : upTo)
     }
   } finally {
     await writer.close()
@@ -88,9 +97,13 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
 
 interface Start {
   readonly store: string
-  readonly piece: Buffer
+  readonly first: Answer
 }
-type Next = (after: Timestamp | null) => Promise<Buffer>
+interface Answer {
+  readonly piece: Buffer
+  readonly timing: Timing
+}
+type Next = (after: Timestamp | null) => Promise<Answer>
 
 /** Where the copy of the newest backup's store has left off; undefined: there is none, or the server cannot go on there. */
 async function goOn(archive: Archive, next: Next, say: (line: string) => void): Promise<Start | undefined> {
@@ -99,7 +112,7 @@ async function goOn(archive: Archive, next: Next, say: (line: string) => void): 
   const last = await lastMoment(archive.folder, store)
   if (last === undefined) return undefined
   try {
-    return { store, piece: await next(last) }
+    return { store, first: await next(last) }
   } catch (error) {
     if (!(error instanceof pg.DatabaseError) || error.code !== '55000') throw error
     say(
@@ -111,8 +124,8 @@ async function goOn(archive: Archive, next: Next, say: (line: string) => void): 
 
 async function begin(archive: Archive, client: pg.Client, next: Next, say: (line: string) => void): Promise<Start> {
   // First, so that nothing is missing between the two.
-  const piece = await next(null)
+  const first = await next(null)
   const { name, store } = await takeFrom(archive, client)
   say(`backup ${name}`)
-  return { store, piece }
+  return { store, first }
 }

@@ -27,6 +27,6 @@ export function readMoment(text: string): number {
   throw new BackupError(`${text} is no moment`)
 }
 
-const show = (milliseconds: number): string =>
+export const showTime = (milliseconds: number): string =>
   timestamptzType.output((milliseconds - POSTGRES_EPOCH_MS) * 1000, context())
-export const showMoment = (at: Timestamp): string => show(millisecondsOf(at))
+export const showMoment = (at: Timestamp): string => showTime(millisecondsOf(at))

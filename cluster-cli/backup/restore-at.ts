@@ -7,10 +7,11 @@ import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import { COLUMN_FAMILIES } from '../../storage/engine/engine.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
-import { endOfMillisecond } from '../../storage/keys/clock.ts'
-import { type Archive, type Backup, BackupError } from './archive.ts'
+import { millisecondsOf } from '../../storage/keys/clock.ts'
+import { type Archive, BackupError } from './archive.ts'
 import { changesAfter, type Frame, reachOf } from './changes.ts'
-import { readMoment, showMoment } from './moment.ts'
+import { type Base, locate } from './locate.ts'
+import { readMoment, showTime } from './moment.ts'
 import { type Checked, restoreBackup } from './restore.ts'
 
 export interface Restored extends Checked {
@@ -25,42 +26,31 @@ export async function restoreAt(
   data: string,
   progress: Progress = QUIET,
 ): Promise<Restored> {
-  const until = endOfMillisecond(readMoment(text))
-  const { name, after, store } = await newestBefore(archive, until)
-  const reached = await reachOf(archive.folder, store, after, until)
-  if (reached === after)
-    throw new BackupError(
-      `there are no changes after the backup ${name}: alopex-cli backup --follow keeps them. That backup alone: restore -b ${name}`,
-    )
-  if (reached < until)
-    throw new BackupError(
-      `${showMoment(until)} is later than the last change that was kept: after the backup ${name} they go until ${showMoment(reached)}`,
-    )
+  const time = readMoment(text)
+  const base = await newestBefore(archive, time)
+  const { name, after, store } = base
+  const until = await locate(changesAfter(archive.folder, store, after, timestamp(Number.MAX_SAFE_INTEGER)), base, time)
+  if (until === base.upTo && (await reachOf(archive.folder, store, after, until)) < until)
+    throw new BackupError(`the changes end within the backup ${name}. That backup alone: restore -b ${name}`)
   const checked = await restoreBackup(archive, name, data, progress, (folder) =>
     replay(changesAfter(archive.folder, store, after, until), until, folder, progress),
   )
-  return { ...checked, at: showMoment(until) }
+  return { ...checked, at: showTime(time) }
 }
 
-interface Base {
-  readonly name: string
-  readonly store: string
-  readonly after: Timestamp
-}
-
-async function newestBefore(archive: Archive, until: Timestamp): Promise<Base> {
-  let oldest: Backup | undefined
+async function newestBefore(archive: Archive, time: number): Promise<Base> {
+  let oldest: number | undefined
   for (const each of (await archive.names()).toReversed()) {
     const { name, backup } = await archive.read(each)
     const { after, upTo, store } = backup
     if (after === undefined || upTo === undefined) continue
-    if (upTo <= until) return { name, store, after: timestamp(after) }
-    oldest = backup
+    oldest = backup.readyMs ?? millisecondsOf(timestamp(upTo))
+    if (oldest <= time) return { name, store, after: timestamp(after), upTo: timestamp(upTo) }
   }
   throw new BackupError(
     oldest === undefined
       ? `there is no backup in ${archive.folder} that changes could follow`
-      : `${showMoment(until)} is before the first backup, which holds the store as it was at ${showMoment(timestamp(oldest.upTo!))}`,
+      : `${showTime(time)} is before the first backup, which holds the store as it was at ${showTime(oldest)}`,
   )
 }
 

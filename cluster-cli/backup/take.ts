@@ -51,6 +51,7 @@ export async function takeFrom(archive: Archive, client: pg.ClientBase, progress
   const version = await client.query<{ version: string }>('select version()')
   const taken = new Date().toISOString()
   const offered = await client.query<Offered>('select * from alopex_backup_begin()')
+  const readyMs = Date.now()
   const { store, after, up_to: upTo } = offered.rows[0]!
   const known = await knownFiles(archive, store)
   const files: StoredFile[] = []
@@ -73,7 +74,7 @@ export async function takeFrom(archive: Archive, client: pg.ClientBase, progress
     files.push({ name, bytes: size, modifiedMs, sha256: stored.sha256 })
   }
   await client.query('select alopex_backup_end()')
-  const name = await archive.write({ taken, server: version.rows[0]!.version, store, after, upTo, files })
+  const name = await archive.write({ taken, server: version.rows[0]!.version, store, after, upTo, readyMs, files })
   return { name, store, files: files.length, bytes: files.reduce((sum, file) => sum + file.bytes, 0), copiedBytes }
 }
 

@@ -42,6 +42,8 @@ export class Holds {
   readonly #engine: Engine
   readonly #range: Range
   readonly #clock: Clock
+  /** When each hold ends, by the steady clock: a jump of the wall clock neither ends nor revives one. */
+  readonly #ends = new Map<Key, { readonly renewed: number; readonly end: number }>()
 
   constructor(engine: Engine, range: Range, clock: Clock) {
     this.#engine = engine
@@ -70,7 +72,11 @@ export class Holds {
     return new Promise((resolve, reject) => {
       this.#range.write(
         (batch) => batch.putRaw('state', holdKey(name), value),
-        (error) => (error === undefined ? resolve() : reject(error)),
+        (error) => {
+          if (error !== undefined) return reject(error)
+          this.#ends.set(holdKey(name), { renewed: value.readDoubleLE(8), end: performance.now() + HOLD_MS })
+          resolve()
+        },
       )
     })
   }
@@ -78,7 +84,13 @@ export class Holds {
   *#present(): Generator<{ readonly key: Key; readonly at: Timestamp }> {
     const { from, to } = systemSpan(HOLDS)
     for (const [key, value] of this.#engine.scanRaw('state', from, to)) {
-      if (this.#clock.now() - value.readDoubleLE(8) < HOLD_MS) yield { key, at: timestamp(value.readDoubleLE(0)) }
+      const renewed = value.readDoubleLE(8)
+      let known = this.#ends.get(key)
+      if (known?.renewed !== renewed) {
+        known = { renewed, end: performance.now() + HOLD_MS - Math.max(0, this.#clock.now() - renewed) }
+        this.#ends.set(key, known)
+      }
+      if (performance.now() < known.end) yield { key, at: timestamp(value.readDoubleLE(0)) }
     }
   }
 }

@@ -11,7 +11,7 @@ import pg from 'pg'
 import { freePort, startAlopex, type TestServer } from '../support/server.ts'
 import { type Network, Proxies } from './network.ts'
 
-const FAKE_TIME = [
+export const FAKE_TIME = [
   '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1',
   '/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1',
 ].find((path) => existsSync(path))

@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ChangeWriter, changesAfter, forgetChanges } from '../../cluster-cli/backup/changes.ts'
@@ -24,6 +25,7 @@ async function keep(...frames: [after: number, upTo: number, batch: string][]): 
   for (const [after, upTo, batch] of frames)
     await writer.add(
       Buffer.concat([Buffer.from(Float64Array.of(after * STEP, upTo * STEP).buffer), Buffer.from(batch)]),
+      { sinceMs: 0, seenMs: 0, clocks: 'agree' },
     )
   await writer.close()
   return join(archive, 'changes', readdirSync(join(archive, 'changes')).sort().at(-1)!)
@@ -49,6 +51,16 @@ test('a damaged end is an error, unless the next file has it again', async () =>
   await expect(replayed(1, 3)).rejects.toThrow('is damaged')
   await keep([2, 4, 'bc'])
   expect(await replayed(1, 4)).toBe('abc')
+})
+
+test('a file of format 1 is replayed, and continued by a newer one', async () => {
+  const frames = [
+    Buffer.from('{"format":1,"store":"store"}'),
+    Buffer.concat([Buffer.from(Float64Array.of(STEP, 2 * STEP).buffer), Buffer.from('old')]),
+  ].flatMap((contents) => [Buffer.from(Uint32Array.of(contents.length, crc32(contents)).buffer), contents])
+  writeFileSync(await keep([1, 2, '']), Buffer.concat(frames))
+  await keep([2, 3, 'new'])
+  expect(await replayed(1, 3)).toBe('oldnew')
 })
 
 test('a file of nothing but zeros is passed over', async () => {

@@ -1,0 +1,129 @@
+/** Backups of a server whose clock jumps, whose connections are used up, or whose disk is full. */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import pg from 'pg'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { changesAfter } from '../../cluster-cli/backup/changes.ts'
+import { followServer } from '../../cluster-cli/backup/follow.ts'
+import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
+import { restoreAt } from '../../cluster-cli/backup/restore-at.ts'
+import { takeBackup } from '../../cluster-cli/backup/take.ts'
+import { timestamp } from '../../storage/keys/brand.ts'
+import { FAKE_TIME } from '../check/nodes.ts'
+import { type StartOptions, startAlopex } from '../support/server.ts'
+
+const PATIENT = { timeout: 120_000 }
+const folder = mkdtempSync(join(tmpdir(), 'alopex-trouble-'))
+const disk = join(folder, 'disk')
+mkdirSync(disk)
+const canMount = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=48m,nr_inodes=200', 'tmpfs', disk]).status === 0
+afterAll(() => {
+  if (canMount) execFileSync('umount', [disk])
+  rmSync(folder, { recursive: true })
+})
+
+async function start(options: StartOptions) {
+  const server = await startAlopex(options)
+  const connection = { host: server.host, port: server.port, user: 'postgres', database: 'postgres' }
+  const client = new pg.Client(connection)
+  onTestFinished(async () => {
+    await client.end()
+    await server.dispose()
+  })
+  await client.connect()
+  return { connection, run: async (text: string) => (await client.query({ text, rowMode: 'array' })).rows?.flat() }
+}
+
+test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', PATIENT, async () => {
+  const clock = join(folder, 'clock')
+  const setClock = (offset: string) => {
+    writeFileSync(`${clock}.new`, offset)
+    renameSync(`${clock}.new`, clock)
+  }
+  setClock('+2h')
+  const { connection, run } = await start({
+    env: {
+      LD_PRELOAD: FAKE_TIME!,
+      FAKETIME_TIMESTAMP_FILE: clock,
+      FAKETIME_CACHE_DURATION: '1',
+      DONT_FAKE_MONOTONIC: '1',
+    },
+  })
+  const jump = async (hours: number) => {
+    setClock(`${hours < 0 ? '' : '+'}${hours}h`)
+    await expect.poll(async () => ((await run('select now()'))[0] - Date.now()) / 3_600_000, PATIENT).toBeCloseTo(hours)
+  }
+  await run('create table t (s text); create role copier login replication')
+  await jump(0)
+  const archive = new Archive(join(folder, 'followed'))
+  const said: string[] = []
+  const ended = followServer(archive, { ...connection, user: 'copier' }, (line) => said.push(line)).catch(
+    (error) => error,
+  )
+  await expect.poll(() => said.at(-1), PATIENT).toContain('every commit')
+  const { store, after } = (await archive.read()).backup
+  /** Inserts a row, and gives the time at which it reached the archive. */
+  const insert = async (text: string) => {
+    await run(`insert into t values ('${text}')`)
+    return vi.waitUntil(async () => {
+      for await (const frame of changesAfter(
+        archive.folder,
+        store,
+        timestamp(after!),
+        timestamp(Number.MAX_SAFE_INTEGER),
+      ))
+        if ((await frame.batch()).includes(text)) return new Date(frame.timing!.seenMs).toISOString()
+      return undefined
+    }, PATIENT)
+  }
+  await jump(8760)
+  await insert('ahead')
+  await jump(-8760)
+  await insert('behind')
+  await jump(0)
+  const wanted = await insert('right')
+  await insert('too late')
+
+  const disconnect = "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'copier'"
+  const connect = vi.spyOn(pg.Client.prototype, 'connect')
+  onTestFinished(() => connect.mockRestore())
+  await run('alter role copier connection limit 0')
+  await run(disconnect)
+  await expect.poll(() => connect.mock.settledResults[0]?.value, PATIENT).toMatchObject({ code: '53300' })
+  await run('alter role copier connection limit -1')
+  await insert('reconnected')
+  await run('alter role copier nologin')
+  await run(disconnect)
+  expect(await ended).toMatchObject({ code: '28000' })
+  expect(await archive.names()).toHaveLength(1)
+
+  const data = join(folder, 'at')
+  await restoreAt(archive, wanted, data)
+  expect(await (await start({ folder: data })).run('table t order by s')).toEqual(['ahead', 'behind', 'right'])
+})
+
+test.runIf(canMount)('a full disk is backed up, or the error says what to do', PATIENT, async () => {
+  const { connection, run } = await start({ folder: join(disk, 'data') })
+  await run('create table t as select 7 as n')
+  await run("alter system set work_mem = '7MB'")
+  const archive = new Archive(join(folder, 'full'))
+  // With nothing left to flush, no log gives its room back.
+  await takeBackup(archive, connection)
+  expect(() => writeFileSync(join(disk, 'filler'), Buffer.alloc(48 << 20))).toThrow('ENOSPC')
+  const { name } = await takeBackup(archive, connection)
+  const data = join(folder, 'whole')
+  await restoreBackup(archive, name, data)
+  expect(await (await start({ folder: data })).run("select n, current_setting('work_mem') from t")).toEqual([7, '7MB'])
+
+  // The reserve holds no inodes.
+  expect(() => {
+    for (let n = 0; n < 200; n++) writeFileSync(join(disk, `empty ${n}`), '')
+  }).toThrow('ENOSPC')
+  await expect(takeBackup(archive, connection)).rejects.toMatchObject({
+    code: '53100',
+    hint: expect.stringContaining('Free'),
+  })
+})

@@ -1,0 +1,43 @@
+/** Which commits a time includes when a clock has jumped. Times are seconds after an arbitrary start. */
+import { expect, test } from 'vitest'
+import type { Frame } from '../../cluster-cli/backup/changes.ts'
+import { locate } from '../../cluster-cli/backup/locate.ts'
+import type { Timing } from '../../cluster-cli/backup/timing.ts'
+import { endOfMillisecond } from '../../storage/keys/clock.ts'
+
+const time = (seconds: number) => Date.UTC(2024, 0, 1) + seconds * 1000
+const stamp = (seconds: number) => endOfMillisecond(time(seconds))
+type Kept = [upTo: number, clocks?: Timing['clocks'], since?: number, seen?: number]
+
+function at(seconds: number, ...kept: Kept[]) {
+  async function* frames(): AsyncGenerator<Frame> {
+    for (const [upTo, clocks, since = 0, seen = 0] of kept) {
+      const timing = clocks && { clocks, sinceMs: time(since), seenMs: time(seen) }
+      yield { after: stamp(0), upTo: stamp(upTo), timing, batch: async () => Buffer.alloc(0) }
+    }
+  }
+  return locate(frames(), { name: 'b', store: 's', after: stamp(0), upTo: stamp(0) }, time(seconds))
+}
+
+test('a time that nobody watched is placed only by timestamps that tell the time', async () => {
+  expect(await at(30, [60, 'agree', 0, 60])).toBe(stamp(30))
+  await expect(at(30, [900, 'differ', 0, 60])).rejects.toThrow('was away or behind')
+})
+
+test('changes without timing go by their timestamps, unless those lie in the future', async () => {
+  expect(await at(30, [60])).toBe(stamp(30))
+  await expect(at(30, [2e9])).rejects.toThrow("the server's clock jumped")
+})
+
+test("the command's clock jumps with the server's", async () => {
+  const kept: Kept[] = [
+    [900, 'jumped', 0, 900],
+    [905, 'agree', 904, 905],
+    [906, 'jumped', 905, 7],
+    [907, 'differ', 9, 10],
+    [908, 'differ', 999, 1000],
+  ]
+  expect(await at(12, ...kept)).toBe(stamp(907))
+  await expect(at(3, ...kept)).rejects.toThrow('jumped over')
+  await expect(at(902, ...kept)).rejects.toThrow('twice')
+})
