@@ -29,7 +29,7 @@ provideQueryBinders({ modify: bindModify, view: bindView })
 
 export { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './coerce.ts'
 export type { BindContext, Variables, ViewAccess } from './context.ts'
-export { errorAt, findRelation, typeName } from './context.ts'
+export { baseType, errorAt, findRelation, typeName } from './context.ts'
 export { findCollation } from './expression.ts'
 export { outputColumns, requireRelation } from './from.ts'
 export { findBinaryOperator, findFunction, type OperatorName, operatorMissing } from './resolve.ts'

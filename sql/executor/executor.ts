@@ -48,10 +48,11 @@ export function compilePlan(plan: Plan, env: CompileEnv): Operator {
 }
 
 /** Runs the plan. What it yields: batches of rows, and pauses to wait for. Temporary files are closed when it ends or is left (`return`). */
-export function* runPlan(operator: Operator, execution: Execution): Steps {
+export function* runPlan(operator: Operator, execution: Execution, ended?: () => void): Steps {
   try {
     yield* operator.run(execution)
   } finally {
+    ended?.()
     closeSubplans(execution)
     closeSpills(execution)
   }

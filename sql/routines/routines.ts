@@ -71,6 +71,7 @@ export function* callTrigger(
   if (row.language !== LANGUAGE.plpgsql) throw notSupported(`the trigger function ${row.name}`)
   const steps = inStretches(session, row, plpgsqlTrigger(session, row, event))
   const { context } = session
+  const release = session.tablesInUse.begin({ reads: [], writes: [event.on.table] })
   session.triggerDepth++
   try {
     const caller = { context: event.within }
@@ -89,6 +90,7 @@ export function* callTrigger(
   } finally {
     steps.return(undefined)
     session.triggerDepth--
+    release()
   }
 }
 

@@ -332,7 +332,7 @@ function* statementSteps(
   const txn = session.transaction.ensure()
   if (row.volatility === 'v' || !txn.hasBegun) txn.beginStatement()
   const x = session.runner.newExecution(txn, planned.outerSlots, args)
-  const steps = runPlan(operator, x)
+  const steps = runPlan(operator, x, session.tablesInUse.begin(planned))
   try {
     for (;;) {
       const step = withInterludes(() => steps.next(), false)

@@ -19,7 +19,7 @@ import type { Execution, Instruments, MutableRow, Pause } from '../executor/oper
 import type { Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
-import { setDeadline } from '../types/deadline.ts'
+import { isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
 import { PG_CATALOG } from '../types/oids.ts'
@@ -49,6 +49,7 @@ import { type PreparedQuery, type Statement, type StatementCache, statementCache
 import { StatementLog } from './statement-log.ts'
 import type { StatementStatistics } from './statement-statistics.ts'
 import { StatisticsSeen } from './statistics-seen.ts'
+import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
 import { Waits } from './waits.ts'
 import type { YoungIndexes } from './young-indexes.ts'
@@ -277,6 +278,7 @@ export abstract class Backend implements ContextHost {
   readonly callers: { readonly context: string | undefined }[] = []
   /** A function runs where its caller cannot stop and go on: whatever waits in it has the whole statement run again. */
   mustAnswer = false
+  readonly tablesInUse = new TablesInUse()
   /** Functions that stopped inside an expression, which is to be evaluated again. */
   readonly stopped = new Set<Generator<unknown, unknown, undefined>>()
   /** Done at the end of the transaction: temporary tables, notifications. `everyCommit` stays for the whole session. */
@@ -684,10 +686,17 @@ export abstract class Backend implements ContextHost {
     if (timeout <= 0 || this.#statementTimer !== undefined) return
     this.deadline = performance.now() + timeout
     setDeadline(this.deadline)
-    this.#statementTimer = setTimeout(
-      () => this.#interruptWith(sqlError('57014', 'canceling statement due to statement timeout')),
-      timeout,
-    )
+    this.#statementTimer = setTimeout(() => this.#interruptWith(timedOut()), timeout)
+  }
+
+  /** A function has caught this error. A timeout strikes once, whether its timer or a long loop noticed it first. */
+  caught(error: SqlError): void {
+    if (!isTimeout(error)) return
+    clearTimeout(this.#statementTimer)
+    this.#statementTimer = undefined
+    if (this.#interrupt !== undefined && isTimeout(this.#interrupt)) this.#interrupt = undefined
+    this.deadline = Number.POSITIVE_INFINITY
+    setDeadline(this.deadline)
   }
 
   /** Errors put the transaction in order; the session is idle again when the work is done. */
@@ -746,6 +755,7 @@ export abstract class Backend implements ContextHost {
     this.#running = false
     this.transaction.statementEnded()
     if (this.#reloads) this.reloadSettings()
+    this.tablesInUse.release()
     if (this.stopped.size > 0) {
       for (const each of this.stopped) each.return(undefined)
       this.stopped.clear()

@@ -323,8 +323,12 @@ export class Runner implements Runs {
     this.#suspensions = new Suspensions()
     portal.execution = this.newExecution(txn, planned.outerSlots, portal.parameters, portal.instruments)
     if (planned.writes.length > 0 || mayRestart(portal, this.#session)) return this.#toEnd(portal, maxRows, sink, ended)
-    portal.steps = runPlan(portal.prepared!.operator, portal.execution)
+    portal.steps = this.#steps(portal)
     return this.#rows(portal, maxRows, sink)
+  }
+
+  #steps({ prepared, execution }: Portal): Steps {
+    return runPlan(prepared!.operator, execution!, this.#session.tablesInUse.begin(prepared!.planned))
   }
 
   #point(portal: Portal, point: PointRead, sink: Sink): string {
@@ -404,7 +408,7 @@ export class Runner implements Runs {
     const again = (error: unknown): MaybePromise<string | undefined> => {
       if (!(error instanceof Suspend) || portal.sent > 0) return broken(error)
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
-        portal.steps = runPlan(portal.prepared!.operator, portal.execution!)
+        portal.steps = this.#steps(portal)
         return go()
       })
     }
@@ -448,7 +452,7 @@ export class Runner implements Runs {
         portal.parameters,
         portal.instruments,
       )
-      portal.steps = runPlan(portal.prepared!.operator, portal.execution)
+      portal.steps = this.#steps(portal)
       this.#suspensions.rewind()
     }
     const done = (): MaybePromise<string | undefined> => {

@@ -2,9 +2,11 @@
  * How a session waits: for its next time slice, a row lock, a slow client, a timer. Every wait can be ended from outside:
  * a cancel or a terminate wakes whoever waits, who then throws what `checkInterrupts` throws.
  */
+
 import type { Kv } from '../../storage/kv/kv.ts'
 import { Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Wait } from '../executor/suspend.ts'
+import { SqlError } from '../types/error.ts'
 import { type Account, nextSlice, startSlice } from './scheduler.ts'
 import type { MaybePromise } from './session.ts'
 
@@ -17,7 +19,15 @@ interface WaitHost {
   checkInterrupts(): void
 }
 
+/** A function's call that has stopped for a pause. */
+export interface Resting {
+  readonly takesCancel: boolean
+  cancel: SqlError | undefined
+}
+
 export class Waits {
+  /** The calls that the next pause is for, the innermost first. */
+  readonly resting: Resting[] = []
   /** What is waited for now, for pg_stat_activity. */
   waiting: Wait | undefined
   readonly #host: WaitHost
@@ -51,7 +61,18 @@ export class Waits {
     })
   }
 
+  /** Where a function handles a cancel, the statement goes on and the innermost call throws it. */
   pause(pause: Pause): Promise<unknown> {
+    const calls = this.resting.splice(0)
+    const over = this.#pause(pause)
+    if (!calls.some((call) => call.takesCancel)) return over
+    return over.catch((error: unknown) => {
+      if (!(error instanceof SqlError) || error.code !== '57014') throw error
+      calls[0]!.cancel = error
+    })
+  }
+
+  #pause(pause: Pause): Promise<unknown> {
     if (pause === SLICE_OVER || pause.promise === undefined) {
       const awaited = this.#awaited
       if (awaited === undefined) return this.turn()

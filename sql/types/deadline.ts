@@ -10,7 +10,7 @@
  * An interlude runs other sessions' statements on top of the present one's stack. So there are none by themselves: only work
  * that holds nothing that is shared (a page of rows, the engine's last answer) is run `withInterludes`.
  */
-import { sqlError } from './error.ts'
+import { type SqlError, sqlError } from './error.ts'
 import { checkHeap } from './heap.ts'
 
 let deadline = Number.POSITIVE_INFINITY
@@ -19,6 +19,10 @@ let mayServe = false
 /** When the heap was last looked at, or this work first looked up. */
 let heapSeen = 0
 const HEAP_MS = 5
+
+const TIMED_OUT = 'canceling statement due to statement timeout'
+export const timedOut = (): SqlError => sqlError('57014', TIMED_OUT)
+export const isTimeout = ({ code, message }: SqlError): boolean => code === '57014' && message === TIMED_OUT
 
 /** `at`: by performance.now(), in milliseconds; Infinity: never. */
 export function setDeadline(at: number): void {
@@ -43,7 +47,7 @@ export function lookUp(): void {
     heapSeen = now
     checkHeap()
   }
-  if (now > deadline) throw sqlError('57014', 'canceling statement due to statement timeout')
+  if (now > deadline) throw timedOut()
 }
 
 let nodes = 0

@@ -55,6 +55,8 @@ export interface CallInfo {
   readonly context: CallContext
   /** Types in the order of the call's collation; absent: their own. */
   readonly ordered?: TypeLookup
+  /** For a user's function, the collation of its arguments; absent: the database's. */
+  readonly collation?: Oid
 }
 
 type Body = (...args: never[]) => Value

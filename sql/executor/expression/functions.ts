@@ -74,8 +74,8 @@ function underCollation(
   row: FunctionRow,
   args: readonly (Expression | Typed)[],
 ): FunctionBody | undefined {
-  if (row.oid >= FIRST_USER_OID) return undefined
   const common = () => commonCollation(args.filter(isExpression))
+  if (row.oid >= FIRST_USER_OID) return toldCollation(row, common())
   if (asksForCollation(row.source)) {
     const collation = args.some((arg) => arg.type === OID.name) ? (common() ?? C_COLLATION) : common()
     const collator = collatorOf(catalog, collation)
@@ -92,6 +92,15 @@ function underCollation(
   const ordered = { type: (type: Oid) => collatedType(catalog, type === OID.record ? types[0]! : type, collation) }
   return { kind: 'bound', bind: (call) => body.bind({ ...call, ordered }) }
 }
+/** A user's function is told the collation of its arguments. */
+function toldCollation(row: FunctionRow, collation: Oid | undefined): FunctionBody | undefined {
+  if (collation === undefined || collation === CONFLICT) return undefined
+  const body = bodyOf(row)
+  if (body?.kind === 'bound') return { ...body, bind: (call) => body.bind({ ...call, collation }) }
+  if (body?.kind === 'set') return { ...body, bind: (call) => body.bind({ ...call, collation }) }
+  return undefined
+}
+
 /** COLLATION FOR (…): the name of an expression's collation, NULL where it has none. */
 const collationFor = (arg: Expression | Typed, collation: Oid | undefined): FunctionBody => ({
   kind: 'bound',

@@ -518,6 +518,8 @@ export class TableRun {
     if (waiting !== undefined) yield new Pause(waiting)
     if (!isNewest && isChanged(this.#txn, key)) return CHANGED
     const { written } = this.#txn
+    // Generated columns are computed after the triggers.
+    if (row !== undefined) for (const { position } of this.writer.generated) row[position] = null
     const shown = yield* this.triggers!.before(operation, old, row)
     if (shown !== undefined && this.#txn.hasWrittenSince(key, written))
       throw changedByTrigger(this.merges ? 'update or delete' : operation)

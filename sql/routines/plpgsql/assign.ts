@@ -47,7 +47,7 @@ const columns = new WeakMap<PreparedQuery, Columns>()
 export function assignRow(frame: Frame, targets: readonly Target[], row: Row | undefined, of: Columns): void {
   const [first] = targets
   if (targets.length === 1 && first!.field === undefined && first!.variable.shape !== 'scalar') {
-    put(frame, first!.variable, wholeOf(frame, first!.variable, row, of))
+    putChecked(frame, first!.variable, wholeOf(frame, first!.variable, row, of))
     return
   }
   targets.forEach((target, i) => {
@@ -110,11 +110,12 @@ export function assignValue(frame: Frame, target: Target, value: Value, type: Oi
     putField(frame, variable, wanted.index, converted(frame, value, type, typmod, wanted))
     return
   }
-  put(frame, variable, valueFor(frame, variable, value, type, typmod))
+  if (variable.shape === 'scalar' || type === variable.type)
+    put(frame, variable, converted(frame, value, type, typmod, variable))
+  else putChecked(frame, variable, rowFor(frame, variable, value))
 }
 
-function valueFor(frame: Frame, variable: Variable, value: Value, type: Oid, typmod: number): Value {
-  if (variable.shape === 'scalar' || type === variable.type) return converted(frame, value, type, typmod, variable)
+function rowFor(frame: Frame, variable: Variable, value: Value): Value {
   if (value === null) return null
   if (!(value instanceof RecordValue)) throw sqlError('42804', 'cannot assign non-composite value to a record variable')
   if (variable.shape === 'record') return value
@@ -138,7 +139,19 @@ export function putField(frame: Frame, variable: Variable, index: number, value:
   const head = before instanceof RecordValue ? before : { ...headOf(fields), values: fields.map(() => null) }
   const values = head.values.slice()
   values[index] = value
-  put(frame, variable, new RecordValue(values, head.types, head.names))
+  putChecked(frame, variable, new RecordValue(values, head.types, head.names))
+}
+
+/** A row that was put together here has yet to satisfy its variable's domain. */
+function putChecked(frame: Frame, variable: Variable, row: Value): void {
+  put(frame, variable, inDomain(frame, row, variable.type))
+}
+
+/** A value of a domain's base type as one of the domain: 23502, 23514. Other types take it as it is. */
+export function inDomain(frame: Frame, value: Value, type: Oid): Value {
+  const row = frame.session.catalog.typeRow(type)
+  if (row?.kind !== 'd') return value
+  return converted(frame, value, row.baseType, -1, { type, typmod: -1 })
 }
 
 /** The value is of the variable's type already. */
@@ -169,16 +182,16 @@ export function converted(frame: Frame, value: Value, from: Oid, typmod: number,
 }
 
 /** A value as a row of a composite type, or of any. */
-export function asRow(frame: Frame, value: Value, found: Wanted, type: number | undefined): Value {
-  if (value === null) return null
+export function asRow(frame: Frame, value: Value, found: Wanted, type: Oid | undefined): Value {
+  if (value === null) return type === undefined ? null : inDomain(frame, null, type)
   if (!(value instanceof RecordValue))
     throw sqlError('42804', 'cannot return non-composite value from function returning composite type')
   if (type === undefined || found.type === type) return value
-  const fields = attributesOf(frame.session.catalog, type as typeof found.type)!
+  const fields = attributesOf(frame.session.catalog, type)!
   const { values } = value
   if (values.length !== fields.length)
     throw sqlError('42804', 'returned record type does not match expected record type', {
       detail: `Number of returned columns (${values.length}) does not match expected column count (${fields.length}).`,
     })
-  return rowOf(frame, fields, values, columnsOfValue(value))
+  return inDomain(frame, rowOf(frame, fields, values, columnsOfValue(value)), type)
 }

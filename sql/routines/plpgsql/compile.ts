@@ -14,7 +14,7 @@ import { compileCursor } from './cursors.ts'
 import { declare } from './declarations.ts'
 import type { Evaluate, Wanted } from './expressions.ts'
 import { compileLoop } from './loops.ts'
-import { END, type Frame, type HandlerSite, type Instruction } from './machine.ts'
+import { END, type Frame, type HandlerSite, type Instruction, leaveLoops } from './machine.ts'
 import { compileMessage } from './messages.ts'
 import { compileSql } from './rows.ts'
 import { Scope } from './scope.ts'
@@ -106,6 +106,7 @@ function compileHandled(c: Compiler, block: Block, handlers: readonly Handler[],
   const starts = handlers.map(() => c.label())
   const tests = handlers.map((handler) => taking(c, handler))
   const site: HandlerSite = {
+    takesCancel: tests.some((test) => test('57014')),
     find: (error) => {
       const found = tests.findIndex((test) => test(error.code))
       return found < 0 ? undefined : starts[found]!.at
@@ -114,7 +115,7 @@ function compileHandled(c: Compiler, block: Block, handlers: readonly Handler[],
   c.place(block.line, 'at statement block')
   c.emit((next) => (frame) => {
     const mark = frame.session.transaction.statementMark()
-    frame.active.push({ site, mark, handling: frame.handling.length })
+    frame.active.push({ site, mark, handling: frame.handling.length, uses: frame.session.tablesInUse.mark })
     return next
   })
   c.active++
@@ -306,7 +307,9 @@ function compileExit(c: Compiler, { kind, line, label, at, condition }: Statemen
   const go = c.label()
   if (condition !== undefined) jumpUnless(c, c.isTrue(condition), go)
   leave(c, found.active, found.handling)
-  jump(c, isExit ? found.exit : found.next!)
+  const to = isExit ? found.exit : found.next!
+  if (label === undefined) jump(c, to)
+  else c.emit(() => (frame) => leaveLoops(frame, to.at))
   c.set(go)
 }
 

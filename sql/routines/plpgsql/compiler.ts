@@ -9,7 +9,7 @@ import { type SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Target } from './assign.ts'
 import { asText, type Evaluate, expression, partAssigned, type Wanted } from './expressions.ts'
-import type { Frame, Instruction, Place } from './machine.ts'
+import type { Frame, Instruction, Place, RowLoop } from './machine.ts'
 import { statement } from './queries.ts'
 import type { Scope, Variable } from './scope.ts'
 import type { Surroundings } from './texts.ts'
@@ -55,9 +55,12 @@ export class Compiler implements Surroundings {
   active = 0
   handling = 0
   loops = 0
+  readonly rowLoops: RowLoop[] = []
   found!: Variable
   /** COMMIT or ROLLBACK is somewhere inside: rows of open loops must outlive the transaction. */
   endsTransactions = false
+  /** That of the call's arguments: variables have it unless they state their own. */
+  collation: Oid | undefined
   #place: Place = { line: 0, what: undefined }
 
   constructor(session: Backend, row: FunctionRow | undefined, body: Body, returns: Returns, scope: Scope) {
@@ -89,6 +92,7 @@ export class Compiler implements Surroundings {
   }
 
   variable(name: string, type: Oid, options: Partial<Variable> = {}): Variable {
+    const ofType = this.session.catalog.typeRow(type)?.collation
     const made: Variable = {
       name,
       slot: this.variables.length,
@@ -97,6 +101,7 @@ export class Compiler implements Surroundings {
       constant: false,
       notNull: false,
       shape: this.shapeOf(type),
+      ...(ofType && type !== OID.name ? { collation: this.collation ?? ofType } : {}),
       ...options,
     }
     this.variables.push(made)

@@ -1,15 +1,16 @@
 /** What DECLARE makes: variables with their types, and the instructions that give them their first values. */
+
 import type { TypeName } from '@pgsql/types'
-import { type BindContext, findRelation, resolveTypeName } from '../../binder/binder.ts'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { type BindContext, findCollation, findRelation, resolveTypeName, typeName } from '../../binder/binder.ts'
 import { parse } from '../../parser/parser.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import type { Value } from '../../types/value.ts'
-import { assignValue, put } from './assign.ts'
+import { assignValue, inDomain, put } from './assign.ts'
 import type { Compiler } from './compiler.ts'
 import type { Wanted } from './expressions.ts'
-import { Scope, type Variable } from './scope.ts'
+import { type Collated, ownCollation, Scope, type Variable } from './scope.ts'
 import type { Declaration, TypeText } from './tree.ts'
 
 export function declare(c: Compiler, declarations: readonly Declaration[]): void {
@@ -41,16 +42,21 @@ function aliased(c: Compiler, { of, at }: Extract<Declaration, { kind: 'alias' }
 
 function declareVariable(c: Compiler, declaration: Extract<Declaration, { kind: 'variable' }>): void {
   const { name, constant, notNull, value } = declaration
-  const { type, typmod } = typeOf(c, declaration.type)
+  const declared = typeOf(c, declaration.type)
+  const { type, typmod } = declared
   // Its own name means an outer variable in its default.
-  const options = { typmod, notNull, constant }
+  const options = {
+    typmod,
+    notNull,
+    constant,
+    ...ownCollation(declared),
+    ...statedCollation(c, type, declaration.type),
+  }
   const variable = c.variable(name, type, options)
   if (value === undefined) {
-    const first: Value = null
     const isDomain = c.session.catalog.typeRow(type)?.kind === 'd'
     c.emit((next) => (frame) => {
-      if (isDomain) assignValue(frame, { variable, field: undefined }, null, OID.text)
-      else frame.values[variable.slot] = first
+      frame.values[variable.slot] = isDomain ? inDomain(frame, null, type) : null
       return next
     })
   } else if (variable.shape === 'scalar') {
@@ -74,6 +80,14 @@ function declareVariable(c: Compiler, declaration: Extract<Declaration, { kind: 
   c.scope.add(name, variable)
 }
 
+function statedCollation(c: Compiler, type: Oid, { collation, at }: TypeText): Collated {
+  if (collation === undefined) return {}
+  const b = bindContext(c.session, '', [], true)
+  if (!b.catalog.typeRow(type)?.collation)
+    throw c.error(`collations are not supported by type ${typeName(b, type)}`, at, '42804')
+  return { collation: findCollation(b, collation) }
+}
+
 function declareCursor(c: Compiler, declaration: Extract<Declaration, { kind: 'cursor' }>): void {
   const scope = new Scope(c.scope, declaration.name)
   const parameters = declaration.parameters.map(({ name, type: text }) => {
@@ -92,7 +106,7 @@ function declareCursor(c: Compiler, declaration: Extract<Declaration, { kind: 'c
 }
 
 /** The type a text names. Throws 42704 for one that is not there. */
-function typeOf(c: Compiler, text: TypeText): Wanted {
+function typeOf(c: Compiler, text: TypeText): Wanted & Collated {
   const b = bindContext(c.session, '', [], true)
   try {
     if (text.kind === 'type') return namedType(b, text.text)
@@ -127,7 +141,7 @@ function rowType(b: BindContext, { path, text }: TypeText): Wanted {
 }
 
 /** `x%TYPE` of a variable or its field, `t.a%TYPE` of a column. */
-function likeType(c: Compiler, b: BindContext, { path }: TypeText): Wanted {
+function likeType(c: Compiler, b: BindContext, { path }: TypeText): Wanted & Collated {
   const found = c.scope.find(path)
   if (found !== undefined && found.rest.length === 0) return found.variable
   if (found !== undefined && found.variable.shape === 'row') {

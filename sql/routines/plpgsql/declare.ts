@@ -41,7 +41,7 @@ function readDeclaration(r: Reader): Declaration {
   }
   const constant = r.accept('constant')
   const type = readType(r, [';', ':=', '=', 'default', 'not', 'collate'])
-  const collation = r.accept('collate') ? r.name().path.join('.') : undefined
+  const collation = r.accept('collate') ? r.name().path : undefined
   const { start } = r.peek()
   const notNull = r.accept('not')
   if (notNull) r.expect('null')

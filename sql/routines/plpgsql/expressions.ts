@@ -5,10 +5,12 @@
  *     n * 2 + 1            (values) => …          nanoseconds
  *     (SELECT max(a) …)    a plan, run each time
  */
+
 import type { Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import {
   type BindContext,
+  baseType,
   bind,
   bindConstantExpression,
   bindPart,
@@ -21,6 +23,7 @@ import { compileValue } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'
 import type { Execution } from '../../executor/operator.ts'
 import { parse } from '../../parser/parser.ts'
+import { collationOfColumn } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
 import { rewrite, some } from '../../plan/walk.ts'
@@ -230,8 +233,8 @@ export function assigned(b: BindContext, e: Expression, { type, typmod }: Wanted
   if (e.type === OID.record || e.type === OID.void)
     throw sqlError('42804', `cannot cast type ${typeName(b, e.type)} to ${typeName(b, type)}`)
   const text: Expression = { kind: 'coerce-io', arg: e, display: 'implicit', type: OID.text, typmod: -1 }
-  const read: Expression = { kind: 'coerce-io', arg: text, display: 'implicit', type, typmod: -1 }
-  return typmod === -1 ? read : coerceTo(b, read, type, typmod, 'assignment', 'implicit')
+  const read: Expression = { kind: 'coerce-io', arg: text, display: 'implicit', type: baseType(b, type), typmod: -1 }
+  return coerceTo(b, read, type, typmod, 'assignment', 'implicit')
 }
 const isDomain = (b: BindContext, type: Oid): boolean => b.catalog.typeRow(type)?.kind === 'd'
 
@@ -243,7 +246,7 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
   const overValues = rewrite(folded, (node) => {
     if (node.kind !== 'param') return node
     const { index, type, typmod } = node
-    return { kind: 'column', index: index - 1, type, typmod }
+    return { kind: 'column', index: index - 1, type, typmod, ...collationOfColumn(node) }
   })
   const x = executionOf(session)
   const compile = (mode: 'once' | 'often') => compileValue(overValues, compileEnv(catalog, mode)).bind(x)

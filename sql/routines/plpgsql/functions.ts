@@ -40,7 +40,7 @@ const KEPT_MAX = 500
 function compiledFor(session: Backend, row: FunctionRow, signature: Signature): Compiled {
   let all = kept.get(session)
   if (all === undefined) kept.set(session, (all = new Map()))
-  const key = `${row.oid} ${signature.returnType} ${signature.allTypes.join()}`
+  const key = `${row.oid} ${signature.returnType} ${signature.allTypes.join()} ${signature.collation}`
   const known = all.get(key)
   const { version } = generationOf(session)
   if (known !== undefined && known.row === row && known.version === version) return known.compiled
@@ -61,7 +61,12 @@ function compiledAt(session: Backend, row: FunctionRow, call: CallInfo): Compile
     throw sqlError('0A000', 'trigger functions can only be called as triggers', { context })
   }
   const allTypes = parameterTypesOf(bindContext(session, '', [], true), row, call.argTypes)
-  const compiled = compiledFor(session, row, { argTypes: call.argTypes, returnType: returnTypeOf(row, call), allTypes })
+  const compiled = compiledFor(session, row, {
+    argTypes: call.argTypes,
+    returnType: returnTypeOf(row, call),
+    allTypes,
+    collation: call.collation,
+  })
   sites.set(call, { row, version, compiled })
   return compiled
 }

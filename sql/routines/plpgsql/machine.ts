@@ -11,12 +11,14 @@
  * An instruction evaluates first and acts then. If an evaluation stops (types/calls.ts), the instruction is begun again; what has
  * to act over some time gives a task, a generator that yields what it waits for. Errors look for a handler here, in one place.
  */
+
 import type { BindContext } from '../../binder/binder.ts'
 import { Pause, SLICE_OVER } from '../../executor/operator.ts'
 import { Pace } from '../../executor/pace.ts'
 import type { RowStore } from '../../executor/row-store.ts'
 import type { Backend } from '../../session/backend.ts'
 import { sliceOver } from '../../session/scheduler.ts'
+import type { Resting } from '../../session/waits.ts'
 import type { Calls, Retry } from '../../types/calls.ts'
 import { SqlError } from '../../types/error.ts'
 import type { Value } from '../../types/value.ts'
@@ -36,11 +38,20 @@ export interface Place {
 
 /** A block that handles errors, from where it begins. */
 export interface HandlerSite {
+  readonly takesCancel: boolean
   /** The instruction that handles the error, or undefined for one that no handler takes. */
   find(error: SqlError): number | undefined
 }
 
+/** A loop over rows: its place among a frame's loops, and its instructions. */
+export interface RowLoop {
+  readonly number: number
+  readonly first: number
+  readonly last: number
+}
+
 export interface Code {
+  readonly rowLoops: readonly RowLoop[]
   readonly instructions: readonly Instruction[]
   readonly places: readonly Place[]
   /** As errors call it: f(integer), inline_code_block. */
@@ -52,6 +63,8 @@ interface Active {
   readonly mark: ReturnType<Backend['transaction']['statementMark']>
   /** How many errors were being handled when the block began. */
   readonly handling: number
+  /** The mark of the tables that were in use then. */
+  readonly uses: number
 }
 
 /** One call of a function. */
@@ -143,11 +156,7 @@ export function* run(frame: Frame): Generator<Pause, void, undefined> {
         context.retry = outer
       }
       if (step === undefined) return
-      if (step === SLICE_OVER) {
-        yield SLICE_OVER
-        continue
-      }
-      const task = step as Task
+      const task = step === SLICE_OVER ? rest(frame.at) : (step as Task)
       const next = () => task.next()
       try {
         for (;;) {
@@ -156,7 +165,8 @@ export function* run(frame: Frame): Generator<Pause, void, undefined> {
             frame.at = value
             break
           }
-          yield value
+          if (value === SLICE_OVER) yield* giveWay(frame)
+          else yield value
         }
       } catch (error) {
         frame.at = handled(frame, error)
@@ -165,8 +175,38 @@ export function* run(frame: Frame): Generator<Pause, void, undefined> {
       }
     }
   } finally {
-    for (const loop of frame.loops) if (loop instanceof Object && 'close' in loop) (loop as { close(): void }).close()
+    leaveLoops(frame, END)
   }
+}
+
+/** Closes the loops over rows that a jump leaves; gives where it leads. */
+export function leaveLoops({ code, loops }: Frame, to: number): number {
+  for (const { number, first, last } of code.rowLoops) {
+    if (to >= first && to <= last) continue
+    const rows = loops[number] as { close(): void } | undefined
+    loops[number] = undefined
+    rows?.close()
+  }
+  return to
+}
+
+/** Lets others run. A cancel that comes meanwhile is thrown here if this call or one of its callers handles it. */
+function* giveWay(frame: Frame): Generator<Pause, void, undefined> {
+  const { session } = frame
+  const { resting } = session.waits
+  const call: Resting = { takesCancel: frame.active.some(({ site }) => site.takesCancel), cancel: undefined }
+  resting.push(call)
+  try {
+    yield SLICE_OVER
+  } finally {
+    resting.length = 0
+  }
+  if (call.cancel === undefined) return
+  // What the instruction was waiting for may still answer.
+  frame.calls = undefined
+  inside(session, frame, () => {
+    throw call.cancel
+  })
 }
 
 /** As far as it goes without waiting: undefined at the end. */
@@ -224,9 +264,12 @@ function handled(frame: Frame, error: unknown): number {
   if (!(error instanceof SqlError)) throw error
   const { transaction } = frame.session
   while (frame.active.length > 0) {
-    const { site, mark, handling } = frame.active.pop()!
+    const { site, mark, handling, uses } = frame.active.pop()!
     const found = site.find(error)
     if (found === undefined) continue
+    leaveLoops(frame, found)
+    frame.session.tablesInUse.release(uses)
+    frame.session.caught(error)
     transaction.takeBack(mark)
     frame.generation = generationOf(frame.session)
     // An error that leaves handlers ends them.

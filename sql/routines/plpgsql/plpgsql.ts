@@ -37,6 +37,7 @@ export interface Signature {
   readonly returnType: Oid
   /** All parameters' types, OUT ones too, in order. */
   readonly allTypes: readonly Oid[]
+  readonly collation?: Oid | undefined
 }
 
 export function compileFunction(session: Backend, row: FunctionRow, signature: Signature): Compiled {
@@ -44,6 +45,7 @@ export function compileFunction(session: Backend, row: FunctionRow, signature: S
   const body = parseBody(source)
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returnsOf(session, row, signature, []), scope)
+  c.collation = signature.collation
   const modes = row.argModes ?? row.argTypes.map(() => 'i')
   const inputs: Variable[] = []
   const outs: Variable[] = []
@@ -133,8 +135,14 @@ function finish(
   c.scope.add('found', c.found)
   compileBlock(c, block)
   compileFall(c)
-  const { instructions, places, found, endsTransactions } = c
-  return { code: { instructions, places, signature }, inputs, slots: c.variables.length, found, endsTransactions }
+  const { instructions, places, rowLoops, found, endsTransactions } = c
+  return {
+    code: { instructions, places, rowLoops, signature },
+    inputs,
+    slots: c.variables.length,
+    found,
+    endsTransactions,
+  }
 }
 
 /** f(integer, text), as errors show it. */

@@ -210,7 +210,7 @@ export function* queryRows<F extends Asking>(
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
   for (;;) {
     const x = session.runner.newExecution(txn, outerSlots, parameters)
-    const steps = runPlan(prepared.operator, x)
+    const steps = runPlan(prepared.operator, x, session.tablesInUse.begin(prepared.planned))
     const go = () => inside(session, caller, () => steps.next())
     const held: RowBatch[] = []
     let count = 0

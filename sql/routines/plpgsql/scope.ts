@@ -4,16 +4,26 @@
  *
  *     f.a     a parameter      x     the nearest x      inner.x     the x of <<inner>>      r.total     a field
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Variables } from '../../binder/binder.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Value } from '../../types/value.ts'
 import type { Declaration } from './tree.ts'
 
-export interface Variable {
+export interface Collated {
+  readonly collation?: Oid
+}
+
+/** To be spread: the collation, unless there is none or it is the database's. */
+export const ownCollation = ({ collation }: Collated): Collated =>
+  collation === undefined || collation === 0 || collation === DEFAULT_COLLATION ? {} : { collation }
+
+export interface Variable extends Collated {
   readonly name: string
   /** Its place among a call's values. */
   readonly slot: number
@@ -33,7 +43,7 @@ export interface BoundCursor {
   readonly scope: Scope
 }
 
-export interface FieldType {
+export interface FieldType extends Collated {
   readonly name: string
   readonly type: Oid
   readonly typmod: number
@@ -130,7 +140,13 @@ export class VariablesInSight implements Variables {
     const found = this.#scope.find(names)
     if (found === undefined) return undefined
     const { variable, rest } = found
-    let e: Expression = { kind: 'param', index: variable.slot + 1, type: variable.type, typmod: variable.typmod }
+    let e: Expression = {
+      kind: 'param',
+      index: variable.slot + 1,
+      type: variable.type,
+      typmod: variable.typmod,
+      ...ownCollation(variable),
+    }
     if (rest.length === 0) {
       if (variable.shape === 'record') this.#watch(variable)
       return e
@@ -147,7 +163,7 @@ export class VariablesInSight implements Variables {
       return undefined
     }
     const { type, typmod } = fields[index]!
-    e = { kind: 'field', arg: e, index, name, type, typmod }
+    e = { kind: 'field', arg: e, index, name, type, typmod, ...ownCollation(fields[index]!) }
     return e
   }
 

@@ -39,9 +39,20 @@ export class OpenRows {
   readonly #steps: Steps
   #batch: RowBatch = []
   #next = 0
+  /** The rows are those of RETURNING. */
+  isChange = false
+  #release: (() => void) | undefined
   constructor(columns: Columns, steps: Steps) {
     this.columns = columns
     this.#steps = steps
+  }
+  /** A query's tables are in use until the loop ends, even if its rows were read ahead. */
+  over({ session }: Frame, ready: Ready): this {
+    if ('utility' in ready) return this
+    const { planned } = ready.prepared
+    this.isChange = planned.command !== 'select'
+    if (!this.isChange) this.#release = session.tablesInUse.begin(planned)
+    return this
   }
   take(): Row | undefined {
     return this.#next < this.#batch.length ? this.#batch[this.#next++] : undefined
@@ -61,6 +72,7 @@ export class OpenRows {
   }
   close(): void {
     this.#steps.return(0)
+    this.#release?.()
   }
 }
 
@@ -68,13 +80,13 @@ export function* openRows(frame: Frame, ready: Ready, parameters: readonly Value
   const { session } = frame
   const { columns, steps } = yield* openSource(frame, asCursor([ready]), parameters, true)
   if ('utility' in ready || (!whole && !readsAgain(ready.prepared.planned.plan, session.catalog)))
-    return new OpenRows(columns, steps)
+    return new OpenRows(columns, steps).over(frame, ready)
   const store = new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
   for (let step = steps.next(); !step.done; step = steps.next()) {
     if (Array.isArray(step.value)) store.add(step.value)
     else yield step.value
   }
-  return new OpenRows(columns, kept(store))
+  return new OpenRows(columns, kept(store)).over(frame, ready)
 }
 function* kept(store: RowStore): Steps {
   try {
@@ -135,6 +147,7 @@ export function compileTaking(
   }
   compileBody(c, loop, compileAll, again, () => {
     c.set(done)
+    c.rowLoops.push({ number, first: start, last: done.at })
     c.emit((next) => (frame) => {
       ;(frame.loops[number] as OpenRows).close()
       frame.loops[number] = undefined

@@ -2,10 +2,12 @@
  * COMMIT and ROLLBACK in a procedure or DO block that CALL or DO runs by itself (PostgreSQL 15 manual, 43.8). The next statement
  * begins another transaction.
  */
+
 import { sqlError } from '../../types/error.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import { type Frame, type Task, waitFor } from './machine.ts'
 import { renew } from './queries.ts'
+import { OpenRows } from './taking.ts'
 
 export function compileTransactionEnd(c: Compiler, { kind, line, chain }: StatementOf<'commit' | 'rollback'>): void {
   c.place(line, `at ${kind.toUpperCase()}`)
@@ -15,6 +17,8 @@ export function compileTransactionEnd(c: Compiler, { kind, line, chain }: Statem
     if (!frame.isTop) throw sqlError('2D000', 'invalid transaction termination')
     if (isHandled || frame.active.length > 0)
       throw sqlError('2D000', `cannot ${kind === 'commit' ? 'commit' : 'roll back'} while a subtransaction is active`)
+    if (frame.loops.some((loop) => loop instanceof OpenRows && loop.isChange))
+      throw sqlError('55000', 'cannot perform transaction commands inside a cursor loop that is not read-only')
     return end(frame, kind, chain, next)
   })
 }
@@ -23,6 +27,7 @@ function* end(frame: Frame, kind: 'commit' | 'rollback', chain: boolean, next: n
   const { session } = frame
   const { transaction } = session
   const { isolationName, readOnly, deferrable } = transaction
+  session.tablesInUse.release()
   if (kind === 'rollback') transaction.rollback()
   else {
     const committing = transaction.commit()

@@ -42,7 +42,7 @@ export interface TypeText {
   readonly text: string
   readonly path: readonly string[]
   /** `t.a%TYPE[]` is not PostgreSQL 15's; the collation of COLLATE. */
-  readonly collation: string | undefined
+  readonly collation: readonly string[] | undefined
   readonly at: number
 }
 

@@ -1,0 +1,17 @@
+create type ct as (a int);
+create domain d as ct check ((value).a > 0);
+create domain nn as int not null;
+create domain positive as int check (value > 0);
+create domain list as int[] check (value[1] > 0);
+do $$ declare x d := row(1); begin x.a := 2; raise notice '%', x; x.a := -1; end $$;
+do $$ declare x d; begin x := row(-1); end $$;
+do $$ declare x d; begin select -1 into x; end $$;
+do $$ declare x nn; begin end $$;
+do $$ declare x nn := 1; begin select 1 into x where false; end $$;
+do $$ declare x positive; begin x := '-1'::text; end $$;
+do $$ declare x list := '{1}'; begin x[1] := -1; end $$;
+do $$ declare x positive[] := '{1}'; n int := -1; begin x[1] := n; end $$;
+do $$ declare x d[] := array[row(1)::d]; begin x[1].a := -1; end $$;
+create function made(n int) returns d language plpgsql as $$ begin return row(n); end $$;
+select made(1);
+do $$ begin perform made(-1); exception when check_violation then raise notice '%', sqlerrm; end $$;

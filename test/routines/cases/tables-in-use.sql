@@ -1,0 +1,18 @@
+create table t (a int primary key, v int);
+insert into t values (1, 1), (2, 2);
+create function empty() returns trigger language plpgsql as $$ begin truncate t; return new; end $$;
+create trigger early before update on t for each row execute function empty();
+update t set v = 3;
+drop trigger early on t;
+do $$ declare r record; begin for r in select * from t loop truncate t; end loop; end $$;
+do $$ declare r record; begin for r in select * from t loop alter table t drop v; end loop; end $$;
+create function change() returns int language plpgsql as $$ begin alter table t alter v set default 1; return 1; end $$;
+select change() from t;
+do $$ declare r record; begin <<b>> begin for r in select * from t loop exit b; end loop; end; perform change(); end $$;
+do $$ declare r record; begin for r in select * from t loop raise 'no'; end loop; exception when others then perform change(); end $$;
+do $$ declare r record; begin for r in select * from t loop commit; perform change(); end loop; end $$;
+create function one() returns int language sql as 'select a from t';
+create function every_one() returns setof int language sql as 'select a from t';
+do $$ declare n int; begin n := one(); select a into n from t; perform every_one() limit 1; perform change(); end $$;
+do $$ declare r record; begin for r in update t set v = 0 returning * loop commit; end loop; end $$;
+select * from t order by a;
