@@ -316,19 +316,23 @@ function needsRewrite(catalog: Catalog, before: ColumnRow, after: ColumnRow, con
   return !same
 }
 
+const FIXED_USES: ReadonlyMap<Oid, string> = new Map([
+  [CLASS.rewrite, 'by a view or rule'],
+  [CLASS.policy, 'in a policy definition'],
+  [CLASS.trigger, 'in a trigger definition'],
+  [CLASS.function, 'by a function or procedure'],
+  [CLASS.publicationTable, 'by a publication WHERE clause'],
+])
+
 /** 0A000 for what cannot follow: views, generated columns, and the like that were bound to the old type. */
 function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void {
   const graph = dependencyGraph(ddl)
   for (const edge of graph.dependents.get(`${CLASS.relation} ${table.oid}`) ?? []) {
     if (edge.to.sub !== column.number) continue
     const { from } = edge
-    if (from.classOid === CLASS.rewrite) {
-      throw sqlError('0A000', 'cannot alter type of a column used by a view or rule', {
-        detail: `${describe(ddl, from.classOid, from.object)} depends on column "${column.name}"`,
-      })
-    }
-    if (from.classOid === CLASS.policy) {
-      throw sqlError('0A000', 'cannot alter type of a column used in a policy definition', {
+    const use = FIXED_USES.get(from.classOid)
+    if (use !== undefined) {
+      throw sqlError('0A000', `cannot alter type of a column used ${use}`, {
         detail: `${describe(ddl, from.classOid, from.object)} depends on column "${column.name}"`,
       })
     }
@@ -342,7 +346,7 @@ function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void
   }
 }
 
-/** Checks over the column read it by its new type from now on, and foreign keys compare it so. */
+/** Checks and statistics over the column read it by its new type from now on, and foreign keys compare it so. */
 function retypeOthers(ddl: Ddl, before: RelationRow, table: RelationRow, column: ColumnRow): RelationRow {
   const constraints = table.constraints.map((constraint): ConstraintRow => {
     if (constraint.check !== undefined && usedColumns(constraint.check).includes(column.number))
@@ -356,7 +360,13 @@ function retypeOthers(ddl: Ddl, before: RelationRow, table: RelationRow, column:
     }
     return constraint
   })
-  const row = update(ddl, { ...table, constraints })
+  const statisticsObjects = table.statisticsObjects?.map((object) => ({
+    ...object,
+    expressions: object.expressions.map((e) =>
+      usedColumns(e).includes(column.number) ? rebound(ddl, before, table, e) : e,
+    ),
+  }))
+  const row = update(ddl, { ...table, constraints, ...(statisticsObjects && { statisticsObjects }) })
   for (const { table: other, constraint } of ddl.editor.referencing(table.oid)) {
     if (other.oid === table.oid || !constraint.foreignKey!.columns.includes(column.number)) continue
     const changed = {

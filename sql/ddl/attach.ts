@@ -10,7 +10,7 @@ import { columnsIn, isReferencedPart, partitionsOf } from '../catalog/partitions
 import { sameExpression } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { withoutParent } from './alter-family.ts'
-import { current, type Ddl, requireOpen, requireRelationOwner, update } from './context.ts'
+import { current, type Ddl, lockPartitions, requireOpen, requireRelationOwner, update } from './context.ts'
 import { addReferencedParts, releasePartition } from './foreign-parts.ts'
 import { findColumn } from './index-make.ts'
 import { inChild, requireParent, withParent } from './inherit.ts'
@@ -49,6 +49,7 @@ export async function attachPartition(ddl: Ddl, parent: RelationRow, command: Al
         detail: 'The new partition may contain only the columns present in parent.',
       },
     )
+  await lockPartitions(ddl, child.oid, 'access-exclusive')
   const bound = boundOf(ddl, child.name, parent, spec!)
   const { fallback } = partitionsOf(ddl.editor, parent)
   adopt(ddl, parent, child)
@@ -92,6 +93,7 @@ export async function requirePartition(
 }
 
 export async function detach(ddl: Ddl, parent: RelationRow, child: RelationRow): Promise<void> {
+  await lockPartitions(ddl, child.oid, 'access-exclusive')
   await releasePartition(ddl, child)
   for (const index of child.indexes) {
     const { parents: _, ...own } = current(ddl, index)

@@ -16,6 +16,7 @@ import {
   current,
   type Ddl,
   lockName,
+  lockPartitions,
   lookUpRelation,
   notice,
   openRelation,
@@ -305,6 +306,7 @@ async function addForeignKey(ddl: Ddl, tableOid: Oid, node: Constraint, adding: 
   const { columns: theirs, index } =
     wanted.length === 0 ? primaryKeyOf(target) : { columns: columnsNamed(target, wanted), index: undefined }
   if (!theirs.every((column) => columnRight(ddl, target, column))) requireRight(ddl, 'relation', target.oid, 'x')
+  await lockPartitions(ddl, target.oid, 'share-row-exclusive')
   if (own.length !== theirs.length)
     throw sqlError('42830', 'number of referencing and referenced columns for foreign key disagree')
   const unique = index ?? matchingIndex(ddl, target, theirs)

@@ -24,6 +24,7 @@ import { define, type UtilityCall } from '../session/utility.ts'
 import { type ErrorFields, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import { grantDefaults } from './default-acl.ts'
+import { committedCatalog, lockDependencies } from './dependency-locks.ts'
 import { commandEnds, commandStarts } from './event-firing.ts'
 
 export interface Ddl {
@@ -60,10 +61,12 @@ export function defineDdl<K extends TagOf>(
       const before = session.transaction.statementMark()
       try {
         const ddl = beginDdl(session, call, statement)
+        const committed = committedCatalog(ddl)
         const name = typeof command === 'string' ? command : command(body)
         await commandStarts(ddl, name)
         const mark = ddl.editor.mark()
         const result = await run(ddl, body)
+        if (session.transaction.txn === txn) await lockDependencies(ddl, mark, committed)
         grantDefaults(ddl.editor, mark)
         await ddl.editor.settled()
         await commandEnds(ddl, body, name, mark)
@@ -124,6 +127,14 @@ export async function lockObject(
 }
 export const lockRelation = (ddl: Ddl, relation: Oid, mode: TableLockMode): Promise<void> =>
   lockObject(ddl, `relation ${relation}`, mode)
+/** The partitions of a locked table, on all levels: statements that name one do not lock the table above it. */
+export async function lockPartitions(ddl: Ddl, table: Oid, mode: TableLockMode): Promise<void> {
+  if (ddl.editor.relation(table)?.partitioning === undefined) return
+  for (const partition of ddl.editor.children(table)) {
+    await lockRelation(ddl, partition.oid, mode)
+    await lockPartitions(ddl, partition.oid, mode)
+  }
+}
 /** Without waiting; false when another has it. */
 export function tryLockRelation(ddl: Ddl, relation: Oid, mode: TableLockMode): boolean {
   const granted = ddl.session.transaction.ensure().lockTarget(`relation ${relation}`, mode, 'skip')

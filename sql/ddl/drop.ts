@@ -35,7 +35,8 @@ import {
   update,
 } from './context.ts'
 import { type DropItem, dropList, type ObjectAddress, reportDrop } from './depend.ts'
-import { dependencyGraph, type Graph } from './dependency-graph.ts'
+import { dependencyGraph, type Graph, whole } from './dependency-graph.ts'
+import { hasOwnLock, lockToDrop } from './dependency-locks.ts'
 import { absent } from './drop-absent.ts'
 import { eventTriggerNamed } from './event-triggers.ts'
 import { requireNotInUse } from './in-use.ts'
@@ -59,6 +60,9 @@ export const drop = (ddl: Ddl, targets: readonly ObjectAddress[], cascade: boole
 
 async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boolean, quiet: boolean): Promise<void> {
   if (targets.length === 0) return
+  const named = targets.filter((each) => hasOwnLock(ddl, each))
+  await lockToDrop(ddl, named)
+  const lockedObjects = new Set(named.map(whole))
   const locked = new Set<Oid>()
   for (;;) {
     const graph = dependencyGraph(ddl)
@@ -79,6 +83,14 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
         if (isDropped && row?.bound !== undefined) await lockRelation(ddl, row.parents![0]!, 'access-exclusive')
         await lockRelation(ddl, relation, 'access-exclusive')
       }
+      continue
+    }
+    const objects = list
+      .map((item) => item.address)
+      .filter((each) => !lockedObjects.has(whole(each)) && hasOwnLock(ddl, each))
+    if (objects.length > 0) {
+      for (const each of objects) lockedObjects.add(whole(each))
+      await lockToDrop(ddl, objects)
       continue
     }
     if (!quiet) reportDrop(ddl, list, targets, cascade)

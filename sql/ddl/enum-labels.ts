@@ -1,13 +1,13 @@
 /**
  * ALTER TYPE … RENAME VALUE in what the catalog keeps. Rows hold a label's oid and need nothing; the constants in defaults,
- * checks, index expressions, views, function bodies, and the values of columns that were added with a default, hold its
- * text: all of them get the new one, in the same transaction.
+ * checks, index expressions, views, function bodies, partition bounds, and the values of columns that were added with a
+ * default, hold its text: all of them get the new one, in the same transaction.
  *
  * Before this was so, a rename left the old text behind. Renaming the label back and forth mends such a catalog: the old name
  * is then valid again, and the second rename changes it everywhere.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { Descriptor, RelationRow, TableStatistics } from '../catalog/catalog.ts'
+import type { Descriptor, RangeEnd, RelationRow, TableStatistics } from '../catalog/catalog.ts'
 import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Value } from '../types/value.ts'
 import type { Ddl } from './context.ts'
 
@@ -20,11 +20,15 @@ interface Renaming {
 
 export function renameLabel(ddl: Ddl, type: Oid, from: string, to: string): void {
   const renaming: Renaming = { ddl, type, from, to }
-  for (const kind of ['relation', 'type', 'function'] as const) {
+  for (const kind of ['relation', 'type', 'function', 'publication'] as const) {
     for (const row of [...ddl.editor.ownAll(kind)]) {
       const next = inTree(renaming, row) as Descriptor
       if (next !== row) ddl.editor.put(kind, next)
     }
+  }
+  for (const row of [...ddl.editor.ownAll('relation')]) {
+    const next = inBound(renaming, row)
+    if (next !== row) ddl.editor.put('relation', next)
   }
   for (const row of [...ddl.editor.ownAll('statistics')]) {
     const next = inStatistics(renaming, row)
@@ -58,6 +62,26 @@ function inTree(renaming: Renaming, tree: unknown): unknown {
   if (missing === undefined) return copy ?? tree
   const next = inValue(renaming, type!, missing.value)
   return next === missing.value ? (copy ?? tree) : { ...(copy ?? tree), missing: { ...missing, value: next } }
+}
+
+/** A bound holds bare values; their types are those of the parent's key. */
+function inBound(renaming: Renaming, row: RelationRow): RelationRow {
+  const { bound } = row
+  if (bound?.kind !== 'list' && bound?.kind !== 'range') return row
+  const { keys } = renaming.ddl.editor.relation(row.parents![0]!)!.partitioning!
+  let isChanged = false
+  const renamed = (value: Value, key: number): Value => {
+    const next = inValue(renaming, keys[key]!.type, value)
+    isChanged ||= !Object.is(next, value)
+    return next
+  }
+  const inEnd = (end: RangeEnd, key: number): RangeEnd =>
+    typeof end === 'string' ? end : { value: renamed(end.value, key) }
+  const next =
+    bound.kind === 'list'
+      ? { ...bound, values: bound.values.map((value) => renamed(value, 0)) }
+      : { ...bound, from: bound.from.map(inEnd), to: bound.to.map(inEnd) }
+  return isChanged ? { ...row, bound: next } : row
 }
 
 function inStatistics(renaming: Renaming, row: TableStatistics): TableStatistics {

@@ -10,7 +10,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { ConstraintRow, RelationRow } from '../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../catalog/partitions.ts'
 import { sqlError } from '../types/error.ts'
-import { current, type Ddl, lockRelation, update } from './context.ts'
+import { current, type Ddl, lockPartitions, lockRelation, update } from './context.ts'
 import { chooseConstraintName, nameAddition } from './names.ts'
 import { firstRow, fullName, ownQuery, quoted } from './query.ts'
 
@@ -59,6 +59,7 @@ export async function releasePartition(ddl: Ddl, partition: RelationRow): Promis
   for (const { table, constraint } of [...ddl.editor.referencing(partition.oid)]) {
     if (!isReferencedPart(table, constraint)) continue
     await lockRelation(ddl, table.oid, 'share')
+    await lockPartitions(ddl, table.oid, 'share')
     await requireUnreferenced(ddl, partition, table, constraint)
     removeParts(ddl, table.oid, constraint.oid)
     const now = current(ddl, table.oid)

@@ -29,6 +29,7 @@ import {
   update,
   warning,
 } from './context.ts'
+import { committedCatalog, lockDependencies } from './dependency-locks.ts'
 import { requireNotInUse } from './in-use.ts'
 import { buildConcurrently, holdingTable, reindexConcurrently, untilLetGo } from './index-concurrently.ts'
 import { bindPredicate, includeColumns, keyOfElement, putIndex } from './index-make.ts'
@@ -183,6 +184,7 @@ async function reindexBeside(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): 
 }
 
 async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
+  const committed = committedCatalog(ddl)
   const concurrently = node.concurrent === true
   if (concurrently) preventInBlock(ddl.session, ddl.call, 'CREATE INDEX CONCURRENTLY')
   if (concurrently && lookUpRelation(ddl, node.relation!)?.partitioning !== undefined)
@@ -218,6 +220,7 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
     notice(ddl, `relation "${name}" already exists, skipping`, '42P07')
     return
   }
+  const mark = ddl.editor.mark()
   const index = putIndex(ddl, table.oid, {
     name,
     method,
@@ -233,6 +236,8 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
     // Nobody else sees a temporary table: there is nothing to be concurrent with.
     valid: !concurrently || table.session !== undefined,
   })
+  // Before the build, which may be long, and commits on its way when it is concurrent.
+  await lockDependencies(ddl, mark, committed)
   if (index.index!.valid) await fillIndex(ddl, current(ddl, table.oid), index)
   else await holdingTable(ddl.session, table.oid, () => buildConcurrently(ddl, table.oid, index.oid))
   if (table.partitioning === undefined) return

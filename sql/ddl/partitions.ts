@@ -10,7 +10,7 @@ import { sameExpression } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { withColumn } from './alter-target.ts'
 import { type ColumnDraft, draftColumn } from './columns.ts'
-import { current, type Ddl, update } from './context.ts'
+import { current, type Ddl, lockPartitions, lockRelation, update } from './context.ts'
 import { referToPartition, removeParts } from './foreign-parts.ts'
 import { copyIndex } from './index-copy.ts'
 import { inChild } from './inherit.ts'
@@ -54,9 +54,12 @@ export async function becomePartition(
 export async function inheritParts(ddl: Ddl, table: Oid, parent: RelationRow, fresh = true): Promise<void> {
   for (const index of parent.indexes) await shareIndex(ddl, index, table, fresh)
   await referToPartition(ddl, parent, table)
-  for (const constraint of parent.constraints)
-    if (constraint.type === 'f' && !isReferencedPart(parent, constraint))
-      await copyForeignKey(ddl, parent, constraint, table, fresh)
+  for (const constraint of parent.constraints) {
+    if (constraint.foreignKey === undefined || isReferencedPart(parent, constraint)) continue
+    await lockRelation(ddl, constraint.foreignKey.table, 'share-row-exclusive')
+    await lockPartitions(ddl, constraint.foreignKey.table, 'share-row-exclusive')
+    await copyForeignKey(ddl, parent, constraint, table, fresh)
+  }
   copyTriggers(ddl, parent, table)
 }
 

@@ -28,13 +28,16 @@ export function ownQuery(ddl: Ddl, sql: string): Query {
   return bind({ ...bindContext(ddl.session, sql, [], true), source: sql }, parseOne(sql))
 }
 
-/** Runs a query to its end, or until `visit` answers false. Rows must be copied to be kept. */
+/**
+ * Runs a query to its end, or until `visit` answers false. Rows must be copied to be kept. It reads the newest commits: a new
+ * rule must also hold for rows that the transaction's snapshot does not show.
+ */
 export async function eachRow(ddl: Ddl, query: Query, visit: (row: Row) => boolean | undefined): Promise<void> {
   const { session } = ddl
   const prepared = planQuery(session, bindContext(session, '', [], true), query, true)
   const txn = session.transaction.ensure()
-  const steps = prepared.operator.run(session.runner.newExecution(txn, prepared.planned.outerSlots, []))
-  await drive(ddl, steps, visit)
+  const execution = session.runner.newExecution(txn, prepared.planned.outerSlots, [])
+  await txn.atNewest(() => drive(ddl, prepared.operator.run(execution), visit))
 }
 
 /** Drives steps of an operator or of storage work: pauses are waited for, rows are visited. */

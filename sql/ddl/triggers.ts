@@ -16,6 +16,7 @@ import {
   current,
   type Ddl,
   defineDdl,
+  lockPartitions,
   lockRelation,
   lookUpRelation,
   noRelation,
@@ -55,6 +56,7 @@ async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
   if (node.constrrel !== undefined && from === undefined) throw noRelation(node.constrrel)
   requireRight(ddl, 'relation', table.oid, 't')
   if (from !== undefined) requireRight(ddl, 'relation', from.oid, 't')
+  if (node.row === true) await lockPartitions(ddl, table.oid, 'share-row-exclusive')
   checkKind(node, timing)
   const transitions = transitionNames(node, table, timing)
   const when = conditionOf(ddl, table, node, timing)

@@ -233,6 +233,8 @@ export interface Txn {
   switchView(view?: ReadView, isBrief?: boolean): ReadView
   /** The same, and keeps nothing. */
   returnTo(view: ReadView): void
+  /** Reads the newest commits while `work` runs, at any isolation level; afterwards the snapshot is the old one again. */
+  atNewest<T>(work: () => Promise<T>): Promise<T>
   /** Keeps the present snapshot for others to read at, until it is given back. */
   shareSnapshot(): SharedSnapshot
   /** Reads at a snapshot that another transaction shares, from its first statement on; false when one has begun. */

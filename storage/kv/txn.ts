@@ -239,6 +239,22 @@ export class KvTxn extends SnapshotHolder implements Txn {
     snapshots.release(view)
   }
 
+  async atNewest<T>(work: () => Promise<T>): Promise<T> {
+    const kept = new View(this.#hidden)
+    this.#store.snapshots.share(kept, this)
+    this.#views.add(kept)
+    this.#takeSnapshot()
+    // These reads miss no commit, so they must not count as conflicts with those after the old snapshot.
+    const reads = this.#reads
+    this.#reads = undefined
+    try {
+      return await work()
+    } finally {
+      if (this.#serial !== undefined) this.#reads = reads
+      if (this.#state === 'active') this.returnTo(kept)
+    }
+  }
+
   shareSnapshot(): SharedSnapshot {
     const { snapshots } = this.#store
     const kept = new SnapshotHolder()

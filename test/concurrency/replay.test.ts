@@ -5,6 +5,7 @@
  *     programs.txt   generated ones: hunt.ts makes them anew
  *     found.txt      the smallest of each kind that was answered otherwise once; RECORD=1 TEST_TARGET=postgres writes its
  *                    answers anew
+ *     schema.txt     schema changes that race with writers and with each other; recorded the same way
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -30,7 +31,7 @@ beforeAll(async () => {
 })
 afterAll(() => server.dispose())
 
-for (const name of RECORD ? ['found'] : ['found', 'programs']) {
+for (const name of RECORD ? ['found', 'schema'] : ['found', 'schema', 'programs']) {
   const file = new URL(`${name}.txt`, import.meta.url)
   const programs = readPrograms(readFileSync(file, 'utf8'))
   test(

@@ -231,6 +231,8 @@ function* typeDependencies(view: CatalogView, row: TypeRow): Iterable<Dependency
   }
   if (row.kind === 'd' && mayGo(CLASS.type, row.baseType))
     yield { from: self, to: address(CLASS.type, row.baseType), type: 'n' }
+  for (const to of references(view, row.domain?.default, undefined))
+    if (to.object !== row.baseType && to.object !== row.oid) yield { from: self, to, type: 'n' }
   for (const check of row.domain?.checks ?? []) {
     const constraint = address(CLASS.constraint, check.oid)
     yield { from: constraint, to: self, type: 'a' }
@@ -275,9 +277,7 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
   }
   if (row.index !== undefined) yield* indexDependencies(view, row, self)
   if (row.foreign !== undefined) yield { from: self, to: address(CLASS.server, row.foreign.server), type: 'n' }
-  // A partitioned table is nothing without a column of its key.
-  for (const { column } of row.partitioning?.keys ?? [])
-    if (column > 0) yield { from: address(CLASS.relation, row.oid, column), to: self, type: 'i' }
+  yield* partitionKeyDependencies(view, row, self)
   for (const parent of row.parents ?? []) {
     const to = address(CLASS.relation, parent)
     if (row.index === undefined) yield { from: self, to, type: row.bound === undefined ? 'n' : 'a' }
@@ -363,6 +363,17 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
     yield { from: rule, to: self, type: 'i' }
     yield { from: rule, to: self, type: 'n' }
     for (const to of references(view, row.view.query, undefined)) yield { from: rule, to, type: 'n' }
+  }
+}
+
+function* partitionKeyDependencies(view: CatalogView, row: RelationRow, self: ObjectAddress): Iterable<Dependency> {
+  for (const { column, expression, collation } of row.partitioning?.keys ?? []) {
+    if (isUser(collation)) yield { from: self, to: address(CLASS.collation, collation), type: 'n' }
+    for (const used of column > 0 ? [address(CLASS.relation, row.oid, column)] : references(view, expression, row)) {
+      if (used.object !== row.oid) yield { from: self, to: used, type: 'n' }
+      // A partitioned table is nothing without a column of its key.
+      else if (used.sub > 0) yield { from: used, to: self, type: 'i' }
+    }
   }
 }
 

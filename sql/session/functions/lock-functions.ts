@@ -117,9 +117,9 @@ function* lockRows(session: Backend): Iterable<readonly Value[]> {
     if (kind === 'relation') {
       row[0] = 'relation'
       row[2] = Number(rest)
-    } else if (kind === 'advisory') {
+    } else if (kind === 'advisory' || kind === 'object') {
       const [of, classOid, objectOid, fields] = rest.split(':').map(Number) as [number, number, number, number]
-      row[0] = 'advisory'
+      row[0] = kind
       row[1] = of
       row[7] = classOid
       row[8] = objectOid
@@ -128,7 +128,7 @@ function* lockRows(session: Backend): Iterable<readonly Value[]> {
     yield row
   }
 }
-const OBJECT_KINDS = new Set(['namespace', 'type', 'database', 'role', 'function', 'schema', 'object'])
+const OBJECT_KINDS = new Set(['namespace', 'type', 'database', 'role', 'function', 'schema'])
 
 export const LOCK_FUNCTIONS: FunctionTable = {
   ...variants(),
