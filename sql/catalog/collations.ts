@@ -39,11 +39,7 @@ export function collatedType(catalog: Catalog, type: Oid, collation: Oid | undef
     if (compare === undefined || element === catalog.type(plain.elementOid)) return plain
     return { ...plain, compare: (a, b) => compareArrays(a as ArrayValue, b as ArrayValue, compare) }
   }
-  if (base === OID.record) {
-    if (catalog.defaultLocale === undefined) return plain
-    const types = { type: (each: Oid) => collatedType(catalog, each, undefined) }
-    return { ...plain, compare: (a, b) => compareRecords(a as RecordValue, b as RecordValue, types) }
-  }
+  if (base === OID.record) return { ...plain, compare: recordOrder(catalog) as NonNullable<Type['compare']> }
   const row = catalog.typeRow(base)
   if (row?.kind !== 'c') return plain
   const columns = catalog.relation(row.relation)?.columns.filter((column) => !column.dropped) ?? []
@@ -52,9 +48,31 @@ export function collatedType(catalog: Catalog, type: Oid, collation: Oid | undef
   return { ...plain, compare: (a, b) => compareRecords(a as RecordValue, b as RecordValue, catalog, types) }
 }
 
+/** Rows without a named type are ordered by the collations that they carry. */
+export function recordOrder(
+  catalog: Catalog,
+  plain: Pick<Catalog, 'type'> = catalog,
+): (a: RecordValue, b: RecordValue) => number {
+  const lookup =
+    catalog.defaultLocale === undefined ? plain : { type: (each: Oid) => collatedType(catalog, each, undefined) }
+  let known: readonly Oid[] | undefined
+  let types: readonly Type[] | undefined
+  return (a, b) => {
+    const { collations, types: oids } = a.collations === undefined ? b : a
+    if (collations !== known) {
+      types = collations?.map((collation, i) => collatedType(catalog, oids[i]!, collation))
+      known = collations
+    }
+    return compareRecords(a, b, lookup, types)
+  }
+}
+
 /** Whether a type's order under a collation is that of its keys' bytes. */
 export const hasKeyOrder = (catalog: Catalog, type: Oid, collation: Oid | undefined): boolean =>
-  collation !== CONFLICT && collatedType(catalog, type, collation) === catalog.type(type)
+  collation !== CONFLICT &&
+  (type === OID.record
+    ? catalog.defaultLocale === undefined
+    : collatedType(catalog, type, collation) === catalog.type(type))
 
 /** Undefined for what is no text, and where its own order holds under the collation. */
 export function orderOfText(catalog: Catalog, type: Oid, collation: Oid | undefined): Collator | undefined {

@@ -191,6 +191,7 @@ class Encoder {
       this.list(v.values)
       this.list(v.types)
       this.value(v.names ?? null)
+      this.value(v.collations ?? null)
     } else if (v instanceof BitString) {
       this.tag(TAG.bits)
       this.bytes(v.bytes)
@@ -304,7 +305,8 @@ class Decoder {
         const values = this.list()
         const types = this.list() as number[] as Oid[]
         const names = this.value() as unknown as readonly string[] | null
-        return names === null ? new RecordValue(values, types) : new RecordValue(values, types, names)
+        const collations = this.value() as unknown as readonly Oid[] | null
+        return new RecordValue(values, types, names ?? undefined, collations ?? undefined)
       }
       case TAG.bits:
         return new BitString(this.bytes(), this.uint32())

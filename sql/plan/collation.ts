@@ -134,6 +134,14 @@ export const collationOf = (e: Expression): Oid | undefined => unlessDefault(fin
 /** What a function of these arguments goes by. */
 export const commonCollation = (args: readonly Expression[]): Oid | undefined => unlessDefault(ofAll(args))
 
+/** The collations of a ROW(…)'s fields; undefined when none has its own, nor can hold fields that do. */
+export function fieldCollations({ type, fields }: Extract<Expression, { kind: 'row' }>): readonly Oid[] | undefined {
+  const matters = (field: Expression) =>
+    field.type === OID.record || field.type >= FIRST_USER_OID || collationOf(field) !== undefined
+  if (type !== OID.record || !fields.some(matters)) return undefined
+  return fields.map((field) => collationOf(field) ?? DEFAULT_COLLATION)
+}
+
 /** A column's own, to be spread likewise. */
 export const collationOfColumn = ({ collation }: { readonly collation?: Oid }): { readonly collation?: Oid } =>
   collation === undefined ? {} : { collation }

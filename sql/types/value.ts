@@ -121,10 +121,13 @@ export class RecordValue {
   readonly values: readonly Value[]
   readonly types: readonly Oid[]
   readonly names: readonly string[] | undefined
-  constructor(values: readonly Value[], types: readonly Oid[], names?: readonly string[]) {
+  /** The fields' collations in a ROW(…), which has no type to tell them; undefined where they make no difference. */
+  readonly collations: readonly Oid[] | undefined
+  constructor(values: readonly Value[], types: readonly Oid[], names?: readonly string[], collations?: readonly Oid[]) {
     this.values = values
     this.types = types
     this.names = names
+    this.collations = collations
   }
 }
 

@@ -5,7 +5,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collatedType } from '../../catalog/collations.ts'
-import { collationOf, collationPart } from '../../plan/collation.ts'
+import { collationOf, collationPart, fieldCollations } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
 import { forEachChild, mapChildren } from '../../plan/walk.ts'
@@ -140,6 +140,7 @@ function walk(e: Expression, w: Walk): Value {
         e.fields.map((field) => walk(field, w)),
         e.fields.map((field) => field.type),
         e.names,
+        fieldCollations(e),
       )
     case 'row-compare':
       return walkRowCompare(e, w)

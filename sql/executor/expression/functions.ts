@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
-import { collatedType, collatorOf, hasKeyOrder } from '../../catalog/collations.ts'
+import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/collations.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
 import { allows, securable } from '../../catalog/privileges.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
@@ -16,6 +16,7 @@ import { type CallContext, type CallInfo, type FunctionBody, functionBodies } fr
 import { OID } from '../../types/oids.ts'
 import { rareBody } from '../../types/rare.ts'
 import { asksForCollation, collatedBody } from '../../types/text/collator.ts'
+import type { Type } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
 
 export type Callable = (...args: Value[]) => Value
@@ -85,9 +86,19 @@ function underCollation(
   if (!COMPARES_PARTS.has(row.source)) return undefined
   const collation = common()
   const types = args.map((arg) => (isExpression(arg) ? withoutImplicit(arg).type : arg.type))
-  if (types.every((type) => hasKeyOrder(catalog, type, collation))) return undefined
+  if (types[0] !== OID.record && types.every((type) => hasKeyOrder(catalog, type, collation))) return undefined
   const body = functionBodies.get(row.source)
   if (body?.kind !== 'bound') return undefined
+  if (types[0] === OID.record) {
+    return {
+      kind: 'bound',
+      bind(call) {
+        // The call's context knows the names of types, for errors.
+        const compare = recordOrder(catalog, call.context) as NonNullable<Type['compare']>
+        return body.bind({ ...call, ordered: { type: (type: Oid) => ({ ...catalog.type(type), compare }) } })
+      },
+    }
+  }
   // Functions of rows take any of them: the first says what they are.
   const ordered = { type: (type: Oid) => collatedType(catalog, type === OID.record ? types[0]! : type, collation) }
   return { kind: 'bound', bind: (call) => body.bind({ ...call, ordered }) }

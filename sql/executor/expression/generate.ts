@@ -13,7 +13,7 @@
  * NULL is tested where it can be: variables known not to be NULL cost no test.
  */
 import { collatedType } from '../../catalog/collations.ts'
-import { collationOf } from '../../plan/collation.ts'
+import { collationOf, fieldCollations } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { helpers } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -202,7 +202,7 @@ export class CodeWriter {
         const fields = e.fields.map((field) => this.value(field))
         const types = this.bind(e.fields.map((field) => field.type))
         return this.#solid(
-          `new ${this.#bound('RecordValue', RecordValue)}([${fields.join(', ')}], ${types}, ${this.bind(e.names)})`,
+          `new ${this.#bound('RecordValue', RecordValue)}([${fields.join(', ')}], ${types}, ${this.bind(e.names)}, ${this.bind(fieldCollations(e))})`,
         )
       }
       case 'row-compare':

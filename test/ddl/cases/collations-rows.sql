@@ -1,0 +1,12 @@
+create table w(t text collate "en-x-icu");
+insert into w values ('b'), ('A'), ('a'), ('B'), (null);
+select t from w order by row(t);
+select t from w order by row(1, row(t)) desc;
+select t from w order by row(t collate "C");
+select t from w order by array[row(t)];
+select distinct row(t) from w order by 1;
+select array_agg(t order by row(t)) from w;
+with r as materialized (select row(t) r from w) select a.r, count(*) from r a, r b where b.r <= a.r group by 1 order by 1;
+select a < b from (select row(1) a, row(1::bigint) b offset 0) r;
+set work_mem = '64kB';
+select md5(string_agg(t, '')) from (select t from w, generate_series(1, 1000) g order by row(t, g)) s;
