@@ -21,6 +21,8 @@ export interface CompileEnv {
   readonly mode: 'once' | 'often'
   /** Above are rows to be changed: one that users' functions have chosen is handed on before they see the next. */
   readonly rowByRow?: boolean
+  /** The consumer reads every row, so built-in functions with side effects may run a batch ahead of it (effects.ts). */
+  readonly isDrained?: boolean
   /** The door of the executor, handed down so that subplans in expressions can be compiled below it. */
   readonly compilePlan: (plan: Plan, env: CompileEnv) => Operator
 }

@@ -26,7 +26,7 @@ export function compileLimits(limit: Expression | undefined, offset: Expression 
 }
 
 export function compileLimit(plan: Of<'limit'>, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, env)
+  const input = env.compilePlan(plan.input, { ...env, isDrained: false })
   const limits = compileLimits(plan.limit, plan.offset, env)
   const ties = plan.ties && tieKeys(plan.ties, env)
   return {

@@ -2,6 +2,7 @@
 import { invariant } from '../../storage/keys/invariant.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
+import { filtersRowByRow, goesRowByRow } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import {
@@ -57,9 +58,13 @@ export function compileValues(plan: Of<'values'>, env: CompileEnv): Operator {
 }
 function* values(rows: Of<'values'>['rows'], env: CompileEnv, x: Execution): Steps {
   for (let from = 0; from < rows.length; from += BATCH_ROWS) {
-    const out: RowBatch = []
+    let out: RowBatch = []
     for (const cells of rows.slice(from, from + BATCH_ROWS)) {
       const constants = constantsOf(cells)
+      if (constants === undefined && out.length > 0 && cells.some((cell) => goesRowByRow(cell, env))) {
+        yield out
+        out = []
+      }
       if (constants !== undefined) out.push(constants)
       else if (!cells.some((cell) => mayStop(cell, env.catalog))) out.push(compileRow(cells, env).bind(x)([]))
       else {
@@ -98,7 +103,7 @@ function constantsOf(row: readonly Expression[]): MutableRow | undefined {
 export function compileFilter(plan: Of<'filter'>, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, env)
   const predicate = compilePredicate(plan.predicate, env)
-  const isRowByRow = env.rowByRow === true && mayStop(plan.predicate, env.catalog)
+  const isRowByRow = filtersRowByRow(plan.predicate, env)
   return {
     run(x) {
       return filtered(plan, input, predicate, x, isRowByRow)
@@ -133,6 +138,7 @@ export function* filtered(
       if (kept.length > 0) yield kept
       if (stretch.failed !== undefined) throw stretch.failed.error
       kept = []
+      if (isRowByRow && x.sliceOver()) yield SLICE_OVER
     }
   }
 }
@@ -140,10 +146,31 @@ export function* filtered(
 export function compileProject(plan: Of<'project'>, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, env)
   const targets = compileRow(plan.targets, env)
+  const project = plan.targets.some((target) => goesRowByRow(target, env)) ? projectedRowByRow : projected
   return {
     run(x) {
-      return projected(input, targets, x)
+      return project(input, targets, x)
     },
+  }
+}
+function* projectedRowByRow(input: Operator, targets: Compiled<MutableRow>, x: Execution): Steps {
+  const project = targets.bind(x)
+  const pace = new Pace(x)
+  for (const step of input.run(x)) {
+    if (step instanceof Pause) {
+      yield step
+      continue
+    }
+    const stretch = newStretch()
+    const each = (i: number) => {
+      step[i] = project(step[i]!)
+    }
+    for (let i = 0; i < step.length; i++) {
+      while (!paced(x, pace, i + 1, stretch, each)) yield stopOf(x)
+      if (stretch.failed !== undefined) throw stretch.failed.error
+      yield [step[i]!]
+      if (x.sliceOver()) yield SLICE_OVER
+    }
   }
 }
 /** Rows that take so long are handed on before their batch is full: a cursor's first row does not wait for the others. */

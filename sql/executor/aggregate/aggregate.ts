@@ -47,7 +47,7 @@ const DEPTH_MAX = 4
 const GROUP_BYTES = 64
 
 export function compileAggregate(plan: AggregatePlan, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, env)
+  const input = env.compilePlan(plan.input, { ...env, isDrained: true })
   const sites = plan.aggregates.map((call) => aggregateSite(call, env))
   const advanceOf = compileAdvance(sites, env, plan.keys.length === 0 && plan.sets === undefined)
   const keys = compileRow(plan.keys, env)

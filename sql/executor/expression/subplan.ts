@@ -43,7 +43,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
   const plan = converted(e)
   return {
     expression: e,
-    operator: () => (operator ??= env.compilePlan(plan, env)),
+    operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false })),
     watched: [...freeSlots(e.plan)],
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }

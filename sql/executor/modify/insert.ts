@@ -64,7 +64,7 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
     plan,
     env,
     table,
-    input: env.compilePlan(plan.input, env),
+    input: env.compilePlan(plan.input, { ...env, isDrained: true }),
     returning: plan.returning && compileRow(plan.returning, env),
     upsert:
       conflict.kind === 'update'

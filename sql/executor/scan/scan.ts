@@ -52,6 +52,7 @@ import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import type { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
+import { filtersRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { CodeWriter } from '../expression/generate.ts'
@@ -88,14 +89,15 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     const condition = plan.filter && ctidCondition(plan.filter, plan.wanted.indexOf(CTID))
     if (condition !== undefined) return compileByCtid(plan, condition, env)
   }
-  if (plan.filter !== undefined && mayStop(plan.filter, env.catalog)) {
-    // Such a row may have to be evaluated again, which a page's loop cannot do.
+  const isRowByRow = plan.filter !== undefined && filtersRowByRow(plan.filter, env)
+  if (plan.filter !== undefined && (isRowByRow || mayStop(plan.filter, env.catalog))) {
+    // Such a row may have to be evaluated again or handed on alone, which a page's loop cannot do.
     const { filter, ...whole } = plan
     const input = compileScan({ ...whole, filter: undefined }, env)
     const predicate = compilePredicate(filter, env)
     return {
       run(x) {
-        return filtered(plan, input, predicate, x, env.rowByRow)
+        return filtered(plan, input, predicate, x, isRowByRow)
       },
     }
   }
@@ -162,7 +164,7 @@ function compileByCtid(plan: ScanPlan, { listed, rest }: CtidCondition, env: Com
     },
   }
   const predicate = compilePredicate(rest, env)
-  return rest === undefined ? rows : { run: (x) => filtered(plan, rows, predicate, x, env.rowByRow) }
+  return rest === undefined ? rows : { run: (x) => filtered(plan, rows, predicate, x, filtersRowByRow(rest, env)) }
 }
 
 /** Reads one key: as a transaction sees it, or (without one) its newest committed version. */
@@ -242,11 +244,12 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
 
 /** Rows of pages that come from elsewhere (rows that another index proposed), decoded and filtered as the plan says. */
 export function compilePages(plan: ScanPlan, env: CompileEnv): (x: Execution, pages: Iterable<Page | Pause>) => Steps {
-  if (plan.filter !== undefined && mayStop(plan.filter, env.catalog)) {
+  const isRowByRow = plan.filter !== undefined && filtersRowByRow(plan.filter, env)
+  if (plan.filter !== undefined && (isRowByRow || mayStop(plan.filter, env.catalog))) {
     const { filter, ...whole } = plan
     const source = new ScanSource({ ...whole, filter: undefined }, env)
     const predicate = compilePredicate(filter, env)
-    return (x, pages) => filtered(plan, { run: () => source.paged(x, pages) }, predicate, x)
+    return (x, pages) => filtered(plan, { run: () => source.paged(x, pages) }, predicate, x, isRowByRow)
   }
   const source = new ScanSource(plan, env)
   return (x, pages) => source.paged(x, pages)

@@ -16,6 +16,7 @@ import type { Fragment } from './tree.ts'
 
 export function compileCall(c: Compiler, { line, query }: StatementOf<'sql'>): void {
   c.place(line, 'at CALL')
+  c.callsProcedures = true
   const { scope } = c
   c.emit((next) => (frame) => {
     renew(frame)

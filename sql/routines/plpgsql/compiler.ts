@@ -61,6 +61,8 @@ export class Compiler implements Surroundings {
   endsTransactions = false
   /** That of the call's arguments: variables have it unless they state their own. */
   collation: Oid | undefined
+  /** CALL is somewhere inside: the procedure may end the transaction too. */
+  callsProcedures = false
   #place: Place = { line: 0, what: undefined }
 
   constructor(session: Backend, row: FunctionRow | undefined, body: Body, returns: Returns, scope: Scope) {

@@ -15,7 +15,7 @@ import type { Frame, Task } from './machine.ts'
 import { commandOf, onlyStatement, type Ready, renew, type Steps, type UtilityText, utilityRows } from './queries.ts'
 import { compileUsing, textToRun } from './rows.ts'
 import { parameterTypes, type Scope, type Variable } from './scope.ts'
-import { compileTaking, loopTargets, OpenRows, openRows } from './taking.ts'
+import { compileTaking, loopTargets, mayCommit, OpenRows, openRows } from './taking.ts'
 import { contextIn } from './texts.ts'
 import type { CursorArguments, FetchDirection, Fragment, Statement } from './tree.ts'
 
@@ -299,6 +299,6 @@ function* openLoop(c: Compiler, frame: Frame, number: number, variable: Variable
   const name = frame.values[variable.slot] as string | null
   if (name !== null && frame.session.portals.has(name)) throw sqlError('42P03', `cursor "${name}" already in use`)
   ;(frame.loops[number] as OpenRows | undefined)?.close()
-  frame.loops[number] = yield* openRows(frame, ready, frame.values.slice(), c.endsTransactions)
+  frame.loops[number] = yield* openRows(frame, ready, frame.values.slice(), mayCommit(c, frame))
   return next
 }

@@ -16,6 +16,7 @@ import {
   compileTaking,
   type Loop,
   loopTargets,
+  mayCommit,
   type OpenRows,
   openRows,
 } from './taking.ts'
@@ -135,11 +136,11 @@ function compileRows(c: Compiler, loop: StatementOf<'for-query' | 'for-execute'>
     c.emit((next) => (frame) => {
       const given = using(frame)
       const ready = dynamicCursor(frame, text(frame), given)
-      return open(frame, number, ready, given.values, c.endsTransactions, next)
+      return open(frame, number, ready, given.values, mayCommit(c, frame), next)
     })
   } else {
     const query: (frame: Frame) => Ready = c.query(loop.query)
-    c.emit((next) => (frame) => open(frame, number, query(frame), frame.values.slice(), c.endsTransactions, next))
+    c.emit((next) => (frame) => open(frame, number, query(frame), frame.values.slice(), mayCommit(c, frame), next))
   }
   compileTaking(c, loop, number, targets, compileAll)
 }

@@ -10,6 +10,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
+import { modifies } from '../../executor/effects.ts'
 import { runPlan } from '../../executor/executor.ts'
 import { Pause, type RowBatch } from '../../executor/operator.ts'
 import { Suspend } from '../../executor/suspend.ts'
@@ -179,15 +180,24 @@ export function quickRow(frame: Frame, { prepared }: Planned, parameters: readon
   return session.runner.lookUp(point, txn, parameters)
 }
 
+/** How a query's rows are taken. */
+export interface Demand {
+  /** PostgreSQL fetches from it, and errors do not show its text. */
+  readonly isCursor?: boolean
+  /** It never has to start over (`runsOnDemand`), so even rows that it locks are not held back. */
+  readonly isLazy?: boolean
+  /** A query that changes no rows stops after this many. */
+  readonly wanted?: number
+}
+
 /**
  * Rows, and what they wait for; returns how many rows were given or changed. `given`, its parameters, may change while it runs.
- * `isCursor`: PostgreSQL fetches from it, and errors do not show its text.
  */
 export function* queryRows<F extends Asking>(
   frame: F,
   planned: Planned<F>,
   given: readonly Value[],
-  isCursor = false,
+  { isCursor = false, isLazy = false, wanted = Number.POSITIVE_INFINITY }: Demand = {},
 ): Steps {
   const { session } = frame
   const parameters = planned.parameters ?? given
@@ -206,7 +216,7 @@ export function* queryRows<F extends Asking>(
   else if (writes.length > 0 || command !== 'select') throw inQuery(notVolatile(command), planned.fragment)
   if (writes.length > 0 && session.transaction.readOnly && !isTemporary(frame, writes))
     session.requireWritable(command === 'select' ? 'SELECT FOR UPDATE' : command.toUpperCase())
-  const mark = writes.length > 0 || prepared.suspends ? session.transaction.statementMark() : undefined
+  const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
   for (;;) {
     const x = session.runner.newExecution(txn, outerSlots, parameters)
@@ -225,6 +235,7 @@ export function* queryRows<F extends Asking>(
           // What writes may have to be run again: its rows wait.
           if (mark === undefined) yield step.value
           else held.push(step.value)
+          if (count >= wanted && !modifies(prepared.planned.plan)) break
         }
       }
       if (mark !== undefined) {

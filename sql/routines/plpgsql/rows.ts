@@ -113,7 +113,7 @@ function* execute(
     to === undefined ? Number.POSITIVE_INFINITY : command !== 'select' ? Number.POSITIVE_INFINITY : to.strict ? 2 : 1
   let first: Row | undefined
   let count = 0
-  const steps = queryRows(frame, planned, parameters)
+  const steps = queryRows(frame, planned, parameters, { wanted })
   let step = steps.next()
   for (; !step.done; step = steps.next()) {
     if (!Array.isArray(step.value)) {

@@ -9,7 +9,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { type Columns, columnsOf } from './assign.ts'
 import type { Frame } from './machine.ts'
-import { commandOf, queryRows, type Ready, type Steps, utilityRows } from './queries.ts'
+import { commandOf, type Demand, queryRows, type Ready, type Steps, utilityRows } from './queries.ts'
 import { contextOf } from './texts.ts'
 
 export interface Source {
@@ -44,14 +44,14 @@ export function* openSource(
   frame: Frame,
   ready: Ready,
   parameters: readonly Value[],
-  isCursor = false,
+  demand: Demand = {},
 ): Generator<Pause, Source, undefined> {
-  if (!isCursor && !hasRows(ready))
+  if (demand.isCursor !== true && !hasRows(ready))
     inside(frame.session, { context: ready.fragment && contextOf(ready.fragment) }, () => {
       throw sqlError('42601', `${nameOf(ready)} query does not return tuples`)
     })
   if (!('utility' in ready))
-    return { columns: columnsOf(ready.prepared), steps: queryRows(frame, ready, parameters, isCursor) }
+    return { columns: columnsOf(ready.prepared), steps: queryRows(frame, ready, parameters, demand) }
   const { rows, fields } = yield* utilityRows(frame, ready, parameters)
   const columns = {
     names: fields.map(({ name }) => name),

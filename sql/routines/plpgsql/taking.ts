@@ -1,7 +1,9 @@
 /** Loops over rows that are open while the body runs: a query's, or a cursor's. */
+
+import type { ReadView } from '../../../storage/kv/kv.ts'
 import type { Pause, RowBatch } from '../../executor/operator.ts'
 import { RowStore } from '../../executor/row-store.ts'
-import { readsAgain } from '../../session/utilities/cursors.ts'
+import { readsAgain, runsOnDemand } from '../../session/utilities/cursors.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { assignRow, type Columns, type Target } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
@@ -76,9 +78,15 @@ export class OpenRows {
   }
 }
 
+/** Whether the transaction may end while a loop is open. */
+export const mayCommit = (c: Compiler, frame: Frame): boolean =>
+  c.endsTransactions || (c.callsProcedures && frame.isTop)
+
 export function* openRows(frame: Frame, ready: Ready, parameters: readonly Value[], whole: boolean) {
   const { session } = frame
-  const { columns, steps } = yield* openSource(frame, asCursor([ready]), parameters, true)
+  const isLazy = !whole && !('utility' in ready) && runsOnDemand(ready.prepared, session.catalog)
+  const { columns, steps } = yield* openSource(frame, asCursor([ready]), parameters, { isCursor: true, isLazy })
+  if (isLazy) return new OpenRows(columns, fetched(frame, steps)).over(frame, ready)
   if ('utility' in ready || (!whole && !readsAgain(ready.prepared.planned.plan, session.catalog)))
     return new OpenRows(columns, steps).over(frame, ready)
   const store = new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
@@ -88,6 +96,47 @@ export function* openRows(frame: Frame, ready: Ready, parameters: readonly Value
   }
   return new OpenRows(columns, kept(store)).over(frame, ready)
 }
+
+/** How many rows PostgreSQL's loops fetch, and therefore lock, at first and from then on. */
+const FIRST_FETCH = 10
+const LATER_FETCH = 50
+
+/** A few rows at a time, all as of the query's start, whatever the loop's body has changed in between. */
+function* fetched({ session: { transaction } }: Frame, steps: Steps): Steps {
+  const txn = transaction.ensure()
+  // The view that is not in use: the query's while the body runs, and the other way round.
+  let aside: ReadView | undefined
+  try {
+    let rows = yield* nextRows(steps, FIRST_FETCH)
+    aside = txn.switchView()
+    aside.hiddenFrom ??= txn.written
+    while (rows.length > 0) {
+      yield rows
+      aside = txn.switchView(aside)
+      try {
+        rows = yield* nextRows(steps, LATER_FETCH)
+      } finally {
+        if (transaction.txn === txn) aside = txn.switchView(aside)
+      }
+    }
+    return 0
+  } finally {
+    steps.return(0)
+    // Entering a view and leaving it releases its snapshot.
+    if (aside !== undefined && transaction.txn === txn) txn.returnTo(txn.switchView(aside))
+  }
+}
+function* nextRows(steps: Steps, count: number): Generator<Pause, RowBatch, undefined> {
+  const rows: RowBatch = []
+  while (rows.length < count) {
+    const { done, value } = steps.next()
+    if (done) break
+    if (Array.isArray(value)) rows.push(...value)
+    else yield value
+  }
+  return rows
+}
+
 function* kept(store: RowStore): Steps {
   try {
     const reader = store.reader(false)

@@ -14,6 +14,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { secured } from '../../binder/binder.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges.ts'
+import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
 import { compileEnv, compilePlan } from '../../executor/executor.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import { inputsOf } from '../../executor/plan-walk.ts'
@@ -147,7 +148,8 @@ function declare(
   const opened = async (): Promise<string> => {
     try {
       const opens = scans(plan, session.catalog)
-      if (strength !== undefined) cursor.view = await session.runner.openPortal(portal)
+      if (strength !== undefined || (prepared.planned.writes.length === 0 && runsOnDemand(prepared, session.catalog)))
+        cursor.view = await session.runner.openPortal(portal)
       else if (opens === 1) await openScans(session, portal, call.sink)
       else if (opens > 1) await readAll(session, portal, call.sink)
       if (cursor.keys.length > 0) {
@@ -200,12 +202,6 @@ const LOCK_CLAUSES = {
 } as const
 
 const below = (plan: Plan): readonly Plan[] => [...inputsOf(plan), ...subplansOf(plan).map((subplan) => subplan.plan)]
-const modifies = (plan: Plan): boolean =>
-  plan.kind === 'insert' ||
-  plan.kind === 'update' ||
-  plan.kind === 'delete' ||
-  plan.kind === 'merge' ||
-  below(plan).some(modifies)
 
 /**
  * How often a plan looks into what is stored, once it has begun: 1 is one scan, which keeps what it saw when it was opened; 2
@@ -235,6 +231,14 @@ function scans(plan: Plan, catalog: Catalog): number {
 
 /** Whether rows that are read later could differ from what they were when the plan began. */
 export const readsAgain = (plan: Plan, catalog: Catalog): boolean => scans(plan, catalog) > 1
+
+/** Whether a query has side effects that can wait until its rows are fetched: it never has to start over or run to its end. */
+export const runsOnDemand = ({ planned: { plan }, suspends, unpopulated }: PreparedQuery, catalog: Catalog): boolean =>
+  !suspends &&
+  unpopulated === undefined &&
+  hasEffects(plan, catalog) &&
+  !modifies(plan) &&
+  !hasEffectsInSubquery(plan, catalog)
 
 const holdsRows = (index: Oid, catalog: Catalog): boolean => catalog.relation(index)?.index?.clustered === true
 

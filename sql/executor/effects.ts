@@ -1,0 +1,58 @@
+/**
+ * Side effects must not run ahead of their consumer. An expression that takes a lock, advances a sequence or calls a user's
+ * volatile function is evaluated for one row, which is handed on before the next is looked at: a LIMIT or a cursor may want
+ * no more, and a function must see the rows that its INSERT has written so far. Everything else works in batches.
+ */
+import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
+import type { Expression } from '../plan/expression.ts'
+import type { Plan } from '../plan/plan.ts'
+import { some } from '../plan/walk.ts'
+import type { CompileEnv } from './env.ts'
+import { expressionsOf, inputsOf, mayStop } from './plan-walk.ts'
+
+/** Volatile functions for which a few calls too many do no harm. */
+const HARMLESS = /^(random|clock_timestamp|timeofday|gen_random_\w+|uuid_generate_\w+)$/
+
+type Test = (row: FunctionRow) => boolean
+const isRoutine: Test = (row) => row.body !== undefined
+const leavesTrace: Test = (row) => isRoutine(row) || !HARMLESS.test(row.name)
+
+/** Whether each row is handed on before the expression is evaluated for the next. */
+export const goesRowByRow = (e: Expression, env: CompileEnv): boolean =>
+  acts(e, env.catalog, env.isDrained === true ? isRoutine : leavesTrace)
+
+/** The same for a condition, which may also choose rows for UPDATE or DELETE. */
+export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
+  (env.rowByRow === true && mayStop(e, env.catalog)) || goesRowByRow(e, env)
+
+/** Whether reading more of a plan's rows than were asked for could be noticed. */
+export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)
+
+/** Whether a subquery in one of the plan's expressions has side effects. If it waits for a lock, its statement may start over. */
+export const hasEffectsInSubquery = (plan: Plan, catalog: Catalog): boolean =>
+  expressionsOf(plan).some((e) => some(e, (node) => node.kind === 'subplan' && hasEffects(node.plan, catalog))) ||
+  inputsOf(plan).some((input) => hasEffectsInSubquery(input, catalog))
+
+/** Whether a plan changes rows, also in WITH: it then runs to its end however few of its rows are wanted. */
+export const modifies = (plan: Plan): boolean =>
+  plan.kind === 'insert' ||
+  plan.kind === 'update' ||
+  plan.kind === 'delete' ||
+  plan.kind === 'merge' ||
+  inputsOf(plan).some(modifies)
+
+function acts(e: Expression, catalog: Catalog, test: Test): boolean {
+  return some(e, (node) => {
+    if (node.kind === 'subplan') return planActs(node.plan, catalog, test)
+    const row = node.kind === 'call' ? catalog.function(node.function) : undefined
+    return row?.volatility === 'v' && test(row)
+  })
+}
+
+function planActs(plan: Plan, catalog: Catalog, test: Test): boolean {
+  return (
+    plan.kind === 'lock-rows' ||
+    expressionsOf(plan).some((e) => acts(e, catalog, test)) ||
+    inputsOf(plan).some((input) => planActs(input, catalog, test))
+  )
+}
