@@ -182,7 +182,7 @@ export async function promote(
     const asked = await connected(at, (client) => client.query('select where not pg_is_in_recovery()')).catch(
       () => undefined,
     )
-    if (asked?.rowCount === 1) return `The node is the primary now. ${loss}`
+    if (asked?.rowCount === 1) return `${loss} The node is the primary now.`
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
   throw new Error(`the node does not serve yet: see its log. ${loss}`)

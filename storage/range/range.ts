@@ -24,8 +24,11 @@ import { type Load, putPage, removePages } from './load.ts'
 import type { OpenLog, RangeLog } from './log.ts'
 import { openMachine } from './machine.ts'
 
-/** The clock's high-water mark is written so far ahead: one more put in a commit every few seconds, none in the others. */
-const CLOCK_AHEAD = 3000 * 4096
+/**
+ * The clock's high-water mark is written so far ahead: one more put in a few commits a second. Timestamps go on from it after a restart,
+ * so it is less than a restart takes; otherwise they would not tell the time for a while.
+ */
+const CLOCK_AHEAD = 200 * 4096
 /** A transaction id's likewise. */
 const IDS_AHEAD = 65_536
 /** A commit of more writes does not enter its keys in the table of recent writes. */
