@@ -24,7 +24,7 @@ const NEWEST = timestamp(Number.MAX_SAFE_INTEGER)
 const PAGE_ROWS = 256
 
 export async function dividedIndexes(engine: Engine): Promise<Instead[]> {
-  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), readOnly: true })
   try {
     return [...vectorSpecs(await openCatalogStore(kv, { readOnly: true }))].flatMap((spec) => divided(engine, spec))
   } finally {

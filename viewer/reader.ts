@@ -48,7 +48,9 @@ export class SnapshotReader {
   ): Promise<SnapshotReader> {
     const engine = await openSnapshotEngine(source, codec)
     const parts = [engine, ...others]
-    const kv = await whole(parts, () => openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) }))
+    const kv = await whole(parts, () =>
+      openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), readOnly: true }),
+    )
     const options = { osUser: 'viewer', settings: [], log: SILENT, readOnly: true }
     const database = await whole(parts, () => openDatabase(kv, options))
     const session = await whole(parts, async () => {

@@ -47,7 +47,7 @@ export async function reportLost(
   const machine = openMachine(engine, 'range/1', () => {})
   const old = EntryStore.open(engine, machine.appliedIndex())
   const missing = old === undefined ? [] : [...old.missingFrom(own)]
-  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), readOnly: true })
   const file = await open(`${path}${REPORT}.new`, 'w', 0o600)
   let count = 0
   try {

@@ -36,6 +36,8 @@ export interface KvOptions {
   readonly txnBytesMax?: number
   /** Bytes that large transactions may still take together. Default: any. */
   readonly memoryLeft?: () => number
+  /** The store is only read: no garbage is collected. */
+  readonly readOnly?: boolean
   /** Hears of an error in background work (damage found by a sweep). Default: thrown, which ends the process. */
   readonly backgroundFailed?: (error: Error) => void
 }
@@ -89,6 +91,7 @@ export class LocalKv implements Kv {
     this.#holds = new Holds(engine, range, clock)
     const oldest = (): Timestamp => this.#holds.atMost(Math.min(this.watermark(), this.oldestElsewhere()) as Timestamp)
     this.vacuum = new Vacuum(engine, range, clock, oldest, backgroundFailed)
+    if (options.readOnly === true) this.vacuum.close()
   }
 
   now(): Timestamp {
