@@ -17,6 +17,7 @@ import type { Place } from '../sql/session/settings.ts'
 import { AGREED_PARAMETER } from '../sql/session/settings-cluster.ts'
 import { errorOf, POLICY_OF_LEVEL, TABLES, timingOf } from './config-tables.ts'
 import { LOG_LEVELS, type LogLevel } from './log.ts'
+import { AUTO_THREADS_MAX, autoThreads, THREADS_MAX } from './threads/cores.ts'
 
 /** Told wrongly: a line for the user about each mistake, exit code 1. */
 export class ConfigError extends Error {
@@ -72,6 +73,12 @@ const OPTIONS = [
   { name: 'metrics-port', kind: 'port', argument: 'port', help: 'figures for Prometheus, at /metrics on this port' },
   { name: 'max-connections', kind: 'count', argument: 'number', help: 'sessions at most (100)' },
   {
+    name: 'threads',
+    kind: 'count',
+    argument: 'number',
+    help: `threads that run queries, ${THREADS_MAX} at most; auto: one a core, ${AUTO_THREADS_MAX} at most (1)`,
+  },
+  {
     name: 'mode',
     kind: 'mode',
     argument: 'mode',
@@ -117,6 +124,8 @@ export interface Config {
   readonly hba: string | undefined
   readonly insecureListen: boolean
   readonly metricsPort: number | undefined
+  /** With the one that has the sessions. */
+  readonly threads: number
   readonly mode: (typeof MODES)[number] | undefined
   readonly primary: { readonly host: string; readonly port: number } | undefined
   readonly replication: ReplicationPolicy | undefined
@@ -271,6 +280,7 @@ export function readWhatIsRight(
     ...(tls ?? { tlsCert, tlsKey, tlsCa }),
     hba: textOf('hba'),
     metricsPort: numberOf('metrics-port', 0, 65_535),
+    threads: attempt(() => threads(said('threads'))) ?? 1,
     mode: attempt(() => mode(said('mode'), said('primary'))),
     primary: attempt(() => address(said('primary'))),
     replication: attempt(() => policy(said('replication'))),
@@ -501,6 +511,14 @@ function integer({ value, origin }: Said, min: number, max: number): number {
   if (!(n >= min && n <= max))
     throw new ConfigError(`${origin} must be a whole number from ${min} to ${max}, not "${value}"`)
   return n
+}
+
+function threads(said: Said | undefined): number | undefined {
+  if (said === undefined) return undefined
+  const { value, origin } = said
+  if (value === 'auto') return autoThreads()
+  if (/^[1-9]\d*$/.test(String(value)) && Number(value) <= THREADS_MAX) return Number(value)
+  throw new ConfigError(`${origin} must be auto or a whole number from 1 to ${THREADS_MAX}, not "${value}"`)
 }
 
 function flag(said: Said | undefined): boolean {

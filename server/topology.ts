@@ -32,6 +32,7 @@ import type { Log } from './log.ts'
 import { memoryLeft } from './memory.ts'
 import { readTls, type Topology } from './serve.ts'
 import { hasArrivals, serveArrivals } from './socket-pump.ts'
+import { workerThreads } from './threads/workers.ts'
 import { PASSING, writingTeller } from './writing.ts'
 
 export function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
@@ -44,13 +45,15 @@ export function openTopology(config: Config, log: Log, configuration: ServerConf
 type OpenDatabase = (kv: Kv, cluster?: Cluster, foundCluster?: () => Promise<Cluster>) => Promise<EmbeddedDatabase>
 
 function databaseOpener(config: Config, configuration: ServerConfiguration, path: string, log: Log): OpenDatabase {
+  const spillFolder = config.tempDir === undefined ? path : resolve(config.tempDir)
   return (kv, cluster, foundCluster) =>
     openDatabase(kv, {
       osUser: systemUser(),
       settings: cluster?.isReplica === true ? ofReplica(configuration) : configuration,
       configuration,
       firstPassword: config.firstPassword,
-      spillFolder: config.tempDir === undefined ? path : resolve(config.tempDir),
+      spillFolder,
+      threads: config.threads === 1 ? undefined : workerThreads(config.threads - 1, { path, spillFolder }),
       log,
       arrivals: { waiting: hasArrivals, serve: serveArrivals },
       vectorFolder: join(path, 'vector'),

@@ -18,6 +18,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { constants, Script } from 'node:vm'
+import { isMainThread } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
 import { builtScript, writeWhole } from './script-file.js'
 
@@ -38,7 +39,7 @@ export function collectLessOften() {
   setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`)
 }
 
-/** Runs `entry` (a source's path from the root) and gives its exports. */
+/** Runs `entry` (a source's path from the root) and gives its exports. A thread keeps no code: V8's flags are the whole process's. */
 export async function load(entry) {
   const require = createRequire(join(ROOT, 'package.json'))
   const file = await script(entry, require)
@@ -55,7 +56,7 @@ export async function load(entry) {
     cachedData,
     importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   })
-  if (cachedData === undefined || joined.cachedDataRejected) {
+  if (isMainThread && (cachedData === undefined || joined.cachedDataRejected)) {
     setFlagsFromString('--no-flush-bytecode')
     setTimeout(keep, SETTLED_MS, joined, code).unref()
   }

@@ -96,10 +96,6 @@ export class Editor extends CatalogView implements CatalogEditor {
     const newest = this.#base.newest(this.databaseOid)
     return newest.local === this.#committed.local && newest.shared === this.#committed.shared
   }
-  get objects(): { readonly local: Objects; readonly shared: Objects } {
-    return { local: this.local, shared: this.shared }
-  }
-
   nextOid(): Oid {
     return this.#base.nextOid()
   }

@@ -59,6 +59,11 @@ export class CatalogView implements Catalog {
     this.shared = shared
   }
 
+  /** What it is made of. */
+  get objects(): { readonly local: Objects; readonly shared: Objects } {
+    return { local: this.local, shared: this.shared }
+  }
+
   /** The same for an older snapshot: plans do not read these indexes, and still read these partitions. */
   without(unread: ReadonlySet<Unseen>): CatalogView {
     return new CatalogView(nextVersion(), this.databaseOid, this.local, this.shared, unread)

@@ -19,6 +19,7 @@ import { installCatalogFunctions } from '../catalog/functions/functions.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store.ts'
 import { registerDdl } from '../ddl/ddl.ts'
 import { Counters } from '../executor/counters.ts'
+import { type ThreadOptions, Threads } from '../executor/exchange/threads.ts'
 import { registerTableOperators } from '../executor/modify/modify.ts'
 import { spillTo } from '../executor/spill.ts'
 import { parserReady } from '../parser/parser.ts'
@@ -47,21 +48,9 @@ import { StatementStatistics } from '../session/statement-statistics.ts'
 import { registerSessionUtilities } from '../session/utilities/utilities.ts'
 import { YoungIndexes } from '../session/young-indexes.ts'
 import { registerCopy } from '../transfer/copy.ts'
-import { registerArrays } from '../types/array/array.ts'
-import { registerDatetime } from '../types/datetime/datetime.ts'
 import { sqlError } from '../types/error.ts'
-import { registerExtensionFunctions } from '../types/extension/extensions.ts'
-import { install, installAggregates } from '../types/function.ts'
-import { registerGeometry } from '../types/geometry/geometry.ts'
-import { registerJson } from '../types/json/json.ts'
-import { registerMisc } from '../types/misc/misc.ts'
-import { registerNumber } from '../types/number/number.ts'
-import { registerRanges } from '../types/range-types/range-types.ts'
-import { registerRecords } from '../types/record/record.ts'
-import { registerText } from '../types/text/text.ts'
-import { registerTextSearch } from '../types/tsearch/tsearch.ts'
-import { registerVector } from '../types/vector/vector.ts'
-import { XML_AGGREGATES } from '../types/xml/markup.ts'
+import { install } from '../types/function.ts'
+import { registerTypes } from '../types/types.ts'
 import { openGraphs } from '../vector/graphs.ts'
 import type { Graphs } from '../vector/index-graph.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
@@ -105,6 +94,8 @@ export interface DatabaseOptions {
   readonly readOnly?: boolean
   /** Without it there are no backups. */
   readonly backups?: BackupPlace
+  /** Threads beside this one, for long queries. */
+  readonly threads?: ThreadOptions | undefined
   /** Other graphs for vector indexes, for tests. */
   readonly vectorGraphs?: Graphs
 }
@@ -113,19 +104,7 @@ let registered = false
 function register(): void {
   if (registered) return
   registered = true
-  registerNumber()
-  registerText()
-  registerMisc()
-  registerExtensionFunctions()
-  registerDatetime()
-  registerRecords()
-  registerJson()
-  registerVector()
-  registerTextSearch()
-  registerRanges()
-  registerGeometry()
-  // Arrays of everything registered before.
-  registerArrays()
+  registerTypes()
   registerTableOperators()
   installCatalogFunctions()
   installSessionFunctions()
@@ -135,7 +114,6 @@ function register(): void {
   install(TABLEFUNC_FUNCTIONS)
   install(SEARCH_QUERY_FUNCTIONS)
   install(XML_QUERY_FUNCTIONS)
-  installAggregates(XML_AGGREGATES)
   registerCopy()
   registerDdl()
 }
@@ -212,6 +190,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
   readonly young = new YoungIndexes()
+  readonly threads: Threads | undefined
   readonly startedAt = clockMicros()
   readonly routines = {
     run: runFunction,
@@ -243,6 +222,7 @@ class Node implements EmbeddedDatabase, Server {
     this.#options = options
     this.backups = new Backups(kv, options.backups)
     this.prepared = new PreparedTransactions(kv, options.cluster?.isReplica === true)
+    this.threads = options.threads && new Threads(options.threads, (message) => options.log.warn({}, message))
     this.cluster = options.cluster
     this.isSnapshot = options.readOnly === true
     this.configuration = options.configuration
@@ -489,6 +469,7 @@ class Node implements EmbeddedDatabase, Server {
       backend.terminate()
       await backend.close()
     }
+    await this.threads?.close()
     // In a cluster another node may have taken over.
     if (this.cluster === undefined) settleSequences(this.kv)
     await this.vectors.close()

@@ -146,6 +146,12 @@ function* count(plan: Plan, operator: Operator, x: Execution, instruments: Instr
         instrument.rows += value.length
       }
       yield value
+      // While other threads work for it, its time goes on.
+      if (value instanceof Pause && value.wait === 'Gather') {
+        const waited = performance.now() - from - took
+        instrument.totalMs += waited
+        spent += waited
+      }
     }
     if (first) instrument.startupMs += spent
   } finally {

@@ -19,6 +19,7 @@ import type { VectorSettings } from '../vector/settings.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
 import type { Counters, RowChanges } from './counters.ts'
 import type { DeferredChecks } from './modify/deferred.ts'
+import type { Wait } from './suspend.ts'
 
 export type MutableRow = Value[]
 /** At most about 1,024 rows, at least one. The receiver owns the array and the rows in it. */
@@ -31,8 +32,10 @@ export const grownBatch = (rows: number): number => Math.min(BATCH_ROWS, rows * 
 export class Pause {
   /** What to wait for; undefined: the time slice is over, let others run. */
   readonly promise: Promise<unknown> | undefined
-  constructor(promise?: Promise<unknown>) {
+  readonly wait: Wait
+  constructor(promise?: Promise<unknown>, wait: Wait = 'Lock') {
     this.promise = promise
+    this.wait = wait
   }
 }
 export const SLICE_OVER = new Pause()

@@ -18,6 +18,7 @@ export function inputsOf(plan: Plan): readonly Plan[] {
     case 'aggregate':
     case 'window':
     case 'materialize':
+    case 'gather':
     case 'lock-rows':
     case 'insert':
     case 'update':

@@ -70,7 +70,7 @@ const LOOP_CHARACTERS_MAX = 32
 
 const viewOf = ({ buffer, byteOffset, length }: Buffer): DataView => new DataView(buffer, byteOffset, length)
 
-class Encoder {
+export class Encoder {
   buffer: Buffer = Buffer.allocUnsafe(1 << 12)
   length = 0
   #view = viewOf(this.buffer)
@@ -227,7 +227,7 @@ class Encoder {
   }
 }
 
-class Decoder {
+export class Decoder {
   readonly #from: Buffer
   readonly #view: DataView
   at = 0

@@ -5,7 +5,7 @@
  */
 
 /** What is waited for: pg_stat_activity's wait_event_type, and how a cancel ends it. */
-export type Wait = 'Lock' | 'Client' | 'Timeout' | 'IPC'
+export type Wait = 'Lock' | 'Client' | 'Timeout' | 'IPC' | 'Gather'
 
 export class Suspend extends Error {
   readonly promise: Promise<unknown>

@@ -252,6 +252,10 @@ export type PlanNode =
       readonly body: Plan
     }
   | { readonly kind: 'materialize'; readonly input: Plan }
+  /** The rows of `input`, in its order, made by other threads where there are some: whole by one, or in pieces by up to `workers`. */
+  | { readonly kind: 'gather'; readonly input: Plan; readonly workers: number; readonly split: Split | undefined }
+  /** In a split's `merge`: the rows of all pieces, one piece after the other. */
+  | { readonly kind: 'gathered' }
   /** `key`: position of the row key in the input row. Output: the input row without the keys, or with them (`keep`). */
   | {
       readonly kind: 'lock-rows'
@@ -269,6 +273,19 @@ export type PlanNode =
   | ({ readonly kind: 'update' } & UpdatePlan)
   | ({ readonly kind: 'delete' } & DeletePlan)
   | ({ readonly kind: 'merge' } & MergePlan)
+
+/** How a plan runs in pieces, each of which sees a span of the rows of `tables` and all rows of other tables. */
+export interface Split {
+  /** In the order in which they are read. */
+  readonly tables: readonly Oid[]
+  readonly piece: Plan
+  /** The leaf of `merge`, or all of it. */
+  readonly gathered: Plan
+  /** Makes the whole plan's rows of those of the pieces. */
+  readonly merge: Plan
+  /** With more pieces, what each of them repeats would cost more than even shares gain. */
+  readonly piecesMax: number
+}
 
 /**
  * What becomes of an input row when rows that it was made of have changed since the snapshot (READ COMMITTED). Over the newest

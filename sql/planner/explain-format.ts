@@ -166,7 +166,7 @@ function nodeJson(node: ExplainNode, options: FormatOptions, counters: Counters)
   const json = new Map<string, Json>(node.json)
   if (node.relationship !== undefined) json.set('Parent Relationship', node.relationship)
   if (node.subplanName !== undefined) json.set('Subplan Name', node.subplanName)
-  json.set('Parallel Aware', false)
+  json.set('Parallel Aware', node.title.startsWith('Parallel '))
   json.set('Async Capable', false)
   for (const [key, value] of node.target) json.set(key, value)
   if (options.costs) {

@@ -192,6 +192,8 @@ class Builder {
   #changed: string | undefined
   /** Names that scans have; the second of a name is name_1. */
   readonly #aliases = new Set<string>()
+  /** Below a Gather: the tables that are read in pieces. */
+  readonly #split = new Set<Oid>()
 
   constructor(
     scope: NameScope,
@@ -392,6 +394,10 @@ class Builder {
       }
       case 'aggregate':
         return this.#aggregate(plan, slots, level)
+      case 'gather':
+        return this.#gather(plan, slots, level)
+      case 'gathered':
+        throw new TypeError('gathered rows are shown with their Gather')
       case 'window': {
         const node = this.#node(plan, 'WindowAgg')
         const below = this.#child(node, this.#build(plan.input, slots, level), 'Outer')
@@ -482,6 +488,7 @@ class Builder {
     ) => readonly Entry[] | undefined,
   ): Built {
     const node = this.#node(plan, title, [['Node Type', title.replace(/ Backward| using .*$/g, '')]])
+    if (this.#split.has(plan.table)) node.title = `Parallel ${title}`
     const row = this.#catalog.relation(plan.table)
     // What is updated or deleted from is scanned under its own name.
     const isTarget = this.#changed === plan.alias && plan.withKey
@@ -702,6 +709,28 @@ class Builder {
     if (plan.on !== undefined)
       node.lines.push({ key: 'Join Filter', value: this.#printing(both, slots, node, level)(plan.on, this.#prefix) })
     return { node, entries: plan.join === 'semi' || plan.join === 'anti' ? outer.entries : both }
+  }
+
+  #gather(plan: Extract<Plan, { kind: 'gather' }>, slots: Slots, level: QueryLevel): Built {
+    const { split, input } = plan
+    for (const table of split?.tables ?? []) this.#split.add(table)
+    const below = this.#build(input, slots, level)
+    this.#split.clear()
+    const node = this.#node(split?.gathered ?? plan, split?.merge.kind === 'sort' ? 'Gather Merge' : 'Gather')
+    node.lines.push({ key: 'Workers Planned', value: plan.workers })
+    if (split === undefined) node.lines.push({ key: 'Single Copy', value: 'true' })
+    node.output = below.node.output
+    this.#child(node, below, 'Outer')
+    const on = (top: ExplainNode): Built => ({ node: top, entries: below.entries.map((e) => ({ ...e, node: top })) })
+    if (split?.merge.kind !== 'project') return on(node)
+    const mode = (name: string): ExplainNode['json'] =>
+      below.node.json.map(([key, value]) => [key, key === 'Partial Mode' ? name : value])
+    const final = this.#node(plan, `Finalize ${below.node.title}`, mode('Finalize'))
+    final.lines.push(...below.node.lines)
+    below.node.title = `Partial ${below.node.title}`
+    below.node.json.splice(0, below.node.json.length, ...mode('Partial'))
+    this.#child(final, on(node), 'Outer')
+    return on(final)
   }
 
   #aggregate(plan: Extract<Plan, { kind: 'aggregate' }>, slots: Slots, level: QueryLevel): Built {

@@ -14,6 +14,7 @@ import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
+import type { Threads } from '../executor/exchange/threads.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
 import type { Execution, Instruments, MutableRow, Pause } from '../executor/operator.ts'
 import type { Wait } from '../executor/suspend.ts'
@@ -65,6 +66,8 @@ export interface Server {
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
   readonly young: YoungIndexes
+  /** undefined: there is only this one. */
+  readonly threads: Threads | undefined
   readonly sizes: (database: Oid) => CountedSizes
   readonly counters: (database: Oid) => Counters
   readonly statements: StatementStatistics

@@ -29,6 +29,7 @@ import { checkHeap } from '../types/heap.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend, Runs } from './backend.ts'
 import { currentRow } from './current-row.ts'
+import { overThreads } from './parallel.ts'
 import { PointExecution, type PointRead } from './point.ts'
 import { newPortal, type Portal } from './portal.ts'
 import { crowded, sliceOver } from './scheduler.ts'
@@ -323,12 +324,14 @@ export class Runner implements Runs {
     this.#suspensions = new Suspensions()
     portal.execution = this.newExecution(txn, planned.outerSlots, portal.parameters, portal.instruments)
     if (planned.writes.length > 0 || mayRestart(portal, this.#session)) return this.#toEnd(portal, maxRows, sink, ended)
-    portal.steps = this.#steps(portal)
+    // Who takes rows in portions may do anything in between, and a function cannot always wait for another thread.
+    const isAlone = maxRows === 0 && portal.cursor === undefined && this.#inside === 0
+    portal.steps = this.#steps(portal, isAlone ? overThreads(this.#session, portal.prepared!) : undefined)
     return this.#rows(portal, maxRows, sink)
   }
 
-  #steps({ prepared, execution }: Portal): Steps {
-    return runPlan(prepared!.operator, execution!, this.#session.tablesInUse.begin(prepared!.planned))
+  #steps({ prepared, execution }: Portal, operator = prepared!.operator): Steps {
+    return runPlan(operator, execution!, this.#session.tablesInUse.begin(prepared!.planned))
   }
 
   #point(portal: Portal, point: PointRead, sink: Sink): string {

@@ -32,6 +32,10 @@ const CALLS_PER_LOOK = 16
 const SHORT_MS = 0.03
 const LONG_MS = 0.1
 
+/** The thread is busy when so many statements have begun in so short a time. */
+const RUSH = 32
+const RUSH_MS = 20
+
 /** How long a session has had the thread, in milliseconds of its long statements. */
 export interface Account {
   spent: number
@@ -57,6 +61,10 @@ let share = SHARE_MS
 /** Statements that began since the event loop was last in `turn`, and since long statements last ran. */
 let begun = 0
 let served = 0
+/** All statements, and when the last whole RUSH of them began and ended. */
+let begunEver = 0
+let rushBegan = Number.NEGATIVE_INFINITY
+let rushEnded = Number.NEGATIVE_INFINITY
 /** When long statements last ran, when others were last served, and until when they are due to be. */
 let longEnded = 0
 let lastServed = 0
@@ -92,8 +100,15 @@ function interlude(serve: () => void): void {
 /** A session's statement begins. */
 export function startStatement(now: number): void {
   begun++
+  if ((++begunEver & (RUSH - 1)) === 0) {
+    rushBegan = rushEnded
+    rushEnded = now
+  }
   startSlice(now)
 }
+
+/** Whether the thread has enough to do: statements keep coming, or long ones wait for their turn. */
+export const isBusy = (): boolean => queue.length > 0 || performance.now() - rushBegan < RUSH_MS
 
 /** A fresh slice for whatever statement runs now. */
 export function startSlice(now = performance.now()): void {

@@ -82,7 +82,6 @@ const BOOT: Readonly<Record<string, string>> = {
   jit: 'off',
   // A vector index that does not fit is not built: room for a million vectors of 128 dimensions.
   maintenance_work_mem: '1048576',
-  max_parallel_workers_per_gather: '0',
   data_checksums: 'on',
 }
 
@@ -437,6 +436,9 @@ export interface QuickSettings {
   defaultReadOnly: boolean
   defaultDeferrable: boolean
   trackFunctions: 'none' | 'pl' | 'all'
+  /** parallel_setup_cost, force_parallel_mode */
+  gatherCost: number
+  forcesGather: boolean
 }
 const QUICK: Readonly<Record<string, (quick: QuickSettings, value: string) => void>> = {
   statement_timeout: (quick, value) => {
@@ -483,6 +485,12 @@ const QUICK: Readonly<Record<string, (quick: QuickSettings, value: string) => vo
   },
   default_transaction_deferrable: (quick, value) => {
     quick.defaultDeferrable = value === 'on'
+  },
+  parallel_setup_cost: (quick, value) => {
+    quick.gatherCost = Number(value)
+  },
+  force_parallel_mode: (quick, value) => {
+    quick.forcesGather = value !== 'off'
   },
   track_functions: (quick, value) => {
     quick.trackFunctions = value as QuickSettings['trackFunctions']
@@ -566,6 +574,8 @@ export class SessionSettings {
     defaultReadOnly: false,
     defaultDeferrable: false,
     trackFunctions: 'none',
+    gatherCost: 1000,
+    forcesGather: false,
   }
   /** The object stays the same. */
   readonly vector: VectorSettings = defaultVectorSettings()

@@ -79,7 +79,7 @@ export class Waits {
       this.#awaited = undefined
       return this.interruptible(awaited.promise, awaited.wait)
     }
-    return this.interruptible(pause.promise, 'Lock')
+    return this.interruptible(pause.promise, pause.wait)
   }
 
   /** Runs a generator to its end, waiting where it pauses; whatever else it yields is dropped. Gives what it returns. */

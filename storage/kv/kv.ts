@@ -39,6 +39,13 @@ export interface Span {
   readonly to: Key
 }
 
+export interface SpanOptions {
+  readonly reverse?: boolean
+  readonly countOnly?: boolean
+  /** false: the other cores have work already, none is to read ahead. */
+  readonly ahead?: boolean
+}
+
 export type Isolation = 'read-committed' | 'repeatable-read' | 'serializable'
 
 /** What a lock on something other than a row is about: a table or other object by oid, or an advisory key. Printed form: 'relation 16384', 'advisory 1:2'. */
@@ -176,6 +183,9 @@ export interface ReadView {
   hiddenFrom: number | undefined
 }
 
+/** What a query reads of a transaction that has written nothing. */
+export type Reader = Pick<Txn, 'snapshot' | 'get' | 'getMany' | 'scan' | 'hasBeneath' | 'allAt' | 'seenAs'>
+
 export interface Txn {
   readonly id: TxnId
   readonly isolation: Isolation
@@ -256,7 +266,7 @@ export interface Txn {
   /** The key of the row that had this one at the snapshot. */
   seenAs(key: Key): Key
   /** Own writes merged in, as they were when the scanner was opened: later ones stay out of it. It keeps its snapshot when the transaction takes another. `countOnly`: pages may count rows and hold none. */
-  scan(span: Span, options?: { readonly reverse?: boolean; readonly countOnly?: boolean }): Scanner
+  scan(span: Span, options?: SpanOptions): Scanner
   /** As `get`, but the newest committed version instead of the snapshot's: for unique and foreign-key checks after locking, whose locks keep it true. No read that SERIALIZABLE knows of. */
   getNewest(key: Key): Found | undefined
   /** The same without what others have committed since the snapshot: tells a key that never was there from one that is gone. */

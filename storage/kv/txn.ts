@@ -34,6 +34,7 @@ import type {
   Savepoint,
   SharedSnapshot,
   Span,
+  SpanOptions,
   TableLockMode,
   Txn,
   WaitPolicy,
@@ -388,12 +389,12 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return out.page()
   }
 
-  scan({ from, to }: Span, options?: { readonly reverse?: boolean; readonly countOnly?: boolean }): Scanner {
+  scan({ from, to }: Span, options?: SpanOptions): Scanner {
     const at = this.snapshot
     const reverse = options?.reverse ?? false
     // Whoever merges own writes in, or notes what was read, looks at the rows.
     const countOnly = options?.countOnly === true && this.#reads === undefined && !this.#hasEntries()
-    return this.#scan({ from, to, at, reverse, ahead: true, countOnly }, this.#hidden)
+    return this.#scan({ from, to, at, reverse, ahead: options?.ahead ?? true, countOnly }, this.#hidden)
   }
 
   scanNewest({ from, to }: Span): Scanner {

@@ -1,10 +1,11 @@
 /** Flags over environment over file over defaults; what is wrong is said with its place. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { type Config, readConfig } from '../../server/config.ts'
 import { beginLinesWith, createLog } from '../../server/log.ts'
+import { coresOfQuota } from '../../server/threads/cores.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'alopex-config-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -65,6 +66,27 @@ describe('precedence', () => {
     expect(read([...files, '-c', 'ssl=off']).tlsCert).toBeUndefined()
     expect(read([...files, '-c', 'ssl=on']).tlsCert).toBe('c')
     expect(() => read(['-c', 'ssl=on'])).toThrow('-c ssl wants a certificate: --tls-cert and --tls-key')
+  })
+  test('threads are counted, or follow the cores', () => {
+    expect(read([]).threads).toBe(1)
+    expect(read([], { ALOPEX_THREADS: '3' }).threads).toBe(3)
+    expect(read(['--config', file('threads = 4')]).threads).toBe(4)
+    expect(read(['--threads', 'auto']).threads).toBeLessThanOrEqual(availableParallelism())
+    for (const wrong of ['0', '65', '1.5', 'many'])
+      expect(() => read(['--threads', wrong])).toThrow(
+        `--threads must be auto or a whole number from 1 to 64, not "${wrong}"`,
+      )
+  })
+  test("a control group's quota bounds the cores", () => {
+    const cores = (files: Record<string, string>) => coresOfQuota((name) => files[name] ?? '')
+    expect(cores({})).toBe(Infinity)
+    expect(cores({ '/sys/fs/cgroup/cpu.max': 'max 100000\n' })).toBe(Infinity)
+    expect(cores({ '/sys/fs/cgroup/cpu.max': '50000 100000\n' })).toBe(1)
+    const nested = { '/sys/fs/cgroup/a/cpu.max': '250000 100000\n', '/sys/fs/cgroup/a/b/cpu.max': '800000 100000\n' }
+    expect(cores({ '/proc/self/cgroup': '0::/a/b\n', ...nested })).toBe(3)
+    const period = { '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n' }
+    expect(cores({ '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '-1\n', ...period })).toBe(Infinity)
+    expect(cores({ '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '200000\n', ...period })).toBe(2)
   })
   test('max-connections is a setting', () => {
     expect(read(['--max-connections', '7']).settings.get('max_connections')).toBe('7')

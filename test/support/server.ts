@@ -46,6 +46,16 @@ const READY_MS_MAX = 300_000
 const STOP_MS_MAX = 120_000
 const SERVER = new URL('../../server/bin/alopex-server.js', import.meta.url).pathname
 
+/** Settings under which every query that can is handed to other threads, in pieces where it has some. */
+export const FORCED_THREADS = [
+  'force_parallel_mode=regress',
+  'parallel_setup_cost=0',
+  'parallel_tuple_cost=0',
+  'min_parallel_table_scan_size=0',
+].flatMap((setting) => ['-c', setting])
+/** TEST_THREADS=3: all servers run so. */
+const THREADS = process.env.TEST_THREADS === undefined ? [] : ['--threads', process.env.TEST_THREADS, ...FORCED_THREADS]
+
 export async function startAlopex(options: StartOptions = {}): Promise<TestServer> {
   const server = new Alopex(options)
   await started(server)
@@ -204,7 +214,7 @@ class Alopex extends Child {
   }
 
   async #launch(): Promise<void> {
-    const args = [SERVER, '--port', String(this.port), '--data', this.folder, ...(this.options.args ?? [])]
+    const args = [SERVER, '--port', String(this.port), '--data', this.folder, ...THREADS, ...(this.options.args ?? [])]
     const [program, ...words] = [...(this.options.launcher ?? []), process.execPath, ...args]
     const child = this.launch(program!, words)
     return await new Promise((resolve, reject) => {

@@ -33,6 +33,7 @@ const WAIT_EVENTS = {
   Client: ['Client', 'ClientWrite'],
   Timeout: ['Timeout', 'PgSleep'],
   IPC: ['IPC', 'SafeSnapshot'],
+  Gather: ['IPC', 'ExecuteGather'],
 } as const
 const IDLE_WAIT = ['Client', 'ClientRead'] as const
 
@@ -118,6 +119,22 @@ function merged(a: Activity, b: Activity): Activity {
   return { ...own, row: own.row.map((value, column) => (OF_STATEMENT.has(column) ? passed.row[column]! : value)) }
 }
 
+/** Thread n has this process id and n more; those of sessions begin at 1000. */
+const THREAD_PIDS = 900
+const LEADER = 28
+
+/** A row for each statement that another thread works on: its session's, under the thread's process id. */
+function* workersOf({ threads, backends }: Server): Iterable<Activity> {
+  for (const { thread, leader } of threads?.working() ?? []) {
+    const backend = backends.get(leader)
+    if (backend === undefined) continue
+    const pid = THREAD_PIDS + thread
+    const row = [...rowOf(backend)]
+    ;[row[1], row[6], row[7], row[17], row[LEADER]] = [pid, null, null, 'parallel worker', leader]
+    yield { ...activityOf(backend), row, pid }
+  }
+}
+
 /** `pid` null: all sessions. */
 function* activityRows(session: Backend, pid: number | null): Iterable<readonly Value[]> {
   const all = new Map<number, Activity>()
@@ -127,6 +144,8 @@ function* activityRows(session: Backend, pid: number | null): Iterable<readonly 
     if (pid === null || each.pid === pid) all.set(each.pid, other === undefined ? each : merged(other, each))
   }
   for (const each of all.values()) yield maySee(session, each.login) ? each.row : hidden(each)
+  for (const each of workersOf(session.server))
+    if (pid === null || each.pid === pid) yield maySee(session, each.login) ? each.row : hidden(each)
   for (const { pid: sender, node } of sendersOf(session)) {
     if (pid !== null && sender !== pid) continue
     const row: Value[] = new Array<Value>(COLUMNS).fill(null)

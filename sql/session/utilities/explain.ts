@@ -9,6 +9,7 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
+import { shownPlan } from '../parallel.ts'
 import { newPortal, type Portal } from '../portal.ts'
 import type { Field } from '../session.ts'
 import { allSettings } from '../settings.ts'
@@ -155,7 +156,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   }
   const tree = explainTree(
     { catalog: session.catalog, searchPath: session.searchPath },
-    prepared.planned,
+    shownPlan(session, prepared),
     prepared.query,
     {
       verbose: options.verbose,

@@ -1,0 +1,22 @@
+/** One of the server's other threads: opens the store that the process has open already, and runs what it is sent (workers.ts). */
+import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { serveFragments } from '../../sql/embedded/fragments.ts'
+import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
+import { readerAt } from '../../storage/kv/reader.ts'
+import type { ThreadData } from './workers.ts'
+
+export function serveThread(): void {
+  const { path, spillFolder, answers, bell } = workerData as ThreadData
+  const port = parentPort!
+  const engine = openRocksEngine({ path })
+  const obey = serveFragments({
+    spillFolder,
+    readerAt: (snapshot) => readerAt(engine, snapshot),
+    report: (report) => port.postMessage(report, report.kind === 'rows' ? [report.rows.buffer as ArrayBuffer] : []),
+    answer() {
+      while (Atomics.exchange(bell, 0, 0) === 0) Atomics.wait(bell, 0, 0)
+      return receiveMessageOnPort(answers)!.message as string
+    },
+  })
+  port.on('message', obey)
+}

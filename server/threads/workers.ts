@@ -1,0 +1,63 @@
+/**
+ * The server's other threads as Node's workers (thread.ts is their side). Orders and reports are messages; a question about the
+ * catalog is answered on a port of its own, because its thread stands still until then:
+ *
+ *     thread:  report the question → wait for the bell → take the answer from the port
+ *     here:    put the answer on the port → ring
+ */
+import { getHeapStatistics } from 'node:v8'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
+
+export interface ThreadPlace {
+  /** The store's folder. */
+  readonly path: string
+  readonly spillFolder: string
+}
+export interface ThreadData extends ThreadPlace {
+  readonly answers: MessagePort
+  readonly bell: Int32Array
+}
+
+const MB = 2 ** 20
+const HEAP_MB_MIN = 256
+/** Rows die young, and most of a thread's memory would be room for them. */
+const YOUNG_MB = 12
+/** Of a thread's heap, what the work_mem of its statements may add up to: one of them may take several times its own. */
+const WORK_MEM_SHARE = 1 / 4
+
+/** Together their heaps may grow as large as this thread's. */
+export function workerThreads(count: number, place: ThreadPlace): ThreadOptions {
+  const heapMb = Math.max(HEAP_MB_MIN, Math.floor(getHeapStatistics().heap_size_limit / MB / count))
+  return { count, workMemBytes: heapMb * MB * WORK_MEM_SHARE, start: (events) => start(place, heapMb, events) }
+}
+
+function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
+  const { port1: answers, port2 } = new MessageChannel()
+  const bell = new Int32Array(new SharedArrayBuffer(4))
+  const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
+    workerData: { ...place, answers: port2, bell } satisfies ThreadData,
+    transferList: [port2],
+    resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
+  })
+  let failure: Error | undefined
+  worker.on('message', events.report)
+  worker.on('error', (error) => {
+    failure = error
+  })
+  worker.on('exit', (code) => {
+    answers.close()
+    events.ended(failure?.message ?? `exit code ${code}`)
+  })
+  return {
+    order: (order) => worker.postMessage(order),
+    answer(text) {
+      answers.postMessage(text)
+      Atomics.store(bell, 0, 1)
+      Atomics.notify(bell, 0)
+    },
+    async close() {
+      await worker.terminate()
+    },
+  }
+}

@@ -1,0 +1,352 @@
+/**
+ * Gather: has other threads run its input, and gives the rows in the order of the pieces.
+ *
+ *     threads are idle, and it can be split     pieces, claimed one by one by them, and by this thread unless it is busy
+ *     else, one has no more to do than this     the whole input, as one piece
+ *     else                                      it runs here, as without a Gather
+ *
+ * A piece that a thread cannot run after all is run here; what was handed on of it already is passed over.
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Kv, SharedSnapshot } from '../../../storage/kv/kv.ts'
+import { rowSpan } from '../../access/keys.ts'
+import type { CatalogView } from '../../catalog/view.ts'
+import type { Plan, Split } from '../../plan/plan.ts'
+import { type Notice, SqlError, sqlError } from '../../types/error.ts'
+import { Counters } from '../counters.ts'
+import type { CompileEnv } from '../env.ts'
+import { runPlan } from '../executor.ts'
+import {
+  type Execution,
+  type Instrument,
+  type Instruments,
+  type Operator,
+  Pause,
+  type RowBatch,
+  SLICE_OVER,
+  type Steps,
+} from '../operator.ts'
+import { Claims, LEADER, type PieceEvent, type SessionFacts, type Task } from './messages.ts'
+import { packPlan, packRows, unpackRows } from './packing.ts'
+import { addCounts, countsOf, type Piece, piecesOf, readerOf } from './pieces.ts'
+import type { Job, Leader, Thread, Threads } from './threads.ts'
+
+/** What Gathers ask of the session that runs them. */
+export interface Exchange {
+  readonly threads: Threads
+  readonly kv: Kv
+  readonly pid: number
+  readonly catalog: CatalogView
+  /** force_parallel_mode: threads are waited for, however many jobs they have. */
+  readonly isForced: boolean
+  /** parallel_leader_participation */
+  readonly helps: boolean
+  facts(): SessionFacts
+  /** Whether other sessions want this thread. */
+  isBusy(): boolean
+  notice(notice: Notice): void
+}
+/** In an execution's `kept`. */
+export const EXCHANGE = Symbol('exchange')
+
+/** More pieces than threads even out what is slow: a thread, or a part of the table. */
+const PIECES_A_THREAD = 8
+/** Batches of its own pieces that this thread keeps until their turn comes. */
+const AHEAD_MAX = 16
+
+export function compileGather(plan: Plan, env: CompileEnv): Operator {
+  if (plan.kind !== 'gather') return { run: (x) => x.kept.get(plan) as Steps }
+  const { split } = plan
+  const whole = new Fragment(plan.input, env)
+  const inPieces = split && { split, piece: new Fragment(split.piece, env), merge: env.compilePlan(split.merge, env) }
+  return {
+    *run(x) {
+      const exchange = x.kept.get(EXCHANGE) as Exchange
+      const idle = exchange.threads.idle(x.workMemBytes).slice(0, plan.workers)
+      const launched = (count: number): void => {
+        if (x.instruments !== undefined)
+          instrumentOf(x.instruments, split?.gathered ?? plan).extra['Workers Launched'] = count
+      }
+      if (inPieces !== undefined && idle.length > 0 && !inPieces.piece.needsSession) {
+        const { split, piece, merge } = inPieces
+        const sharing = idle.length + (exchange.helps && !exchange.isBusy() ? 1 : 0)
+        if (sharing > 1 || exchange.isForced) {
+          launched(idle.length)
+          x.instruments?.set(plan.input, instrumentOf(x.instruments, split.piece))
+          const pieces = piecesFor(split, Math.max(2, sharing), x, exchange.kv)
+          x.kept.set(split.gathered, new Gathering(x, exchange, piece, pieces, split.tables).run(idle))
+          yield* merge.run(x)
+          return
+        }
+      }
+      const thread = whole.needsSession ? undefined : threadFor(x, exchange)
+      if (split !== undefined) x.instruments?.set(split.gathered, instrumentOf(x.instruments, plan))
+      launched(thread === undefined ? 0 : 1)
+      yield* thread === undefined
+        ? counted(exchange.threads, whole.operator.run(x))
+        : new Gathering(x, exchange, whole, [[]], []).run([thread])
+    },
+  }
+}
+
+function threadFor(x: Execution, exchange: Exchange): Thread | undefined {
+  const { threads, isForced } = exchange
+  const load = threads.own + (exchange.isBusy() ? 1 : 0)
+  return threads.leastLoaded(x.workMemBytes, isForced ? Number.POSITIVE_INFINITY : load)
+}
+
+function piecesFor({ tables, piecesMax }: Split, threads: number, x: Execution, kv: Kv): Piece[] {
+  const each = Math.max(1, Math.min(PIECES_A_THREAD, Math.floor(piecesMax / threads)))
+  const spans = tables.map((table) => rowSpan(x.catalog.databaseOid, x.catalog.relation(table)!))
+  return piecesOf(spans, each * threads, kv, x.txn)
+}
+
+/** Work of this thread's, for those who look for the least loaded one. */
+function* counted(threads: Threads, steps: Steps): Steps {
+  threads.own++
+  try {
+    yield* steps
+  } finally {
+    threads.own--
+  }
+}
+
+/** A plan that may be sent. */
+class Fragment {
+  readonly operator: Operator
+  /** A thread has found that it does: it is not sent again. */
+  needsSession = false
+  readonly #plan: Plan
+  #packed: ReturnType<typeof packPlan> | undefined
+
+  constructor(plan: Plan, env: CompileEnv) {
+    this.#plan = plan
+    this.operator = env.compilePlan(plan, env)
+  }
+  get sent(): ReturnType<typeof packPlan> {
+    return (this.#packed ??= packPlan(this.#plan))
+  }
+}
+
+/** What is known of a piece and has not had its turn. */
+type Arrival =
+  | (PieceEvent & { readonly job: Job })
+  | { readonly kind: 'batch'; readonly rows: RowBatch }
+  | { readonly kind: 'thrown'; readonly error: unknown }
+  | { readonly kind: 'end' }
+
+/** One run of a fragment. */
+class Gathering implements Leader {
+  readonly pid: number
+  readonly catalog: CatalogView
+  readonly #x: Execution
+  readonly #exchange: Exchange
+  readonly #fragment: Fragment
+  readonly #pieces: readonly Piece[]
+  readonly #tables: readonly Oid[]
+  readonly #claims: Claims
+  readonly #arrivals: Arrival[][]
+  /** Those that have not ended. */
+  readonly #jobs = new Set<Job>()
+  #snapshot: SharedSnapshot | undefined
+  #wake: (() => void) | undefined
+  /** The piece that this thread works on, and how many batches of its pieces wait. */
+  #own: { readonly piece: number; readonly steps: Steps } | undefined
+  #ahead = 0
+
+  constructor(x: Execution, exchange: Exchange, fragment: Fragment, pieces: readonly Piece[], tables: readonly Oid[]) {
+    this.pid = exchange.pid
+    this.catalog = exchange.catalog
+    this.#x = x
+    this.#exchange = exchange
+    this.#fragment = fragment
+    this.#pieces = pieces
+    this.#tables = tables
+    this.#claims = Claims.of(pieces.length)
+    this.#arrivals = pieces.map(() => [])
+  }
+
+  *run(threads: readonly Thread[]): Steps {
+    try {
+      this.#start(threads)
+      for (let piece = 0; piece < this.#pieces.length; piece++) yield* this.#rowsOf(piece)
+    } finally {
+      this.#claims.stop()
+      for (const job of this.#jobs) job.stop()
+      this.#own?.steps.return(undefined)
+    }
+  }
+
+  #start(threads: readonly Thread[]): void {
+    const x = this.#x
+    const task: Task = {
+      plan: this.#fragment.sent.packed,
+      outerSlots: x.outer.length,
+      database: this.catalog.databaseOid,
+      catalogVersion: this.catalog.version,
+      snapshot: x.txn.snapshot,
+      parameters: packRows([x.parameters]),
+      pieces: this.#pieces,
+      claims: this.#claims.words,
+      session: this.#exchange.facts(),
+      workMemBytes: x.workMemBytes,
+      spillBytesMax: x.spillBytesMax ?? Number.POSITIVE_INFINITY,
+      isInstrumented: x.instruments !== undefined,
+    }
+    for (const thread of threads) {
+      const job = thread.start(task, this)
+      if (job === undefined) continue
+      this.#jobs.add(job)
+      // A job may outlast its statement for a moment.
+      this.#snapshot ??= x.txn.shareSnapshot()
+    }
+  }
+
+  heard(job: Job, piece: number, event: PieceEvent): void {
+    if (event.kind === 'refused' && event.trouble !== undefined)
+      this.#exchange.threads.warn(`thread ${job.thread.number} gave a query back: ${event.trouble}`)
+    else if (event.kind === 'refused') this.#fragment.needsSession = true
+    this.#arrivals[piece]!.push({ ...event, job })
+    this.#wake?.()
+  }
+
+  ended(job: Job, failure: string | undefined): void {
+    this.#jobs.delete(job)
+    if (this.#jobs.size === 0) this.#snapshot!.release()
+    if (failure !== undefined) {
+      const error = sqlError('XX000', 'lost connection to parallel worker', {
+        detail: `Thread ${job.thread.number} has ended: ${failure}`,
+      })
+      // Behind the end of a piece that it has finished nobody looks.
+      this.#arrivals.forEach((arrivals, piece) => {
+        if (this.#claims.ownerOf(piece) === job.id) arrivals.push({ kind: 'thrown', error })
+      })
+    }
+    this.#wake?.()
+  }
+
+  *#rowsOf(piece: number): Steps {
+    const arrivals = this.#arrivals[piece]!
+    for (let given = 0; ; ) {
+      const arrival = arrivals.shift()
+      if (arrival === undefined) {
+        const pause = this.#work(piece)
+        if (pause !== undefined) yield pause
+        continue
+      }
+      switch (arrival.kind) {
+        case 'rows': {
+          const rows = unpackRows(arrival.rows)
+          arrival.job.taken(arrival.rows.length)
+          given += rows.length
+          yield rows
+          if (this.#x.sliceOver()) yield SLICE_OVER
+          break
+        }
+        case 'batch':
+          this.#ahead--
+          yield arrival.rows
+          break
+        case 'notice':
+          this.#exchange.notice(arrival.notice)
+          break
+        case 'done':
+          this.#count(piece, arrival)
+          return
+        case 'end':
+          return
+        case 'refused':
+          yield* after(given, this.#runHere(piece))
+          return
+        case 'failed':
+          throw sqlError(arrival.code, arrival.message, arrival.fields)
+        case 'thrown':
+          throw arrival.error
+      }
+    }
+  }
+
+  /** While the rows of the piece in turn are not there: a step of an own piece, or the wait for others. */
+  #work(inTurn: number): Pause | undefined {
+    const claimed = this.#own === undefined && this.#helps() ? this.#claims.claim(LEADER) : undefined
+    if (claimed !== undefined) this.#own = { piece: claimed, steps: this.#runHere(claimed) }
+    if (this.#own === undefined || (this.#own.piece !== inTurn && this.#ahead >= AHEAD_MAX)) {
+      const woken = new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+      return new Pause(woken, 'Gather')
+    }
+    const { piece, steps } = this.#own
+    const arrivals = this.#arrivals[piece]!
+    try {
+      const { done, value } = steps.next()
+      if (value instanceof Pause) return value
+      if (done) this.#own = undefined
+      else this.#ahead++
+      arrivals.push(done ? { kind: 'end' } : { kind: 'batch', rows: value })
+    } catch (error) {
+      // A cancel does not wait for its turn.
+      if (error instanceof SqlError && error.code.startsWith('57')) throw error
+      this.#own = undefined
+      arrivals.push({ kind: 'thrown', error })
+    }
+    return undefined
+  }
+
+  #helps(): boolean {
+    const exchange = this.#exchange
+    if (![...this.#jobs].some(({ thread }) => thread.isReady || exchange.isForced)) return true
+    return this.#pieces.length > 1 && exchange.helps && !exchange.isBusy()
+  }
+
+  *#runHere(piece: number): Steps {
+    const x = this.#x
+    const counters = new Counters(() => true)
+    const txn = readerOf(this.#pieces[piece]!, x.txn)
+    const own: Execution = { ...x, txn: this.#tables.length === 0 ? x.txn : txn, counters, kept: new Map() }
+    try {
+      yield* counted(this.#exchange.threads, runPlan(this.#fragment.operator, own))
+    } finally {
+      addCounts(x.counters, countsOf(counters, []), piece === 0 ? [] : this.#tables)
+    }
+  }
+
+  #count(piece: number, { counts, instruments }: PieceEvent & { readonly kind: 'done' }): void {
+    const x = this.#x
+    addCounts(x.counters, counts, piece === 0 ? [] : this.#tables)
+    for (const [path, bytes] of counts.spilled) x.spilled?.(path, bytes)
+    instruments.forEach((there, i) => {
+      if (there !== undefined) addInstrument(instrumentOf(x.instruments!, this.#fragment.sent.nodes[i]!), there)
+    })
+  }
+}
+
+function* after(skipped: number, steps: Steps): Steps {
+  let left = skipped
+  for (const step of steps) {
+    if (step instanceof Pause) {
+      yield step
+      continue
+    }
+    const rest = left === 0 ? step : step.slice(left)
+    left -= step.length - rest.length
+    if (rest.length > 0) yield rest
+  }
+}
+
+function instrumentOf(instruments: Instruments, plan: Plan): Instrument {
+  if (!instruments.has(plan))
+    instruments.set(plan, { buffers: undefined, rows: 0, loops: 0, startupMs: 0, totalMs: 0, extra: {} })
+  return instruments.get(plan)!
+}
+
+function addInstrument(to: Instrument, { rows, loops, startupMs, totalMs, extra }: Instrument): void {
+  to.rows += rows
+  to.loops += loops
+  to.startupMs += startupMs
+  to.totalMs += totalMs
+  for (const [name, value] of Object.entries(extra)) {
+    const before = to.extra[name]
+    to.extra[name] = typeof value === 'number' && typeof before === 'number' ? before + value : value
+  }
+}

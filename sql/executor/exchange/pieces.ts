@@ -1,0 +1,158 @@
+/**
+ * A piece of a plan is the same plan over a store in which some tables have only the rows of a span. So no operator knows of
+ * pieces, and one piece after the other gives the rows in the order in which one scan would.
+ *
+ *     orders_2024 [──── 0 ────|──── 1 ────|── 2 ──]   orders_2025 [─ 2 ─|──── 3 ────]
+ */
+import { LRUCache } from 'lru-cache'
+import type { Key, Oid } from '../../../storage/keys/brand.ts'
+import { type Kv, PAGE_HEADER_BYTES, type Reader, type Span, type Txn } from '../../../storage/kv/kv.ts'
+import type { Counters } from '../counters.ts'
+
+/** Of each table that is split: where all its rows lie, and which of them are seen. Empty: everything is. */
+export type Piece = readonly { readonly rows: Span; readonly seen: Span }[]
+
+/** Up to `count` pieces of about the same size, which hold each row of the tables once. */
+export function piecesOf(tables: readonly Span[], count: number, kv: Kv, reader: Reader): Piece[] {
+  const parts = tables.flatMap((rows, table) => partsOf(rows, kv, reader).map((part) => ({ ...part, table })))
+  const total = parts.reduce((sum, { bytes }) => sum + bytes, 0)
+  const pieces: { rows: Span; seen: Span }[][] = []
+  let before = 0
+  let last = -1
+  for (const { from, to, bytes, table } of parts) {
+    const number = Math.min(count - 1, Math.floor(((before + bytes / 2) / (total || 1)) * count))
+    before += bytes
+    if (number > last) pieces.push(tables.map((rows) => ({ rows, seen: { from: rows.from, to: rows.from } })))
+    last = number
+    const own = pieces.at(-1)![table]!
+    own.seen = { from: own.seen.from < own.seen.to ? own.seen.from : from, to }
+  }
+  return pieces
+}
+
+interface Part extends Span {
+  readonly bytes: number
+}
+
+/** A table is cut into so many parts at least, of which pieces are made. */
+const PARTS = 128
+/** The store cannot tell the sizes of parts of less. */
+const MEASURED_BYTES_MIN = 64 << 10
+const PART_BYTES_MIN = 16 << 10
+/** Of a small table: its first rows are parts of their own. */
+const FIRST_ROWS = 64
+/** Sizes that are asked for one table: keys with a long common beginning take eight for each byte of it. */
+const LOOKS_MAX = 1024
+
+/** Any cuts are right; they are even for as long as the table keeps about its size. */
+const known = new LRUCache<Key, { readonly bytes: number; readonly parts: readonly Part[] }>({ max: 1024 })
+
+function partsOf(rows: Span, kv: Kv, reader: Reader): readonly Part[] {
+  const bytes = kv.approximateBytes(rows)
+  if (bytes < MEASURED_BYTES_MIN) return firstRows(rows, reader)
+  const before = known.get(rows.from)
+  if (before !== undefined && Math.abs(bytes - before.bytes) <= before.bytes / 8) return before.parts
+  const parts = halved({ ...rows, bytes }, Math.max(bytes / PARTS, PART_BYTES_MIN), kv)
+  known.set(rows.from, { bytes, parts })
+  return parts
+}
+
+/** Cuts the largest part in the middle of its keys, again and again. */
+function halved(whole: Part, bytesMax: number, kv: Kv): Part[] {
+  const parts = [whole]
+  for (let looks = 0; looks < LOOKS_MAX; looks++) {
+    const at = parts.reduce((largest, part, i) => (part.bytes > parts[largest]!.bytes ? i : largest), 0)
+    const { from, to, bytes } = parts[at]!
+    if (bytes <= bytesMax) break
+    const cut = between(from, to)
+    const below = Math.min(bytes, kv.approximateBytes({ from, to: cut }))
+    parts.splice(at, 1, { from, to: cut, bytes: below }, { from: cut, to, bytes: bytes - below })
+  }
+  return parts
+}
+
+/** The key halfway between two, which are read as fractions of base 256. */
+function between(from: Key, to: Key): Key {
+  const length = Math.max(from.length, to.length) + 1
+  const number = (key: Key) => BigInt(`0x${Buffer.from(key.padEnd(length, '\0'), 'latin1').toString('hex')}`)
+  const middle = ((number(from) + number(to)) / 2n).toString(16).padStart(2 * length, '0')
+  const key = Buffer.from(middle, 'hex').toString('latin1')
+  let end = key.length
+  while (end > from.length && key[end - 1] === '\0') end--
+  return key.slice(0, end) as Key
+}
+
+function firstRows(rows: Span, reader: Reader): Part[] {
+  const cuts: Key[] = []
+  const scanner = reader.scan(rows)
+  try {
+    const page = scanner.next(FIRST_ROWS)
+    for (let at = 0; page !== undefined && at < page.bytes; ) {
+      const end = at + PAGE_HEADER_BYTES + page.buffer.readUInt32LE(at)
+      if (at > 0) cuts.push(page.buffer.latin1Slice(at + PAGE_HEADER_BYTES, end) as Key)
+      at = end + page.buffer.readUInt32LE(at + 4)
+    }
+  } finally {
+    scanner.close()
+  }
+  return [rows.from, ...cuts].map((from, i) => ({ from, to: cuts[i] ?? rows.to, bytes: 1 }))
+}
+
+/** Thrown by what only a session's own thread has. */
+export class NeedsSession extends Error {}
+
+/** What operators read a piece through. The tables that are split are only scanned. */
+export function readerOf(piece: Piece, reader: Reader): Txn {
+  const own: Reader = {
+    snapshot: reader.snapshot,
+    hasBeneath: false,
+    get: (key) => reader.get(key),
+    getMany: (keys) => reader.getMany(keys),
+    allAt: (keys) => keys,
+    seenAs: (key) => key,
+    scan(span, options) {
+      const seen = piece.find(({ rows }) => rows.from <= span.from && span.from < rows.to)?.seen
+      if (seen === undefined) return reader.scan(span, options)
+      const [, from] = [seen.from, span.from].sort() as [Key, Key]
+      const [to] = [seen.to, span.to].sort() as [Key, Key]
+      return reader.scan({ from, to }, { ...options, ahead: false })
+    },
+  }
+  return Object.setPrototypeOf(own, NOTHING_ELSE) as Txn
+}
+const NOTHING_ELSE = new Proxy(
+  {},
+  {
+    get(_, name) {
+      throw new NeedsSession(`a transaction's ${String(name)}`)
+    },
+  },
+)
+
+/** What a piece has counted for the pg_stat views. */
+export interface Counts {
+  readonly relations: readonly (readonly [relation: Oid, scans: number, rowsRead: number, rowsFetched: number])[]
+  readonly temporaryFiles: number
+  readonly temporaryBytes: number
+  /** Its temporary files, for the log. */
+  readonly spilled: readonly (readonly [path: string, bytes: number])[]
+}
+
+export const countsOf = (counters: Counters, spilled: Counts['spilled']): Counts => ({
+  relations: Array.from(counters.copy().relations, ([oid, each]) => [oid, each.scans, each.rowsRead, each.rowsFetched]),
+  temporaryFiles: counters.temporaryFiles,
+  temporaryBytes: counters.temporaryBytes,
+  spilled,
+})
+
+/** `begun`: tables whose scan an earlier piece has counted. */
+export function addCounts(to: Counters, counts: Counts, begun: readonly Oid[]): void {
+  for (const [relation, scans, rowsRead, rowsFetched] of counts.relations) {
+    const counted = to.relation(relation)
+    if (!begun.includes(relation)) counted.scans += scans
+    counted.rowsRead += rowsRead
+    counted.rowsFetched += rowsFetched
+  }
+  to.temporaryFiles += counts.temporaryFiles
+  to.temporaryBytes += counts.temporaryBytes
+}

@@ -1,0 +1,199 @@
+/**
+ * The other threads, as the sessions' thread sees them: which jobs each has, and where the next one goes. A thread is started
+ * when it is first needed, takes turns among its jobs, and is started anew after it has ended. How threads are made is the host's
+ * business (`ThreadOptions`).
+ */
+import { answerOf } from '../../catalog/mirror.ts'
+import type { CatalogView } from '../../catalog/view.ts'
+import { type Order, type PieceEvent, type Report, type Task, WINDOW_BYTES } from './messages.ts'
+
+export interface ThreadOptions {
+  /** Beside the sessions' own. */
+  readonly count: number
+  /** What the work_mem of one thread's jobs may add up to. */
+  readonly workMemBytes: number
+  start(events: LinkEvents): Link
+}
+export interface Link {
+  order(order: Order): void
+  /** To the question that it has reported last. */
+  answer(text: string): void
+  close(): Promise<void>
+}
+export interface LinkEvents {
+  readonly report: (report: Report) => void
+  /** Once, whatever ended it. */
+  readonly ended: (why: string) => void
+}
+
+/** Who waits for a job. */
+export interface Leader {
+  readonly pid: number
+  readonly catalog: CatalogView
+  heard(job: Job, piece: number, event: PieceEvent): void
+  /** Once. `failure`: its thread has ended. */
+  ended(job: Job, failure: string | undefined): void
+}
+
+/** A thread that ended before it was ready is not tried again for so long. */
+const RETRY_MS = 10_000
+
+export class Threads {
+  /** Gathers that the sessions' thread works on itself. */
+  own = 0
+  readonly warn: (message: string) => void
+  readonly #threads: readonly Thread[]
+
+  constructor(options: ThreadOptions, warn: (message: string) => void) {
+    this.warn = warn
+    this.#threads = Array.from({ length: options.count }, (_, i) => new Thread(i + 1, options, warn))
+  }
+
+  get count(): number {
+    return this.#threads.length
+  }
+
+  /** Those without work; the running ones first. */
+  idle(workMemBytes: number): readonly Thread[] {
+    const idle = this.#threads.filter((thread) => thread.load === 0 && thread.takes(workMemBytes))
+    return [...idle.filter((thread) => thread.isReady), ...idle.filter((thread) => !thread.isReady)]
+  }
+
+  /** The one with the fewest jobs, if these are no more than `loadMax`. */
+  leastLoaded(workMemBytes: number, loadMax: number): Thread | undefined {
+    const able = this.#threads.filter((thread) => thread.load <= loadMax && thread.takes(workMemBytes))
+    return able.sort((a, b) => a.load - b.load || Number(b.isReady) - Number(a.isReady))[0]
+  }
+
+  /** For pg_stat_activity. Threads count from 1. */
+  working(): readonly { readonly thread: number; readonly leader: number }[] {
+    return this.#threads.flatMap(({ number, jobs }) =>
+      Array.from(jobs.values(), (job) => ({ thread: number, leader: job.leader.pid })),
+    )
+  }
+
+  /** Afterwards none has the store open. */
+  async close(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.close()))
+  }
+}
+
+let lastJob = 0
+
+export class Thread {
+  readonly number: number
+  readonly jobs = new Map<number, Job>()
+  isReady = false
+  readonly #options: ThreadOptions
+  readonly #warn: (message: string) => void
+  #link: Link | undefined
+  /** By performance.now(); Infinity once it is closed. */
+  #startsFrom = 0
+
+  constructor(number: number, options: ThreadOptions, warn: (message: string) => void) {
+    this.number = number
+    this.#options = options
+    this.#warn = warn
+  }
+
+  /** Jobs that do not wait for a slow client. */
+  get load(): number {
+    let load = 0
+    for (const job of this.jobs.values()) if (!job.isHeldUp) load++
+    return load
+  }
+
+  takes(workMemBytes: number): boolean {
+    let bytes = workMemBytes
+    for (const job of this.jobs.values()) bytes += job.workMemBytes
+    return bytes <= this.#options.workMemBytes && performance.now() >= this.#startsFrom
+  }
+
+  /** undefined: the system gives no thread. */
+  start(task: Task, leader: Leader): Job | undefined {
+    try {
+      this.#link ??= this.#options.start({ report: (report) => this.#hear(report), ended: (why) => this.#ended(why) })
+    } catch (error) {
+      this.#ended((error as Error).message)
+      return undefined
+    }
+    lastJob = (lastJob % (2 ** 31 - 1)) + 1
+    const job = new Job(lastJob, this, this.#link, leader, task.workMemBytes)
+    this.#link.order({ kind: 'start', job: job.id, task })
+    this.jobs.set(job.id, job)
+    return job
+  }
+
+  #hear(report: Report): void {
+    if (report.kind === 'ready') {
+      this.isReady = true
+      return
+    }
+    const job = this.jobs.get(report.job)!
+    if (report.kind === 'question') this.#link!.answer(answerOf(job.leader.catalog, report.question))
+    else if (report.kind === 'ended') this.#end(job, undefined)
+    else job.hear(report.piece, report)
+  }
+
+  #end(job: Job, failure: string | undefined): void {
+    this.jobs.delete(job.id)
+    job.isOver = true
+    job.leader.ended(job, failure)
+  }
+
+  #ended(why: string): void {
+    if (this.#startsFrom !== Number.POSITIVE_INFINITY) {
+      this.#warn(`thread ${this.number} ${this.isReady ? 'has ended' : 'could not be started'}: ${why}`)
+      if (!this.isReady) this.#startsFrom = performance.now() + RETRY_MS
+    }
+    this.#link = undefined
+    this.isReady = false
+    for (const job of [...this.jobs.values()]) this.#end(job, why)
+  }
+
+  async close(): Promise<void> {
+    this.#startsFrom = Number.POSITIVE_INFINITY
+    await this.#link?.close()
+  }
+}
+
+export class Job {
+  readonly id: number
+  readonly thread: Thread
+  readonly leader: Leader
+  readonly workMemBytes: number
+  isOver = false
+  readonly #link: Link
+  /** Bytes of rows that have come and were not credited, and those of them that were taken. */
+  #come = 0
+  #taken = 0
+
+  constructor(id: number, thread: Thread, link: Link, leader: Leader, workMemBytes: number) {
+    this.id = id
+    this.thread = thread
+    this.#link = link
+    this.leader = leader
+    this.workMemBytes = workMemBytes
+  }
+
+  get isHeldUp(): boolean {
+    return this.#come >= WINDOW_BYTES
+  }
+
+  hear(piece: number, event: PieceEvent): void {
+    if (event.kind === 'rows') this.#come += event.rows.length
+    this.leader.heard(this, piece, event)
+  }
+
+  taken(bytes: number): void {
+    this.#taken += bytes
+    if (this.#taken < WINDOW_BYTES / 4 || this.isOver) return
+    this.#link.order({ kind: 'credit', job: this.id, bytes: this.#taken })
+    this.#come -= this.#taken
+    this.#taken = 0
+  }
+
+  stop(): void {
+    if (!this.isOver) this.#link.order({ kind: 'stop', job: this.id })
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * Whether a statement is shared with other threads. They see what is committed at its snapshot and nothing else, so it must only
+ * read, and its transaction must not have written what it reads, changed the catalog, or need to know what it has read
+ * (SERIALIZABLE). The session keeps all the rest: its locks, its client, cancels and timeouts.
+ */
+import { rowSpan } from '../access/keys.ts'
+import { compileGather, EXCHANGE, type Exchange } from '../executor/exchange/gather.ts'
+import type { Threads } from '../executor/exchange/threads.ts'
+import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
+import type { Operator } from '../executor/operator.ts'
+import { registerCompiler } from '../executor/registry.ts'
+import type { Plan, PlannedStatement } from '../plan/plan.ts'
+import { type GatherOptions, withGathers } from '../planner/gather.ts'
+import type { Backend } from './backend.ts'
+import { isBusy } from './scheduler.ts'
+import type { PreparedQuery } from './statement.ts'
+
+registerCompiler(['gather', 'gathered'], compileGather)
+
+/** What runs instead of the statement's own operator; undefined: that does. */
+export function overThreads(session: Backend, prepared: PreparedQuery): Operator | undefined {
+  const { threads } = session.server
+  const gathering = gatheringOf(session, prepared)
+  if (threads === undefined || gathering === undefined) return undefined
+  const { plan } = gathering
+  const operator = (gathering.operator ??= compilePlan(plan, compileEnv(session.catalog, chooseMode(plan, false))))
+  return {
+    run(x) {
+      x.kept.set(EXCHANGE, exchangeOf(session, threads))
+      return operator.run(x)
+    },
+  }
+}
+
+/** For EXPLAIN: as it would run now. Under force_parallel_mode = regress, as without threads. */
+export function shownPlan(session: Backend, prepared: PreparedQuery): PlannedStatement {
+  const isHidden = session.settings.get('force_parallel_mode') === 'regress'
+  const plan = isHidden ? undefined : gatheringOf(session, prepared)?.plan
+  return plan === undefined ? prepared.planned : { ...prepared.planned, plan }
+}
+
+interface Gathering {
+  /** The options that it was made with. */
+  readonly options: string
+  readonly plan: Plan
+  operator?: Operator
+}
+const gatherings = new WeakMap<Plan, Gathering>()
+
+function gatheringOf(session: Backend, prepared: PreparedQuery): Gathering | undefined {
+  const { threads } = session.server
+  if (threads === undefined) return undefined
+  const { plan } = prepared.planned
+  const { gatherCost, forcesGather } = session.settings.quick
+  if ((plan.estimate.totalCost < gatherCost && !forcesGather) || !readsCommitted(session, prepared)) return undefined
+  const options = optionsOf(session, threads)
+  if (options.workers === 0) return undefined
+  const text = Object.values(options).join()
+  let gathering = gatherings.get(plan)
+  if (gathering?.options !== text)
+    gatherings.set(plan, (gathering = { options: text, plan: withGathers(plan, session.catalog, options) }))
+  return gathering.plan === plan ? undefined : gathering
+}
+
+function readsCommitted(session: Backend, { planned, suspends }: PreparedQuery): boolean {
+  const { transaction, catalog } = session
+  if (planned.command !== 'select' || planned.writes.length > 0 || suspends) return false
+  if (session.mustAnswer || session.callers.length > 0) return false
+  if (transaction.isolation === 'serializable' || transaction.hasCatalogChanges) return false
+  const { txn } = transaction
+  if (txn === undefined || txn.written === 0) return true
+  return planned.reads.every((oid) => {
+    const table = catalog.relation(oid)
+    return table === undefined || txn.countOwn(rowSpan(catalog.databaseOid, table)) === 0
+  })
+}
+
+function optionsOf({ settings }: Backend, threads: Threads): GatherOptions {
+  return {
+    workers: Math.min(
+      threads.count,
+      settings.number('max_parallel_workers_per_gather'),
+      settings.number('max_parallel_workers'),
+    ),
+    setupCost: settings.quick.gatherCost,
+    rowCost: settings.number('parallel_tuple_cost'),
+    blocksMin: settings.number('min_parallel_table_scan_size'),
+    isForced: settings.quick.forcesGather,
+  }
+}
+
+function exchangeOf(session: Backend, threads: Threads): Exchange {
+  const { settings } = session
+  return {
+    threads,
+    kv: session.kv,
+    pid: session.pid,
+    catalog: session.transaction.catalog,
+    isForced: settings.quick.forcesGather,
+    helps: settings.bool('parallel_leader_participation'),
+    isBusy,
+    notice: (notice) => session.notice(notice),
+    facts: () => ({
+      settings: settings.live,
+      quotesAll: settings.quick.quotesAll,
+      searchPath: session.searchPath,
+      tempNamespace: session.tempNamespace,
+      userOid: session.userOid,
+      transactionStart: session.transactionStart,
+      statementStart: session.statementStart,
+      leftMs: session.deadline - performance.now(),
+    }),
+  }
+}

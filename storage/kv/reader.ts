@@ -1,0 +1,14 @@
+/** Reads at a snapshot that a transaction of another thread holds: no lock, no message, only the engine that all threads share. */
+import type { Engine } from '../engine/engine.ts'
+import type { Timestamp } from '../keys/brand.ts'
+import type { Reader } from './kv.ts'
+
+export const readerAt = (engine: Engine, snapshot: Timestamp): Reader => ({
+  snapshot,
+  hasBeneath: false,
+  get: (key) => engine.get(key, snapshot),
+  getMany: (keys) => engine.getMany(keys, snapshot),
+  scan: ({ from, to }, options) => engine.scan({ from, to, at: snapshot, ahead: true, ...options }),
+  allAt: (keys) => keys,
+  seenAs: (key) => key,
+})

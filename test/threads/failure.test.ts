@@ -1,0 +1,100 @@
+/** Threads that end, or never begin, under a database in this process. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { workerThreads } from '../../server/threads/workers.ts'
+import { openDatabase } from '../../sql/embedded/database.ts'
+import type { Link, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
+import type { Sink } from '../../sql/session/session.ts'
+import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
+import { systemClock } from '../../storage/keys/clock.ts'
+import { openKv } from '../../storage/kv/open-kv.ts'
+import { openLocalLog } from '../../storage/range/local-log.ts'
+
+async function open(threadsOf: (real: ThreadOptions) => ThreadOptions) {
+  const path = mkdtempSync(join(tmpdir(), 'alopex-threads-'))
+  const engine = openRocksEngine({ path })
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  const warnings: string[] = []
+  const log = { info() {}, error() {}, warn: (_: object, message: string) => warnings.push(message) }
+  const threads = threadsOf(workerThreads(1, { path, spillFolder: path }))
+  const database = await openDatabase(kv, { osUser: 'me', settings: [['force_parallel_mode', 'on']], log, threads })
+  onTestFinished(async () => {
+    await database.close(0)
+    await kv.close()
+    await engine.close()
+    rmSync(path, { recursive: true })
+  })
+  const connect = async () => {
+    const session = await database.connect({
+      user: 'me',
+      database: 'alopex',
+      parameters: new Map(),
+      onTerminate() {},
+    } as never)
+    return async (text: string): Promise<string> => {
+      const rows: string[] = []
+      const sink = { fields() {}, flow() {}, commandComplete() {}, row: (row: unknown[]) => rows.push(row.join('|')) }
+      await session.query(text, sink as unknown as Sink)
+      return rows.join('\n')
+    }
+  }
+  return { connect, warnings }
+}
+
+const SUM = 'select sum(i) from generate_series(1, 100) i'
+
+test('a thread that ends takes only its statements with it, and is started anew', async () => {
+  const links: Link[] = []
+  let questions = 0
+  const { connect, warnings } = await open((real) => ({
+    ...real,
+    start(events) {
+      const report: typeof events.report = (each) => {
+        if (each.kind === 'question') questions++
+        events.report(each)
+      }
+      links.push(real.start({ ...events, report }))
+      return links.at(-1)!
+    },
+  }))
+  const [ask, other] = [await connect(), await connect()]
+  const endless = 'select count(*) from generate_series(1, 100000) a, generate_series(1, 1000000) b where a + b < 0'
+  const ended = expect(ask(endless)).rejects.toMatchObject({
+    code: 'XX000',
+    message: 'lost connection to parallel worker',
+  })
+  // It has claimed the query by the time it asks about the catalog.
+  await expect.poll(() => questions).toBeGreaterThan(0)
+  await links[0]!.close()
+  await ended
+  expect(warnings).toEqual([expect.stringContaining('thread 1 has ended')])
+  expect([await other(SUM), await ask(SUM)]).toEqual(['5050', '5050'])
+  expect(links).toHaveLength(2)
+})
+
+test('without a thread to be had, queries run where their sessions are', async () => {
+  const { connect, warnings } = await open((real) => ({
+    ...real,
+    start() {
+      throw new Error('EAGAIN')
+    },
+  }))
+  expect(await (await connect())(SUM)).toBe('5050')
+  expect(warnings).toEqual(['thread 1 could not be started: EAGAIN'])
+})
+
+test('a query whose work_mem no thread has room for starts none', async () => {
+  let starts = 0
+  const { connect } = await open((real) => ({
+    ...real,
+    workMemBytes: 1 << 20,
+    start(events) {
+      starts++
+      return real.start(events)
+    },
+  }))
+  expect(await (await connect())(SUM)).toBe('5050')
+  expect(starts).toBe(0)
+})
