@@ -1,6 +1,6 @@
 /** One conformance suite over both engines, and a model that both must agree with under random operations. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -571,10 +571,12 @@ describe('on disk', () => {
     const engine = openRocksEngine({ path, ...small })
     for (let i = 0; i < groups; i++) await write(engine, (b) => b.put(k(`k${i}`), t(1), Buffer.alloc(5000, 97)))
     await engine.close()
-    const logs = readdirSync(path)
-      .filter((file) => file.endsWith('.log'))
-      .sort()
-    return { path, log: join(path, logs.at(-1)!) }
+    return { path, log: newestLog(path) }
+  }
+
+  function newestLog(path: string): string {
+    const logs = readdirSync(path).filter((file) => file.endsWith('.log'))
+    return join(path, logs.sort().at(-1)!)
   }
 
   test('what was written is there after closing and opening', async () => {
@@ -715,6 +717,45 @@ describe('on disk', () => {
     content.fill(0, content.length - 4500)
     writeFileSync(log, content)
     expect(await reopened(path)).toHaveLength(19)
+  })
+
+  test('a log that is synced in small steps ends in zeros, which a crash leaves there', async () => {
+    const path = freshPath()
+    const crashed = freshPath()
+    const engine = openRocksEngine({ path, ...small })
+    for (let i = 0; i < 100; i++) await write(engine, (b) => b.put(k(`k${i}`), t(1), Buffer.alloc(5000, 97)))
+    cpSync(path, crashed, { recursive: true })
+    await engine.close()
+    expect(readFileSync(newestLog(crashed)).subarray(-8192)).toEqual(Buffer.alloc(8192))
+    expect(readFileSync(newestLog(path)).at(-1)).toBe(97)
+    expect(await reopened(crashed)).toHaveLength(100)
+  })
+
+  test('zeros amid the log end it, unless what follows them was durable', async () => {
+    const BLOCK = 32_768
+    for (const durability of ['buffered', 'synced'] as const) {
+      // Each group fills one block of the log, so that nothing but the zeros tells of a missing one.
+      const fill = async (valueBytes: number, groups: number) => {
+        const path = freshPath()
+        const engine = openRocksEngine({ path, ...small })
+        await write(engine, (b) => b.put(k('first'), t(1), bytes('x')))
+        const sizes = [statSync(newestLog(path)).size]
+        for (let i = 0; i < groups; i++) {
+          const batch = engine.createBatch()
+          const mark = i === 0 || durability === 'synced' ? 3 : 0
+          batch.put(k(`k${i}`), t(1), Buffer.alloc(valueBytes - mark - (i === 0 ? sizes[0]! : 0), 97))
+          await engine.write(batch, durability)
+        }
+        await engine.close()
+        return { path, content: readFileSync(newestLog(path)) }
+      }
+      const beside = (await fill(20_000, 1)).content.length - 20_000
+      const { path, content } = await fill(BLOCK - beside, 4)
+      expect(content).toHaveLength(4 * BLOCK)
+      writeFileSync(newestLog(path), content.fill(0, 2 * BLOCK, 3 * BLOCK))
+      if (durability === 'synced') expect(await rejection(reopened(path))).toBe('corruption')
+      else expect((await reopened(path)).map((row) => row.split('@')[0])).toEqual(['first', 'k0', 'k1'])
+    }
   })
 
   test('a damaged middle of the log is reported, and stays where it is', async () => {

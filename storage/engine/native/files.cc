@@ -38,6 +38,9 @@ bool EndsWith(const std::string& text, const char* end) {
 
 constexpr std::chrono::minutes kCompactionsWait{10};
 constexpr uint64_t kMoreRoom = uint64_t{16} << 20;
+constexpr size_t kZeroBytes = size_t{256} << 10;    // written ahead of a log's end at a time
+constexpr uint64_t kSmallSync = uint64_t{32} << 10;  // beyond it, writing everything twice costs more than it saves
+constexpr uint32_t kSmallSyncsBeforeZeros = 16;
 
 }  // namespace
 
@@ -99,6 +102,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
         group_ = group;
         group_begins_ = size_;
       }
+      WriteZerosAhead(size_ + data.size(), options, debug);
     }
     IOStatus status = Put(data, options, debug);
     if (!status.ok() && is_log_) {
@@ -114,8 +118,13 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
     return Append(data, options, debug);
   }
   IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
-    size_ = size;
+    size_ = zeros_end_ = size;
     return file_->Truncate(size, options, debug);
+  }
+  IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
+    const IOStatus cut = zeros_end_ > size_ && !failed_ ? Truncate(size_, options, debug) : IOStatus::OK();
+    const IOStatus closed = file_->Close(options, debug);
+    return cut.ok() ? closed : cut;
   }
   IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
     return Synced(file_->Sync(options, debug));
@@ -125,6 +134,22 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   }
 
  private:
+  // While the log is synced in small steps. Zeros that find no room are done without: the record behind them tells.
+  void WriteZerosAhead(uint64_t record_end, const IOOptions& options, IODebugContext* debug) {
+    const uint64_t syncs = syncs_;
+    if (syncs != syncs_seen_) {
+      syncs_seen_ = syncs;
+      small_syncs_++;
+      synced_size_ = size_;
+    }
+    if (record_end - synced_size_ > kSmallSync) small_syncs_ = 0;
+    if (record_end <= zeros_end_ || small_syncs_ < kSmallSyncsBeforeZeros) return;
+    static const auto* const zeros = new std::string(kZeroBytes, '\0');
+    zeros_end_ = (record_end / kZeroBytes + 1) * kZeroBytes;
+    file_->PositionedAppend(Slice(zeros->data(), zeros_end_ - record_end), record_end, options, debug)
+        .PermitUncheckedError();
+  }
+
   // At its place in the file: what a write left that found no room is written over.
   IOStatus Put(const Slice& data, const IOOptions& options, IODebugContext* debug) {
     const bool makes_room = is_compaction_ && state_->makes_room;
@@ -140,6 +165,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   }
 
   IOStatus Synced(IOStatus status) {
+    syncs_++;
     if (status.ok()) return status;
     state_->sync_failed = true;
     return IOStatus::IOError(status.ToString());  // whatever the reason: it does not pass
@@ -151,6 +177,8 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   const bool is_log_;
   bool takes_reserve_, is_compaction_ = false, failed_ = false;
   uint64_t size_ = 0, group_ = ~uint64_t{0}, group_begins_ = 0;
+  std::atomic<uint64_t> syncs_{0};  // a flush syncs logs too, in its own thread
+  uint64_t syncs_seen_ = 0, small_syncs_ = 0, synced_size_ = 0, zeros_end_ = 0;
 };
 
 IOStatus Files::NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,

@@ -9,6 +9,9 @@
 // On a full disk the log, what is flushed from memory and the small files take their room from the store's reserve. Compactions
 // do not: one that found no room is not tried again before there is more, or ten minutes later. One that makes room may take
 // what it is given of the reserve.
+//
+// A log that is synced in small steps has zeros written ahead of its end. An fsync that leaves the file's size and blocks as they
+// are need not wait for the file system's journal, and takes half the time. What that means after a power cut: log_check.cc.
 #pragma once
 #include <rocksdb/file_system.h>
 

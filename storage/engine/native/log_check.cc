@@ -2,6 +2,9 @@
 // that does not fit goes on in the next block (types FIRST, MIDDLE, LAST; FULL when it fits). Behind a bad record, whose
 // length is no guide, groups are looked for by their "synced" mark, in its block byte by byte. The mark says that all
 // before it was durable once, so the bad place is damage, not a torn end. Nothing is repaired.
+//
+// A log may end in zeros (files.h). Pages that were written over them since the last fsync reach the disk in any order, so a
+// power cut can leave a gap: zeros with records behind them. RocksDB would skip it and read on; here it is a bad record.
 #include "log_check.h"
 
 #include <dirent.h>
@@ -88,15 +91,22 @@ bool MarkWithin(const std::string& log, size_t from, size_t end) {
   return false;
 }
 
+// Behind the last byte that is not zero.
+size_t WrittenEnd(const char* log, size_t size) {
+  while (size > 0 && log[size - 1] == 0) size--;
+  return size;
+}
+
 // Walks one log; `*bad` is set at the first bad record of all logs; true when a mark follows it.
 bool MarkFollowsDamage(const std::string& log, bool* bad) {
   bool inside = false;  // between FIRST and LAST
+  const size_t written = WrittenEnd(log.data(), log.size());
   for (size_t block = 0; block < log.size(); block += kBlock) {
     const size_t end = std::min(block + kBlock, log.size());
     size_t at = block;
     while (at + kHeader <= end) {
       const Record record(log, at, end);
-      if (record.prepared) break;
+      if (record.prepared && at >= written) break;
       if (!record.good) {
         *bad = true;
         if (MarkWithin(log, at + 1, end)) return true;
@@ -129,39 +139,65 @@ std::vector<std::string> LogsOf(const std::string& folder) {
   return logs;
 }
 
-bool HidesRecords(const char* log, size_t size) {
-  for (size_t block = 0; block < size; block += kBlock) {
+// The header of the first record that RocksDB would pass over without a word, with others behind it.
+struct Hiding {
+  enum { kNothing, kReused, kGap, kUnreadable } kind = kNothing;
+  size_t at = 0;
+};
+
+Hiding HidingIn(const char* log, size_t size) {
+  const size_t written = WrittenEnd(log, size);
+  for (size_t block = 0; block < written; block += kBlock) {
     const size_t end = std::min(block + kBlock, size);
-    for (size_t at = block; at + kHeader <= end;) {
+    for (size_t at = block; at + kHeader <= end && at < written;) {
       uint16_t length;
       memcpy(&length, log + at + 4, 2);
       const auto type = static_cast<uint8_t>(log[at + 6]);
-      if (type >= kReusedFull && type <= kReusedLast) return true;
-      if (type == kZero && length == 0) break;
+      if (type >= kReusedFull && type <= kReusedLast) return {Hiding::kReused, at};
+      if (type == kZero && length == 0) return {Hiding::kGap, at};
       at += kHeader + length;
     }
   }
-  return false;
+  return {};
+}
+
+Hiding HidingIn(const std::string& name) {
+  const int fd = open(name.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return {};  // RocksDB reads it next and says why
+  struct stat about;
+  Hiding hiding;
+  if (fstat(fd, &about) != 0) hiding.kind = Hiding::kUnreadable;
+  else if (about.st_size > 0) {
+    const auto size = static_cast<size_t>(about.st_size);
+    void* log = mmap(nullptr, size, PROT_READ, MAP_PRIVATE, fd, 0);
+    hiding = log == MAP_FAILED ? Hiding{Hiding::kUnreadable} : HidingIn(static_cast<const char*>(log), size);
+    if (log != MAP_FAILED) munmap(log, size);
+  }
+  close(fd);
+  return hiding;
 }
 
 }  // namespace
 
 bool LogHidesRecords(const std::string& folder) {
   for (const std::string& name : LogsOf(folder)) {
-    const int fd = open(name.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) continue;  // RocksDB reads it next and says why
-    struct stat about;
-    bool hides = fstat(fd, &about) != 0;
-    if (!hides && about.st_size > 0) {
-      const auto size = static_cast<size_t>(about.st_size);
-      void* log = mmap(nullptr, size, PROT_READ, MAP_PRIVATE, fd, 0);
-      hides = log == MAP_FAILED || HidesRecords(static_cast<const char*>(log), size);
-      if (log != MAP_FAILED) munmap(log, size);
-    }
-    close(fd);
-    if (hides) return true;
+    if (HidingIn(name).kind != Hiding::kNothing) return true;
   }
   return false;
+}
+
+bool EndLogsAtGaps(const std::string& folder) {
+  constexpr char kBadHeader[kHeader] = {0, 0, 0, 0, 0, 0, kFull};
+  for (const std::string& name : LogsOf(folder)) {
+    const Hiding hiding = HidingIn(name);
+    if (hiding.kind != Hiding::kGap) continue;
+    const int fd = open(name.c_str(), O_WRONLY | O_CLOEXEC);
+    if (fd < 0) return false;
+    const bool is_written = pwrite(fd, kBadHeader, kHeader, hiding.at) == kHeader;
+    close(fd);
+    if (!is_written) return false;
+  }
+  return true;
 }
 
 bool LogEndIsTorn(const std::string& folder) {
