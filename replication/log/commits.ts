@@ -4,6 +4,8 @@
  *
  *     commits   a   b c d     e f
  *     entries   [a]       [b c d]   [e f]
+ *
+ * Where several are writing, the next round also waits a moment for statements that have arrived already.
  */
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { type LogIndex, logIndex, type NodeId } from '../../storage/keys/brand.ts'
@@ -15,6 +17,8 @@ import { LOADS_VERSION } from '../transport/version.ts'
 
 /** A commit of more bytes becomes several entries, and no more than this is gathered. */
 const PART_BYTES = 1 << 20
+/** So long a commit may wait for others while the thread has their statements to run. */
+const GATHER_MS = 2
 
 export type Done = (error: Error | undefined, index: LogIndex) => void
 
@@ -27,6 +31,10 @@ export class Commits {
   readonly #raft: Raft
   readonly #gathered = new WriteBatch()
   #waiting: Done[] = []
+  /** When the first of them came, by the steady clock. */
+  #gatheredAt = 0
+  /** How many the entry before had. */
+  #lastGathered = 0
   /** The term in which commits are taken; undefined while this node does not lead. */
   #term: number | undefined
   /** By the index of their last entry, oldest first. */
@@ -62,12 +70,18 @@ export class Commits {
     return this.#waiting.length > 0
   }
 
+  /** Several are writing, and the oldest of these commits can afford to wait for theirs. */
+  get mayWait(): boolean {
+    return this.#waiting.length + this.#lastGathered > 2 && performance.now() - this.#gatheredAt < GATHER_MS
+  }
+
   /** The batch is copied. */
   add(batch: WriteBatch, done: Done): void {
     if (batch.bytes > PART_BYTES / 2 || !this.#leads) {
       this.addParts(batch.split(PART_BYTES), done)
       return
     }
+    if (!this.hasGathered) this.#gatheredAt = performance.now()
     this.#gathered.append(batch)
     this.#waiting.push(done)
     if (this.#gathered.bytes > PART_BYTES / 2) this.proposeGathered()
@@ -84,6 +98,7 @@ export class Commits {
     if (!this.hasGathered) return
     const waiting = this.#waiting
     const parts = this.#gathered.split(PART_BYTES)
+    this.#lastGathered = waiting.length
     this.#waiting = []
     this.#gathered.clear()
     this.#propose(parts, waiting, undefined)

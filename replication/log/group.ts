@@ -86,6 +86,8 @@ export interface GroupOptions {
   aloneMs?(): number
   /** It votes and keeps the log for the others, and has no rows: what is agreed is applied nowhere. */
   readonly isWitness?: boolean | undefined
+  /** Clients have sent something that is not read yet: perhaps more commits. */
+  hasArrivals?(): boolean
   /** A change of members was applied. */
   membersChanged?(): void
   /** The disk failed, and the group has closed. */
@@ -422,8 +424,11 @@ export class Group {
     const raft = this.#raft
     while (!this.#isClosed) {
       if (raft.isReady) this.#carryOut(raft.ready())
-      else if (this.#commits.hasGathered && this.#handed >= raft.log.lastIndex) this.#commits.proposeGathered()
-      else break
+      else if (!this.#commits.hasGathered || this.#handed < raft.log.lastIndex) break
+      else if (this.#commits.mayWait && this.#options.hasArrivals?.() === true) {
+        setImmediate(this.#work)
+        return
+      } else this.#commits.proposeGathered()
     }
     this.#isScheduled = false
     if (this.#isDeferring || this.#isClosed) return

@@ -42,6 +42,7 @@ import type { OpenLog } from '../../storage/range/log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { ConfigError } from '../config.ts'
 import { memoryLeft } from '../memory.ts'
+import { hasArrivals } from '../socket-pump.ts'
 import { PASSING } from '../writing.ts'
 import { addressOf, type Contact, contactBytes } from './contact.ts'
 import { ASIDE, copyAnew } from './copy.ts'
@@ -279,6 +280,7 @@ export class Node implements Cluster {
         },
         failed: (error) => this.#failed(error),
         mayApply: (batches) => this.#readersGone(batches),
+        hasArrivals,
       },
       store,
     )
