@@ -3,15 +3,16 @@ import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_thread
 import { serveFragments } from '../../sql/embedded/fragments.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { readerAt } from '../../storage/kv/reader.ts'
-import type { ThreadData } from './workers.ts'
+import { type ThreadData, version } from './workers.ts'
 
 export function serveThread(): void {
-  const { path, spillFolder, answers, bell } = workerData as ThreadData
+  const { path, spillFolder, answers, bell, version: running } = workerData as ThreadData
+  if (running !== version) throw new Error(`version ${version} was installed while ${running} runs: restart the server`)
   const port = parentPort!
   const engine = openRocksEngine({ path })
   const obey = serveFragments({
     spillFolder,
-    readerAt: (snapshot) => readerAt(engine, snapshot),
+    readerAt: (snapshot, ahead) => readerAt(engine, snapshot, ahead),
     report: (report) => port.postMessage(report, report.kind === 'rows' ? [report.rows.buffer as ArrayBuffer] : []),
     answer() {
       while (Atomics.exchange(bell, 0, 0) === 0) Atomics.wait(bell, 0, 0)

@@ -5,6 +5,7 @@
  *     thread:  report the question → wait for the bell → take the answer from the port
  *     here:    put the answer on the port → ring
  */
+import { createRequire } from 'node:module'
 import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
@@ -17,7 +18,11 @@ export interface ThreadPlace {
 export interface ThreadData extends ThreadPlace {
   readonly answers: MessagePort
   readonly bell: Int32Array
+  readonly version: string
 }
+
+/** Of the package, as it was when this thread began. */
+export const { version } = createRequire(import.meta.url)('../../package.json') as { version: string }
 
 const MB = 2 ** 20
 const HEAP_MB_MIN = 256
@@ -36,7 +41,7 @@ function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
   const { port1: answers, port2 } = new MessageChannel()
   const bell = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
-    workerData: { ...place, answers: port2, bell } satisfies ThreadData,
+    workerData: { ...place, answers: port2, bell, version } satisfies ThreadData,
     transferList: [port2],
     resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
   })

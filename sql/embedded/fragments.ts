@@ -9,10 +9,12 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { mirrorOf, type Question } from '../catalog/mirror.ts'
 import { Counters } from '../executor/counters.ts'
 import {
+  type CallAnswer,
   Claims,
   type Order,
   type PieceEvent,
   type Report,
+  type SessionCall,
   type Task,
   WINDOW_BYTES,
 } from '../executor/exchange/messages.ts'
@@ -23,10 +25,11 @@ import { type Execution, Instruments, type Operator, Pause, SLICE_OVER } from '.
 import { registerCompiler } from '../executor/registry.ts'
 import { compileScan, type ScanPlan } from '../executor/scan/scan.ts'
 import { spillTo } from '../executor/spill.ts'
-import type { Plan } from '../plan/plan.ts'
+import { ASKED_FUNCTIONS, type Plan } from '../plan/plan.ts'
 import { type ContextHost, SessionContext } from '../session/call-context.ts'
 import { setDeadline, setInterlude } from '../types/deadline.ts'
 import { SqlError, sqlError } from '../types/error.ts'
+import { bound, install } from '../types/function.ts'
 import { checkHeap } from '../types/heap.ts'
 import { quoteAs } from '../types/text/quote.ts'
 import { registerTypes } from '../types/types.ts'
@@ -34,7 +37,7 @@ import type { Value } from '../types/value.ts'
 
 export interface FragmentHost {
   readonly spillFolder: string
-  readerAt(snapshot: Timestamp): Reader
+  readerAt(snapshot: Timestamp, readsAhead: boolean): Reader
   report(report: Report): void
   /** Waits for the answer to the question that was reported last. */
   answer(): string
@@ -44,6 +47,8 @@ export interface FragmentHost {
 const SLICE_MS = 4
 const CATALOGS_MAX = 8
 const PLANS_MAX = 64
+/** A job that asks for more settings takes their names from rows: it is better off with its session. */
+const ANSWERS_MAX = 100
 
 /** Gives what orders are passed to. */
 export function serveFragments(host: FragmentHost): (order: Order) => void {
@@ -60,6 +65,7 @@ interface Job {
   readonly task: Task
   readonly claims: Claims
   readonly deadline: number
+  readonly answers: Map<string, CallAnswer>
   /** Bytes of rows that may still be sent. */
   credit: number
   /** Its work, which yields when its turn is over. */
@@ -84,6 +90,32 @@ class Worker {
   constructor(host: FragmentHost) {
     this.#host = host
     setInterlude(() => checkStopped(this.#running!))
+    for (const source of ASKED_FUNCTIONS)
+      install({
+        [source]: bound<(string | boolean)[]>(
+          () =>
+            (...args) =>
+              this.#called({ source, args }),
+        ),
+      })
+  }
+
+  #ask(question: Question | SessionCall): string {
+    this.#host.report({ kind: 'question', job: this.#running!.id, question })
+    return this.#host.answer()
+  }
+
+  /** These functions are stable: a job asks once. */
+  #called(call: SessionCall): Value {
+    const { answers } = this.#running!
+    const name = `${call.source} ${call.args.join()}`
+    let answer = answers.get(name)
+    if (answer === undefined) {
+      if (answers.size >= ANSWERS_MAX) needsSession()
+      answers.set(name, (answer = JSON.parse(this.#ask(call)) as CallAnswer))
+    }
+    if ('code' in answer) throw sqlError(answer.code, answer.message, answer.fields)
+    return answer.value
   }
 
   obey(order: Order): void {
@@ -95,6 +127,7 @@ class Worker {
         task,
         claims: new Claims(task.claims),
         deadline,
+        answers: new Map(),
         credit: WINDOW_BYTES,
         turns: undefined,
       })
@@ -146,7 +179,7 @@ class Worker {
     const { nodes, operator } = this.#compiled(task, catalog)
     const spilled: [string, number][] = []
     const own: Omit<Execution, OfSession> = {
-      txn: readerOf(task.pieces[piece]!, this.#host.readerAt(task.snapshot)),
+      txn: readerOf(task.pieces[piece]!, this.#host.readerAt(task.snapshot, task.readsAhead)),
       catalog,
       context: new SessionContext(contextHost(job, catalog, tell)),
       parameters: unpackRows(task.parameters)[0]!,
@@ -199,10 +232,7 @@ class Worker {
     let catalog = this.#catalogs.get(name)
     if (catalog === undefined) {
       // Whichever job looks into it has this very version at the other end.
-      const ask = (question: Question): string => {
-        this.#host.report({ kind: 'question', job: this.#running!.id, question })
-        return this.#host.answer()
-      }
+      const ask = (question: Question): string => this.#ask(question)
       this.#catalogs.set(name, (catalog = mirrorOf(catalogVersion, database, ask)))
     }
     return catalog

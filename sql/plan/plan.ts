@@ -274,10 +274,20 @@ export type PlanNode =
   | ({ readonly kind: 'delete' } & DeletePlan)
   | ({ readonly kind: 'merge' } & MergePlan)
 
-/** How a plan runs in pieces, each of which sees a span of the rows of `tables` and all rows of other tables. */
+/** Functions of the session that other threads ask it for, by pg_proc.prosrc: policies are made of them. */
+export const ASKED_FUNCTIONS: readonly string[] = [
+  'show_config_by_name',
+  'show_config_by_name_missing_ok',
+  'current_user',
+  'session_user',
+  'current_database',
+  'current_schema',
+]
+
+/** How a plan runs in pieces, in each of which `scans` read a part of their keys, and other scans all of theirs. */
 export interface Split {
-  /** In the order in which they are read. */
-  readonly tables: readonly Oid[]
+  /** In the order in which they run. Each reads one span of keys, forward, and is the only one of its table. */
+  readonly scans: readonly Extract<Plan, { kind: 'seq-scan' | 'index-scan' }>[]
   readonly piece: Plan
   /** The leaf of `merge`, or all of it. */
   readonly gathered: Plan

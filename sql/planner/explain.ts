@@ -713,7 +713,7 @@ class Builder {
 
   #gather(plan: Extract<Plan, { kind: 'gather' }>, slots: Slots, level: QueryLevel): Built {
     const { split, input } = plan
-    for (const table of split?.tables ?? []) this.#split.add(table)
+    for (const { table } of split?.scans ?? []) this.#split.add(table)
     const below = this.#build(input, slots, level)
     this.#split.clear()
     const node = this.#node(split?.gathered ?? plan, split?.merge.kind === 'sort' ? 'Gather Merge' : 'Gather')

@@ -128,16 +128,16 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const rows = rowsOfEach > 0 ? rowsOfEach * threads : estimate.rows
   const pays = shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
   const isFree = options.setupCost === 0 && options.rowCost === 0
-  return pays || isFree ? { ...steps, tables, piecesMax: (shared * REPEATED_SHARE) / ofEach } : undefined
+  return pays || isFree ? { ...steps, scans, piecesMax: (shared * REPEATED_SHARE) / ofEach } : undefined
 }
 
-type Scan = Extract<Plan, { kind: 'seq-scan' }>
-
 /** The scans whose rows each make rows of their own, in their order; undefined: rows depend on one another. */
-function drivingScans(plan: Plan): readonly Scan[] | undefined {
+function drivingScans(plan: Plan): Split['scans'] | undefined {
   switch (plan.kind) {
     case 'seq-scan':
       return [plan]
+    case 'index-scan':
+      return readsOneSpan(plan) ? [plan] : undefined
     case 'filter':
     case 'project':
     case 'project-set':
@@ -154,7 +154,13 @@ function drivingScans(plan: Plan): readonly Scan[] | undefined {
   }
 }
 
-/** A piece sees only its own rows of these tables, wherever it looks. */
+/** Forward, and between bounds that are known without a subquery. */
+function readsOneSpan({ bounds, reverse, unique }: Extract<Plan, { kind: 'index-scan' }>): boolean {
+  if (reverse || unique || bounds.equal.some(({ kind }) => kind === 'any')) return false
+  return everyPart(bounds, (part) => !isPlan(part))
+}
+
+/** A piece sees only its own keys of these tables, wherever it looks. */
 function readsOnce(plan: Plan, tables: readonly Oid[]): boolean {
   let reads = 0
   everyPart(plan, (part) => {

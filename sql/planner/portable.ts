@@ -8,7 +8,7 @@ import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { CTID, isVersionColumn } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
-import type { Plan } from '../plan/plan.ts'
+import { ASKED_FUNCTIONS, type Plan } from '../plan/plan.ts'
 import { isOfTypes } from '../types/types.ts'
 
 const KINDS: ReadonlySet<string> = new Set<Plan['kind']>([
@@ -36,20 +36,13 @@ const KINDS: ReadonlySet<string> = new Set<Plan['kind']>([
   'with',
   'materialize',
 ])
-const CLOCK: ReadonlySet<string> = new Set([
-  'current_date',
-  'current_time',
-  'current_timestamp',
-  'localtime',
-  'localtimestamp',
-])
 /** A deeper plan could not be copied into a message. */
 const DEPTH_MAX = 400
 
 export function isPortable(plan: Plan, catalog: Catalog): boolean {
   const ctes = new Set<number>()
   return everyPart(plan, (part) => {
-    if (!isPlan(part)) return functionsOf(part).every((fn) => runsAnywhere(fn, catalog)) && !asksSession(part)
+    if (!isPlan(part)) return functionsOf(part).every((fn) => runsAnywhere(fn, catalog))
     if (part.kind === 'with') for (const { slot } of part.ctes) ctes.add(slot)
     if (part.kind === 'cte-scan' && !part.work && !ctes.has(part.slot)) return false
     if (part.kind === 'seq-scan' && part.currentOf !== undefined) return false
@@ -78,7 +71,6 @@ function functionsOf(part: { function?: Oid; functions?: Oid[]; equals?: Oid[] }
 
 function runsAnywhere(fn: Oid, catalog: Catalog): boolean {
   const row = catalog.function(fn)
-  return row !== undefined && fn < FIRST_USER_OID && row.volatility !== 'v' && isOfTypes(row.source)
+  if (row === undefined || fn >= FIRST_USER_OID || row.volatility === 'v') return false
+  return isOfTypes(row.source) || ASKED_FUNCTIONS.includes(row.source)
 }
-
-const asksSession = ({ kind, op }: { kind?: string; op?: string }): boolean => kind === 'sql-value' && !CLOCK.has(op!)

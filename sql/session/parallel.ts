@@ -66,7 +66,8 @@ function readsCommitted(session: Backend, { planned, suspends }: PreparedQuery):
   const { transaction, catalog } = session
   if (planned.command !== 'select' || planned.writes.length > 0 || suspends) return false
   if (session.mustAnswer || session.callers.length > 0) return false
-  if (transaction.isolation === 'serializable' || transaction.hasCatalogChanges) return false
+  const isWatched = transaction.isolation === 'serializable' && !(transaction.readOnly && transaction.deferrable)
+  if (isWatched || transaction.hasCatalogChanges) return false
   const { txn } = transaction
   if (txn === undefined || txn.written === 0) return true
   return planned.reads.every((oid) => {

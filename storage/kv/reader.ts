@@ -3,12 +3,12 @@ import type { Engine } from '../engine/engine.ts'
 import type { Timestamp } from '../keys/brand.ts'
 import type { Reader } from './kv.ts'
 
-export const readerAt = (engine: Engine, snapshot: Timestamp): Reader => ({
+export const readerAt = (engine: Engine, snapshot: Timestamp, ahead: boolean): Reader => ({
   snapshot,
   hasBeneath: false,
   get: (key) => engine.get(key, snapshot),
   getMany: (keys) => engine.getMany(keys, snapshot),
-  scan: ({ from, to }, options) => engine.scan({ from, to, at: snapshot, ahead: true, ...options }),
+  scan: ({ from, to }, options) => engine.scan({ from, to, at: snapshot, ahead, ...options }),
   allAt: (keys) => keys,
   seenAs: (key) => key,
 })

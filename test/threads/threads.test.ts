@@ -80,9 +80,14 @@ const IN_PIECES = [
   'select id, generate_series(1, customer % 3) from orders where id % 1000 = 1',
   "select count(*) from orders where to_tsvector('english', note || ' cats') @@ 'cat'::tsquery and tags @> '{\"n\": 1}'",
   'select count(*) from orders where customer > (select avg(id) from customers)',
+  'select count(*), sum(amount) from orders where id between 1000000 and 90000000',
+  'select id, note from orders where customer = 7',
+  'select count(*) from orders where customer between 3 and 5',
+  'select count(*), max(id) from orders where id between 9 and 4',
+  "select url from links where url > 'https://www.example.com/pages/f8'",
 ]
 const WHOLE = [
-  'select sum(amount) over (partition by customer order by id) from orders where customer = 3',
+  'select sum(amount) over (partition by customer order by id) from orders where customer in (3, 4)',
   'with recursive r(n) as (select 1 union all select n + 1 from r where n < 9) select * from r',
   "select row(1.50, 'x', array[interval '1 day']), '[1,2]'::int4range, '\\x00ff'::bytea, point(1, 2), -0.0::float8, 2::int8 ^ 62",
   'select (select name from customers where id = o.customer) from orders o where id = 49',
@@ -90,7 +95,7 @@ const WHOLE = [
 
 describe('answers', () => {
   test.each(IN_PIECES)('in pieces: %s', async (query) => {
-    expect(await planOf(many!, query)).toContain('Parallel Seq Scan')
+    expect(await planOf(many!, query)).toMatch(/Parallel (Seq|Index) Scan/)
     const expected = await rows(one!, query)
     expect(await rows(many!, query)).toEqual(expected)
     await many!.query('set parallel_leader_participation = off')
@@ -159,7 +164,7 @@ describe('plans', () => {
     expect(await read()).toEqual([before[0]! + 1, before[1]! + 5000])
   })
   test.each([
-    'select random(), current_user',
+    'select random(), pg_backend_pid()',
     'select max(ctid) from orders',
     'select id from orders for share',
     'select count(*) from pg_class',
@@ -200,10 +205,18 @@ describe('transactions', () => {
   test('policies hold', async () => {
     await one!.query(`
       create role clerk; create table secrets as select generate_series(1, 100) a; grant select on secrets to clerk;
-      alter table secrets enable row level security; create policy odd on secrets using (a % 2 = 1)`)
+      alter table secrets enable row level security; create policy odd on secrets using (a % 2 = current_setting('shop.tenant')::int and current_user = 'clerk')`)
     const client = await connect('-c force_parallel_mode=on -c role=clerk')
-    expect(await planOf(client, 'select count(*) from secrets')).toContain('Gather')
-    expect(await rows(client, 'select count(*) from secrets')).toEqual(['50'])
+    expect(await planOf(client, 'select count(*) from secrets')).toContain('Partial Aggregate')
+    await client.query('set parallel_leader_participation = off')
+    await expect(rows(client, 'select count(*) from secrets')).rejects.toMatchObject({ code: '42704' })
+    for (const [tenant, sum] of [
+      [1, '2500'],
+      [0, '2550'],
+    ]) {
+      await client.query(`set shop.tenant = ${tenant}`)
+      expect(await rows(client, 'select sum(a) from secrets')).toEqual([sum])
+    }
   })
 })
 

@@ -8,11 +8,15 @@
  * A piece that a thread cannot run after all is run here; what was handed on of it already is passed over.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Kv, SharedSnapshot } from '../../../storage/kv/kv.ts'
-import { rowSpan } from '../../access/keys.ts'
+import { invariant } from '../../../storage/keys/invariant.ts'
+import type { Kv, SharedSnapshot, Span } from '../../../storage/kv/kv.ts'
+import { equalPrefixes, rangeSpan, rowSpan } from '../../access/keys.ts'
+import { answerOf, type Question } from '../../catalog/mirror.ts'
 import type { CatalogView } from '../../catalog/view.ts'
 import type { Plan, Split } from '../../plan/plan.ts'
 import { type Notice, SqlError, sqlError } from '../../types/error.ts'
+import { functionBodies } from '../../types/function.ts'
+import { OID } from '../../types/oids.ts'
 import { Counters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
 import { runPlan } from '../executor.ts'
@@ -26,7 +30,16 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { Claims, LEADER, type PieceEvent, type SessionFacts, type Task } from './messages.ts'
+import { boundsOf, indexOf } from '../scan/scan.ts'
+import {
+  type CallAnswer,
+  Claims,
+  LEADER,
+  type PieceEvent,
+  type SessionCall,
+  type SessionFacts,
+  type Task,
+} from './messages.ts'
 import { packPlan, packRows, unpackRows } from './packing.ts'
 import { addCounts, countsOf, type Piece, piecesOf, readerOf } from './pieces.ts'
 import type { Job, Leader, Thread, Threads } from './threads.ts'
@@ -58,7 +71,7 @@ export function compileGather(plan: Plan, env: CompileEnv): Operator {
   if (plan.kind !== 'gather') return { run: (x) => x.kept.get(plan) as Steps }
   const { split } = plan
   const whole = new Fragment(plan.input, env)
-  const inPieces = split && { split, piece: new Fragment(split.piece, env), merge: env.compilePlan(split.merge, env) }
+  const inPieces = split && compileSplit(plan.input, split, env)
   return {
     *run(x) {
       const exchange = x.kept.get(EXCHANGE) as Exchange
@@ -67,17 +80,11 @@ export function compileGather(plan: Plan, env: CompileEnv): Operator {
         if (x.instruments !== undefined)
           instrumentOf(x.instruments, split?.gathered ?? plan).extra['Workers Launched'] = count
       }
-      if (inPieces !== undefined && idle.length > 0 && !inPieces.piece.needsSession) {
-        const { split, piece, merge } = inPieces
-        const sharing = idle.length + (exchange.helps && !exchange.isBusy() ? 1 : 0)
-        if (sharing > 1 || exchange.isForced) {
-          launched(idle.length)
-          x.instruments?.set(plan.input, instrumentOf(x.instruments, split.piece))
-          const pieces = piecesFor(split, Math.max(2, sharing), x, exchange.kv)
-          x.kept.set(split.gathered, new Gathering(x, exchange, piece, pieces, split.tables).run(idle))
-          yield* merge.run(x)
-          return
-        }
+      const merged = inPieces?.(x, exchange, idle)
+      if (merged !== undefined) {
+        launched(idle.length)
+        yield* merged
+        return
       }
       const thread = whole.needsSession ? undefined : threadFor(x, exchange)
       if (split !== undefined) x.instruments?.set(split.gathered, instrumentOf(x.instruments, plan))
@@ -95,10 +102,40 @@ function threadFor(x: Execution, exchange: Exchange): Thread | undefined {
   return threads.leastLoaded(x.workMemBytes, isForced ? Number.POSITIVE_INFINITY : load)
 }
 
-function piecesFor({ tables, piecesMax }: Split, threads: number, x: Execution, kv: Kv): Piece[] {
-  const each = Math.max(1, Math.min(PIECES_A_THREAD, Math.floor(piecesMax / threads)))
-  const spans = tables.map((table) => rowSpan(x.catalog.databaseOid, x.catalog.relation(table)!))
-  return piecesOf(spans, each * threads, kv, x.txn)
+/** Gives the rows of `input`, made in pieces; undefined: there are no two threads for them, or no two pieces. */
+function compileSplit(
+  input: Plan,
+  split: Split,
+  env: CompileEnv,
+): (x: Execution, exchange: Exchange, idle: readonly Thread[]) => Steps | undefined {
+  const piece = new Fragment(split.piece, env)
+  const merge = env.compilePlan(split.merge, env)
+  const spansOf = split.scans.map((scan) => compileSpans(scan, env))
+  const scanned = split.scans.map((scan) => (scan.kind === 'seq-scan' ? scan.table : scan.index))
+  return (x, exchange, idle) => {
+    const sharing = idle.length + (exchange.helps && !exchange.isBusy() ? 1 : 0)
+    if (idle.length === 0 || piece.needsSession || (sharing < 2 && !exchange.isForced)) return undefined
+    const each = Math.max(1, Math.min(PIECES_A_THREAD, Math.floor(split.piecesMax / sharing)))
+    const spans = spansOf.flatMap((of) => of(x))
+    const pieces = piecesOf(spans, Math.max(2, each * sharing), exchange.kv, x.txn)
+    if (pieces.length < 2) return undefined
+    x.instruments?.set(input, instrumentOf(x.instruments, split.piece))
+    x.kept.set(split.gathered, new Gathering(x, exchange, piece, pieces, scanned).run(idle))
+    return merge.run(x)
+  }
+}
+
+/** The span that a scan reads; none when no row can be within its bounds. */
+function compileSpans(scan: Split['scans'][number], env: CompileEnv): (x: Execution) => readonly Span[] {
+  if (scan.kind === 'seq-scan') return () => [rowSpan(env.catalog.databaseOid, env.catalog.relation(scan.table)!)]
+  const index = indexOf(scan, env)
+  const valuesOf = boundsOf(scan, env)
+  return (x) => {
+    const values = valuesOf(x)
+    return equalPrefixes(index, scan.bounds, values)
+      .flatMap((prefix) => rangeSpan(index, prefix, scan.bounds, values) ?? [])
+      .filter(({ from, to }) => from < to)
+  }
 }
 
 /** Work of this thread's, for those who look for the least loaded one. */
@@ -138,12 +175,13 @@ type Arrival =
 /** One run of a fragment. */
 class Gathering implements Leader {
   readonly pid: number
-  readonly catalog: CatalogView
+  readonly #catalog: CatalogView
   readonly #x: Execution
   readonly #exchange: Exchange
   readonly #fragment: Fragment
   readonly #pieces: readonly Piece[]
-  readonly #tables: readonly Oid[]
+  /** The tables and indexes whose scans are split. */
+  readonly #scanned: readonly Oid[]
   readonly #claims: Claims
   readonly #arrivals: Arrival[][]
   /** Those that have not ended. */
@@ -154,14 +192,14 @@ class Gathering implements Leader {
   #own: { readonly piece: number; readonly steps: Steps } | undefined
   #ahead = 0
 
-  constructor(x: Execution, exchange: Exchange, fragment: Fragment, pieces: readonly Piece[], tables: readonly Oid[]) {
+  constructor(x: Execution, exchange: Exchange, fragment: Fragment, pieces: readonly Piece[], scanned: readonly Oid[]) {
     this.pid = exchange.pid
-    this.catalog = exchange.catalog
+    this.#catalog = exchange.catalog
     this.#x = x
     this.#exchange = exchange
     this.#fragment = fragment
     this.#pieces = pieces
-    this.#tables = tables
+    this.#scanned = scanned
     this.#claims = Claims.of(pieces.length)
     this.#arrivals = pieces.map(() => [])
   }
@@ -182,8 +220,8 @@ class Gathering implements Leader {
     const task: Task = {
       plan: this.#fragment.sent.packed,
       outerSlots: x.outer.length,
-      database: this.catalog.databaseOid,
-      catalogVersion: this.catalog.version,
+      database: this.#catalog.databaseOid,
+      catalogVersion: this.#catalog.version,
       snapshot: x.txn.snapshot,
       parameters: packRows([x.parameters]),
       pieces: this.#pieces,
@@ -192,6 +230,7 @@ class Gathering implements Leader {
       workMemBytes: x.workMemBytes,
       spillBytesMax: x.spillBytesMax ?? Number.POSITIVE_INFINITY,
       isInstrumented: x.instruments !== undefined,
+      readsAhead: this.#pieces.length === 1 && !this.#exchange.isBusy() && this.#exchange.threads.own === 0,
     }
     for (const thread of threads) {
       const job = thread.start(task, this)
@@ -199,6 +238,19 @@ class Gathering implements Leader {
       this.#jobs.add(job)
       // A job may outlast its statement for a moment.
       this.#snapshot ??= x.txn.shareSnapshot()
+    }
+  }
+
+  answer(question: Question | SessionCall): string {
+    if (!('source' in question)) return answerOf(this.#catalog, question)
+    const body = functionBodies.get(question.source)
+    invariant(body?.kind === 'bound', `${question.source} asks its session`)
+    const call = { argTypes: [], argTypmods: [], returnType: OID.text, variadic: false, context: this.#x.context }
+    try {
+      return JSON.stringify({ value: body.bind(call)(...(question.args as never[])) } as CallAnswer)
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error
+      return JSON.stringify({ code: error.code, message: error.message, fields: error.fields } satisfies CallAnswer)
     }
   }
 
@@ -302,18 +354,18 @@ class Gathering implements Leader {
   *#runHere(piece: number): Steps {
     const x = this.#x
     const counters = new Counters(() => true)
-    const txn = readerOf(this.#pieces[piece]!, x.txn)
-    const own: Execution = { ...x, txn: this.#tables.length === 0 ? x.txn : txn, counters, kept: new Map() }
+    const txn = this.#pieces.length === 1 ? x.txn : readerOf(this.#pieces[piece]!, x.txn)
+    const own: Execution = { ...x, txn, counters, kept: new Map() }
     try {
       yield* counted(this.#exchange.threads, runPlan(this.#fragment.operator, own))
     } finally {
-      addCounts(x.counters, countsOf(counters, []), piece === 0 ? [] : this.#tables)
+      addCounts(x.counters, countsOf(counters, []), piece === 0 ? [] : this.#scanned)
     }
   }
 
   #count(piece: number, { counts, instruments }: PieceEvent & { readonly kind: 'done' }): void {
     const x = this.#x
-    addCounts(x.counters, counts, piece === 0 ? [] : this.#tables)
+    addCounts(x.counters, counts, piece === 0 ? [] : this.#scanned)
     for (const [path, bytes] of counts.spilled) x.spilled?.(path, bytes)
     instruments.forEach((there, i) => {
       if (there !== undefined) addInstrument(instrumentOf(x.instruments!, this.#fragment.sent.nodes[i]!), there)

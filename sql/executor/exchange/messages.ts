@@ -2,7 +2,7 @@
  * What the sessions' thread and another one tell each other about a job: a fragment of a plan, to be run for some pieces.
  *
  *     start ───────────────────────►  claims a piece, runs it, claims the next
- *           ◄─── question             about the catalog; the thread waits for the answer
+ *           ◄─── question             about the catalog or a setting; the thread waits for the answer
  *           ◄─── rows … done          of each piece, in order; or: failed, refused
  *     credit ──────────────────────►  rows were taken: more may come
  *     stop ────────────────────────►
@@ -48,6 +48,8 @@ export interface Task {
   readonly workMemBytes: number
   readonly spillBytesMax: number
   readonly isInstrumented: boolean
+  /** Whether there are cores to spare for reading ahead of its scans. */
+  readonly readsAhead: boolean
 }
 
 export type Order =
@@ -64,10 +66,19 @@ export type PieceEvent =
   /** The session's thread has to run it. `trouble`: for the log; undefined: it needs the session. */
   | { readonly kind: 'refused'; readonly trouble: string | undefined }
 
+/** Of one of ASKED_FUNCTIONS. */
+export interface SessionCall {
+  readonly source: string
+  readonly args: readonly (string | boolean)[]
+}
+export type CallAnswer =
+  | { readonly value: string | null }
+  | { readonly code: string; readonly message: string; readonly fields: ErrorFields }
+
 export type Report =
   | { readonly kind: 'ready' }
   | (PieceEvent & { readonly job: number; readonly piece: number })
-  | { readonly kind: 'question'; readonly job: number; readonly question: Question }
+  | { readonly kind: 'question'; readonly job: number; readonly question: Question | SessionCall }
   | { readonly kind: 'ended'; readonly job: number }
 
 /** Who claims for the session's own thread; jobs have numbers above 0. */

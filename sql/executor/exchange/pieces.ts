@@ -1,5 +1,5 @@
 /**
- * A piece of a plan is the same plan over a store in which some tables have only the rows of a span. So no operator knows of
+ * A piece of a plan is the same plan over a store in which some scans find only a part of their keys. So no operator knows of
  * pieces, and one piece after the other gives the rows in the order in which one scan would.
  *
  *     orders_2024 [──── 0 ────|──── 1 ────|── 2 ──]   orders_2025 [─ 2 ─|──── 3 ────]
@@ -9,22 +9,23 @@ import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { type Kv, PAGE_HEADER_BYTES, type Reader, type Span, type Txn } from '../../../storage/kv/kv.ts'
 import type { Counters } from '../counters.ts'
 
-/** Of each table that is split: where all its rows lie, and which of them are seen. Empty: everything is. */
+/** Of each scan that is split: the keys that it reads, and which of them are seen. Empty: everything is. */
 export type Piece = readonly { readonly rows: Span; readonly seen: Span }[]
 
-/** Up to `count` pieces of about the same size, which hold each row of the tables once. */
-export function piecesOf(tables: readonly Span[], count: number, kv: Kv, reader: Reader): Piece[] {
-  const parts = tables.flatMap((rows, table) => partsOf(rows, kv, reader).map((part) => ({ ...part, table })))
+/** Up to `count` pieces of about the same size, which hold each key of the spans once. */
+export function piecesOf(spans: readonly Span[], count: number, kv: Kv, reader: Reader): Piece[] {
+  const wanted = Math.max(PARTS_MIN, count * PARTS_A_PIECE)
+  const parts = spans.flatMap((rows, scan) => partsOf(rows, wanted, kv, reader).map((part) => ({ ...part, scan })))
   const total = parts.reduce((sum, { bytes }) => sum + bytes, 0)
   const pieces: { rows: Span; seen: Span }[][] = []
   let before = 0
   let last = -1
-  for (const { from, to, bytes, table } of parts) {
+  for (const { from, to, bytes, scan } of parts) {
     const number = Math.min(count - 1, Math.floor(((before + bytes / 2) / (total || 1)) * count))
     before += bytes
-    if (number > last) pieces.push(tables.map((rows) => ({ rows, seen: { from: rows.from, to: rows.from } })))
+    if (number > last) pieces.push(spans.map((rows) => ({ rows, seen: { from: rows.from, to: rows.from } })))
     last = number
-    const own = pieces.at(-1)![table]!
+    const own = pieces.at(-1)![scan]!
     own.seen = { from: own.seen.from < own.seen.to ? own.seen.from : from, to }
   }
   return pieces
@@ -34,8 +35,9 @@ interface Part extends Span {
   readonly bytes: number
 }
 
-/** A table is cut into so many parts at least, of which pieces are made. */
-const PARTS = 128
+/** A span is cut into uneven parts, of which even pieces are made. */
+const PARTS_MIN = 32
+const PARTS_A_PIECE = 3
 /** The store cannot tell the sizes of parts of less. */
 const MEASURED_BYTES_MIN = 64 << 10
 const PART_BYTES_MIN = 16 << 10
@@ -45,15 +47,16 @@ const FIRST_ROWS = 64
 const LOOKS_MAX = 1024
 
 /** Any cuts are right; they are even for as long as the table keeps about its size. */
-const known = new LRUCache<Key, { readonly bytes: number; readonly parts: readonly Part[] }>({ max: 1024 })
+const known = new LRUCache<string, { readonly bytes: number; readonly parts: readonly Part[] }>({ max: 1024 })
 
-function partsOf(rows: Span, kv: Kv, reader: Reader): readonly Part[] {
+function partsOf(rows: Span, wanted: number, kv: Kv, reader: Reader): readonly Part[] {
   const bytes = kv.approximateBytes(rows)
   if (bytes < MEASURED_BYTES_MIN) return firstRows(rows, reader)
-  const before = known.get(rows.from)
+  const name = `${wanted} ${rows.from.length} ${rows.from}${rows.to}`
+  const before = known.get(name)
   if (before !== undefined && Math.abs(bytes - before.bytes) <= before.bytes / 8) return before.parts
-  const parts = halved({ ...rows, bytes }, Math.max(bytes / PARTS, PART_BYTES_MIN), kv)
-  known.set(rows.from, { bytes, parts })
+  const parts = halved({ ...rows, bytes }, Math.max(bytes / wanted, PART_BYTES_MIN), kv)
+  known.set(name, { bytes, parts })
   return parts
 }
 
@@ -65,6 +68,8 @@ function halved(whole: Part, bytesMax: number, kv: Kv): Part[] {
     const { from, to, bytes } = parts[at]!
     if (bytes <= bytesMax) break
     const cut = between(from, to)
+    // Nothing lies between a key and the same with zeros behind it.
+    if (cut <= from || cut >= to) break
     const below = Math.min(bytes, kv.approximateBytes({ from, to: cut }))
     parts.splice(at, 1, { from, to: cut, bytes: below }, { from: cut, to, bytes: bytes - below })
   }
@@ -101,7 +106,7 @@ function firstRows(rows: Span, reader: Reader): Part[] {
 /** Thrown by what only a session's own thread has. */
 export class NeedsSession extends Error {}
 
-/** What operators read a piece through. The tables that are split are only scanned. */
+/** What operators read a piece through. What is split is only scanned. */
 export function readerOf(piece: Piece, reader: Reader): Txn {
   const own: Reader = {
     snapshot: reader.snapshot,
@@ -145,7 +150,7 @@ export const countsOf = (counters: Counters, spilled: Counts['spilled']): Counts
   spilled,
 })
 
-/** `begun`: tables whose scan an earlier piece has counted. */
+/** `begun`: tables and indexes whose scan an earlier piece has counted. */
 export function addCounts(to: Counters, counts: Counts, begun: readonly Oid[]): void {
   for (const [relation, scans, rowsRead, rowsFetched] of counts.relations) {
     const counted = to.relation(relation)

@@ -3,9 +3,8 @@
  * when it is first needed, takes turns among its jobs, and is started anew after it has ended. How threads are made is the host's
  * business (`ThreadOptions`).
  */
-import { answerOf } from '../../catalog/mirror.ts'
-import type { CatalogView } from '../../catalog/view.ts'
-import { type Order, type PieceEvent, type Report, type Task, WINDOW_BYTES } from './messages.ts'
+import type { Question } from '../../catalog/mirror.ts'
+import { type Order, type PieceEvent, type Report, type SessionCall, type Task, WINDOW_BYTES } from './messages.ts'
 
 export interface ThreadOptions {
   /** Beside the sessions' own. */
@@ -29,7 +28,7 @@ export interface LinkEvents {
 /** Who waits for a job. */
 export interface Leader {
   readonly pid: number
-  readonly catalog: CatalogView
+  answer(question: Question | SessionCall): string
   heard(job: Job, piece: number, event: PieceEvent): void
   /** Once. `failure`: its thread has ended. */
   ended(job: Job, failure: string | undefined): void
@@ -37,6 +36,8 @@ export interface Leader {
 
 /** A thread that ended before it was ready is not tried again for so long. */
 const RETRY_MS = 10_000
+/** A job that was stopped has ended by then, unless it is inside of a function that does not look up. */
+const ENDING_MS = 100
 
 export class Threads {
   /** Gathers that the sessions' thread works on itself. */
@@ -96,10 +97,10 @@ export class Thread {
     this.#warn = warn
   }
 
-  /** Jobs that do not wait for a slow client. */
+  /** Jobs that neither wait for a slow client nor are about to end. */
   get load(): number {
     let load = 0
-    for (const job of this.jobs.values()) if (!job.isHeldUp) load++
+    for (const job of this.jobs.values()) if (job.isLoad) load++
     return load
   }
 
@@ -130,7 +131,7 @@ export class Thread {
       return
     }
     const job = this.jobs.get(report.job)!
-    if (report.kind === 'question') this.#link!.answer(answerOf(job.leader.catalog, report.question))
+    if (report.kind === 'question') this.#link!.answer(job.leader.answer(report.question))
     else if (report.kind === 'ended') this.#end(job, undefined)
     else job.hear(report.piece, report)
   }
@@ -167,6 +168,7 @@ export class Job {
   /** Bytes of rows that have come and were not credited, and those of them that were taken. */
   #come = 0
   #taken = 0
+  #stoppedAt: number | undefined
 
   constructor(id: number, thread: Thread, link: Link, leader: Leader, workMemBytes: number) {
     this.id = id
@@ -176,8 +178,8 @@ export class Job {
     this.workMemBytes = workMemBytes
   }
 
-  get isHeldUp(): boolean {
-    return this.#come >= WINDOW_BYTES
+  get isLoad(): boolean {
+    return this.#stoppedAt === undefined ? this.#come < WINDOW_BYTES : performance.now() - this.#stoppedAt > ENDING_MS
   }
 
   hear(piece: number, event: PieceEvent): void {
@@ -194,6 +196,7 @@ export class Job {
   }
 
   stop(): void {
+    this.#stoppedAt = performance.now()
     if (!this.isOver) this.#link.order({ kind: 'stop', job: this.id })
   }
 }

@@ -602,7 +602,7 @@ function pointOf(index: IndexSource, values: readonly ((x: Execution) => Value)[
 }
 
 /** The plan's values for one execution. */
-function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => BoundValues {
+export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => BoundValues {
   const { equal, lower, upper } = plan.bounds
   const none = () => null
   const equals = equal.map((each) =>
