@@ -226,6 +226,29 @@ describe.each(Object.keys(engines))('%s', (name) => {
     expect(engine.getMany([], t(3)).count).toBe(0)
   })
 
+  test('getMany of long lists, which two threads may share, finds what get does', async () => {
+    const engine = openEngine()
+    const names = Array.from({ length: 3000 }, (_, i) => `k${(i * 7919) % 3000}`)
+    await write(engine, (b) => {
+      for (const [i, name] of names.entries()) {
+        if (i % 7 !== 0) b.put(k(name), t(1), Buffer.alloc(i % 500 === 1 ? 1_500_000 : 1 + (i % 90), i))
+        if (i % 5 === 0) b.remove(k(name), t(2))
+        if (i % 11 === 0) b.put(k(name), t(3), bytes(name))
+      }
+    })
+    const shown = (key: string, timestamp: number, value: Uint8Array) =>
+      `${key}@${timestamp}:${value.length}:${value.at(-1)}`
+    for (let round = 0; round < 30; round++) {
+      const [at, wanted] = [t(1 + (round % 3)), names.slice(round, 200 + round * 96)]
+      const expected = wanted.flatMap((name) => {
+        const row = engine.get(k(name), at)
+        return row === undefined ? [] : [shown(name, row.timestamp, row.buffer.subarray(row.start, row.end))]
+      })
+      const rows = rowsOf(engine.getMany(wanted.map(k), at))
+      expect(rows.map((row) => shown(row.key, row.timestamp, row.value))).toEqual(expected)
+    }
+  })
+
   test('changedSince sees newer versions and deletion marks in the span alone', async () => {
     const engine = openEngine()
     await write(engine, (b) => {

@@ -22,13 +22,15 @@ constexpr auto kPatience = std::chrono::milliseconds(1);
 const int kHelpersMax = std::min(3, static_cast<int>(std::thread::hardware_concurrency()) - 1);
 std::atomic<int> helpers_at_work{0};
 
+}  // namespace
+
 bool TakeHelper() {
   if (helpers_at_work.fetch_add(1) < kHelpersMax) return true;
-  helpers_at_work.fetch_sub(1);
+  ReturnHelper();
   return false;
 }
 
-}  // namespace
+void ReturnHelper() { helpers_at_work.fetch_sub(1); }
 
 std::unique_ptr<AheadScan> AheadScan::Begin(const std::shared_ptr<Store>& store, Cursor* cursor,
                                             const SpanOptions& span, const std::string& to) {

@@ -25,6 +25,10 @@
 
 namespace alopex {
 
+// Whether one more thread may read for somebody; it is returned when it is done.
+bool TakeHelper();
+void ReturnHelper();
+
 class AheadScan {
  public:
   // Takes over the rest of a scan that `cursor` has begun with `span`, whose keys end at `to`. Nothing when it is not

@@ -27,6 +27,7 @@
 #include "ahead.h"
 #include "cursor.h"
 #include "keys.h"
+#include "many.h"
 #include "store.h"
 #include "writer.h"
 
@@ -61,6 +62,7 @@ struct Handle {
   std::shared_ptr<Store> store;
   std::unique_ptr<Writer> writer;
   std::unique_ptr<PointReader> points;
+  std::unique_ptr<ManyReader> many;
   std::unique_ptr<rocksdb::SstFileWriter> load;
   std::string load_key, load_file;
   std::vector<std::string> load_files;
@@ -89,6 +91,7 @@ struct Handle {
   void LetGo() {
     writer.reset();
     slots.clear();
+    many.reset();
     points.reset();
     load.reset();
     store.reset();
@@ -242,41 +245,15 @@ napi_value GetRaw(napi_env env, napi_callback_info info) {
 napi_value GetMany(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   Handle* h = in.handle;
-  const Slice packed = in.Bytes(0);
-  const char* p = packed.data();
-  const uint64_t at = h->At();
-  size_t bytes = 0;
-  uint32_t rows = 0;
-  bool fits = true;
-  for (uint32_t i = in.Number(1); i > 0; i--) {
-    uint32_t length;
-    memcpy(&length, p, 4);
-    const Slice key(p + 4, length);
-    p += 4 + length;
-    Version version;
-    const Status status = h->points->Read(key, at, &version);
-    if (!status.ok()) {
-      h->Fail(status);
-      return nullptr;
-    }
-    if (!version.found || version.value.empty()) continue;
-    const size_t size = kRowHeaderBytes + length + version.value.size();
-    fits = fits && bytes + size <= h->value_capacity;
-    if (fits) {
-      char* row = h->values + bytes;
-      const auto value_bytes = static_cast<uint32_t>(version.value.size());
-      memcpy(row, &length, 4);
-      memcpy(row + 4, &value_bytes, 4);
-      memcpy(row + 8, &version.timestamp, 8);
-      memcpy(row + kRowHeaderBytes, key.data(), length);
-      memcpy(row + kRowHeaderBytes + length, version.value.data(), value_bytes);
-    }
-    bytes += size;
-    rows++;
+  PageOut page{h->values, h->value_capacity};
+  const Status status = h->many->Read(in.Bytes(0), in.Number(1), h->At(), &page);
+  if (!status.ok()) {
+    h->Fail(status);
+    return nullptr;
   }
-  h->control[kResultA] = rows;
-  h->control[kResultB] = static_cast<uint32_t>(bytes);
-  h->Answer(fits ? kFound : kGrow);
+  h->control[kResultA] = page.count;
+  h->control[kResultB] = static_cast<uint32_t>(page.bytes);
+  h->Answer(page.bytes <= page.capacity ? kFound : kGrow);
   return nullptr;
 }
 
@@ -731,6 +708,7 @@ napi_value Open(napi_env env, napi_callback_info info) {
   auto* h = new Handle;
   h->store = store;
   h->points.reset(new PointReader(store));
+  h->many.reset(new ManyReader(store, h->points.get()));
   napi_value name;
   napi_create_string_utf8(env, "alopex.writer", NAPI_AUTO_LENGTH, &name);
   napi_create_threadsafe_function(env, in.values[4], nullptr, name, 0, 1, nullptr, nullptr, nullptr, CallDone,

@@ -47,7 +47,7 @@
     },
     {
       'target_name': 'engine',
-      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'log_check.cc', 'older_glibc.cc',
+      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'log_check.cc', 'many.cc', 'older_glibc.cc',
         'reserve.cc', 'store.cc', 'writer.cc'],
       'dependencies': ['rocksdb', 'checksums'],
       'defines': ['NAPI_VERSION=8'],

@@ -1,5 +1,6 @@
 #include "cursor.h"
 
+#include "files.h"
 #include "history.h"
 
 namespace alopex {
@@ -83,6 +84,7 @@ void FreshIterator::DropIfStale(uint64_t super_version) {
 Status PointReader::Read(const Slice& user, uint64_t at, Version* version) {
   rocksdb::Iterator* it = iterator_.Use();
   SetStoredKey(&seek_, user, at);
+  const Seeking seeking;
   it->Seek(seek_);
   version->found = IsVersionOf(it, user);
   if (version->found) {

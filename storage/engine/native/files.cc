@@ -194,9 +194,29 @@ IOStatus Files::NewWritableFile(const std::string& name, const rocksdb::FileOpti
   return status;
 }
 
+class Files::Sought final : public rocksdb::FSRandomAccessFileWrapper {
+ public:
+  explicit Sought(std::unique_ptr<FSRandomAccessFile> file)
+      : FSRandomAccessFileWrapper(file.get()), file_(std::move(file)) {}
+
+  IOStatus Prefetch(uint64_t offset, size_t bytes, const IOOptions& options, IODebugContext* debug) override {
+    if (Seeking::Now()) {
+      const uint64_t end = asked_until_.exchange(offset + bytes, std::memory_order_relaxed);
+      if (offset > end || offset + bytes < end) return IOStatus::OK();
+    }
+    return file_->Prefetch(offset, bytes, options, debug);
+  }
+
+ private:
+  std::unique_ptr<FSRandomAccessFile> file_;
+  std::atomic<uint64_t> asked_until_{0};
+};
+
 IOStatus Files::NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
-  return Passing(FileSystemWrapper::NewRandomAccessFile(name, options, file, debug));
+  const IOStatus status = Passing(FileSystemWrapper::NewRandomAccessFile(name, options, file, debug));
+  if (status.ok()) *file = std::make_unique<Sought>(std::move(*file));
+  return status;
 }
 
 IOStatus Files::LinkFile(const std::string& from, const std::string& to, const IOOptions& options,

@@ -31,6 +31,18 @@ bool IsOutOfDescriptors(const std::string& text);
 // Whether link() failed with `error` because the file system has no hard links, or none from there to here: then copies do.
 bool HasNoLinks(int error);
 
+// While one lives, its thread reads single keys. RocksDB takes a kept iterator's seeks for a scan, and has the system read
+// ahead of each, cached or not: that is done only where a key's block follows what was asked for before.
+class Seeking {
+ public:
+  Seeking() { Now() = true; }
+  ~Seeking() { Now() = false; }
+  static bool& Now() {
+    static thread_local bool now = false;
+    return now;
+  }
+};
+
 class Files final : public rocksdb::FileSystemWrapper {
  public:
   Files() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
@@ -76,6 +88,7 @@ class Files final : public rocksdb::FileSystemWrapper {
     std::chrono::steady_clock::time_point failed_at;
   };
   class Written;
+  class Sought;
   std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
