@@ -8,6 +8,7 @@
  */
 
 import type { Catalog } from '../catalog/catalog.ts'
+import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Row } from '../types/value.ts'
 import type { Execution, Operator } from './operator.ts'
@@ -23,6 +24,8 @@ export interface CompileEnv {
   readonly rowByRow?: boolean
   /** The consumer reads every row, so built-in functions with side effects may run a batch ahead of it (effects.ts). */
   readonly isDrained?: boolean
+  /** Of this plan's rows nothing is read but by these expressions: a scan need not decode what only its filter asks for. */
+  readonly projected?: { readonly plan: Plan; readonly by: readonly Expression[] }
   /** The door of the executor, handed down so that subplans in expressions can be compiled below it. */
   readonly compilePlan: (plan: Plan, env: CompileEnv) => Operator
 }

@@ -144,7 +144,7 @@ export function* filtered(
 }
 
 export function compileProject(plan: Of<'project'>, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, env)
+  const input = env.compilePlan(plan.input, { ...env, projected: { plan: plan.input, by: plan.targets } })
   const targets = compileRow(plan.targets, env)
   const project = plan.targets.some((target) => goesRowByRow(target, env)) ? projectedRowByRow : projected
   return {

@@ -84,9 +84,9 @@ export type FunctionBody =
  * `run` answers undefined when it cannot tell (something else was staged meanwhile, the value is of another shape): then the
  * function itself is to be asked.
  */
-export interface StoredBody {
-  stage(bytes: Uint8Array, length: number): number
-  run(page: number, start: number, end: number, other: never): number | undefined
+export interface StoredBody<Page = unknown> {
+  stage(bytes: Uint8Array, length: number): Page
+  run(page: Page, start: number, end: number, other: never): number | boolean | undefined
 }
 
 export const scalar = <A extends Value[]>(

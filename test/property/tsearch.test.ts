@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { createByteWriter } from '../../sql/types/bytes.ts'
 import { matches } from '../../sql/types/tsearch/match.ts'
+import { STORED_MATCH } from '../../sql/types/tsearch/stored-match.ts'
 import { TOKEN, TokenParser } from '../../sql/types/tsearch/token-parser.ts'
 import { registerTextSearch } from '../../sql/types/tsearch/tsearch.ts'
 import { makeVector } from '../../sql/types/tsearch/vector-type.ts'
@@ -125,6 +127,27 @@ describe('matching', () => {
     if (node.kind === 'not') return { kind: 'not', operand: plain(node.operand) }
     return { kind: node.kind === 'phrase' ? 'and' : node.kind, left: plain(node.left), right: plain(node.right) }
   }
+  it('answers on stored bytes as on the value, or not at all', () => {
+    const unweighted = (node: TsQueryNode): TsQueryNode => {
+      if (node.kind === 'lexeme') return { ...node, weights: 0 }
+      if (node.kind === 'not') return { kind: 'not', operand: unweighted(node.operand) }
+      return { kind: node.kind === 'or' ? 'or' : 'and', left: unweighted(node.left), right: unweighted(node.right) }
+    }
+    fc.assert(
+      fc.property(vectors, queries, (v, q) => {
+        const to = createByteWriter()
+        to.int16(0x6162)
+        tsvector.send!(v, to, CONTEXT)
+        const end = to.length
+        to.text('a')
+        const stored = (query: TsQuery) => STORED_MATCH.run(to.buffer, 2, end, query as never)
+        expect([matches(v, q), undefined]).toContain(stored(q))
+        const simple = new TsQuery(unweighted(q.root!))
+        expect(stored(simple)).toBe(matches(v, simple))
+      }),
+      { numRuns: 2000 },
+    )
+  })
   it('means what logic says', () => {
     fc.assert(
       fc.property(vectors, queries, (v, q) => {

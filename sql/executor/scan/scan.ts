@@ -48,6 +48,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import { CTID, isVersionColumn } from '../../catalog/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import type { RowList } from '../../vector/row-list.ts'
@@ -317,8 +318,8 @@ class ScanSource {
   }
 
   /** How this execution reads pages; asked before each, since a walked scan changes to code. */
-  reading(x: Execution): Reading {
-    return this.#env.mode === 'often'
+  reading(x: Execution, expected = 0): Reading {
+    return this.#env.mode === 'often' || expected > WALKED_ROWS
       ? { left: 0, read: this.#generated()(x) }
       : { left: WALKED_ROWS, read: this.#walked(x) }
   }
@@ -357,8 +358,8 @@ class ScanSource {
     }
   }
 
-  *paged(x: Execution, pages: Iterable<Page | Pause>): Steps {
-    const reading = this.reading(x)
+  *paged(x: Execution, pages: Iterable<Page | Pause>, expected = 0): Steps {
+    const reading = this.reading(x, expected)
     for (const page of pages) {
       if (page instanceof Pause) {
         yield page
@@ -413,8 +414,20 @@ class ScanSource {
   #row(w: CodeWriter, targets: readonly Expression[] | undefined): string {
     const columns =
       targets ??
-      this.plan.columns.map(({ type, typmod }, index): Expression => ({ kind: 'column', index, type, typmod }))
+      this.plan.columns.map(
+        ({ type, typmod }, index): Expression =>
+          this.#isReadAbove(index)
+            ? { kind: 'column', index, type, typmod }
+            : { kind: 'const', value: null, type, typmod },
+      )
     return `[${columns.map((target) => w.value(target)).join(', ')}]`
+  }
+
+  #isReadAbove(index: number): boolean {
+    const { projected } = this.#env
+    if (projected?.plan !== this.plan || this.plan.filter === undefined) return true
+    const reads = (e: Expression): boolean => e.kind === 'subplan' || (e.kind === 'column' && e.index === index)
+    return projected.by.some((target) => some(target, reads))
   }
 
   #generated(): (x: Execution) => PageReader {
@@ -629,7 +642,7 @@ function compileBitmapScan(plan: BitmapScan, source: ScanSource, env: CompileEnv
       }
       counted.rowsFetched += rows.length
       const keys = rows.map((row) => (prefix + row) as Key)
-      yield* source.paged(x, rowsOfKeys(x, keys, false))
+      yield* source.paged(x, rowsOfKeys(x, keys, false), keys.length)
     },
   }
 }

@@ -11,6 +11,7 @@ import { compareText } from '../text/chars.ts'
 import { ArrayValue, RecordValue, type TsQuery, TsVector } from '../value.ts'
 import { limitedPosition, POSITION_MAX, POSITIONS_MAX, positionOf, weightOf, withWeight } from './lexeme-reader.ts'
 import { lowerBound, matches } from './match.ts'
+import { STORED_MATCH } from './stored-match.ts'
 import { checkVectorBytes, compareTsVectors, dataBytes, makeVector, tsVectorType, vectorBytes } from './vector-type.ts'
 
 const NO_POSITIONS: readonly number[] = []
@@ -155,6 +156,6 @@ export const VECTOR_FUNCTIONS: FunctionTable = {
         )
       }),
   ),
-  ts_match_vq: scalar((v: TsVector, q: TsQuery) => matches(v, q)),
+  ts_match_vq: scalar((v: TsVector, q: TsQuery) => matches(v, q), { stored: STORED_MATCH }),
   ts_match_qv: scalar((q: TsQuery, v: TsVector) => matches(v, q)),
 }
