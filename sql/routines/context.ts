@@ -19,11 +19,11 @@ export interface Caller {
 }
 
 /** Runs one stretch of something; its errors say where they happened. */
-export function inside<T>(session: Backend, caller: Caller, work: () => T): T {
+export function inside<T, C extends Caller>(session: Backend, caller: C, work: (caller: C) => T): T {
   const { callers } = session
   callers.push(caller)
   try {
-    return work()
+    return work(caller)
   } catch (thrown) {
     throw told(session, thrown)
   } finally {

@@ -18,7 +18,7 @@ import { BUILTIN_TRIGGERS } from './builtin-triggers.ts'
 import { type Answering, answered } from './call.ts'
 import { inside } from './context.ts'
 import { LANGUAGE } from './languages.ts'
-import { plpgsqlEventTrigger, plpgsqlTrigger, plpgsqlValue, runPlpgsqlFunction } from './plpgsql/functions.ts'
+import { PlpgsqlTrigger, PlpgsqlValue, plpgsqlEventTrigger, runPlpgsqlFunction } from './plpgsql/functions.ts'
 import { checkExecute } from './rights.ts'
 import { runSqlFunction } from './sql-language.ts'
 import { inStretches } from './stretches.ts'
@@ -40,7 +40,7 @@ export const callFunction = (session: Backend, fn: Oid, call: CallInfo, args: re
     const row = session.catalog.function(fn)
     if (row?.language !== LANGUAGE.plpgsql) return firstValue(runFunction(session, fn, call, args))
     checkExecute(session, row)
-    return inStretches(session, row, plpgsqlValue(session, row, call, args))
+    return inStretches(session, row, new PlpgsqlValue(session, row, call, args))
   }) as Value
 
 function* firstValue(values: Iterable<Value | Pause>): Answering {
@@ -69,18 +69,18 @@ export function* callTrigger(
   const builtin = row.body === undefined ? BUILTIN_TRIGGERS[row.name] : undefined
   if (builtin !== undefined) return builtin(session, event)
   if (row.language !== LANGUAGE.plpgsql) throw notSupported(`the trigger function ${row.name}`)
-  const steps = inStretches(session, row, plpgsqlTrigger(session, row, event))
+  const steps = inStretches(session, row, new PlpgsqlTrigger(session, row, event))
   const { context } = session
   const release = session.tablesInUse.begin({ reads: [], writes: [event.on.table] })
   session.triggerDepth++
   try {
-    const caller = { context: event.within }
+    const caller = { context: event.within, steps }
     for (;;) {
       const outer = context.transitions
       context.transitions = event.transitions
       let step: IteratorResult<Pause, Row | undefined>
       try {
-        step = inside(session, caller, () => steps.next())
+        step = inside(session, caller, nextStep)
       } finally {
         context.transitions = outer
       }
@@ -93,6 +93,8 @@ export function* callTrigger(
     release()
   }
 }
+
+const nextStep = <Y, T>({ steps }: { readonly steps: Iterator<Y, T> }): IteratorResult<Y, T> => steps.next()
 
 /** Runs an event trigger's function. */
 export function callEventTrigger(

@@ -3,64 +3,93 @@
  * has the settings of its SET clauses, and, when it is volatile, a snapshot of its own and sight of all that it has written.
  * Between two stretches the calling statement reads on as before, and nothing of what the function wrote.
  */
+import type { ReadView, Txn } from '../../storage/kv/kv.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { LANGUAGE } from './languages.ts'
 import { paceOf } from './plpgsql/machine.ts'
-import { scopeOf } from './rights.ts'
+import { type Inside, scopeOf } from './rights.ts'
+import { Stepper } from './stepper.ts'
 
 /** Calls that are running inside one another now. */
 let depth = 0
 
-export function* inStretches<Y, T>(
+export const inStretches = <Y, T>(
   session: Backend,
   row: FunctionRow,
   steps: Generator<Y, T, undefined>,
-): Generator<Y | Pause, T, undefined> {
-  // Recursion has no loop that would look at the time slice.
-  if (depth > 1 && paceOf(session).over()) yield SLICE_OVER
-  const scope = scopeOf(session, row)
-  const next = () => steps.next()
-  const isVolatile = row.volatility === 'v'
-  const txn = session.transaction.ensure()
-  const before = txn.written
-  type View = ReturnType<typeof txn.switchView>
-  let own: View | undefined
-  const track = session.settings.quick.trackFunctions
-  const isCounted = track === 'all' || (track === 'pl' && row.language === LANGUAGE.plpgsql)
-  const count = isCounted ? session.functionCalls.begin(row.oid) : undefined
-  const back = (outer: View): void => {
-    if (txn.written > before) outer.hiddenFrom ??= before
-    txn.returnTo(outer)
+): Generator<Y | Pause, T, undefined> => new Stretches(session, row, steps)
+
+class Stretches<Y, T> extends Stepper<Y | Pause, T> {
+  readonly #session: Backend
+  readonly #row: FunctionRow
+  readonly #steps: Generator<Y, T, undefined>
+  #hasRested = false
+  /** From the first stretch on. */
+  #txn: Txn | undefined
+  #scope: Inside | undefined
+  #count: (() => void) | undefined
+  /** How much had been written before it. */
+  #before = 0
+  /** The function's own view, between two stretches. */
+  #own: ReadView | undefined
+
+  constructor(session: Backend, row: FunctionRow, steps: Generator<Y, T, undefined>) {
+    super()
+    this.#session = session
+    this.#row = row
+    this.#steps = steps
   }
-  try {
-    for (;;) {
-      const outer = isVolatile ? txn.switchView(own, true) : undefined
-      own = undefined
-      let step: IteratorResult<Y, T>
-      txn.beginInner()
-      depth++
-      try {
-        step = scope(next)
-      } catch (error) {
-        if (outer !== undefined) back(outer)
-        throw error
-      } finally {
-        depth--
-        txn.endInner()
-      }
-      if (outer !== undefined) {
-        if (step.done !== true) own = txn.switchView()
-        back(outer)
-      }
-      if (step.done === true) {
-        count?.()
-        return step.value
-      }
-      yield step.value
+
+  next(): IteratorResult<Y | Pause, T> {
+    // Recursion has no loop that would look at the time slice.
+    if (depth > 1 && this.#txn === undefined && !this.#hasRested && paceOf(this.#session).over()) {
+      this.#hasRested = true
+      return { done: false, value: SLICE_OVER }
     }
-  } finally {
-    steps.return(undefined as never)
+    const txn = this.#txn ?? this.#begin()
+    const outer = this.#row.volatility === 'v' ? txn.switchView(this.#own, true) : undefined
+    this.#own = undefined
+    let step: IteratorResult<Y, T>
+    txn.beginInner()
+    depth++
+    try {
+      step = this.#scope === undefined ? this.#steps.next() : this.#inScope(this.#scope)
+      if (outer !== undefined && step.done !== true) this.#own = txn.switchView()
+    } catch (error) {
+      this.close()
+      throw error
+    } finally {
+      depth--
+      txn.endInner()
+      if (outer !== undefined) {
+        if (txn.written > this.#before) outer.hiddenFrom ??= this.#before
+        txn.returnTo(outer)
+      }
+    }
+    if (step.done === true) this.#count?.()
+    return step
+  }
+
+  protected close(): void {
+    this.#steps.return(undefined as never)
+  }
+
+  #begin(): Txn {
+    const session = this.#session
+    const row = this.#row
+    if (row.securityDefiner || (row.config?.length ?? 0) > 0) this.#scope = scopeOf(session, row)
+    const txn = session.transaction.ensure()
+    this.#txn = txn
+    this.#before = txn.written
+    const track = session.settings.quick.trackFunctions
+    if (track === 'all' || (track === 'pl' && row.language === LANGUAGE.plpgsql))
+      this.#count = session.functionCalls.begin(row.oid)
+    return txn
+  }
+
+  #inScope(scope: Inside): IteratorResult<Y, T> {
+    return scope(() => this.#steps.next())
   }
 }

@@ -50,10 +50,10 @@ export function assignRow(frame: Frame, targets: readonly Target[], row: Row | u
     putChecked(frame, first!.variable, wholeOf(frame, first!.variable, row, of))
     return
   }
-  targets.forEach((target, i) => {
+  for (let i = 0; i < targets.length; i++) {
     const isThere = row !== undefined && i < of.types.length
-    assignValue(frame, target, isThere ? row[i]! : null, isThere ? of.types[i]! : OID.text, of.typmods[i] ?? -1)
-  })
+    assignValue(frame, targets[i]!, isThere ? row[i]! : null, isThere ? of.types[i]! : OID.text, of.typmods[i] ?? -1)
+  }
 }
 
 /** What a variable for a whole row gets. */
@@ -135,11 +135,33 @@ export function fieldType(frame: Frame, variable: Variable, field: string): Want
 /** The value is of the field's type already. */
 export function putField(frame: Frame, variable: Variable, index: number, value: Value): void {
   const before = frame.values[variable.slot]
-  const fields = fieldsOf(frame.session.catalog, variable, before!)!
-  const head = before instanceof RecordValue ? before : { ...headOf(fields), values: fields.map(() => null) }
+  const head = before instanceof RecordValue ? before : rowOfNulls(fieldsOf(frame.session.catalog, variable, before!)!)
   const values = head.values.slice()
   values[index] = value
   putChecked(frame, variable, new RecordValue(values, head.types, head.names))
+}
+
+const rowOfNulls = (fields: readonly FieldType[]) => ({ ...headOf(fields), values: fields.map(() => null) })
+
+/** `row.field := value`. A variable of a composite type has the same fields each time: they are looked up once. */
+export function fieldAssignment(target: Target, field: string): (frame: Frame, value: Value, found: Wanted) => void {
+  const { variable } = target
+  let known: Generation | undefined
+  let wanted: ReturnType<typeof fieldType> | undefined
+  return (frame, value, { type, typmod }) => {
+    const { values, generation } = frame
+    const before = values[variable.slot]
+    if (known === generation && before instanceof RecordValue) {
+      const fields = before.values.slice()
+      fields[wanted!.index] = converted(frame, value, type, typmod, wanted!)
+      values[variable.slot] = new RecordValue(fields, before.types, before.names)
+      return
+    }
+    assignValue(frame, target, value, type, typmod)
+    if (variable.shape !== 'row' || frame.session.catalog.typeRow(variable.type)?.kind !== 'c') return
+    wanted = fieldType(frame, variable, field)
+    known = generation
+  }
 }
 
 /** A row that was put together here has yet to satisfy its variable's domain. */

@@ -8,7 +8,7 @@ import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Value } from '../../types/value.ts'
 import { conditionCodes } from '../conditions.ts'
-import { asRow, assignValue, fieldType, put, putField } from './assign.ts'
+import { asRow, assignValue, fieldAssignment, fieldType, put, putField } from './assign.ts'
 import type { Compiler, Label, StatementOf, Surrounding } from './compiler.ts'
 import { compileCursor } from './cursors.ts'
 import { declare } from './declarations.ts'
@@ -209,9 +209,11 @@ function compileAssignment(c: Compiler, { line, target: name, subscripts, value 
   const evaluate = c.value(value, undefined, (type) => {
     found = type
   })
+  const assignField = field === undefined ? undefined : fieldAssignment(target, field)
   c.emit((next) => (frame) => {
     const given = evaluate(frame)
-    assignValue(frame, target, given, found!.type, found!.typmod)
+    if (assignField === undefined) assignValue(frame, target, given, found!.type, found!.typmod)
+    else assignField(frame, given, found!)
     return next
   })
 }

@@ -16,7 +16,7 @@ import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value
 import { inside } from '../context.ts'
 import { scopeOf } from '../rights.ts'
 import { generationOf } from './generation.ts'
-import { Frame, run } from './machine.ts'
+import { Call, Frame, run } from './machine.ts'
 import {
   type Compiled,
   compileEventTrigger,
@@ -72,16 +72,27 @@ function compiledAt(session: Backend, row: FunctionRow, call: CallInfo): Compile
 }
 
 /** The value of a function that returns no set. */
-export function* plpgsqlValue(
-  session: Backend,
-  row: FunctionRow,
-  call: CallInfo,
-  args: readonly Value[],
-): Generator<Pause, Value, undefined> {
-  const compiled = compiledAt(session, row, call)
-  const frame = newFrame(session, compiled, args, row.volatility === 'v', false)
-  yield* run(frame)
-  return call.columns === undefined ? frame.result : checkedFor(session, call, row, compiled)(frame.result)
+export class PlpgsqlValue extends Call<Value> {
+  readonly #session: Backend
+  readonly #row: FunctionRow
+  readonly #call: CallInfo
+  readonly #args: readonly Value[]
+  constructor(session: Backend, row: FunctionRow, call: CallInfo, args: readonly Value[]) {
+    super()
+    this.#session = session
+    this.#row = row
+    this.#call = call
+    this.#args = args
+  }
+
+  protected frame(): Frame {
+    const compiled = compiledAt(this.#session, this.#row, this.#call)
+    return newFrame(this.#session, compiled, this.#args, this.#row.volatility === 'v', false)
+  }
+
+  protected result(frame: Frame): Value {
+    return this.#call.columns === undefined ? frame.result : checkedFor(frame, this.#call, this.#row)(frame.result)
+  }
 }
 
 /** The function's values, and what it waits for. */
@@ -92,13 +103,13 @@ export function* runPlpgsqlFunction(
   args: readonly Value[],
 ): Generator<Value | Pause, void, undefined> {
   if (!row.returnsSet) {
-    yield yield* plpgsqlValue(session, row, call, args)
+    yield yield* new PlpgsqlValue(session, row, call, args)
     return
   }
   const compiled = compiledAt(session, row, call)
   const frame = newFrame(session, compiled, args, row.volatility === 'v', false)
   yield* run(frame)
-  const fits = checkedFor(session, call, row, compiled)
+  const fits = checkedFor(frame, call, row)
   const { rows } = frame
   if (rows === undefined) return
   try {
@@ -114,10 +125,9 @@ const returnTypeOf = ({ returnType }: FunctionRow, call: CallInfo): Oid =>
 
 /** A column definition list says what the rows of a function that returns record are. */
 function checkedFor(
-  session: Backend,
+  { session, code }: Frame,
   { columns, context }: CallInfo,
   { returnType }: FunctionRow,
-  { code }: Compiled,
 ): (value: Value) => Value {
   if (columns === undefined || returnType !== OID.record) return (value) => value
   const name = (type: Oid): string => context.names?.typeName(type) ?? String(type)
@@ -200,27 +210,41 @@ function readyTrigger(session: Backend, row: FunctionRow, { on, transitions }: T
 }
 
 /** The row that a trigger function returns; undefined for NULL. Its variables never change a row that is given: they copy it. */
-export function* plpgsqlTrigger(
-  session: Backend,
-  row: FunctionRow,
-  event: TriggerEvent,
-): Generator<Pause, Row | undefined, undefined> {
-  const ready = readyTrigger(session, row, event)
-  const { types, names } = ready
-  const values = ready.values.slice()
-  if (event.old !== undefined) values[ready.old] = new RecordValue(event.old, types, names)
-  if (event.new !== undefined) values[ready.new] = new RecordValue(event.new, types, names)
-  const frame = new Frame(session, ready.compiled.code, values, generationOf(session), IN_A_STATEMENT)
-  frame.transitions = ready.transitions
-  yield* run(frame)
-  const { result } = frame
-  if (!(result instanceof RecordValue)) return undefined
-  const isRow = event.on.level === 'row' && event.on.timing !== 'after'
-  if (isRow && result.values.length !== types.length)
-    throw sqlError('42804', 'returned row structure does not match the structure of the triggering table', {
-      detail: `Number of returned columns (${result.values.length}) does not match expected column count (${types.length}).`,
-    })
-  return result.values
+export class PlpgsqlTrigger extends Call<Row | undefined> {
+  readonly #session: Backend
+  readonly #row: FunctionRow
+  readonly #event: TriggerEvent
+  #width = 0
+  constructor(session: Backend, row: FunctionRow, event: TriggerEvent) {
+    super()
+    this.#session = session
+    this.#row = row
+    this.#event = event
+  }
+
+  protected frame(): Frame {
+    const session = this.#session
+    const event = this.#event
+    const ready = readyTrigger(session, this.#row, event)
+    const { types, names } = ready
+    this.#width = types.length
+    const values = ready.values.slice()
+    if (event.old !== undefined) values[ready.old] = new RecordValue(event.old, types, names)
+    if (event.new !== undefined) values[ready.new] = new RecordValue(event.new, types, names)
+    const frame = new Frame(session, ready.compiled.code, values, generationOf(session), IN_A_STATEMENT)
+    frame.transitions = ready.transitions
+    return frame
+  }
+
+  protected result({ result }: Frame): Row | undefined {
+    if (!(result instanceof RecordValue)) return undefined
+    const { level, timing } = this.#event.on
+    if (level === 'row' && timing !== 'after' && result.values.length !== this.#width)
+      throw sqlError('42804', 'returned row structure does not match the structure of the triggering table', {
+        detail: `Number of returned columns (${result.values.length}) does not match expected column count (${this.#width}).`,
+      })
+    return result.values
+  }
 }
 const IN_A_STATEMENT = { isVolatile: true, isTop: false } as const
 

@@ -23,6 +23,7 @@ import type { Calls, Retry } from '../../types/calls.ts'
 import { SqlError } from '../../types/error.ts'
 import type { Value } from '../../types/value.ts'
 import { type Caller, inside } from '../context.ts'
+import { Stepper } from '../stepper.ts'
 import { type Generation, generationOf } from './generation.ts'
 
 /** Yields what it waits for; gives the next instruction. */
@@ -137,25 +138,61 @@ export function paceOf(session: Backend): Pace {
   return pace
 }
 
-/** Runs a call to its end; yields what it waits for. */
-export function* run(frame: Frame): Generator<Pause, void, undefined> {
+/** Runs a call to its end; yields what it waits for. Its frame is made in its first stretch, under the function's own settings. */
+export abstract class Call<T> extends Stepper<Pause, T> {
+  #rest: Generator<Pause, T, undefined> | undefined
+  protected abstract frame(): Frame
+  protected abstract result(frame: Frame): T
+
+  next(): IteratorResult<Pause, T> {
+    if (this.#rest !== undefined) return this.#rest.next()
+    const frame = this.frame()
+    let stop: Stop
+    try {
+      stop = untilStop(frame)
+    } finally {
+      if (stop === undefined) leaveLoops(frame, END)
+    }
+    if (stop === undefined) return { done: true, value: this.result(frame) }
+    this.#rest = this.#after(frame, stop)
+    return this.#rest.next()
+  }
+
+  protected close(): void {
+    this.#rest?.return(undefined as never)
+  }
+
+  *#after(frame: Frame, stop: Stop): Generator<Pause, T, undefined> {
+    yield* run(frame, stop)
+    return this.result(frame)
+  }
+}
+
+/** Why a call does not go on at once; undefined: it has ended. */
+type Stop = Task | typeof SLICE_OVER | undefined
+
+/** As far as it goes without waiting, through the handlers of errors too. */
+function untilStop(frame: Frame): Stop {
   const { session } = frame
   const { context } = session
-  const go = () => advance(frame)
+  const outer = context.retry
+  for (;;) {
+    context.retry = frame
+    try {
+      return inside(session, frame, advance)
+    } catch (error) {
+      frame.at = handled(frame, error)
+    } finally {
+      context.retry = outer
+    }
+  }
+}
+
+/** Runs a frame to its end; yields what it waits for. `first`: where it has stopped, if it has begun. */
+export function* run(frame: Frame, first?: Stop): Generator<Pause, void, undefined> {
+  const { session } = frame
   try {
-    for (;;) {
-      let step: Task | typeof SLICE_OVER | undefined
-      const outer = context.retry
-      context.retry = frame
-      try {
-        step = inside(session, frame, go)
-      } catch (error) {
-        frame.at = handled(frame, error)
-        continue
-      } finally {
-        context.retry = outer
-      }
-      if (step === undefined) return
+    for (let step = first ?? untilStop(frame); step !== undefined; step = untilStop(frame)) {
       const task = step === SLICE_OVER ? rest(frame.at) : (step as Task)
       const next = () => task.next()
       try {
@@ -210,7 +247,7 @@ function* giveWay(frame: Frame): Generator<Pause, void, undefined> {
 }
 
 /** As far as it goes without waiting: undefined at the end. */
-function advance(frame: Frame): Task | typeof SLICE_OVER | undefined {
+function advance(frame: Frame): Stop {
   const { instructions } = frame.code
   try {
     for (let at = frame.at; ; ) {

@@ -26,8 +26,7 @@ export interface Compiled {
   /** Where the arguments go. */
   readonly inputs: readonly Variable[]
   /** Values that a call begins with. */
-  readonly slots: number
-  readonly found: Variable
+  readonly initial: readonly Value[]
   readonly endsTransactions: boolean
 }
 
@@ -139,8 +138,7 @@ function finish(
   return {
     code: { instructions, places, rowLoops, signature },
     inputs,
-    slots: c.variables.length,
-    found,
+    initial: Array.from(c.variables, (_, slot) => (slot === found.slot ? false : null)),
     endsTransactions,
   }
 }
@@ -203,13 +201,12 @@ export function* runBody(
 
 export function newFrame(
   session: Backend,
-  { code, inputs, slots, found }: Compiled,
+  { code, inputs, initial }: Compiled,
   args: readonly Value[],
   isVolatile: boolean,
   isTop: boolean,
 ): Frame {
-  const values: Value[] = new Array<Value>(slots).fill(null)
-  values[found.slot] = false
+  const values = initial.slice()
   for (let i = 0; i < inputs.length; i++) values[inputs[i]!.slot] = args[i] ?? null
   return new Frame(session, code, values, generationOf(session), { isVolatile, isTop })
 }
