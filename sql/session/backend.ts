@@ -519,6 +519,7 @@ export abstract class Backend implements ContextHost {
   get isInterrupted(): boolean {
     return this.#interrupt !== undefined || this.#terminated !== undefined
   }
+  readonly #checkInterrupts = (): void => this.checkInterrupts()
   checkInterrupts(): void {
     if (this.#terminated !== undefined) throw this.#terminated
     if (this.#interrupt !== undefined) {
@@ -679,7 +680,7 @@ export abstract class Backend implements ContextHost {
   }
 
   takeTurn(): void {
-    setDeadline(this.deadline)
+    setDeadline(this.deadline, this.#checkInterrupts)
     quoteAs(this.settings.quick)
   }
 
@@ -688,7 +689,7 @@ export abstract class Backend implements ContextHost {
     const timeout = this.settings.quick.statementTimeoutMs
     if (timeout <= 0 || this.#statementTimer !== undefined) return
     this.deadline = performance.now() + timeout
-    setDeadline(this.deadline)
+    setDeadline(this.deadline, this.#checkInterrupts)
     this.#statementTimer = setTimeout(() => this.#interruptWith(timedOut()), timeout)
   }
 
@@ -699,7 +700,7 @@ export abstract class Backend implements ContextHost {
     this.#statementTimer = undefined
     if (this.#interrupt !== undefined && isTimeout(this.#interrupt)) this.#interrupt = undefined
     this.deadline = Number.POSITIVE_INFINITY
-    setDeadline(this.deadline)
+    setDeadline(this.deadline, this.#checkInterrupts)
   }
 
   /** Errors put the transaction in order; the session is idle again when the work is done. */

@@ -14,6 +14,7 @@ import { type SqlError, sqlError } from './error.ts'
 import { checkHeap } from './heap.ts'
 
 let deadline = Number.POSITIVE_INFINITY
+let checkInterrupts: () => void = () => {}
 let interlude: () => void = () => {}
 let mayServe = false
 /** When the heap was last looked at, or this work first looked up. */
@@ -24,22 +25,26 @@ const TIMED_OUT = 'canceling statement due to statement timeout'
 export const timedOut = (): SqlError => sqlError('57014', TIMED_OUT)
 export const isTimeout = ({ code, message }: SqlError): boolean => code === '57014' && message === TIMED_OUT
 
-/** `at`: by performance.now(), in milliseconds; Infinity: never. */
-export function setDeadline(at: number): void {
+/** `at`: by performance.now(), in milliseconds; Infinity: never. `check` throws when the session has been told to stop. */
+export function setDeadline(at: number, check: () => void): void {
   deadline = at
+  checkInterrupts = check
   heapSeen = 0
 }
 
-/** Throws 57014 once statement_timeout is over, and 53200 when memory runs out. */
+/** Throws 57014 once statement_timeout is over, or an interlude has brought a cancel, and 53200 when memory runs out. */
 export function lookUp(): void {
   if (mayServe) {
     const own = deadline
+    const check = checkInterrupts
     const seen = heapSeen
     mayServe = false
     interlude()
     mayServe = true
     deadline = own
+    checkInterrupts = check
     heapSeen = seen
+    check()
   }
   const now = performance.now()
   if (heapSeen === 0) heapSeen = now

@@ -45,6 +45,7 @@ const STATEMENTS: Readonly<Record<string, string>> = {
   'a looping function under an aggregate': 'select count(forever())',
   'a looping function in FROM': 'select * from forever()',
   'a looping block': 'do $$ begin loop perform 1; end loop; end $$',
+  'an XPath': `select xpath('count(//b[count(//b[count(//b) > 1]) > 1])', ('<a>' || repeat('<b/>', 3000) || '</a>')::xml)`,
   'an aggregate': `select max(md5(g::text)) from ${ENDLESS} g`,
   'an aggregate with costly arguments': `select count(length(repeat(md5(g::text), 20000))) from ${ENDLESS} g`,
   groups: `select count(*) from (select md5(g::text), count(*) from ${ENDLESS} g group by 1) x`,

@@ -277,7 +277,8 @@ function constantValue(
   try {
     return evaluate(e, [], x, { catalog, mode: 'once', compilePlan: NEVER })
   } catch (error) {
-    if (error instanceof SqlError) return error
+    // Class 57 is an order to stop, which is heard only once.
+    if (error instanceof SqlError && !error.code.startsWith('57')) return error
     throw error
   }
 }

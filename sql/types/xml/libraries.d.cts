@@ -5,6 +5,17 @@ export interface PathResult {
   numberValue(): number
   booleanValue(): boolean
 }
+export interface NodeSet extends PathResult {
+  nodes: Dom.Node[]
+  size: number
+  /** The nodes in order; null: to be made when it is asked for. */
+  tree: unknown
+  /** Not the library's: see evaluator.ts. */
+  members?: Set<Dom.Node>
+  add(node: Dom.Node): void
+  stringForNode(node: Dom.Node): string
+  toUnsortedArray(): Dom.Node[]
+}
 export interface CompiledPath {
   evaluate(options: { node: Dom.Node; namespaces(prefix: string): string }): PathResult
 }
@@ -12,7 +23,8 @@ export interface CompiledPath {
 export function dom(): typeof Dom
 export function xpath(): {
   parse(text: string): CompiledPath
-  XNodeSet: new () => PathResult & { toUnsortedArray(): Dom.Node[] }
+  PathExpr: { applyStep(step: unknown, context: unknown, node: Dom.Node): Dom.Node[] }
+  XNodeSet: { new (): NodeSet; prototype: NodeSet }
   XNumber: new () => { num: number }
   XBoolean: new () => { b: boolean }
 }

@@ -8,7 +8,8 @@ import { float8ToText } from '../number/float-text.ts'
 import { OID } from '../oids.ts'
 import { ArrayValue, RecordValue, type Value } from '../value.ts'
 import { type ColumnMode, grouped } from './catalog-rows.ts'
-import { type CompiledPath, dom, xpath } from './libraries.cjs'
+import { evaluator } from './evaluator.ts'
+import { type CompiledPath, dom } from './libraries.cjs'
 import { escapeText } from './markup.ts'
 import { documentOf, NODE, reasonOf } from './parse.ts'
 
@@ -19,7 +20,7 @@ const compiled = new LRUCache<string, CompiledPath>({
   max: 256,
   memoMethod(path) {
     try {
-      return xpath().parse(path)
+      return evaluator().parse(path)
     } catch (error) {
       throw sqlError('XX000', 'invalid XPath expression', { detail: reasonOf(error) })
     }
@@ -32,7 +33,7 @@ const failed = (detail: string) => sqlError('XX000', 'could not create XPath obj
 function searcher(xml: string, given: Namespaces): (path: string, from?: Node) => Found {
   const document = documentOf(xml)
   const places = numbered(document)
-  const { XNodeSet, XNumber, XBoolean } = xpath()
+  const { XNodeSet, XNumber, XBoolean } = evaluator()
   const namespaces = (prefix: string): string => {
     if (prefix === 'xml') return 'http://www.w3.org/XML/1998/namespace'
     const uri = given.findLast(([name]) => name === prefix)?.[1]
