@@ -241,6 +241,22 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   }
 
   const ties = query.withTies
+  if (spreadsAfterDistinct(query)) {
+    const before = [
+      ...query.targets.map(({ expression: e }): Expression => (containsSet(e) ? { ...NO_VALUE, type: e.type } : e)),
+      ...path.layout.entries,
+    ].map((expression) => ({ ...query.targets[0]!, expression }))
+    path = sortPath(
+      level,
+      distinctPath(context, targetPath(level, path, before, false), query),
+      order,
+      undefined,
+      undefined,
+    )
+    path = targetPath(level, path, query.targets, true)
+    path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
+    return named(targetPath(level, path, visible, false).plan, visible)
+  }
   if (query.hasSetReturning || query.distinct.kind !== 'none') {
     // Sets and DISTINCT work on the targets' values; what is sorted by is among them. A key of GROUP BY that is not
     // selected must not tell rows apart.
@@ -355,6 +371,16 @@ const named = (plan: Plan, targets: readonly Target[]): Plan => ({
 const isSet = (e: Expression): boolean => e.kind === 'call' && e.setReturning
 
 const containsSet = (e: Expression): boolean => some(e, isSet)
+
+/** As in PostgreSQL: with ORDER BY, and no set among the keys, DISTINCT ON chooses its rows before their sets are spread out. */
+function spreadsAfterDistinct({ hasSetReturning, distinct, orderBy, groupBy, targets }: Query): boolean {
+  if (!hasSetReturning || distinct.kind !== 'on' || orderBy.length === 0) return false
+  const keys = [...distinct.targets, ...[...orderBy, ...groupBy].map((key) => key.target)]
+  return !keys.some((target) => containsSet(targets[target]!.expression))
+}
+
+/** Keeps a target's place until it is computed. */
+const NO_VALUE = { kind: 'const', value: null, typmod: -1 } as const
 
 /** Set-returning calls in `expressions` whose arguments hold no others, and are not in the row yet. */
 function innermostSets(expressions: readonly Expression[], path: Path): Expression[] {
