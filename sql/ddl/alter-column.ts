@@ -17,7 +17,7 @@ import { rewrite, withoutImplicit } from '../plan/walk.ts'
 import { bindContext } from '../session/statement.ts'
 import { sqlError } from '../types/error.ts'
 import type { Row, Value } from '../types/value.ts'
-import { addConstraintToAll, childrenOf, mergeColumn, withoutParent } from './alter-family.ts'
+import { addConstraintToAll, childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
 import { requireColumn, withColumn } from './alter-target.ts'
 import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
 import { keyOperators, usedColumns } from './constraints.ts'
@@ -143,6 +143,7 @@ export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTab
     const kept = withoutParent(own, only)
     if (kept !== undefined) update(ddl, withColumn(below, kept))
     else {
+      refuseKeyColumn(below, own.name, 'drop')
       update(ddl, withColumn(below, rest))
       await dropColumn(ddl, current(ddl, child), command, false)
     }

@@ -24,6 +24,8 @@ type Subtype = NonNullable<AlterTableCmd['subtype']>
 /** The same command for each child, by the column's or constraint's name. */
 export const REACHES_CHILDREN: ReadonlySet<Subtype> = new Set([
   'AT_ColumnDefault',
+  'AT_SetStatistics',
+  'AT_SetStorage',
   'AT_SetNotNull',
   'AT_DropNotNull',
   'AT_DropExpression',
@@ -50,10 +52,6 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
   const refuse = (message: string, hint?: string) => sqlError('42P16', message, hint === undefined ? {} : { hint })
   const hasChildren = ddl.editor.children(table.oid).length > 0
   const isInherited = (column?.inheritance?.count ?? 0) > 0
-  const key = table.partitioning?.keys.some(
-    ({ column: number, expression }) =>
-      column !== undefined && (number === column.number || (expression !== undefined && uses(expression, column))),
-  )
   switch (subtype) {
     case 'AT_AddColumn':
       if (table.bound !== undefined) throw sqlError('42809', 'cannot add column to a partition')
@@ -61,8 +59,7 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
       return
     case 'AT_DropColumn':
       if (isInherited) throw refuse(`cannot drop inherited column "${name}"`)
-      if (key === true)
-        throw refuse(`cannot drop column "${name}" because it is part of the partition key of relation "${table.name}"`)
+      refuseKeyColumn(table, name!, 'drop')
       if (only && hasChildren && table.partitioning !== undefined)
         throw refuse(
           'cannot drop column from only the partitioned table when partitions exist',
@@ -71,10 +68,7 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
       return
     case 'AT_AlterColumnType':
       if (isInherited) throw refuse(`cannot alter inherited column "${name}"`)
-      if (key === true)
-        throw refuse(
-          `cannot alter column "${name}" because it is part of the partition key of relation "${table.name}"`,
-        )
+      refuseKeyColumn(table, name!, 'alter')
       if (only && hasChildren) throw refuse(`type of inherited column "${name}" must be changed in child tables too`)
       return
     case 'AT_DropNotNull': {
@@ -91,6 +85,20 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
     }
     default:
   }
+}
+
+/** Throws 42P16 for a column that the table is partitioned by. */
+export function refuseKeyColumn(table: RelationRow, name: string, verb: 'alter' | 'drop'): void {
+  const column = findColumn(table, name)
+  const isKey = table.partitioning?.keys.some(
+    ({ column: number, expression }) =>
+      column !== undefined && (number === column.number || (expression !== undefined && uses(expression, column))),
+  )
+  if (isKey === true)
+    throw sqlError(
+      '42P16',
+      `cannot ${verb} column "${name}" because it is part of the partition key of relation "${table.name}"`,
+    )
 }
 
 const uses = (tree: unknown, column: ColumnRow): boolean => {

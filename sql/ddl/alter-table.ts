@@ -16,6 +16,7 @@ import {
   inheritedFromOutside,
   lockFamily,
   REACHES_CHILDREN,
+  refuseKeyColumn,
   withoutParent,
 } from './alter-family.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
@@ -238,6 +239,7 @@ async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], on
     if (shared !== undefined)
       throw sqlError('42P16', `cannot alter inherited column "${name}" of relation "${shared.name}"`)
   }
+  for (const each of family) for (const { name } of commands) refuseKeyColumn(current(ddl, each), name!, 'alter')
   for (const each of family) await alterTypes(ddl, current(ddl, each), commands)
 }
 

@@ -18,6 +18,7 @@ import { prefixSpan } from '../../../storage/keys/map.ts'
 import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, type KeySpace, pointWriter, rowSpan } from '../../access/keys.ts'
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
+import { domainDefault } from '../../catalog/domains.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { ancestorsOf, columnsIn, indexLine, isReferencedPart, membersOf } from '../../catalog/partitions.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
@@ -321,7 +322,7 @@ export class ForeignQueue {
       const run = this.table(part.childTable)
       for (const child of yield* childrenOf(x, part, old, Number.POSITIVE_INFINITY)) {
         yield* this.#change(whole, run, part, old, child, (from) =>
-          operation === 'delete' ? undefined : part.changed(x, action, from, now),
+          operation === 'delete' ? undefined : part.changed(x, action, from, now, fk),
         )
         if (x.sliceOver()) yield SLICE_OVER
       }
@@ -597,8 +598,8 @@ export class ForeignKey {
     return `SQL statement "${head} WHERE ${tests.join(' AND ')}"`
   }
 
-  /** A child row after its parent's key changed to `parent` (undefined: the row went). */
-  changed(x: Execution, action: ForeignKeyAction, child: Row, parent: Row | undefined): MutableRow {
+  /** A child row after its parent's key changed to `parent` (undefined: the row went). Defaults are `whole`'s, not a partition's. */
+  changed(x: Execution, action: ForeignKeyAction, child: Row, parent: Row | undefined, whole: ForeignKey): MutableRow {
     const next = child.slice()
     const changing = this.changedColumns(action, parent)
     this.constraint.columns.forEach((column, i) => {
@@ -606,11 +607,15 @@ export class ForeignKey {
       const at = this.childPositions[i]!
       const row = this.childTable.columns[column - 1]!
       if (action === 'cascade') next[at] = converted(x, this.parentTypes[i]!, row.type, row.typmod, parent![i]!)
-      else if (action === 'set-default' && row.default !== undefined)
-        next[at] = compileValue(row.default, { ...this.env, mode: 'once' }).bind(x)([])
-      else next[at] = null
+      else next[at] = action === 'set-default' ? whole.#defaultOf(x, i) : null
     })
     return next
+  }
+
+  #defaultOf(x: Execution, place: number): Value {
+    const column = this.childTable.columns[this.constraint.columns[place]! - 1]!
+    const value = column.default ?? domainDefault(this.env.catalog, column.type)
+    return value === undefined ? null : compileValue(value, { ...this.env, mode: 'once' }).bind(x)([])
   }
 }
 
