@@ -1,11 +1,13 @@
 /**
  * Character sets: PostgreSQL's names and numbers for them, and conversion from and to UTF-8. Single-byte sets come from
- * the platform's own decoders, turned around for encoding. Source: PostgreSQL manual, "Character Set Support".
+ * the platform's own decoders, turned around for encoding; east-asian.ts has others. Source: PostgreSQL manual, "Character Set Support".
  */
 
+import { passNode } from '../deadline.ts'
 import { notSupported, sqlError } from '../error.ts'
 import type { TypeContext } from '../type.ts'
 import { decodeUtf8, hexOfBytes, utf8 } from './chars.ts'
+import { bytesOfCode, type EastAsianSet, eastAsianSet } from './east-asian.ts'
 import { unitsText } from './long.ts'
 
 /** In the order of their numbers. */
@@ -94,7 +96,7 @@ const LABELS: Readonly<Record<string, string>> = {
 /** 0x80 to 0x9f of windows-1252, which the platform decodes as Latin 1; ? where there is none. */
 const WIN1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ'
 
-/** Sets of one byte a character, other than ASCII: those that are converted. */
+/** Sets of one byte a character, other than ASCII: those that clients and COPY may use. */
 export const isSingleByte = (name: string): boolean =>
   name in LABELS || name === 'LATIN1' || name === 'LATIN5' || name === 'WIN1252'
 
@@ -143,6 +145,8 @@ const noEquivalent = (bytes: Iterable<number>, from: string, to: string) =>
 /** 22021 and 22P05 for what cannot be text. */
 export function decodeFrom(bytes: Uint8Array, name: string): string {
   if (name === 'UTF8' || name === 'SQL_ASCII') return decodeUtf8(bytes)
+  const set = eastAsianSet(name)
+  if (set !== undefined) return decodeEastAsian(bytes, name, set)
   const { toText } = singleByteSet(name)
   const out = new Uint16Array(bytes.length)
   for (let i = 0; i < bytes.length; i++) {
@@ -153,6 +157,40 @@ export function decodeFrom(bytes: Uint8Array, name: string): string {
     out[i] = c.charCodeAt(0)
   }
   return unitsText(out)
+}
+
+/** As in PostgreSQL, bytes of a wrong form are told first, wherever they stand. */
+function decodeEastAsian(bytes: Uint8Array, name: string, set: EastAsianSet): string {
+  const out = new Uint16Array(bytes.length)
+  let units = 0
+  let unknown: number | undefined
+  for (let at = 0; at < bytes.length; ) {
+    passNode()
+    const first = bytes[at]!
+    const end = at + (first < 0x80 ? 1 : set.length(first))
+    let code = first
+    for (let i = at + 1; i < end; i++) code = (code << 8) | (bytes[i] ?? 0)
+    if (first < 0x80 ? first === 0 : !set.isValid(code))
+      throw sqlError('22021', `invalid byte sequence for encoding "${name}": ${hexOfBytes(bytes.subarray(at, end))}`)
+    const unit = first < 0x80 ? first : set.toText.get(code)?.charCodeAt(0)
+    if (unit === undefined) unknown ??= code
+    else out[units++] = unit
+    at = end
+  }
+  if (unknown !== undefined) throw noEquivalent(bytesOfCode(unknown), name, 'UTF8')
+  return unitsText(out.subarray(0, units))
+}
+
+function encodeEastAsian(s: string, name: string, { toCode }: EastAsianSet, lenient: boolean): Uint8Array {
+  const out = new Uint8Array(s.length * 3)
+  let length = 0
+  for (const c of s) {
+    passNode()
+    const code = c < '\x80' ? c.charCodeAt(0) : (toCode.get(c) ?? (lenient ? 0x3f : undefined))
+    if (code === undefined) throw noEquivalent(utf8(c), 'UTF8', name)
+    for (const byte of bytesOfCode(code)) out[length++] = byte
+  }
+  return out.slice(0, length)
 }
 
 /** Text in a value's binary form, `from[start, end)`: in the client's character set. */
@@ -166,6 +204,8 @@ export function receiveText(from: Buffer, start: number, end: number, { settings
 /** `lenient`: a question mark for what the set has not; otherwise that is 22P05. */
 export function encodeTo(s: string, name: string, lenient = false): Uint8Array {
   if (name === 'UTF8' || name === 'SQL_ASCII') return new Uint8Array(utf8(s))
+  const set = eastAsianSet(name)
+  if (set !== undefined) return encodeEastAsian(s, name, set, lenient)
   const { toByte } = singleByteSet(name)
   const out = new Uint8Array(s.length)
   for (let i = 0; i < s.length; i++) {
