@@ -43,9 +43,9 @@ export class SortedRuns {
   }
 
   /** The same with bytes, which are copied. */
-  addBytes(key: Key, value: Buffer, length: number): void {
-    if (this.#isNext(key)) this.#txn.put(key, value, length)
-    else this.#gather(key, value.latin1Slice(0, length))
+  addBytes(key: Key, value: Buffer): void {
+    if (this.#isNext(key)) this.#txn.put(key, value)
+    else this.#gather(key, value.latin1Slice())
   }
 
   /** The same with key and value as bytes: of `key` the first `keyBytes`, of `value` [start, end). */

@@ -161,7 +161,7 @@ const readers = {
 }
 
 /** DataViews of buffers; the last one is kept, since rows come again and again in the same buffer. */
-function lastView(): (buffer: Buffer) => DataView {
+export function lastView(): (buffer: Buffer) => DataView {
   let viewed: Buffer | undefined
   let view: DataView = new DataView(new ArrayBuffer(0))
   return (buffer) => {

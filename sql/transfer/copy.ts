@@ -33,6 +33,7 @@ import type { Sink } from '../session/session.ts'
 import { readerOf, type Statement } from '../session/statement.ts'
 import { contextOf, innerQuery, rowSink } from '../session/utilities/query.ts'
 import { define, type UtilityCall } from '../session/utility.ts'
+import { createByteWriter } from '../types/bytes.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
 import { decodeFrom, encodeTo, isSingleByte } from '../types/text/encodings.ts'
@@ -280,15 +281,25 @@ const fileError = (error: unknown, path: string, verb: 'reading' | 'writing'): S
       : {},
   )
 }
+
+const FILE_WRITE_BYTES = 128 << 10
+
 async function toFile(session: Backend, portal: Portal, writer: CopyWriter, sink: Sink, path: string): Promise<void> {
-  const file = createWriteStream(path, { mode: 0o644 })
+  const file = createWriteStream(path, { mode: 0o644, highWaterMark: 4 * FILE_WRITE_BYTES })
   let full: Promise<void> | undefined
   const failure = new Promise<never>((_, reject) =>
     file.once('error', (error) => reject(fileError(error, path, 'writing'))),
   )
   failure.catch(() => {})
+  const lines = createByteWriter(2 * FILE_WRITE_BYTES)
   const write = (bytes: Uint8Array): void => {
-    if (bytes.length === 0 || file.write(Buffer.from(bytes))) return
+    lines.bytes(bytes)
+    if (lines.length >= FILE_WRITE_BYTES) flush()
+  }
+  const flush = (): void => {
+    const bytes = lines.toBuffer()
+    lines.reset()
+    if (bytes.length === 0 || file.write(bytes)) return
     full ??= Promise.race([failure, new Promise<void>((resolve) => file.once('drain', resolve))]).then(() => {
       full = undefined
     })
@@ -304,6 +315,7 @@ async function toFile(session: Backend, portal: Portal, writer: CopyWriter, sink
     await session.runner.runPortal(portal, 0, into)
     const tail = writer.tail()
     if (tail !== undefined) write(tail)
+    flush()
     await Promise.race([failure, new Promise<void>((resolve) => file.end(() => resolve()))])
   } catch (error) {
     file.destroy()

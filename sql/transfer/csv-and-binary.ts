@@ -11,6 +11,7 @@ import { type SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { badSequence, badSequenceAt, cutCharacterBytes } from '../types/text/chars.ts'
 import { encodeTo, isSingleByte } from '../types/text/encodings.ts'
+import { doubled } from '../types/text/long.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { CopyOptions } from './copy-options.ts'
@@ -426,17 +427,22 @@ function csvWriter(
       value.includes('\r') ||
       (types.length === 1 && value === '\\.')
     if (!needs) return value
-    let body = ''
-    for (const c of value) body += c === quote || c === escapeChar ? escapeChar + c : c
-    return quote + body + quote
+    const body = doubled(value, escapeChar)
+    return quote + (quote === escapeChar ? body : body.replaceAll(quote, () => escapeChar + quote)) + quote
   }
-  const line = (fields: readonly string[]): Buffer => Buffer.from(`${fields.join(delimiter)}\n`)
+  const to = createByteWriter()
   return {
-    head: options.header === false ? undefined : line(names.map((name) => csv(name, false))),
-    row: (values) =>
-      line(
-        types.map((type, i) => (values[i] === null ? nullText : csv(type.output(values[i]!, context), forced.has(i)))),
-      ),
+    head:
+      options.header === false ? undefined : Buffer.from(`${names.map((name) => csv(name, false)).join(delimiter)}\n`),
+    row(values) {
+      to.reset()
+      for (let i = 0; i < types.length; i++) {
+        if (i > 0) to.text(delimiter)
+        to.text(values[i] === null ? nullText : csv(types[i]!.output(values[i]!, context), forced.has(i)))
+      }
+      to.text('\n')
+      return to.written()
+    },
     tail: () => undefined,
   }
 }
@@ -469,7 +475,7 @@ function binaryWriter(types: readonly Type[], context: TypeContext): CopyWriter 
         type.send(value, to, context)
         to.setInt32(at, to.length - from)
       })
-      return to.buffer.subarray(0, to.length)
+      return to.written()
     },
     tail: () => (isFirst ? Buffer.concat([signature, END_OF_ROWS]) : END_OF_ROWS),
   }

@@ -9,11 +9,13 @@
  */
 
 import { isAscii as isAllAscii } from 'node:buffer'
+import { lastView } from '../access/row.ts'
 import type { RowBatch } from '../executor/operator.ts'
 import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
 import { SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
+import { mapPieces } from '../types/text/long.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
 
@@ -455,7 +457,7 @@ export class CopyTextWriter {
 
   /** Valid until the next row. */
   take(): Buffer {
-    const bytes = this.#to.buffer.subarray(0, this.#to.length)
+    const bytes = this.#to.written()
     this.#to.reset()
     return bytes
   }
@@ -491,21 +493,29 @@ const SHORT: ReadonlyMap<string, string> = new Map([
 ])
 
 function writeText(text: string, to: ResettableByteWriter, delimiter: number): void {
-  for (let i = 0; i < text.length; i++) {
-    const c = text.charCodeAt(i)
-    if (c === BACKSLASH || c === delimiter || (c < 0x20 && c >= 8 && c <= 13)) {
-      to.text(escapedText(text, delimiter))
+  const start = to.length
+  to.text(text)
+  const { buffer, length } = to
+  for (let i = skipPlain(viewOf(buffer), start, length, delimiter); i < length; i++) {
+    if (isEscaped(buffer[i]!, delimiter)) {
+      to.truncate(start)
+      to.text(mapPieces(text, (piece) => escapedText(piece, delimiter)))
       return
     }
   }
-  to.text(text)
 }
+
+const viewOf = lastView()
 
 function escapedText(text: string, delimiter: number): string {
   let out = ''
-  for (const c of text) {
-    const short = SHORT.get(c)
-    out += short ?? (c.charCodeAt(0) === delimiter ? `\\${c}` : c)
+  let from = 0
+  for (let i = 0; i < text.length; i++) {
+    if (!isEscaped(text.charCodeAt(i), delimiter)) continue
+    out += text.slice(from, i) + (SHORT.get(text[i]!) ?? `\\${text[i]}`)
+    from = i + 1
   }
-  return out
+  return out + text.slice(from)
 }
+
+const isEscaped = (c: number, delimiter: number): boolean => c === BACKSLASH || c === delimiter || (c >= 8 && c <= 13)

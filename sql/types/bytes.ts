@@ -5,6 +5,13 @@
 import { forStretches, STRETCH } from './text/long.ts'
 import type { ByteWriter } from './type.ts'
 
+declare global {
+  interface Buffer {
+    /** What `write` calls, after checks that cost as much as a short text. */
+    utf8Write(text: string, offset?: number, length?: number): number
+  }
+}
+
 export interface ResettableByteWriter extends ByteWriter {
   /** Forgets what was written and keeps the memory. */
   reset(): void
@@ -14,6 +21,8 @@ export interface ResettableByteWriter extends ByteWriter {
   setInt32(offset: number, n: number): void
   setInt16(offset: number, n: number): void
   setUint8(offset: number, n: number): void
+  /** What was written, in place: valid until the next write. */
+  written(): Buffer
   /** A copy of what was written. */
   toBuffer(): Buffer
   /** How texts become bytes; undefined: as UTF-8. `lenient`: something stands for what cannot be written. */
@@ -21,11 +30,14 @@ export interface ResettableByteWriter extends ByteWriter {
 }
 
 const MINIMUM_BYTES = 64
+/** Views of fewer bytes are kept: rows have few lengths, and making a view costs more than copying a short row. */
+const KEPT_VIEW_BYTES = 1024
 
 class GrowingByteWriter implements ResettableByteWriter {
   buffer: Buffer
   length = 0
   encode: ((text: string, lenient?: boolean) => Uint8Array) | undefined = undefined
+  private views: Buffer[] | undefined = undefined
 
   constructor(initialBytes: number) {
     this.buffer = Buffer.allocUnsafe(Math.max(initialBytes, MINIMUM_BYTES))
@@ -35,6 +47,7 @@ class GrowingByteWriter implements ResettableByteWriter {
     const bigger = Buffer.allocUnsafe(Math.max(needed, this.buffer.length * 2))
     this.buffer.copy(bigger, 0, 0, this.length)
     this.buffer = bigger
+    this.views = undefined
   }
 
   reserve(n: number): number {
@@ -132,7 +145,7 @@ class GrowingByteWriter implements ResettableByteWriter {
       const needed = this.length + Buffer.byteLength(s)
       if (needed > this.buffer.length) this.grow(needed)
     }
-    this.length += this.buffer.write(s, this.length)
+    this.length += this.buffer.utf8Write(s, this.length)
   }
 
   reset(): void {
@@ -153,6 +166,13 @@ class GrowingByteWriter implements ResettableByteWriter {
 
   setUint8(offset: number, n: number): void {
     this.buffer[offset] = n
+  }
+
+  written(): Buffer {
+    const { length } = this
+    if (length >= KEPT_VIEW_BYTES) return this.buffer.subarray(0, length)
+    this.views ??= new Array<Buffer>(KEPT_VIEW_BYTES)
+    return (this.views[length] ??= this.buffer.subarray(0, length))
   }
 
   toBuffer(): Buffer {

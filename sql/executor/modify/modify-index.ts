@@ -221,7 +221,7 @@ export function* rewriteTable(
         copy.reset()
         copy.bytes(buffer.subarray(at, rowEnd(source.layout, buffer, at)))
         target.stamps.write(copy, key, x.txn)
-        runs.addBytes(key, copy.buffer, copy.length)
+        runs.addBytes(key, copy.written())
         count++
         continue
       }
@@ -231,7 +231,7 @@ export function* rewriteTable(
         primaryKey === undefined ? numberedKey(target.prefix, nextRowNumber(x.txn.snapshot)) : primaryKey(next)
       const encoded = target.write(next)
       target.stamps.write(encoded, key, x.txn)
-      runs.addBytes(key, encoded.buffer, encoded.length)
+      runs.addBytes(key, encoded.written())
       count++
     }
     if (runs.full) yield* written(runs, x)

@@ -366,7 +366,7 @@ export class TableRun {
   #store(key: Key, row: Row): void {
     const encoded = this.writer.write(row)
     this.writer.stamps.write(encoded, key, this.#txn)
-    this.#txn.put(key, encoded.buffer, encoded.length)
+    this.#txn.put(key, encoded.written())
   }
 
   /** The VERSION_COLUMNS of a row that is locked or just written. */
