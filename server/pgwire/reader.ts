@@ -4,7 +4,7 @@
  *     chunk ──┬──────────┬─────────────┬────        a message that lies in one chunk is read where it is;
  *             │ P len …  │ B len …     │ E …        one that spans chunks is put together once, when all of it is here
  *
- * Nothing is allocated on the word of a length field: bytes are kept as they come. Every length is checked against the
+ * Little is allocated on the word of a length field: bytes are kept as they come. Every length is checked against the
  * limit of its type before its body is awaited, as PostgreSQL's SocketBackend does (its tcop/postgres.c names the types
  * that may be large). What is wrong with the framing itself is FATAL 08P01; what is wrong inside a message is MessageError.
  */
@@ -29,6 +29,10 @@ const PASSWORD_BYTES_MAX = 65_535
 const MESSAGE_BYTES_MAX = 256 * 1024 * 1024
 /** Neighbouring chunks smaller than this are joined, so that a client that sends byte by byte costs bytes. */
 const JOIN_BYTES = 4096
+
+/** A longer message is put together while it comes, once this part of it is here: copying it in one go would hold up others. */
+const LONG_BYTES = 1 << 20
+const LONG_PART = 16
 
 const EMPTY = Buffer.alloc(0)
 
@@ -61,6 +65,9 @@ export class FrameReader {
   /** The chunk is a part of one that others have parts of too. */
   #borrowed = false
   readonly #waiting: Buffer[] = []
+  /** A long message, and how much of it has been copied there. */
+  #long: Buffer | undefined
+  #longBytes = 0
   readonly #limits: Int32Array
 
   constructor(messageBytesMax: number = MESSAGE_BYTES_MAX) {
@@ -91,6 +98,7 @@ export class FrameReader {
 
   /** Moves to the next whole message; false when its bytes are not all here. Throws FATAL 08P01 when the framing is broken. */
   next(): boolean {
+    if (this.#long !== undefined) return this.#fill(this.#long)
     const header = this.framing === 'startup' ? 4 : 5
     if (this.backlog < header) return false
     this.#gather(header)
@@ -100,7 +108,12 @@ export class FrameReader {
     const type = header === 5 ? chunk[this.#position]! : 0
     this.#check(type, length)
     const whole = header - 4 + length
-    if (this.backlog < whole) return false
+    if (this.backlog < whole) {
+      if (whole < LONG_BYTES || this.backlog * LONG_PART < whole) return false
+      this.#long = bufferFor(whole)
+      this.#longBytes = 0
+      return this.#fill(this.#long)
+    }
     this.#gather(whole)
     this.buffer = this.#chunk
     this.type = type
@@ -108,6 +121,24 @@ export class FrameReader {
     this.end = this.#position += whole
     this.backlog -= whole
     if (this.#position === this.#chunkEnd) this.#advance()
+    return true
+  }
+
+  /** Copies what has come of a long message; true when it is whole, and the current one. */
+  #fill(long: Buffer): boolean {
+    while (this.#longBytes < long.length && this.#position < this.#chunkEnd) {
+      const copied = this.#chunk.copy(long, this.#longBytes, this.#position, this.#chunkEnd)
+      this.#longBytes += copied
+      this.#position += copied
+      if (this.#position === this.#chunkEnd) this.#advance()
+    }
+    if (this.#longBytes < long.length) return false
+    this.#long = undefined
+    this.buffer = long
+    this.type = long[0]!
+    this.start = 5
+    this.end = long.length
+    this.backlog -= long.length
     return true
   }
 

@@ -236,7 +236,7 @@ export function* equalPrefixSteps(
   return prefixes
 }
 
-const KEYS_AT_ONCE = 4096
+const KEYS_AT_ONCE = 1024
 
 /** Stretches are sorted, then merged two by two. */
 function* sorted(keys: Key[]): Generator<undefined, Key[], undefined> {

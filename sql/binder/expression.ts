@@ -687,6 +687,7 @@ const containsVar = (e: Expression): boolean => readsOwnColumns(e, 0)
 
 function readsOwnColumns(node: unknown, depth: number): boolean {
   if (typeof node !== 'object' || node === null) return false
+  passNode()
   if (Array.isArray(node)) return node.some((each) => readsOwnColumns(each, depth))
   if (Object.getPrototypeOf(node) !== Object.prototype) return false
   const e = node as Expression & { command?: unknown; relations?: unknown }

@@ -21,6 +21,7 @@ import {
   type Target,
 } from '../plan/query.ts'
 import { sameExpression } from '../plan/walk.ts'
+import { lookUp, passNode } from '../types/deadline.ts'
 import { notSupported } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { bindWindow, sortDirection } from './call.ts'
@@ -540,9 +541,14 @@ function bindValues(b: BindContext, scope: Scope, node: SelectStmt, ctes: readon
   })
   const columns: ColumnInfo[] = []
   for (let i = 0; i < width; i++) {
+    lookUp()
     const list = rows.map((row) => row[i]!)
     const type = commonTypeOf(b, list, 'VALUES')
-    for (const row of rows) row[i] = coerceToCommon(b, row[i]!, type, 'VALUES')
+    for (const row of rows) {
+      passNode()
+      row[i] = coerceToCommon(b, row[i]!, type, 'VALUES')
+    }
+    lookUp()
     const converted = rows.map((row) => row[i]!)
     const collation = commonCollation(converted)
     const info = { name: `column${i + 1}`, type, typmod: commonTypmod(converted, type) }

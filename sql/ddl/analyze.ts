@@ -159,6 +159,7 @@ function columnStatistics(
   let bytes = 0
   const present: { readonly value: Value; readonly at: number }[] = []
   values.forEach((value) => {
+    passNode()
     if (value === null) nulls++
     else {
       bytes += width(value)
@@ -173,7 +174,11 @@ function columnStatistics(
   if (compare === undefined) {
     if (type.hashKey === undefined) return { ...base, ...nothing, distinct: -1 }
     const counts = new Map<unknown, number>()
-    for (const { value } of present) counts.set(type.hashKey(value), (counts.get(type.hashKey(value)) ?? 0) + 1)
+    for (const { value } of present) {
+      passNode()
+      const key = type.hashKey(value)
+      counts.set(key, (counts.get(key) ?? 0) + 1)
+    }
     const once = [...counts.values()].filter((n) => n === 1).length
     return { ...base, ...nothing, distinct: distinctValues(counts.size, once, present.length, totalRows, nullFraction) }
   }
@@ -186,6 +191,7 @@ function columnStatistics(
   for (let i = 0; i < sorted.length; ) {
     let end = i
     while (end < sorted.length && compare(sorted[end]!.value, sorted[i]!.value) === 0) {
+      passNode()
       xy += end * sorted[end]!.at
       end++
     }

@@ -120,12 +120,13 @@ export async function createTable(
   const constraints: { readonly node: Constraint; readonly column: string | undefined }[] = []
   const liked: Liked[] = []
   const named = new Set<string>()
+  const inherited = new Map(drafts.map(({ row }, at) => [row.name, at]))
   const add = (draft: ColumnDraft): void => {
     const { name: column } = draft.row
     if (named.has(column)) throw sqlError('42701', `column "${column}" specified more than once`)
     named.add(column)
-    const at = drafts.findIndex((other) => other.row.name === column)
-    if (at < 0) drafts.push(draft)
+    const at = inherited.get(column)
+    if (at === undefined) drafts.push(draft)
     else drafts[at] = isPartition ? draft : mergedDraft(ddl, drafts[at]!, draft, named.size)
     if (draft.default !== undefined || draft.serial) conflicting.delete(column)
     for (const each of draft.constraints) constraints.push({ node: each, column })

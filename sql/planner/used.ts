@@ -2,6 +2,7 @@
 import type { Expression } from '../plan/expression.ts'
 import type { Query } from '../plan/query.ts'
 import { sameExpression } from '../plan/walk.ts'
+import { passNode } from '../types/deadline.ts'
 
 /** Columns of this query's relations that are read anywhere in it; `but`: inside this expression they do not count. */
 export function columnsUsed(
@@ -17,6 +18,7 @@ export function columnsUsed(
   }
   const visit = (tree: unknown, depth: number): void => {
     if (typeof tree !== 'object' || tree === null) return
+    passNode()
     if (Array.isArray(tree)) {
       for (const each of tree) visit(each, depth)
       return

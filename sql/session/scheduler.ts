@@ -27,7 +27,7 @@ const PATIENCE_MS = 0.05
 /** When sockets' statements have had so long in one turn, those that ask (`crowded`) go to the queue: what is short goes before them. */
 const CROWD_MS = 1
 /** At most so many calls of `sliceOver` go by between two looks at the clock; fewer where each stands for much work. */
-const CALLS_PER_LOOK = 16
+const CALLS_PER_LOOK = 4
 /** Time between looks that is short enough to look less often, and too long. */
 const SHORT_MS = 0.03
 const LONG_MS = 0.1
@@ -54,7 +54,7 @@ let sliceBegan = 0
 let shareEnds = 0
 let sliceEnds = 0
 let lastLook = 0
-let stride = 4
+let stride = CALLS_PER_LOOK
 let callsLeft = stride
 /** How long the next slices last when others wait. */
 let share = SHARE_MS
@@ -105,6 +105,8 @@ export function startStatement(now: number): void {
     rushEnded = now
   }
   startSlice(now)
+  // Most statements are over before they would look.
+  callsLeft = stride = CALLS_PER_LOOK
 }
 
 /** Whether the thread has enough to do: statements keep coming, or long ones wait for their turn. */
@@ -115,7 +117,7 @@ export function startSlice(now = performance.now()): void {
   lastLook = sliceBegan = now
   shareEnds = now + share
   sliceEnds = now + SLICE_MS
-  callsLeft = stride = 4
+  callsLeft = stride = 1
 }
 
 export function sliceOver(): boolean {

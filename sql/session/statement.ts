@@ -21,7 +21,7 @@ import type { ColumnInfo, Query } from '../plan/query.ts'
 import { some } from '../plan/walk.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { plan } from '../planner/planner.ts'
-import { withInterludes } from '../types/deadline.ts'
+import { passNode, withInterludes } from '../types/deadline.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { TypeContext } from '../types/type.ts'
@@ -430,6 +430,7 @@ export function waitsInPlace({ query, planned }: PreparedQuery, catalog: Catalog
 function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | undefined {
   if (typeof tree !== 'object' || tree === null) return undefined
   const node = tree as { kind?: unknown; function?: unknown }
+  passNode()
   if (node.kind === 'const') return undefined
   if (!Array.isArray(tree) && Object.getPrototypeOf(tree) !== Object.prototype) return undefined
   let found: 'other' | undefined
@@ -451,6 +452,7 @@ const FIRST_USER_OID = 16384
 
 function callsOne(tree: unknown, functions: ReadonlySet<number>): boolean {
   if (typeof tree !== 'object' || tree === null) return false
+  passNode()
   if (Array.isArray(tree)) return tree.some((each) => callsOne(each, functions))
   const node = tree as { kind?: unknown; function?: unknown }
   if (node.kind === 'const' || Object.getPrototypeOf(tree) !== Object.prototype) return false

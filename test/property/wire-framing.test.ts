@@ -193,3 +193,20 @@ describe('bodies', () => {
     expect(decodeText(Buffer.from('\ufffd'), 0, 3)).toBe('\ufffd')
   })
 })
+
+test('messages of megabytes, which are put together while they come, are whole among their neighbours', () => {
+  const long = (bytes: number) => Uint8Array.from({ length: bytes }, (_, i) => i % 251)
+  const sent: Frame[] = [
+    { type: 'P', body: long(3) },
+    { type: 'Q', body: long(1_500_000) },
+    { type: 'd', body: long(1_048_571) },
+    { type: 'B', body: long(9) },
+  ]
+  const bytes = Buffer.concat(sent.map(encode))
+  fc.assert(
+    fc.property(fc.array(fc.nat(bytes.length), { maxLength: 40 }), (cuts) => {
+      expect(Buffer.concat(readAll(bytes, cuts).map(encode)).equals(bytes)).toBe(true)
+    }),
+    { seed: 1, numRuns: 20 },
+  )
+})

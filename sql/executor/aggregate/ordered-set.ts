@@ -4,6 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { passNode } from '../../types/deadline.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type CallContext, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -48,21 +49,28 @@ const BODIES: Readonly<Record<string, OrderedSet>> = {
   dense_rank: (rows, direct, { order }) => {
     const count = before(rows, direct, order)
     let groups = 0
-    for (let i = 0; i < count; i++) if (i === 0 || order(rows[i - 1]!, rows[i]!) !== 0) groups++
+    for (let i = 0; i < count; i++) {
+      passNode()
+      if (i === 0 || order(rows[i - 1]!, rows[i]!) !== 0) groups++
+    }
     return groups + 1
   },
   percent_rank: (rows, direct, { order }) => (rows.length === 0 ? 0 : before(rows, direct, order) / rows.length),
-  cume_dist: (rows, direct, { order }) => {
-    let upTo = 0
-    while (upTo < rows.length && order(rows[upTo]!, direct) <= 0) upTo++
-    return (upTo + 1) / (rows.length + 1)
-  },
+  cume_dist: (rows, direct, { order }) => (leading(rows, (row) => order(row, direct) <= 0) + 1) / (rows.length + 1),
 }
 
-function before(rows: readonly Row[], direct: Row, order: RowOrder): number {
-  let count = 0
-  while (count < rows.length && order(rows[count]!, direct) < 0) count++
-  return count
+const before = (rows: readonly Row[], direct: Row, order: RowOrder): number =>
+  leading(rows, (row) => order(row, direct) < 0)
+
+/** How many rows pass the test, which holds up to some place in their order. */
+function leading(rows: readonly Row[], test: (row: Row) => boolean): number {
+  let low = 0
+  for (let high = rows.length; low < high; ) {
+    const middle = (low + high) >>> 1
+    if (test(rows[middle]!)) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 function checked(fraction: number): number {
@@ -126,8 +134,9 @@ function mode(rows: readonly Row[], _direct: readonly Value[], { catalog, types 
   for (let from = 0; from < rows.length; ) {
     const value = rows[from]![0]!
     const k = key(value)
+    passNode()
     let to = from + 1
-    while (to < rows.length && Object.is(key(rows[to]![0]!), k)) to++
+    for (; to < rows.length && Object.is(key(rows[to]![0]!), k); to++) passNode()
     if (to - from > bestCount) {
       best = value
       bestCount = to - from

@@ -22,7 +22,7 @@ type Call = WindowPlan['calls'][number]
 type Column = (p: Partition, frames: () => Frames) => Generator<Pause, Value[], undefined>
 
 /** Steps between two looks at the time slice, less one: a mask. */
-const STEPS = 4095
+const STEPS = 1023
 
 /** A partition may hold so much even when work_mem is less: it cannot go to a file. */
 const PARTITION_BYTES_MIN = 256 << 20
@@ -52,14 +52,17 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
       let memory = newMemory()
       let rows: MutableRow[] = []
       function* flush(): Steps {
-        const p = { rows, ...peers(rows, samePeers) }
+        const p = { rows, ...(yield* peers(x, rows, samePeers)) }
         let made: Frames | undefined
         const results: Value[][] = []
         for (const column of columns) {
           results.push(yield* column(p, () => (made ??= framesOf(p))))
           if (x.sliceOver()) yield SLICE_OVER
         }
-        for (let i = 0; i < rows.length; i++) rows[i] = widened(rows[i]!, results, i)
+        for (let i = 0; i < rows.length; i++) {
+          rows[i] = widened(rows[i]!, results, i)
+          if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
+        }
         const done = rows
         rows = []
         memory = newMemory()
@@ -84,13 +87,18 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
 }
 
 /** Rows equal in the order keys; without an order all rows are peers. */
-function peers(rows: readonly Row[], same: ((a: Row, b: Row) => boolean) | undefined): Omit<Partition, 'rows'> {
+function* peers(
+  x: Execution,
+  rows: readonly Row[],
+  same: ((a: Row, b: Row) => boolean) | undefined,
+): Generator<Pause, Omit<Partition, 'rows'>, undefined> {
   const groupOf = new Int32Array(rows.length)
   const groupStart = [0]
   if (same !== undefined) {
     for (let i = 1; i < rows.length; i++) {
       if (!same(rows[i - 1]!, rows[i]!)) groupStart.push(i)
       groupOf[i] = groupStart.length - 1
+      if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
     }
   }
   groupStart.push(rows.length)
@@ -110,19 +118,21 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
     const argsOf = args.bind(x)
     const only = first.bind(x)
     const holds = filter.bind(x)
-    const part = (value: Value) => (strict && value === null ? undefined : value)
+    const inputOf = (row: Row): unknown => {
+      if (!holds(row)) return undefined
+      const input = single ? only(row) : argsOf(row)
+      return strict && (single ? input === null : (input as Row).includes(null)) ? undefined : input
+    }
     return function* (p, framesOf) {
       let steps = 0
       const { rows } = p
       const frames = framesOf()
       // Each row's arguments once (a single one bare); undefined: the row takes no part.
-      const inputs: unknown[] = single
-        ? rows.map((row) => (holds(row) ? part(only(row)) : undefined))
-        : rows.map((row) => {
-            if (!holds(row)) return undefined
-            const values = argsOf(row)
-            return strict && values.includes(null) ? undefined : values
-          })
+      const inputs: unknown[] = []
+      for (let i = 0; i < rows.length; i++) {
+        inputs.push(inputOf(rows[i]!))
+        if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
+      }
       const stepOne = (at: number) => {
         const value = inputs[at]
         if (value !== undefined) state = body.step(state, value as Value)

@@ -9,6 +9,7 @@ import { collationOf, collationPart, fieldCollations } from '../../plan/collatio
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
 import { forEachChild, mapChildren } from '../../plan/walk.ts'
+import { passNode } from '../../types/deadline.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -290,6 +291,7 @@ function constantValue(
 export function constantError(plan: unknown, catalog: Catalog, context: CallContext): SqlError | undefined {
   if (typeof plan !== 'object' || plan === null) return undefined
   if (!Array.isArray(plan) && Object.getPrototypeOf(plan) !== Object.prototype) return undefined
+  passNode()
   const node = plan as Expression | PlanNode
   // Which branch of CASE 1 WHEN … counts, and whether a row of constants passes a filter, is known before it runs, too.
   if (node.kind === 'case' && node.arg?.kind === 'const') return undefined

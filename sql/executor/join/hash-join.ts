@@ -116,7 +116,10 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
       bytes += ((batchBytes(step) + step.length * 40) * (rows.length - before)) / step.length
       if (bytes > x.workMemBytes && depth < DEPTH_MAX) {
         parts = Array.from({ length: PARTS }, () => new SpillFile(x, plan))
-        for (const row of rows) spill(row, key(row))
+        for (let i = 0; i < rows.length; i++) {
+          spill(rows[i]!, key(rows[i]!))
+          if (i % BATCH_ROWS === 0 && x.sliceOver()) yield SLICE_OVER
+        }
         rows = []
       }
       if (x.sliceOver()) yield SLICE_OVER

@@ -27,7 +27,7 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { repeatable, stopOf } from '../pace.ts'
+import { Pace, repeatable, stopOf } from '../pace.ts'
 import type { ExclusionRun } from './exclusion.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
@@ -282,6 +282,7 @@ function conflictRows(insert: Insert, run: TableRun, x: Execution): InsertRows {
 class Conflicts {
   readonly #run: TableRun
   readonly #x: Execution
+  readonly #pace: Pace
   readonly #byKey: boolean
   readonly #readsVersion: boolean
   readonly #indexes: readonly IndexRun[]
@@ -307,6 +308,7 @@ class Conflicts {
     this.#place = place
     this.#readsVersion = insert.plan.versions === true
     this.#x = x
+    this.#pace = new Pace(x)
     this.#byKey = run.writer.primary !== undefined && asked(run.writer.primary.relation.oid)
     this.#indexes = run.indexes.filter(({ writer }) => writer.meets && asked(writer.relation.oid))
     this.#exclusions = run.indexes
@@ -331,6 +333,7 @@ class Conflicts {
     const { triggers } = this.#run
     const kept: RowBatch = []
     for (const offered of given) {
+      if (this.#pace.over()) yield SLICE_OVER
       const row =
         triggers?.changesRows('insert') === true ? yield* triggers.before('insert', undefined, offered) : offered
       if (row === undefined) continue

@@ -84,6 +84,8 @@ const FIRST_ROWS = 128
 const FIRST_KEYS = 32
 /** Rows a walked scan reads before it has code made. */
 const WALKED_ROWS = 256
+/** A loop of more lines takes long to write and to compile: others are served in between, and it begins with one row. */
+const LONG_CODE_LINES = 1000
 
 export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
   if (plan.kind === 'seq-scan' && plan.currentOf === undefined && plan.wanted.includes(CTID)) {
@@ -216,18 +218,26 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
   let made: PageLoop<S> | undefined
   return {
     *run(x, state) {
-      const { bind, countOnly } = (made ??= source.loop<S>(body))
+      if (made === undefined) {
+        made = source.loop<S>(body)
+        if (made.isLong) yield SLICE_OVER
+      }
+      const { bind, countOnly, isLong } = made
       const feed = bind(x)
+      let want = isLong ? 1 : FIRST_ROWS
+      const fed = (page: Page): void => {
+        const began = performance.now()
+        feed(page, state)
+        want = nextRows(want, performance.now() - began)
+      }
       if (plan.kind === 'seq-scan') {
         const scanner = x.txn.scan(rowSpan(x.catalog.databaseOid, source.table), { countOnly })
         const counted = source.counted(x)
         counted.scans++
         try {
-          for (let want = FIRST_ROWS, page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
-            const began = performance.now()
+          for (let page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
             counted.rowsRead += page.count
-            feed(page, state)
-            want = nextRows(want, performance.now() - began)
+            fed(page)
             if (x.sliceOver()) yield SLICE_OVER
           }
         } finally {
@@ -235,9 +245,9 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
         }
         return
       }
-      for (const page of indexPages(plan, source, env, x, BATCH_ROWS, countOnly)) {
+      for (const page of indexPages(plan, source, env, x, () => want, countOnly)) {
         if (page instanceof Pause) yield page
-        else feed(page, state)
+        else fed(page)
       }
     },
   }
@@ -450,6 +460,7 @@ class ScanSource {
     return {
       bind: built(w, `(page, state) => { const records = page.count; ${before}\n${loop}\n${after} }`),
       countOnly,
+      isLong: w.lines.length > LONG_CODE_LINES,
     }
   }
 
@@ -508,6 +519,7 @@ interface PageLoop<S> {
   bind(x: Execution): (page: Page, state: S) => void
   /** It looks at no row. */
   readonly countOnly: boolean
+  readonly isLong: boolean
 }
 type PageReader = (page: Page, out: RowBatch) => void
 type RecordReader = (buffer: Buffer, at: number, key: Key, end: number) => MutableRow | undefined
@@ -650,7 +662,10 @@ function compileBitmapScan(plan: BitmapScan, source: ScanSource, env: CompileEnv
 function compileRange(plan: IndexScan, source: ScanSource, env: CompileEnv): Operator {
   return {
     *run(x) {
-      yield* source.paged(x, indexPages(plan, source, env, x, FIRST_ROWS))
+      yield* source.paged(
+        x,
+        indexPages(plan, source, env, x, (pages) => (pages === 0 ? FIRST_ROWS : BATCH_ROWS)),
+      )
     },
   }
 }
@@ -664,7 +679,7 @@ function* indexPages(
   source: ScanSource,
   env: CompileEnv,
   x: Execution,
-  first: number,
+  rowsAfter: (pages: number) => number,
   countOnly = false,
 ): Generator<Page | Pause, void, undefined> {
   const { bounds, reverse } = plan
@@ -689,7 +704,7 @@ function* indexPages(
     }
     return
   }
-  let rows = first
+  let pages = 0
   let keys = FIRST_KEYS
   for (const prefix of ordered) {
     const span: Span | undefined = rangeSpan(index, prefix, bounds, values)
@@ -697,10 +712,9 @@ function* indexPages(
     const scanner = x.txn.scan(span, { reverse, countOnly: countOnly && entriesDo })
     try {
       if (index.clustered || entriesDo) {
-        for (let page = scanner.next(rows); page !== undefined; page = scanner.next(rows)) {
+        for (let page = scanner.next(rowsAfter(pages)); page !== undefined; page = scanner.next(rowsAfter(++pages))) {
           count(counted, page.count)
           yield page
-          rows = BATCH_ROWS
           if (x.sliceOver()) yield SLICE_OVER
         }
       } else {

@@ -12,7 +12,7 @@ import { compositeColumns } from '../record/composite.ts'
 import { DEFAULT_SETTINGS } from '../settings.ts'
 import type { TypeContext } from '../type.ts'
 import { type ArrayValue, type Jsonb, type JsonNode, Numeric, type RecordValue, type Value } from '../value.ts'
-import { jsonb, makeObject, parseTree, quoteJson } from './node.ts'
+import { inKeyOrder, integerNode, jsonb, parseTree, quoteJson } from './node.ts'
 
 type Kind = 'boolean' | 'integer' | 'number' | 'date' | 'timestamp' | 'json' | 'jsonb' | 'array' | 'row' | 'text'
 
@@ -148,7 +148,7 @@ export function nodeMaker(type: Oid, context: TypeContext): (value: Value) => Js
     case 'boolean':
       return (value) => value as boolean | null
     case 'integer':
-      return (value) => (value === null ? null : new Numeric(BigInt(value as number | bigint), 0))
+      return (value) => (value === null ? null : integerNode(value as number | bigint))
     case 'number': {
       const found = context.type(type)
       return (value) => {
@@ -168,11 +168,18 @@ export function nodeMaker(type: Oid, context: TypeContext): (value: Value) => Js
     }
     case 'row': {
       const fields = rowWriter((column) => nodeMaker(column, context))
+      let sortedNames: string[] | undefined
+      let places: (readonly [string, number])[] = []
       return (value) => {
         if (value === null) return null
         const row = value as RecordValue
         const { writers, names } = fields(row)
-        return makeObject(row.values.map((field, i) => [names[i]!, writers[i]!(field)] as const))
+        if (names !== sortedNames) places = [...inKeyOrder(names.map((name, i) => [name, i] as const))]
+        sortedNames = names
+        const nodes = row.values.map((field, i) => writers[i]!(field))
+        const object = new Map<string, JsonNode>()
+        for (const [name, i] of places) object.set(name, nodes[i]!)
+        return object
       }
     }
     case 'date':

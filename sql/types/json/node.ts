@@ -37,16 +37,19 @@ function compareKeys(a: string, b: string): number {
 }
 
 /** An object from its pairs in the order they came. */
-export function makeObject(pairs: readonly (readonly [string, JsonNode])[]): JsonObject {
+export const makeObject: (pairs: readonly (readonly [string, JsonNode])[]) => JsonObject = inKeyOrder
+
+/** The last value of each key, as an object has them. */
+export function inKeyOrder<T>(pairs: readonly (readonly [string, T])[]): Map<string, T> {
   let sorted = true
   for (let i = 1; i < pairs.length && sorted; i++) sorted = compareKeys(pairs[i - 1]![0], pairs[i]![0]) < 0
   const last = mapOf(pairs)
   return sorted ? last : mapOf([...last].sort((a, b) => compareKeys(a[0], b[0])))
 }
 
-function mapOf(pairs: readonly (readonly [string, JsonNode])[]): Map<string, JsonNode> {
+function mapOf<T>(pairs: readonly (readonly [string, T])[]): Map<string, T> {
   if (pairs.length <= MANY) return new Map(pairs)
-  const map = new Map<string, JsonNode>()
+  const map = new Map<string, T>()
   for (const [key, value] of pairs) {
     passNode()
     map.set(key, value)
@@ -54,10 +57,18 @@ function mapOf(pairs: readonly (readonly [string, JsonNode])[]): Map<string, Jso
   return map
 }
 
+const SMALL_NUMBERS: readonly Numeric[] = Array.from({ length: 1024 }, (_, n) => new Numeric(BigInt(n), 0))
+
+/** Documents share their small numbers: a large one has far fewer objects for collections to move. */
+export const integerNode = (n: number | bigint): Numeric =>
+  n >= 0 && n < SMALL_NUMBERS.length ? SMALL_NUMBERS[Number(n)]! : new Numeric(BigInt(n), 0)
+
+const SHORT_INTEGER = /^\d{1,9}$/
+
 const TREE: Builder<JsonNode> = {
   decode: true,
   string: (value) => value,
-  number: (text) => parseDecimal(text)!,
+  number: (text) => (SHORT_INTEGER.test(text) ? integerNode(Number(text)) : parseDecimal(text)!),
   literal: (value) => value,
   array: (items) => items,
   object: (keys, values) => makeObject(keys.map((key, i) => [key, values[i]!] as const)),

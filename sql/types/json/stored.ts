@@ -8,7 +8,7 @@
 import { readShortText } from '../short-text.ts'
 import type { ByteWriter } from '../type.ts'
 import { type JsonNode, Numeric } from '../value.ts'
-import { isArray } from './node.ts'
+import { integerNode, isArray } from './node.ts'
 
 const NULL = 0
 const FALSE = 1
@@ -96,7 +96,7 @@ class NodeReader {
   #text(): string {
     const length = this.#count()
     this.#at += length
-    return this.#from.toString('utf8', this.#at - length, this.#at)
+    return readShortText(this.#from, this.#at - length, this.#at)
   }
 
   read(): JsonNode {
@@ -111,7 +111,7 @@ class NodeReader {
         return this.#text()
       case INT32:
         this.#at += 4
-        return new Numeric(BigInt(this.#from.readInt32BE(this.#at - 4)), 0)
+        return integerNode(this.#from.readInt32BE(this.#at - 4))
       case DECIMAL: {
         const scale = this.#count()
         const length = this.#count()
@@ -127,9 +127,7 @@ class NodeReader {
       default: {
         const object = new Map<string, JsonNode>()
         for (let left = this.#count(); left > 0; left--) {
-          const length = this.#count()
-          this.#at += length
-          const key = readShortText(this.#from, this.#at - length, this.#at)
+          const key = this.#text()
           object.set(key, this.read())
         }
         return object

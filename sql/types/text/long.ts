@@ -62,6 +62,9 @@ export function joined(parts: readonly string[], between: string, open = '', clo
   return whole(some)
 }
 
+/** Pieces are joined while they are young: each is a tree of parts until then, which a collection would have to move. */
+const JOINED_LENGTH = 1 << 16
+
 /** A text that is put together of many short ones. 54000 when it becomes longer than `max`. */
 export class Pieces {
   readonly #done: string[] = []
@@ -77,7 +80,7 @@ export class Pieces {
   add(piece: string): void {
     this.#length += piece.length
     if (this.#length > this.#max) throw tooLong()
-    if (this.#some.push(piece) < PIECE && this.#length - this.#joined < STRETCH) return
+    if (this.#some.push(piece) < PIECE && this.#length - this.#joined < JOINED_LENGTH) return
     this.#done.push(this.#some.join(''))
     this.#some = []
     this.#joined = this.#length
@@ -132,7 +135,7 @@ export function unitsText(units: Uint16Array): string {
 
 /** The text with each `mark`, one unit long, written twice. */
 export function doubled(s: string, mark: string): string {
-  if (s.length <= PIECE) return s.replaceAll(mark, mark + mark)
+  if (s.length <= PIECE) return s.replaceAll(mark, '$&$&')
   const code = mark.charCodeAt(0)
   let length = s.length
   for (let i = 0; i < s.length; i++) if (s.charCodeAt(i) === code) length++
