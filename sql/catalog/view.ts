@@ -326,6 +326,7 @@ export class CatalogView implements Catalog {
   comment(classOid: Oid, object: Oid, subobject: number): string | undefined {
     const name = commentName(classOid, object, subobject)
     const own = this.local.named('comment', name)[0] ?? this.shared.named('comment', name)[0]
+    if (own === undefined && object >= FIRST_USER_OID) return undefined
     const text = own === undefined ? builtin.description(classOid, object, subobject) : own.text
     return text === '' ? undefined : text
   }
