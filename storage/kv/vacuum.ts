@@ -20,6 +20,7 @@ import {
   prefixSpan,
   REMOVALS,
   removalKey,
+  successor,
   VERSIONED_SPANS,
 } from '../keys/map.ts'
 import { GarbageQueue, Sweep } from '../mvcc/garbage.ts'
@@ -43,7 +44,7 @@ const BLOCKED_MS = 200
 const REFUSED_MS = 1000
 /** A smaller span is only purged: its room comes back when its files are merged. */
 const DISCARDED_MIN = 1 << 20
-/** A commit of more keys has its indexes swept instead of its keys remembered. */
+/** A commit of more keys has each index swept, from its first key there to its last, instead of its keys remembered. */
 const REMEMBERED_MAX = 4096
 /** Indexes that wait for a sweep; when there are more, everything is swept. */
 const SWEEPS_MAX = 256
@@ -78,13 +79,13 @@ export class Vacuum {
   readonly #failed: (error: Error) => void
   readonly #queue = new GarbageQueue()
   readonly #removals: Removal[] = []
-  /** By index prefix: the newest commit whose garbage is not in the queue. */
-  #sweeps = new Map<Key, Timestamp>()
+  /** By index prefix: where garbage lies that is not in the queue, and the newest commit that left some. */
+  #sweeps = new Map<Key, KeySpan & { readonly at: Timestamp }>()
   #sweep: Sweep | undefined
   /** One span at a time is written anew. */
   #rewriting: Promise<number | undefined> | undefined
   #discarding: Promise<void> | undefined
-  /** By their beginning, spans that VACUUM has cleaned of all that was old then. */
+  /** By their beginning, spans that VACUUM or a rewriting has cleaned of all that was old then. */
   readonly #clean = new Map<Key, { readonly to: Key; readonly at: Timestamp }>()
   #cancel: (() => void) | undefined
   #isClosed = false
@@ -123,11 +124,14 @@ export class Vacuum {
     for (let entry = writes.entryAt(position); entry !== undefined; ) {
       const key = writes.keyOf(entry)
       const prefix = key.slice(0, indexPrefixLength(key)) as Key
-      this.#sweeps.set(prefix, at)
       writes.seek(position, prefixSpan(prefix).to)
+      const end = successor(writes.keyOf(writes.previous({ ...position })!))
+      const { from = key, to = end } = this.#sweeps.get(prefix) ?? {}
+      this.#sweeps.set(prefix, { from: earlier(from, key), to: later(to, end), at })
       entry = writes.entryAt(position)
     }
-    if (this.#sweeps.size > SWEEPS_MAX) this.#sweeps = new Map(VERSIONED_SPANS.map(({ from }) => [from, at]))
+    if (this.#sweeps.size > SWEEPS_MAX)
+      this.#sweeps = new Map(VERSIONED_SPANS.map((span) => [span.from, { ...span, at }]))
   }
 
   /** Records the removals among the writes of the commit that wants them; give the result to `removalsCommitted`. */
@@ -253,10 +257,10 @@ export class Vacuum {
   #sweepSome(batch: Batch, watermark: Timestamp): void {
     for (let pages = 0; pages < SLICE_PAGES && this.#rewriting === undefined; pages++) {
       if (this.#sweep === undefined) {
-        const next = [...this.#sweeps].find(([, at]) => at <= watermark)
+        const next = [...this.#sweeps].find(([, { at }]) => at <= watermark)
         if (next === undefined) return
         this.#sweeps.delete(next[0])
-        this.#sweep = new Sweep(this.#engine, prefixSpan(next[0]), watermark)
+        this.#sweep = new Sweep(this.#engine, next[1], watermark)
       }
       if (!this.#sweep.isFinished) this.#sweep.step(batch)
       if (this.#sweep.isDense) this.#rewriteRest(this.#sweep).catch((error) => this.#ended(error))
@@ -283,6 +287,7 @@ export class Vacuum {
       sweep.isDense = false
       sweep.isThorough = removed === undefined
       sweep.isFinished ||= removed !== undefined
+      if (removed !== undefined) this.#noteClean({ from: denseFrom, to }, watermark)
       return removed ?? 0
     } finally {
       this.#rewriting = undefined
@@ -297,20 +302,37 @@ export class Vacuum {
     let removed = 0
     await this.#removeDueSpans()
     for (const { from, to } of spans) {
-      const clean = this.#clean.get(from)
-      if (clean?.to === to && !this.#engine.changedSince(from, to, clean.at)) continue
       removed += await this.#takeOver({ from, to })
       const watermark = this.#watermark()
-      for (const [prefix, at] of this.#sweeps) {
-        if (at <= watermark && prefix >= from && prefixSpan(prefix).to <= to) this.#sweeps.delete(prefix)
+      for (const [prefix, due] of this.#sweeps) {
+        if (due.at <= watermark && due.from >= from && due.to <= to) this.#sweeps.delete(prefix)
       }
-      const sweep = new Sweep(this.#engine, { from, to }, watermark)
-      const before = removed
-      removed += await this.#collect(sweep, (reached, count) => told?.(reached, before + count))
-      if (this.#clean.size === SWEEPS_MAX) this.#clean.clear()
-      this.#clean.set(from, { to, at: watermark })
+      for (const part of this.#uncleanParts({ from, to })) {
+        const sweep = new Sweep(this.#engine, part, watermark)
+        const before = removed
+        removed += await this.#collect(sweep, (reached, count) => told?.(reached, before + count))
+      }
+      this.#noteClean({ from, to }, watermark)
     }
     return removed
+  }
+
+  #noteClean({ from, to }: KeySpan, at: Timestamp): void {
+    for (const [begin, clean] of this.#clean) if (begin >= from && clean.to <= to) this.#clean.delete(begin)
+    if (this.#clean.size === SWEEPS_MAX) this.#clean.clear()
+    this.#clean.set(from, { to, at })
+  }
+
+  /** The span without what was cleaned and has not changed since. */
+  *#uncleanParts({ from, to }: KeySpan): Generator<KeySpan> {
+    let next = from
+    for (const [begin, clean] of [...this.#clean].sort(([a], [b]) => (a < b ? -1 : 1))) {
+      const [first, end] = [later(begin, next), earlier(clean.to, to)]
+      if (first >= end || this.#engine.changedSince(first, end, clean.at)) continue
+      if (next < first) yield { from: next, to: first }
+      next = end
+    }
+    if (next < to) yield { from: next, to }
   }
 
   /** Resolves when no file is being written anew. Whoever began that hears of its error. */
@@ -388,6 +410,12 @@ export class Vacuum {
     this.#sweep?.close()
   }
 }
+
+function earlier(a: Key, b: Key): Key {
+  if (a < b) return a
+  return b
+}
+const later = (a: Key, b: Key): Key => (earlier(a, b) === a ? b : a)
 
 function doubleBytes(value: number): Buffer {
   const bytes = Buffer.alloc(8)

@@ -353,6 +353,46 @@ test.each(Object.keys(STORES))(
   60_000,
 )
 
+test('sweeps read where large commits have written, and VACUUM what is not clean yet', async () => {
+  const engine = openMemoryEngine()
+  const swept: Span[] = []
+  const scan = engine.scan.bind(engine)
+  engine.scan = (options) => {
+    if (options.versions === true) swept.push({ from: options.from, to: options.to })
+    return scan(options)
+  }
+  const versions = () => scan({ ...SPAN, at: timestamp(Number.MAX_SAFE_INTEGER), versions: true })
+  const count = () => {
+    let rows = 0
+    const scanner = versions()
+    for (let page = scanner.next(1000); page !== undefined; page = scanner.next(1000)) rows += page.count
+    scanner.close()
+    return rows
+  }
+  const kv = await open(engine)
+  const load = begin(kv)
+  for (let n = 0; n < 20_000; n++) load.put(row(n), Buffer.from('old'))
+  await load.commit()
+  const reader = begin(kv, { isolation: 'repeatable-read', pid: 9 })
+  for (const first of [9000, 2000]) {
+    const change = begin(kv)
+    for (let n = first; n < first + 5000; n++) write(change, n, 'new')
+    await change.commit()
+  }
+  reader.rollback()
+  await expect.poll(count, { timeout: 30_000 }).toBe(20_000)
+  expect(swept.splice(0)).toEqual([{ from: row(2000), to: prefixSpan(row(13_999)).to }])
+  await kv.collectGarbage({ from: row(100), to: row(200) })
+  await kv.collectGarbage(SPAN)
+  await kv.collectGarbage({ from: row(300), to: row(400) })
+  expect(swept).toEqual([
+    { from: row(100), to: row(200) },
+    { from: SPAN.from, to: row(100) },
+    { from: row(200), to: SPAN.to },
+  ])
+  await kv.close()
+})
+
 test('a commit that is not durable yet is invisible, and lost in a crash with all that came after', async () => {
   const due: (() => void)[] = []
   const engine = openMemoryEngine({ crashable: true, schedule: (run) => due.push(run) })
