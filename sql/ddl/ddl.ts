@@ -1,6 +1,8 @@
 /** Statements that change the catalog, one family a file. */
+
 import { registerAlterTable } from './alter-table.ts'
 import { registerCasts } from './casts.ts'
+import { registerCatalogEdits } from './catalog-edits.ts'
 import { registerCollations } from './collations.ts'
 import { registerComment } from './comment.ts'
 import { registerDatabases } from './databases.ts'
@@ -47,6 +49,7 @@ export function registerDdl(): void {
   registerMaintenance()
   registerLockTable()
   registerAlterTable()
+  registerCatalogEdits()
   registerOwners()
   registerOwned()
   registerTruncate()

@@ -522,7 +522,7 @@ async function resolve(
       const word = type.slice('OBJECT_'.length).toLowerCase()
       return skip(
         '42704',
-        `${word} "${name}" for ${missingOk || word === 'rule' ? 'relation' : 'table'} "${row.name}" does not exist`,
+        `${word} "${name}" for ${missingOk || word === 'rule' ? 'relation' : 'table'} "${missingOk ? shownName(table) : row.name}" does not exist`,
       )
     }
     default:

@@ -7,7 +7,8 @@
  * is then valid again, and the second rename changes it everywhere.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { Descriptor, RangeEnd, RelationRow, TableStatistics } from '../catalog/catalog.ts'
+import type { Descriptor, RangeEnd, RelationRow, TableStatistics, TypeRow } from '../catalog/catalog.ts'
+import { sqlError } from '../types/error.ts'
 import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Value } from '../types/value.ts'
 import type { Ddl } from './context.ts'
 
@@ -18,7 +19,18 @@ interface Renaming {
   readonly to: string
 }
 
-export function renameLabel(ddl: Ddl, type: Oid, from: string, to: string): void {
+export function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: string): void {
+  const labels = type.enumLabels ?? []
+  if (!labels.some((each) => each.label === from)) throw sqlError('22023', `"${from}" is not an existing enum label`)
+  if (labels.some((each) => each.label === to)) throw sqlError('42710', `enum label "${to}" already exists`)
+  ddl.editor.put('type', {
+    ...type,
+    enumLabels: labels.map((each) => (each.label === from ? { ...each, label: to } : each)),
+  })
+  renameInside(ddl, type.oid, from, to)
+}
+
+function renameInside(ddl: Ddl, type: Oid, from: string, to: string): void {
   const renaming: Renaming = { ddl, type, from, to }
   for (const kind of ['relation', 'type', 'function', 'publication'] as const) {
     for (const row of [...ddl.editor.ownAll(kind)]) {

@@ -32,11 +32,16 @@ export function ownQuery(ddl: Ddl, sql: string): Query {
  * Runs a query to its end, or until `visit` answers false. Rows must be copied to be kept. It reads the newest commits: a new
  * rule must also hold for rows that the transaction's snapshot does not show.
  */
-export async function eachRow(ddl: Ddl, query: Query, visit: (row: Row) => boolean | undefined): Promise<void> {
+export async function eachRow(
+  ddl: Ddl,
+  query: Query,
+  visit: (row: Row) => boolean | undefined,
+  parameters: Row = [],
+): Promise<void> {
   const { session } = ddl
   const prepared = planQuery(session, bindContext(session, '', [], true), query, true)
   const txn = session.transaction.ensure()
-  const execution = session.runner.newExecution(txn, prepared.planned.outerSlots, [])
+  const execution = session.runner.newExecution(txn, prepared.planned.outerSlots, parameters)
   await txn.atNewest(() => drive(ddl, prepared.operator.run(execution), visit))
 }
 

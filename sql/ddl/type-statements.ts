@@ -18,7 +18,7 @@ import {
   roleOf,
   update,
 } from './context.ts'
-import { renameLabel } from './enum-labels.ts'
+import { changeLabel } from './enum-labels.ts'
 import { freeTypeName, putEnumType, putRowType } from './types.ts'
 
 const LABEL_BYTES_MAX = 63
@@ -61,14 +61,7 @@ export function registerTypes(): void {
     const last = [...tokensOf(ddl.statement.text)].findLast(({ kind }) => kind === 'word')?.text.toLowerCase()
     const before = node.oldVal ?? ''
     if (last === 'to') {
-      const old = labels.find((each) => each.label === before)
-      if (old === undefined) throw sqlError('22023', `"${before}" is not an existing enum label`)
-      if (labels.some((each) => each.label === value)) throw sqlError('42710', `enum label "${value}" already exists`)
-      ddl.editor.put('type', {
-        ...row,
-        enumLabels: labels.map((each) => (each === old ? { ...each, label: value } : each)),
-      })
-      renameLabel(ddl, row.oid, old.label, value)
+      changeLabel(ddl, row, before, value)
       return 'ALTER TYPE'
     }
     if (labels.some((each) => each.label === value)) {

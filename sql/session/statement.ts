@@ -14,6 +14,7 @@ import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS } from '../catalog/system-t
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import { constantError, constantFold, givenConstants, givenError } from '../executor/expression/evaluate.ts'
 import type { Operator } from '../executor/operator.ts'
+import { catalogEditOf } from '../parser/catalog-edit.ts'
 import { tagOf } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { PlannedStatement, TableLock } from '../plan/plan.ts'
@@ -111,7 +112,7 @@ const CACHE_STATEMENTS = 2000
 const CACHED_PATHS = 256
 const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
 
-export const isQueryNode = isQuery
+export const isQueryNode = (node: Node): boolean => isQuery(node) && catalogEditOf(node) === undefined
 
 /** The kept statements of one database, search path and choice of plans, by text. Shared by all sessions that agree in them. */
 export class StatementCache {

@@ -1,0 +1,135 @@
+/**
+ * Migrations change PostgreSQL's catalogs by hand where it has no statement for the change, or had none. The catalogs here are
+ * views of descriptors, so such an UPDATE or DELETE is run as a query that finds its rows, and each row is then the change it means:
+ *
+ *     UPDATE pg_attribute SET atttypmod = 104 WHERE …     SELECT attrelid, attnum, 104 FROM pg_attribute WHERE …  →  varchar(100)
+ *
+ * Every other change of a system catalog is refused by the binder.
+ */
+import type { DeleteStmt, Node, UpdateStmt } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
+import { bind } from '../binder/binder.ts'
+import { type CatalogEdit, catalogEditOf } from '../parser/catalog-edit.ts'
+import { notSupported, sqlError } from '../types/error.ts'
+import { OID } from '../types/oids.ts'
+import { quoteLiteral } from '../types/text/quote.ts'
+import type { Row } from '../types/value.ts'
+import { withColumn } from './alter-target.ts'
+import { binder, current, type Ddl, defineDdl, forbidSystemCatalog, lockRelation, notice, update } from './context.ts'
+import { changeLabel } from './enum-labels.ts'
+import { requireNotInUse } from './in-use.ts'
+import { eachRow, firstRow, fullName, ownQuery, quoted } from './query.ts'
+
+interface Editing {
+  /** Columns that tell which object a row stands for; a new value follows them, as this type. */
+  readonly keys: readonly string[]
+  readonly type?: string
+  apply(ddl: Ddl, rows: readonly Row[]): Promise<void> | void
+}
+
+const EDITINGS: Readonly<Record<CatalogEdit, Editing>> = {
+  'pg_index.indisready': { keys: ['indexrelid'], type: 'bool', apply: keepIndexes },
+  'pg_attribute.atttypmod': { keys: ['attrelid', 'attnum'], type: 'int4', apply: setLengths },
+  'pg_enum.enumlabel': { keys: ['enumtypid', 'enumlabel'], type: 'name', apply: renameLabels },
+  pg_enum: { keys: ['enumtypid', 'enumlabel'], apply: dropLabels },
+}
+
+export function registerCatalogEdits(): void {
+  defineDdl('UpdateStmt', 'UPDATE', async (ddl, node) => `UPDATE ${await edit(ddl, node, node.fromClause)}`)
+  defineDdl('DeleteStmt', 'DELETE', async (ddl, node) => `DELETE ${await edit(ddl, node, node.usingClause)}`)
+}
+
+/** Gives the number of rows. */
+async function edit(ddl: Ddl, node: UpdateStmt & DeleteStmt, others: readonly Node[] = []): Promise<number> {
+  const { keys, type, apply } = EDITINGS[catalogEditOf(ddl.statement.node)!]
+  const relation = { ...node.relation!, schemaname: 'pg_catalog' }
+  if (!ddl.session.isSuperuser) throw sqlError('42501', `permission denied for table ${relation.relname}`)
+  const names = (...words: string[]): Node[] => words.map((sval) => ({ String: { sval } }))
+  const targets = keys.map(
+    (key): Node => ({ ColumnRef: { fields: names(relation.alias?.aliasname ?? relation.relname!, key) } }),
+  )
+  const [set] = node.targetList ?? []
+  if (set !== undefined && 'ResTarget' in set)
+    targets.push({
+      TypeCast: { arg: set.ResTarget.val!, typeName: { names: names('pg_catalog', type!), typemod: -1 } },
+    })
+  const select: Node = {
+    SelectStmt: {
+      op: 'SETOP_NONE',
+      targetList: targets.map((val) => ({ ResTarget: { val } })),
+      fromClause: [{ RangeVar: relation }, ...others],
+      ...(node.whereClause === undefined ? {} : { whereClause: node.whereClause }),
+    },
+  }
+  const { variables, routine } = ddl.statement
+  const query = bind({ ...binder(ddl), ...(variables && { variables }), ...(routine && { routine }) }, select)
+  // A join may find a row several times.
+  const rows = new Map<string, Row>()
+  await eachRow(ddl, query, (row) => void rows.set(row.slice(0, keys.length).join(), [...row]), ddl.call.parameters)
+  if ([...rows.values()].some((row) => row.includes(null)))
+    throw sqlError('23502', `null value in a column of relation "${relation.relname}" violates not-null constraint`)
+  await apply(ddl, [...rows.values()])
+  return rows.size
+}
+
+/** It is set to false to spare a large UPDATE the work, and REINDEX follows: indexes that were kept up give the same in the end. */
+function keepIndexes(ddl: Ddl, rows: readonly Row[]): void {
+  for (const [index, isReady] of rows)
+    if (isReady === true && ddl.editor.relation(index as Oid)?.index?.valid === false)
+      throw notSupported('making an invalid index ready', { hint: 'Use REINDEX.' })
+  if (rows.some(([, isReady]) => isReady === false)) notice(ddl, 'indexes stay ready, and are kept up to date')
+}
+
+/** The four bytes of PostgreSQL's header, and varchar's limits. */
+const TYPMOD_MIN = 4 + 1
+const TYPMOD_MAX = 4 + 10_485_760
+
+/** As in PostgreSQL, no row is checked, and views and inheriting tables keep their own lengths. */
+async function setLengths(ddl: Ddl, rows: readonly Row[]): Promise<void> {
+  for (const [oid, number, typmod] of rows as readonly (readonly [Oid, number, number])[]) {
+    await lockRelation(ddl, oid, 'access-exclusive')
+    const table = current(ddl, oid)
+    forbidSystemCatalog(table)
+    requireNotInUse(ddl, table, 'UPDATE')
+    const column = table.columns[number - 1]
+    if (column?.type !== OID.varchar)
+      throw notSupported('changing atttypmod of a column that is no varchar', {
+        hint: 'Use ALTER TABLE ... ALTER COLUMN ... TYPE.',
+      })
+    if (typmod !== -1 && (typmod < TYPMOD_MIN || typmod > TYPMOD_MAX))
+      throw sqlError('22023', `${typmod} is no type modifier of varchar`)
+    update(ddl, withColumn(table, { ...column, typmod }))
+  }
+}
+
+function renameLabels(ddl: Ddl, rows: readonly Row[]): void {
+  for (const [type, from, to] of rows as readonly (readonly [Oid, string, string])[])
+    if (from !== to) changeLabel(ddl, ddl.editor.typeRow(type)!, from, to)
+}
+
+/** PostgreSQL would leave rows with the label unreadable; here a column that still holds it keeps it from going. */
+async function dropLabels(ddl: Ddl, rows: readonly Row[]): Promise<void> {
+  for (const [type, label] of rows as readonly (readonly [Oid, string])[]) {
+    await requireUnheld(ddl, type, label)
+    const row = ddl.editor.typeRow(type)!
+    ddl.editor.put('type', { ...row, enumLabels: row.enumLabels!.filter((each) => each.label !== label) })
+  }
+}
+
+async function requireUnheld(ddl: Ddl, type: Oid, label: string): Promise<void> {
+  const { array } = ddl.editor.typeRow(type)!
+  for (const table of [...ddl.editor.ownAll('relation')]) {
+    if (table.kind !== 'r' || table.foreign !== undefined || (table.session ?? ddl.session.pid) !== ddl.session.pid)
+      continue
+    for (const column of table.columns.filter((each) => each.type === type || each.type === array)) {
+      await lockRelation(ddl, table.oid, 'share')
+      const held = column.type === type ? `(${quoted(column.name)}::text)` : `ANY (${quoted(column.name)}::text[])`
+      const sql = `SELECT FROM ONLY ${fullName(ddl, table)} WHERE ${quoteLiteral(label)} OPERATOR(pg_catalog.=) ${held}`
+      if ((await firstRow(ddl, ownQuery(ddl, sql))) !== undefined)
+        throw sqlError(
+          '2BP01',
+          `enum label "${label}" is still held by column "${column.name}" of table "${table.name}"`,
+        )
+    }
+  }
+}

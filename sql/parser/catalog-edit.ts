@@ -1,0 +1,22 @@
+/** Tells the few changes of system catalogs that applications' migrations make from other UPDATEs and DELETEs (ddl/catalog-edits.ts). */
+import type { Node, RangeVar } from '@pgsql/types'
+
+const EDITS = ['pg_index.indisready', 'pg_attribute.atttypmod', 'pg_enum.enumlabel', 'pg_enum'] as const
+/** The column that an UPDATE sets, or the catalog that a DELETE takes rows from. */
+export type CatalogEdit = (typeof EDITS)[number]
+
+export function catalogEditOf(node: Node): CatalogEdit | undefined {
+  if ('DeleteStmt' in node) return editOf(node.DeleteStmt, '')
+  if (!('UpdateStmt' in node)) return undefined
+  const { targetList = [] } = node.UpdateStmt
+  const [only] = targetList
+  if (targetList.length !== 1 || !('ResTarget' in only!) || only.ResTarget.indirection !== undefined) return undefined
+  return editOf(node.UpdateStmt, `.${only.ResTarget.name}`)
+}
+
+function editOf(statement: { readonly relation?: RangeVar }, column: string): CatalogEdit | undefined {
+  const { schemaname = 'pg_catalog', relname = '' } = statement.relation ?? {}
+  if (!relname.startsWith('pg_') || schemaname !== 'pg_catalog') return undefined
+  if ('returningClause' in statement || 'withClause' in statement) return undefined
+  return EDITS.find((edit) => edit === relname + column)
+}

@@ -1,0 +1,42 @@
+set client_min_messages = warning;
+create type mood as enum ('sad', 'ok', 'glad', 'odd');
+create table t (id int primary key, name varchar(3), feels mood default 'ok');
+create index on t (name);
+create index on t (feels);
+create view v as select name from t;
+insert into t values (1, 'abc', 'sad'), (2, 'de', 'ok'), (3, 'f', 'glad');
+-- A length changes under a view.
+update pg_attribute set atttypmod = 5 + 4 where attrelid = 't'::regclass and attname = 'name';
+insert into t values (4, 'abcde');
+insert into t values (5, 'abcdef');
+update pg_catalog.pg_attribute a set atttypmod = -1 from pg_class c where c.oid = a.attrelid and relname in ('t', 'v') and attname = 'name';
+select attrelid::regclass, format_type(atttypid, atttypmod) from pg_attribute where attrelid in ('t'::regclass, 'v'::regclass) and attname = 'name' order by 1;
+update pg_attribute set atttypmod = 9 where false;
+begin;
+update pg_attribute set atttypmod = 1 + 4 where attrelid = 't'::regclass and attname = 'name';
+rollback;
+insert into t values (5, 'abcdef');
+-- Labels.
+update pg_enum set enumlabel = 'fine' where enumlabel = 'ok' and enumtypid = 'mood'::regtype;
+insert into t (id) values (6) returning feels;
+update t set feels = 'fine' where feels = 'sad';
+delete from pg_enum where enumlabel = 'sad' and enumtypid = (select oid from pg_type where typname = 'mood');
+do $$ declare gone text := 'odd'; begin delete from pg_enum e using pg_type t where t.oid = e.enumtypid and e.enumlabel = gone; end $$;
+select enum_range(null::mood);
+select 'sad'::mood;
+alter type mood add value 'sad';
+insert into t values (7, 'g', 'sad');
+select id, feels from t order by feels, id;
+-- Indexes are switched off around a large change.
+update pg_index set indisready = false where indrelid = (select oid from pg_class where relname = 't');
+update t set name = upper(name);
+update pg_index set indisready = true where indrelid = (select oid from pg_class where relname = 't');
+reindex table t;
+set enable_seqscan = off;
+select id from t where name = 'DE';
+create role catalog_editor;
+set role catalog_editor;
+delete from pg_enum;
+update pg_attribute set atttypmod = 9 where attname = 'name';
+reset role;
+drop role catalog_editor;
