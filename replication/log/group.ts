@@ -552,6 +552,7 @@ export class Group {
     batch.clear()
     this.#store.put(batch, entries, state)
     this.#store.trim(batch, this.#neededFrom())
+    batch.isUrgent = true
     engine.writeThen(batch, mustSync ? 'synced' : 'buffered', (error) => {
       if (this.#isClosed) return
       if (error !== undefined) {

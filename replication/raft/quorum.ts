@@ -17,8 +17,16 @@ export function agreedIndex(
 
 function majorityIndex(voters: ReadonlySet<NodeId>, indexOf: (node: NodeId) => number): number {
   if (voters.size === 0) return Number.POSITIVE_INFINITY
-  const indexes = [...voters].map(indexOf).sort((a, b) => b - a)
-  return indexes[Math.floor(voters.size / 2)]!
+  // Asked for every answer of a follower, and voters are few: counting costs less than sorting.
+  let agreed = 0
+  for (const node of voters) {
+    const index = indexOf(node)
+    if (index <= agreed) continue
+    let having = 0
+    for (const other of voters) if (indexOf(other) >= index) having++
+    if (having > voters.size >> 1) agreed = index
+  }
+  return agreed
 }
 
 /** What the votes so far mean: `voteOf` is undefined for who has not answered. */

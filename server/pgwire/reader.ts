@@ -21,6 +21,9 @@ export type Framing = 'startup' | 'password' | 'query'
 
 /** Longest start-up packet, as PostgreSQL's MAX_STARTUP_PACKET_LENGTH. */
 const STARTUP_BYTES_MAX = 10_000
+/** So many names of statements and portals are kept, by a hash of their bytes, and none longer. */
+const NAMES_KEPT = 16
+const NAME_BYTES_MAX = 64
 /** Longest message of the kinds that carry only a name or a number (PostgreSQL's PQ_SMALL_MESSAGE_LIMIT). */
 const SMALL_BYTES_MAX = 10_000
 /** Longest message before the client is known (PostgreSQL's PG_MAX_AUTH_TOKEN_LENGTH). */
@@ -215,7 +218,7 @@ export class Body {
   #buffer: Buffer = EMPTY
   #position = 0
   #end = 0
-  #lastName = ''
+  readonly #names = new Array<string>(NAMES_KEPT).fill('')
   /** How the client's texts are read; undefined: as UTF-8. */
   decode: ((bytes: Uint8Array) => string) | undefined = undefined
 
@@ -263,7 +266,7 @@ export class Body {
     return decodeText(this.#buffer, start, at)
   }
 
-  /** The same for the short names of statements and portals, which repeat: the last one is recognised without a new string. */
+  /** The same for the short names of statements and portals, which repeat: recent ones are recognised without a new string. */
   name(): string {
     const from = this.#buffer
     const start = this.#position
@@ -271,16 +274,20 @@ export class Body {
       this.#position = start + 1
       return ''
     }
-    const last = this.#lastName
-    const count = last.length
-    let i = 0
-    while (i < count && from[start + i] === last.charCodeAt(i)) i++
-    if (i === count && start + count < this.#end && from[start + count] === 0) {
-      this.#position = start + count + 1
-      return last
+    const limit = Math.min(this.#end, start + NAME_BYTES_MAX)
+    let end = start
+    let hash = 0
+    for (; end < limit && from[end] !== 0; end++) hash = (hash * 31 + from[end]!) % NAMES_KEPT
+    if (end === limit) return this.string()
+    const known = this.#names[hash]!
+    let same = 0
+    while (same < known.length && from[start + same] === known.charCodeAt(same)) same++
+    if (same === known.length && start + same === end) {
+      this.#position = end + 1
+      return known
     }
     const name = this.string()
-    if (isAscii(name)) this.#lastName = name
+    if (isAscii(name)) this.#names[hash] = name
     return name
   }
 

@@ -130,7 +130,7 @@ class LiveCatalogs implements CatalogStore {
   }
 
   catalog(database: Oid): CatalogView {
-    return this.#loaded(database).view
+    return (this.#databases.get(database) ?? this.#loaded(database)).view
   }
 
   newest(database: Oid): { readonly version: number; readonly local: Objects; readonly shared: Objects } {

@@ -322,8 +322,8 @@ export class Runner implements Runs {
     const txn = transaction.ensure()
     txn.beginStatement()
     this.#suspensions = new Suspensions()
-    portal.execution = this.newExecution(txn, planned.outerSlots, portal.parameters, portal.instruments)
     if (planned.writes.length > 0 || mayRestart(portal, this.#session)) return this.#toEnd(portal, maxRows, sink, ended)
+    portal.execution = this.newExecution(txn, planned.outerSlots, portal.parameters, portal.instruments)
     // Who takes rows in portions may do anything in between, and a function cannot always wait for another thread.
     const isAlone = maxRows === 0 && portal.cursor === undefined && this.#inside === 0
     portal.steps = this.#steps(portal, isAlone ? overThreads(this.#session, portal.prepared!) : undefined)
@@ -368,15 +368,8 @@ export class Runner implements Runs {
       affected: 0,
       workMemBytes: this.#session.settings.quick.workMemBytes,
       spillBytesMax: this.#session.settings.quick.spillBytesMax,
-      spilled(path, bytes) {
-        if (bytes >= session.settings.quick.logSpilledBytes) session.log.spilled(path, bytes)
-      },
-      sliceOver(): boolean {
-        if (!sliceOver()) return false
-        session.checkInterrupts()
-        checkHeap()
-        return true
-      },
+      spilled: this.#spilled,
+      sliceOver: this.#sliceOver,
       crowded,
       mayPause: false,
       stoppedBy: undefined,
@@ -388,6 +381,17 @@ export class Runner implements Runs {
       counters: this.#session.tracked,
       changes: this.#session.changes,
     }
+  }
+
+  readonly #spilled = (path: string, bytes: number): void => {
+    if (bytes >= this.#session.settings.quick.logSpilledBytes) this.#session.log.spilled(path, bytes)
+  }
+
+  readonly #sliceOver = (): boolean => {
+    if (!sliceOver()) return false
+    this.#session.checkInterrupts()
+    checkHeap()
+    return true
   }
 
   /** Streams rows of a statement that only reads. */
@@ -445,9 +449,9 @@ export class Runner implements Runs {
   /** Runs a statement that may have to be run again to its end, then gives its rows. */
   #toEnd(portal: Portal, maxRows: number, sink: Sink, ended?: () => void): MaybePromise<string | undefined> {
     const mark = this.#session.transaction.statementMark()
-    const rows: Portal['pending'] = []
+    let rows: Portal['pending']
     const start = (): void => {
-      rows.length = 0
+      rows = []
       portal.instruments?.clear()
       portal.execution = this.newExecution(
         this.#session.transaction.ensure(),
@@ -521,9 +525,12 @@ export class Runner implements Runs {
     for (let i = first; i < locks.length; i++) {
       const { target, mode } = locks[i]!
       const granted = txn.lockTarget(target, mode, 'wait')
-      if (granted instanceof Promise)
-        return this.#session.waits.interruptible(granted, 'Lock').then(() => this.#lockFrom(locks, i + 1))
+      if (granted instanceof Promise) return this.#lockAfter(granted, locks, i + 1)
     }
     return undefined
+  }
+
+  #lockAfter(granted: Promise<unknown>, locks: readonly TableLock[], next: number): Promise<void> {
+    return this.#session.waits.interruptible(granted, 'Lock').then(() => this.#lockFrom(locks, next))
   }
 }

@@ -104,7 +104,7 @@ export class StatisticsSeen {
   clear(): void {
     if (this.#sessions?.state === 'answered') this.#sessions.state = 'cleared'
     this.#all = undefined
-    this.#relations.clear()
-    this.#functions.clear()
+    if (this.#relations.size > 0) this.#relations.clear()
+    if (this.#functions.size > 0) this.#functions.clear()
   }
 }

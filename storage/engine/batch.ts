@@ -40,6 +40,7 @@ export class WriteBatch implements Batch {
   #length = HEADER_BYTES
   #count = 0
   makesRoom = false
+  isUrgent = false
   #deletesRanges = false
   #purges = false
   #lent: Buffer | undefined
@@ -151,7 +152,7 @@ export class WriteBatch implements Batch {
     this.#lent = undefined
     this.#length = HEADER_BYTES
     this.#count = 0
-    this.makesRoom = this.#deletesRanges = this.#purges = false
+    this.makesRoom = this.isUrgent = this.#deletesRanges = this.#purges = false
     this.#buffer.fill(0, 0, HEADER_BYTES)
   }
 

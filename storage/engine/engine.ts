@@ -84,6 +84,8 @@ export interface Found {
 export interface Batch {
   /** What it removes makes room: it is written on a full disk too, also after a batch that was refused. */
   makesRoom: boolean
+  /** No other will come in this turn of the event loop to share its fsync: the disk begins at once. */
+  isUrgent: boolean
   readonly count: number
   readonly bytes: number
   put(key: Key, at: Timestamp, value: Uint8Array): void

@@ -388,13 +388,17 @@ class Rocks implements RocksEngine {
         done(error)
       })
     }
-    if (this.#native.write(b.buffer, b.bytes, flags, this.#refusals) && !this.#wakes) {
+    if (!this.#native.write(b.buffer, b.bytes, flags, this.#refusals)) return
+    if (b.isUrgent) process.nextTick(this.#wake)
+    else if (!this.#wakes) {
       this.#wakes = true
-      setImmediate(() => {
-        this.#wakes = false
-        this.#native.wake()
-      })
+      setImmediate(this.#wake)
     }
+  }
+
+  readonly #wake = (): void => {
+    this.#wakes = false
+    this.#native.wake()
   }
 
   #onDone(batches: number, nativeError: NativeError | undefined, refusals: number): void {

@@ -72,8 +72,15 @@ export class Queue {
   readonly target: string
   readonly holders = new Map<LockOwner, number>()
   readonly waits: Wait[] = []
+  /** Every mode that is held, and perhaps some that were. */
+  modesHeld = 0
   constructor(target: string) {
     this.target = target
+  }
+
+  hold(owner: LockOwner, mask: number): void {
+    this.holders.set(owner, mask)
+    this.modesHeld |= mask
   }
 }
 
@@ -174,7 +181,7 @@ export class LockTable {
       if ((this.modes.conflicts[mode]! & entry.mask) !== 0 && policy !== 'wait' && !sameSide(owner, entry.owner))
         return 'unavailable'
       const queue = new Queue(target)
-      queue.holders.set(entry.owner, entry.mask)
+      queue.hold(entry.owner, entry.mask)
       this.#entries.set(target, queue)
       return this.#acquireQueued(owner, queue, mode, policy)
     }
@@ -185,7 +192,21 @@ export class LockTable {
     const held = queue.holders.get(owner)
     const bit = 1 << mode
     if (held !== undefined && this.#covered(held, bit)) return 'granted'
-    const mine = held ?? this.#heldBeside(owner, queue)
+    if (queue.waits.length === 0 && (this.modes.conflicts[mode]! & queue.modesHeld) === 0) {
+      this.#grant(owner, queue, bit)
+      return 'granted'
+    }
+    return this.#acquireContended(owner, queue, mode, policy)
+  }
+
+  #acquireContended(
+    owner: LockOwner,
+    queue: Queue,
+    mode: number,
+    policy: WaitPolicy,
+  ): 'granted' | 'unavailable' | Wait {
+    const bit = 1 << mode
+    const mine = queue.holders.get(owner) ?? this.#heldBeside(owner, queue)
     // Who holds the target already goes before those who wait for it to let go.
     // So does who stands in nobody's way.
     const place = this.#isHarmless(mode)
@@ -226,7 +247,7 @@ export class LockTable {
     const held = queue.holders.get(owner)
     if (held === undefined) owner.held[this.number].push(queue.target)
     else this.#noteGrowth(owner, queue.target, held)
-    queue.holders.set(owner, (held ?? 0) | bit)
+    queue.hold(owner, (held ?? 0) | bit)
   }
 
   #noteGrowth(owner: LockOwner, target: string, mask: number): void {
@@ -269,8 +290,8 @@ export class LockTable {
   releaseAll(owner: LockOwner): void {
     const targets = owner.held[this.number]
     for (let i = 0; i < targets.length; i++) this.#release(owner, targets[i]!)
-    targets.length = 0
-    owner.grown[this.number].length = 0
+    owner.held[this.number] = []
+    owner.grown[this.number] = []
   }
 
   mark(owner: LockOwner): LocksMark {
@@ -324,7 +345,7 @@ export class LockTable {
   #shrink(owner: LockOwner, target: string, mask: number): void {
     const entry = this.#entries.get(target)
     if (entry instanceof Queue) {
-      entry.holders.set(owner, mask)
+      entry.hold(owner, mask)
       this.#serve(entry)
     } else this.#entries.set(target, owner.holding(mask))
   }
@@ -337,7 +358,7 @@ export class LockTable {
       return
     }
     entry.holders.delete(owner)
-    this.#serve(entry)
+    if (entry.waits.length > 0 || entry.holders.size <= 1) this.#serve(entry)
   }
 
   /** Ends a wait that was not granted. */

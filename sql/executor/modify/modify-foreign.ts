@@ -66,9 +66,9 @@ export class ForeignQueue {
   readonly #x: Execution
   #env: CompileEnv
   readonly #tables = new Map<Oid, TableRun>()
-  readonly #verified = new Map<ForeignKey, Set<Key>>()
+  #verified: Map<ForeignKey, Set<Key>> | undefined
   /** By table: the triggers above it that have transition tables, and how its rows become theirs. */
-  readonly #gatherers = new Map<Oid, { readonly triggers: TriggerRun; readonly place: Destination }[]>()
+  #gatherers: Map<Oid, { readonly triggers: TriggerRun; readonly place: Destination }[]> | undefined
   /** The row that is being inserted comes from another partition. */
   isMoving = false
   #events: Event[] = []
@@ -87,6 +87,7 @@ export class ForeignQueue {
     this.#tables.set(table.oid, run)
     const { triggers } = run
     if (triggers?.hasTransitions !== true) return run
+    this.#gatherers ??= new Map()
     for (const { table: below } of membersOf(this.#env.catalog, table))
       if (below !== table)
         this.#gatherers.set(below.oid, [
@@ -97,7 +98,7 @@ export class ForeignQueue {
   }
 
   #gather({ table }: TableWriter, operation: TriggerOperation, old: Row | undefined, row: Row | undefined): void {
-    if (this.#gatherers.size === 0) return
+    if (this.#gatherers === undefined) return
     for (const { triggers, place } of this.#gatherers.get(table.oid) ?? [])
       triggers.gather(operation, old && place.outside(old as MutableRow), row && place.outside(row as MutableRow))
   }
@@ -242,7 +243,7 @@ export class ForeignQueue {
         if (this.#x.sliceOver()) yield SLICE_OVER
       }
     }
-    this.#verified.clear()
+    this.#verified = undefined
   }
 
   *#work(event: Event): Waits<void> {
@@ -255,6 +256,7 @@ export class ForeignQueue {
         if (fk !== undefined && place !== undefined && place.writer.table !== fk.parentTable)
           fk = yield* this.#locked(fk, place.writer.table, 'row-share')
         if (fk === undefined) return
+        this.#verified ??= new Map()
         let verified = this.#verified.get(fk)
         if (verified === undefined || verified.size >= VERIFIED_MAX) this.#verified.set(fk, (verified = new Set()))
         try {
@@ -273,13 +275,13 @@ export class ForeignQueue {
         const action = now === undefined ? event.fk.onDelete : event.fk.onUpdate
         const isChange = action !== 'no-action' && action !== 'restrict'
         const fk = yield* this.#locked(event.fk, event.fk.childTable, isChange ? 'row-exclusive' : 'row-share')
-        this.#verified.clear()
+        this.#verified = undefined
         if (fk !== undefined) yield* this.#act(fk, old, now)
         return
       }
       case 'trigger':
         // Its function may take parents away.
-        this.#verified.clear()
+        this.#verified = undefined
         yield* event.run.tell(event)
     }
   }

@@ -255,7 +255,7 @@ export class TableRun {
   #waited = false
   readonly #watched: boolean
   readonly #excludes: boolean
-  readonly #exclusions = new Map<IndexRun, ExclusionRun>()
+  #exclusions: Map<IndexRun, ExclusionRun> | undefined
   /** The row that is being updated was written by this transaction. */
   #isOwn = false
   readonly #change: TableChange
@@ -424,6 +424,7 @@ export class TableRun {
   }
 
   exclusion(index: IndexRun): ExclusionRun {
+    this.#exclusions ??= new Map()
     let run = this.#exclusions.get(index)
     if (run === undefined) this.#exclusions.set(index, (run = new ExclusionRun(this.writer, index, this.#x)))
     return run
