@@ -7,13 +7,13 @@
  *     vanishes, PMP predicate-many-preceders, P4 lost update, G-single read skew, G2-item write skew, G2 anti-dependency
  *     cycles: Adya's names ("Weak Consistency", 1999)
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TestServer } from '../support/server.ts'
 import { isPostgres, startTarget } from '../support/target.ts'
 
-/** After which a statement is taken to wait for another transaction. */
-const BLOCKED_AFTER_MS = 120
+const IS_BLOCKED = 'select 1 where cardinality(pg_blocking_pids($1)) > 0'
 const PREVENTING = new Set(['40001', '40P01'])
 
 type Rows = readonly (readonly [id: number, value: number])[]
@@ -21,15 +21,17 @@ type Rows = readonly (readonly [id: number, value: number])[]
 /** One transaction. */
 class Transaction {
   readonly #client: pg.Client
+  readonly #observer: pg.Client
   /** Of the statement that may still wait. */
   #last: Promise<Rows> = Promise.resolve([])
   failed = false
 
-  constructor(client: pg.Client) {
+  constructor(client: pg.Client, observer: pg.Client) {
     this.#client = client
+    this.#observer = observer
   }
 
-  /** Resolves when the statement is done, or when it seems to wait; its rows come by the returned function. */
+  /** Resolves when the statement is done, or when it waits for a lock; its rows come by the returned function. */
   async step(text: string): Promise<() => Promise<Rows>> {
     await this.#last
     if (!this.failed) {
@@ -43,9 +45,9 @@ class Transaction {
       )
     }
     const done = this.#last
-    // The error is for whoever asks for the rows.
-    done.catch(() => {})
-    await Promise.race([done, new Promise((resolve) => setTimeout(resolve, BLOCKED_AFTER_MS))])
+    const { processID } = this.#client as unknown as { processID: number }
+    while ((await Promise.race([done, sleep(10)])) === undefined)
+      if ((await this.#observer.query(IS_BLOCKED, [processID])).rowCount === 1) break
     return () => done
   }
 
@@ -301,7 +303,7 @@ describe.each(LEVELS)('%s', (level) => {
     await observer.query('insert into test (id, value) values (1, 10), (2, 20)')
     // The third transaction begins when it is first needed: a snapshot is taken by the first statement.
     for (const client of clients.slice(0, 3)) await client.query(`begin isolation level ${level}`)
-    const [t1, t2, t3] = clients.slice(0, 3).map((client) => new Transaction(client))
+    const [t1, t2, t3] = clients.slice(0, 3).map((client) => new Transaction(client, observer))
     const final = async () => (await observer.query({ text: ALL, rowMode: 'array' })).rows as unknown as Rows
     let isSeen: boolean
     try {
