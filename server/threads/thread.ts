@@ -1,13 +1,16 @@
 /** One of the server's other threads: opens the store that the process has open already, and runs what it is sent (workers.ts). */
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { serveFragments } from '../../sql/embedded/fragments.ts'
+import { limitHeap } from '../../sql/types/heap.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { readerAt } from '../../storage/kv/reader.ts'
-import { type ThreadData, version } from './workers.ts'
+import { packageVersion, type ThreadData } from './workers.ts'
 
 export function serveThread(): void {
-  const { path, spillFolder, answers, bell, version: running } = workerData as ThreadData
+  const { path, spillFolder, answers, bell, heapBytes, version: running } = workerData as ThreadData
+  const version = packageVersion()
   if (running !== version) throw new Error(`version ${version} was installed while ${running} runs: restart the server`)
+  limitHeap(heapBytes)
   const port = parentPort!
   const engine = openRocksEngine({ path })
   const obey = serveFragments({

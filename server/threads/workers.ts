@@ -18,11 +18,13 @@ export interface ThreadPlace {
 export interface ThreadData extends ThreadPlace {
   readonly answers: MessagePort
   readonly bell: Int32Array
+  readonly heapBytes: number
   readonly version: string
 }
 
-/** Of the package, as it was when this thread began. */
-export const { version } = createRequire(import.meta.url)('../../package.json') as { version: string }
+/** Of the package, as this thread first read it. */
+export const packageVersion = (): string =>
+  (createRequire(import.meta.url)('../../package.json') as { version: string }).version
 
 const MB = 2 ** 20
 const HEAP_MB_MIN = 256
@@ -41,7 +43,13 @@ function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
   const { port1: answers, port2 } = new MessageChannel()
   const bell = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
-    workerData: { ...place, answers: port2, bell, version } satisfies ThreadData,
+    workerData: {
+      ...place,
+      answers: port2,
+      bell,
+      heapBytes: heapMb * MB,
+      version: packageVersion(),
+    } satisfies ThreadData,
     transferList: [port2],
     resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
   })

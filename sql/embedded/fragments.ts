@@ -27,7 +27,7 @@ import { compileScan, type ScanPlan } from '../executor/scan/scan.ts'
 import { spillTo } from '../executor/spill.ts'
 import { ASKED_FUNCTIONS, type Plan } from '../plan/plan.ts'
 import { type ContextHost, SessionContext } from '../session/call-context.ts'
-import { setDeadline, setInterlude } from '../types/deadline.ts'
+import { setDeadline } from '../types/deadline.ts'
 import { SqlError, sqlError } from '../types/error.ts'
 import { bound, install } from '../types/function.ts'
 import { checkHeap } from '../types/heap.ts'
@@ -89,7 +89,6 @@ class Worker {
 
   constructor(host: FragmentHost) {
     this.#host = host
-    setInterlude(() => checkStopped(this.#running!))
     for (const source of ASKED_FUNCTIONS)
       install({
         [source]: bound<(string | boolean)[]>(
@@ -150,7 +149,7 @@ class Worker {
     this.#jobs.delete(job.id)
     this.#running = job
     this.#sliceEnds = performance.now() + SLICE_MS
-    setDeadline(job.deadline)
+    setDeadline(job.deadline, () => checkStopped(job))
     quoteAs(job.task.session)
     job.turns ??= this.#work(job)
     if ((job.claims.isStopped ? job.turns.return() : job.turns.next()).done === true)

@@ -17,6 +17,9 @@ import type { PreparedQuery } from './statement.ts'
 
 registerCompiler(['gather', 'gathered'], compileGather)
 
+/** A plan that was over so soon the last time stays here, whatever it is estimated to cost: handing it over would slow it down. */
+const SHORT_MS = 2
+
 /** What runs instead of the statement's own operator; undefined: that does. */
 export function overThreads(session: Backend, prepared: PreparedQuery): Operator | undefined {
   const { threads } = session.server
@@ -25,9 +28,12 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
   const { plan } = gathering
   const operator = (gathering.operator ??= compilePlan(plan, compileEnv(session.catalog, chooseMode(plan, false))))
   return {
-    run(x) {
+    *run(x) {
+      const isShort = gathering.lastMs < SHORT_MS && !session.settings.quick.forcesGather && x.instruments === undefined
+      const began = performance.now()
       x.kept.set(EXCHANGE, exchangeOf(session, threads))
-      return operator.run(x)
+      yield* (isShort ? prepared.operator : operator).run(x)
+      gathering.lastMs = performance.now() - began
     },
   }
 }
@@ -44,6 +50,8 @@ interface Gathering {
   readonly options: string
   readonly plan: Plan
   operator?: Operator
+  /** How long its last run took. */
+  lastMs: number
 }
 const gatherings = new WeakMap<Plan, Gathering>()
 
@@ -58,7 +66,14 @@ function gatheringOf(session: Backend, prepared: PreparedQuery): Gathering | und
   const text = Object.values(options).join()
   let gathering = gatherings.get(plan)
   if (gathering?.options !== text)
-    gatherings.set(plan, (gathering = { options: text, plan: withGathers(plan, session.catalog, options) }))
+    gatherings.set(
+      plan,
+      (gathering = {
+        options: text,
+        plan: withGathers(plan, session.catalog, options),
+        lastMs: Number.POSITIVE_INFINITY,
+      }),
+    )
   return gathering.plan === plan ? undefined : gathering
 }
 

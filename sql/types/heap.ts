@@ -18,10 +18,16 @@ const YOUNG_BYTES = 48 * 2 ** 20
 /** By then a refused statement has let go of what it held. */
 const LET_GO_MS = 100
 let isCollecting = false
+let bytesMax = Number.POSITIVE_INFINITY
+
+/** This thread's share, where that is less than V8 allows: --max-old-space-size holds for each thread. */
+export function limitHeap(bytes: number): void {
+  bytesMax = bytes
+}
 
 export function checkHeap(): void {
   const { used_heap_size: used, heap_size_limit } = getHeapStatistics()
-  const limit = heap_size_limit - YOUNG_BYTES
+  const limit = Math.min(heap_size_limit - YOUNG_BYTES, bytesMax)
   if (used < REFUSED_FROM * limit || (isCollecting && used < 0.95 * limit)) return
   if (!isCollecting) setTimeout(collect, LET_GO_MS).unref()
   isCollecting = true

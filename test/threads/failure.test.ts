@@ -74,6 +74,24 @@ test('a thread that ends takes only its statements with it, and is started anew'
   expect(links).toHaveLength(2)
 })
 
+test('a piece that a thread gives back goes on here behind its last row', async () => {
+  const { connect, warnings } = await open((real) => ({
+    ...real,
+    start(events) {
+      let batches = 0
+      const report: typeof events.report = (each) => {
+        if (each.kind !== 'rows' && each.kind !== 'done') events.report(each)
+        else if (++batches === 1) events.report(each)
+        else if (batches === 2) events.report({ kind: 'refused', job: each.job, piece: 0, trouble: 'out of memory' })
+      }
+      return real.start({ ...events, report })
+    },
+  }))
+  const numbers = await (await connect())('select generate_series(1, 5000)')
+  expect(numbers).toBe(Array.from({ length: 5000 }, (_, i) => i + 1).join('\n'))
+  expect(warnings).toEqual(['thread 1 gave a query back: out of memory'])
+})
+
 test('without a thread to be had, queries run where their sessions are', async () => {
   const { connect, warnings } = await open((real) => ({
     ...real,

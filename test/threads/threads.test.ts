@@ -72,7 +72,7 @@ const IN_PIECES = [
   'select c.mood, max(c.name), sum(o.amount) from orders o left join customers c on c.id = o.customer + 0 group by 1',
   'select count(*) from orders o where not exists (select from customers c where c.id = o.customer + 0)',
   'select id, amount from orders order by amount desc nulls last, id limit 7 offset 3',
-  'select id from orders order by customer % 2 limit 9',
+  'select id from orders order by customer % 2, note limit 9',
   'select sum(weight), stddev(amount), string_agg(left(note, 1), $$$$), count(distinct customer) from orders',
   'select hits, count(*), min(url) from links group by 1',
   'select what, count(*), sum(day) from events group by 1',
