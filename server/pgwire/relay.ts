@@ -19,7 +19,8 @@
 
 import type { Line } from '../../sql/session/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/leftovers.ts'
-import type { Passage, Reach } from '../../sql/session/passage.ts'
+import type { Passage } from '../../sql/session/passage.ts'
+import type { Reach } from '../../sql/session/reach.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
@@ -188,7 +189,14 @@ export class Relay {
   }
 
   #decide(frame: Frame, isForOther: boolean): MaybePromise<boolean> {
-    if (!isForOther) return this.#answerHere(frame)
+    if (isForOther) return this.#pass(frame)
+    const refreshed = this.#passage.refresh()
+    if (refreshed === undefined) return this.#answerHere(frame)
+    // What has arrived meanwhile may be the very function or view that it uses.
+    return refreshed.then(() => this.#asksOther(frame)).then((is) => (is ? this.#pass(frame) : this.#answerHere(frame)))
+  }
+
+  #pass(frame: Frame): Promise<boolean> {
     return this.#begin().then((isThere) => (isThere ? this.#send(frame) : this.#answerHere(frame)))
   }
 
@@ -197,13 +205,10 @@ export class Relay {
     const name = this.#statementOf(frame)
     const known = name === undefined ? undefined : this.#prepared.get(name)
     if (frame.type === PARSE) known!.isHere = true
-    const prepare = (): MaybePromise<boolean> => {
-      if (frame.type === PARSE || known === undefined || known.isHere) return false
-      known.isHere = true
-      const parsed = this.#host.session.parse(name!, known.sql, typesOf(known.parse))
-      return parsed === undefined ? false : parsed.then(() => false)
-    }
-    return this.#passage.refresh()?.then(prepare) ?? prepare()
+    if (frame.type === PARSE || known === undefined || known.isHere) return false
+    known.isHere = true
+    const parsed = this.#host.session.parse(name!, known.sql, typesOf(known.parse))
+    return parsed === undefined ? false : parsed.then(() => false)
   }
 
   // ── What belongs where ─────────────────────────────────────────────────────────────────────────────────────────

@@ -1,5 +1,5 @@
 /**
- * What another node answers for a session. The statement's text says so, and the functions that it calls.
+ * What another node answers for a session. The statement says so (reach.ts).
  *
  * A replica passes on to the primary what it cannot do itself: whatever writes, and transactions that may. Where a statement leaves
  * something behind in its session (a temporary table, a setting inside of a transaction), everything after it goes there too.
@@ -16,114 +16,9 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { parseQuery } from '../parser/parser.ts'
 import { sqlError } from '../types/error.ts'
 import type { Cluster, Line } from './cluster.ts'
+import { NOWHERE, type Reach, reachOf } from './reach.ts'
 import type { MaybePromise } from './session.ts'
 import type { SessionSettings } from './settings.ts'
-
-export interface Reach {
-  readonly isForPrimary: boolean
-  /** The session is another one afterwards. */
-  readonly leavesState: boolean
-  /** SET: its effect is wanted wherever the next statement runs. */
-  readonly sets: boolean
-  /** Any node that has the data can answer it. */
-  readonly isQuery: boolean
-}
-const NOWHERE: Reach = { isForPrimary: false, leavesState: false, sets: false, isQuery: false }
-
-/** Statements that a replica runs; of SELECT and the like it depends on what is in them. */
-const HERE: ReadonlySet<string> = new Set([
-  'VariableSetStmt',
-  'VariableShowStmt',
-  'DeallocateStmt',
-  'DiscardStmt',
-  'CheckPointStmt',
-  'FetchStmt',
-  'ClosePortalStmt',
-  'LoadStmt',
-])
-const DEPENDS: ReadonlySet<string> = new Set(['SelectStmt', 'ExplainStmt', 'DeclareCursorStmt', 'CopyStmt'])
-const WRITES: ReadonlySet<string> = new Set(['InsertStmt', 'UpdateStmt', 'DeleteStmt', 'MergeStmt', 'intoClause'])
-const SETS: ReadonlySet<string> = new Set(['VariableSetStmt', 'DiscardStmt'])
-const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 'UnlistenStmt'])
-
-/** PostgreSQL's own functions that a replica refuses, or that count for all nodes. */
-const PRIMARY_FUNCTIONS =
-  /^(?:nextval|setval|currval|lastval|pg_notify|txid_current|txid_current_if_assigned|pg_current_xact_id|pg_(?:try_)?advisory_\w+|lo_\w+|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
-const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
-/** They tell of this server or session, or change it: another node's would be the wrong ones. */
-const OWN_FUNCTIONS =
-  /^(?:alopex_\w+|pg_(?:backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
-const OWN_RELATIONS =
-  /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
-const FIRST_USER_OID = 16_384
-const WITH_HOLD = 0x20
-
-class Found {
-  isForPrimary = false
-  leavesState = false
-  sets = false
-  isOwn = false
-}
-
-/** Looks at everything in a tree: at any depth there may be a writing WITH, a locking clause, a function. */
-function search(value: unknown, catalog: Catalog, found: Found): void {
-  if (typeof value !== 'object' || value === null) return
-  if (Array.isArray(value)) {
-    for (const each of value) search(each, catalog, found)
-    return
-  }
-  for (const [key, inner] of Object.entries(value)) {
-    if (WRITES.has(key) || (key === 'lockingClause' && (inner as unknown[]).length > 0)) found.isForPrimary = true
-    if (key === 'relpersistence' && inner === 't') found.leavesState = true
-    if (key === 'relname' && OWN_RELATIONS.test(String(inner))) found.isOwn = true
-    if (key === 'FuncCall') called(inner as { readonly funcname?: readonly unknown[] }, catalog, found)
-    search(inner, catalog, found)
-  }
-}
-
-function called({ funcname = [] }: { readonly funcname?: readonly unknown[] }, catalog: Catalog, found: Found): void {
-  const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
-  const name = last?.String?.sval ?? ''
-  if (name === 'set_config') found.sets = true
-  if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
-  if (OWN_FUNCTIONS.test(name)) found.isOwn = true
-  const isOwn = catalog.functionsByName(name).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
-  if (isOwn || PRIMARY_FUNCTIONS.test(name)) found.isForPrimary = true
-}
-
-function lookAt(node: Node, catalog: Catalog, found: Found): void {
-  const [tag, body] = Object.entries(node)[0]!
-  if (SETS.has(tag)) found.sets = true
-  if (LEAVES_STATE.has(tag)) found.leavesState = true
-  if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
-  search(body, catalog, found)
-  if ('TransactionStmt' in node) {
-    const { kind, options = [] } = node.TransactionStmt
-    const isReadOnly = options.some(
-      (option) =>
-        'DefElem' in option &&
-        option.DefElem.defname === 'transaction_read_only' &&
-        JSON.stringify(option.DefElem.arg).includes('"ival":1'),
-    )
-    if ((kind === 'TRANS_STMT_BEGIN' || kind === 'TRANS_STMT_START') && !isReadOnly) found.isForPrimary = true
-    if (kind === 'TRANS_STMT_COMMIT_PREPARED' || kind === 'TRANS_STMT_ROLLBACK_PREPARED') found.isForPrimary = true
-  } else if ('CopyStmt' in node) found.isForPrimary ||= node.CopyStmt.is_from === true
-  else if ('ExplainStmt' in node) {
-    // Without ANALYZE nothing is carried out.
-    const runs = (node.ExplainStmt.options ?? []).some(
-      (option) => 'DefElem' in option && option.DefElem.defname === 'analyze',
-    )
-    found.isForPrimary &&= runs
-  } else if ('AlterSystemStmt' in node) {
-    // Each node has its own settings, but for what all have agreed on.
-    found.isForPrimary = node.AlterSystemStmt.setstmt?.name?.toLowerCase() === 'alopex.replication'
-  } else if (!HERE.has(tag) && !DEPENDS.has(tag)) found.isForPrimary = true
-}
-
-/** SELECT, VALUES, TABLE, and COPY to the client. */
-const reads = (node: Node): boolean =>
-  'SelectStmt' in node ||
-  ('CopyStmt' in node && node.CopyStmt.is_from !== true && (node.CopyStmt.filename ?? '') === '')
 
 const KEPT_MAX = 1000
 
@@ -190,17 +85,10 @@ export class Passage {
     const known = this.#known.get(sql)
     if (known !== undefined) return known
     const keep = (nodes: readonly { readonly node: Node }[]): Reach => {
-      const found = new Found()
-      const total = new Found()
-      for (const { node } of nodes) {
-        found.isForPrimary = false
-        lookAt(node, catalog, found)
-        total.isForPrimary ||= found.isForPrimary
-      }
-      const { leavesState, sets, isOwn } = found
-      const isForPrimary = total.isForPrimary || leavesState
-      const isQuery = !isForPrimary && !sets && !isOwn && nodes.length > 0 && nodes.every(({ node }) => reads(node))
-      const reach = { isForPrimary, leavesState, sets, isQuery }
+      const reach = reachOf(
+        nodes.map(({ node }) => node),
+        catalog,
+      )
       this.#known.set(sql, reach)
       return reach
     }

@@ -38,6 +38,32 @@ test('what a session writes it reads at once', async () => {
   expect(await rowsOf(client, "select currval('things_id_seq')::int")).toEqual([[20]])
 })
 
+test('a view that draws numbers or locks rows is read on the primary, also through another view', async () => {
+  const client = await connect(replica)
+  await client.query(`
+    create sequence tickets;
+    create table seats (n int);
+    insert into seats values (7);
+    create view next_ticket as select nextval('tickets')::int as n;
+    create view tickets_twice as select (select n * 2 from next_ticket) as n;
+    create view locked_seats as select n from seats for update;
+    create view plain_seats as select n, pg_is_in_recovery() from seats`)
+  expect(await rowsOf(client, 'select * from next_ticket')).toEqual([[1]])
+  expect(await rowsOf(client, 'select * from tickets_twice')).toEqual([[4]])
+  expect(await rowsOf(client, 'table locked_seats')).toEqual([[7]])
+  expect(await rowsOf(client, 'table plain_seats')).toEqual([[7, true]])
+})
+
+test('a function that writes can be called the moment it is made', async () => {
+  const client = await connect(replica)
+  await client.query('create table calls (n int)')
+  for (let n = 0; n < 10; n++) {
+    await client.query(`create function call_${n}()
+      returns int language sql as 'insert into calls values (${n}) returning n'`)
+    expect(await rowsOf(client, `select call_${n}()`)).toEqual([[n]])
+  }
+})
+
 test('transactions, their errors and savepoints', async () => {
   const client = await connect(replica)
   await client.query('create table accounts (id int primary key, balance int check (balance >= 0))')
