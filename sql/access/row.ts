@@ -16,6 +16,7 @@ import { invariant } from '../../storage/keys/invariant.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
+import { readAscii } from '../types/short-text.ts'
 import type { RowStorage, Type, TypeLookup } from '../types/type.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
 
@@ -156,7 +157,7 @@ const readers = {
   },
   /** `end`: a variable slot. */
   text(bytes: Buffer, start: number, base: number, end: number): string {
-    return end >= ASCII ? bytes.latin1Slice(start, base + end - ASCII) : bytes.utf8Slice(start, base + end)
+    return end >= ASCII ? readAscii(bytes, start, base + end - ASCII) : bytes.utf8Slice(start, base + end)
   },
 }
 

@@ -11,8 +11,9 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { hasKeyOrder } from '../catalog/collations.ts'
 import { lookUp } from '../types/deadline.ts'
+import { quickDouble } from '../types/number/numeric.ts'
 import { OID } from '../types/oids.ts'
-import type { Row } from '../types/value.ts'
+import type { Numeric, Row, Value } from '../types/value.ts'
 import { type Execution, type MutableRow, type Pause, SLICE_OVER } from './operator.ts'
 import { type ColumnOrder, type RowOrder, rowOrder } from './order.ts'
 
@@ -48,7 +49,8 @@ export function* sortRows(
   const [first] = columns
   if (first === undefined) return rows
   if (rows.length < RADIX_MIN) return rows.sort(order)
-  const numeric = NUMERIC.has(first.type)
+  const numeric =
+    NUMERIC.has(first.type) || (first.type === OID.numeric && rows.every((row) => isShort(row[first.column]!)))
   const byBytes = TEXTUAL.has(first.type) && hasKeyOrder(catalog, first.type, first.collation)
   if (!numeric && !byBytes) return yield* mergeSort(rows, order, x)
   const packed = new PackedKeys(rows)
@@ -173,8 +175,17 @@ const wide = (rows: readonly MutableRow[], { column, type }: ColumnOrder): boole
   (type === OID.int8 || type === OID.timestamp || type === OID.timestamptz) &&
   rows.some((row) => typeof row[column] === 'bigint')
 
+/** Decimals of at most 15 digits differ as doubles too. */
+const isShort = (value: Value): boolean =>
+  value === null ||
+  (!Number.isNaN(quickDouble(value as Numeric)) && Math.abs((value as Numeric).units as number) < 1e15)
+
 function numberKeys(rows: readonly MutableRow[], first: ColumnOrder): RadixKeys {
   const doubles = new Float64Array(rows.length)
+  if (first.type === OID.numeric) {
+    for (let i = 0; i < rows.length; i++) doubles[i] = quickDouble(rows[i]![first.column] as Numeric)
+    return { doubles, exact: true }
+  }
   for (let i = 0; i < rows.length; i++) doubles[i] = Number(rows[i]![first.column]) + 0
   return { doubles, exact: !wide(rows, first) }
 }

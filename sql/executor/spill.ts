@@ -151,8 +151,7 @@ export class Encoder {
   object(v: Exclude<Node, null | boolean | number | bigint | string>): void {
     if (v instanceof Numeric) {
       this.tag(TAG.numeric)
-      const digits = Number(v.digits)
-      this.value(Number.isSafeInteger(digits) ? digits : v.digits)
+      this.value(v.units)
       this.uint32(v.scale)
       this.tag(SPECIALS.indexOf(v.special))
     } else if (v instanceof Uint8Array) {
@@ -291,7 +290,7 @@ export class Decoder {
       case TAG.numeric: {
         const digits = this.value() as number | bigint
         const scale = this.uint32()
-        return new Numeric(BigInt(digits), scale, SPECIALS[this.#from[this.at++]!])
+        return new Numeric(digits, scale, SPECIALS[this.#from[this.at++]!])
       }
       case TAG.timetz:
         return new TimeTz(this.float64(), this.float64())

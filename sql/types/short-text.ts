@@ -24,3 +24,17 @@ export function readShortText(from: Buffer, start: number, end: number): string 
   for (let i = 0; isSame && i < text.length; i++) isSame = text.charCodeAt(i) === from[start + i]
   return isSame ? text : (known[slot] = from.latin1Slice(start, end))
 }
+
+/** Few enough that texts which never come again die young. */
+const recent = new Array<string>(1 << 10).fill('')
+
+/** The same for columns, whose text is known to be ASCII: a status, a country. Groups are found sooner by a string that was hashed before. */
+export function readAscii(from: Buffer, start: number, end: number): string {
+  if (end - start > BYTES_MAX) return from.latin1Slice(start, end)
+  let hash = 0
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ from[at]!, 0x9e37_79b1)
+  const text = recent[hash >>> 22]!
+  let isSame = text.length === end - start
+  for (let i = 0; isSame && i < text.length; i++) isSame = text.charCodeAt(i) === from[start + i]
+  return isSame ? text : (recent[hash >>> 22] = from.latin1Slice(start, end))
+}

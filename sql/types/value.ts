@@ -60,15 +60,24 @@ export type Row = readonly Value[]
 
 /** An exact decimal: digits × 10^-scale, shown with `scale` digits after the point; or a special value. */
 export class Numeric {
-  readonly digits: bigint
+  /** The digits: a number while it is a safe integer, so that everyday amounts need no bigint. */
+  readonly units: number | bigint
   readonly scale: number
   readonly special: 'NaN' | 'Infinity' | '-Infinity' | undefined
-  constructor(digits: bigint, scale: number, special?: 'NaN' | 'Infinity' | '-Infinity') {
-    this.digits = digits
+  /** A number must be a safe integer. */
+  constructor(digits: number | bigint, scale: number, special?: 'NaN' | 'Infinity' | '-Infinity') {
+    // Adding 0 makes 0 of -0.
+    this.units = typeof digits === 'number' ? digits + 0 : narrowed(digits)
     this.scale = scale
     this.special = special
   }
+  get digits(): bigint {
+    return BigInt(this.units)
+  }
 }
+
+const narrowed = (digits: bigint): number | bigint =>
+  digits <= 9_007_199_254_740_991n && digits >= -9_007_199_254_740_991n ? Number(digits) : digits
 
 /** A time of day with its offset, in seconds west of UTC as PostgreSQL stores it (+02 is -7200). */
 export class TimeTz {

@@ -42,7 +42,8 @@ type Part = { readonly digits: Int64; readonly scale: number; readonly float?: n
 const whole = (n: Int64): Part => ({ digits: n, scale: 0 })
 
 const POWERS = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000] as const
-const asNumeric = ({ digits, scale }: Part): Numeric => new Numeric(BigInt(digits), scale)
+const asNumeric = ({ digits, scale }: Part): Numeric =>
+  new Numeric(Number.isSafeInteger(digits) ? digits : BigInt(digits), scale)
 const asFloat = ({ digits, scale, float }: Part): number => float ?? Number(digits) / (POWERS[scale] ?? 10 ** scale)
 
 const TYPE_NAMES = {

@@ -60,6 +60,10 @@ class IntegerSum {
       this.#near = 0
     }
   }
+  /** Undefined when it has needed a bigint. */
+  small(): number | undefined {
+    return this.#far === 0n ? this.#near : undefined
+  }
   total(): bigint {
     return this.#far + BigInt(this.#near)
   }
@@ -83,7 +87,7 @@ function integerSum(final: (sum: IntegerSum) => Value): AggregateBody<IntegerSum
   }
 }
 
-const sumAsInt8 = integerSum((sum) => int.int8(sum.total()))
+const sumAsInt8 = integerSum((sum) => sum.small() ?? int.int8(sum.total()))
 const sumAsNumeric = integerSum((sum) => new Numeric(sum.total(), 0))
 const integerAverage = integerSum((sum) => n.divide(new Numeric(sum.total(), 0), n.fromInteger(sum.count)))
 
@@ -91,10 +95,14 @@ const integerAverage = integerSum((sum) => n.divide(new Numeric(sum.total(), 0),
 class Moments {
   count = 0
   #scale = 0
-  #sum = 0n
+  /** The sum is both together, as in IntegerSum. */
+  #near = 0
+  #far = 0n
   #squares = 0n
-  readonly #withScale: number[] = []
-  readonly #special = { NaN: 0, Infinity: 0, '-Infinity': 0 }
+  /** Values with the largest scale; of those with smaller ones, by scale. */
+  #widest = 0
+  #narrower: number[] | undefined
+  #special: Record<NonNullable<Numeric['special']>, number> | undefined
   readonly #needsSquares: boolean
 
   constructor(needsSquares: boolean) {
@@ -103,44 +111,73 @@ class Moments {
 
   put(value: Numeric, times: 1 | -1): void {
     this.count += times
+    const next = this.#near + times * n.unitsAt(value, value.scale)
+    if (value.scale === this.#scale && n.isSafe(next) && !this.#needsSquares) {
+      this.#widest += times
+      this.#near = next
+    } else this.#putAny(value, times)
+  }
+
+  #putAny(value: Numeric, times: 1 | -1): void {
     if (value.special !== undefined) {
+      this.#special ??= { NaN: 0, Infinity: 0, '-Infinity': 0 }
       this.#special[value.special] += times
       return
     }
-    const { digits, scale } = value
-    this.#withScale[scale] = (this.#withScale[scale] ?? 0) + times
-    let own = digits
+    const { scale } = value
     if (scale > this.#scale) this.#widen(scale)
-    else if (scale < this.#scale) own *= n.pow10(this.#scale - scale)
-    const sign = BigInt(times)
-    this.#sum += sign * own
-    if (this.#needsSquares) this.#squares += sign * own * own
+    if (scale === this.#scale) this.#widest += times
+    else {
+      this.#narrower ??= []
+      this.#narrower[scale] = (this.#narrower[scale] ?? 0) + times
+    }
+    const next = this.#near + times * n.unitsAt(value, this.#scale)
+    if (n.isSafe(next) && !this.#needsSquares) {
+      this.#near = next
+      return
+    }
+    const own = value.digits * n.pow10(this.#scale - scale)
+    this.#far = this.#sum + BigInt(times) * own
+    this.#near = 0
+    if (this.#needsSquares) this.#squares += BigInt(times) * own * own
+  }
+
+  get #sum(): bigint {
+    return this.#far + BigInt(this.#near)
   }
 
   #widen(scale: number): void {
-    const factor = n.pow10(scale - this.#scale)
-    this.#sum *= factor
-    this.#squares *= factor * factor
+    if (this.#widest !== 0 || this.#narrower !== undefined) {
+      const factor = n.pow10(scale - this.#scale)
+      this.#far = this.#sum * factor
+      this.#near = 0
+      this.#squares *= factor * factor
+      this.#narrower ??= []
+      this.#narrower[this.#scale] = this.#widest
+    }
+    this.#widest = 0
     this.#scale = scale
   }
 
   /** The largest scale among the values that are in. */
   #shownScale(): number {
+    if (this.#widest > 0) return this.#scale
     let scale = this.#scale
-    while (scale > 0 && !this.#withScale[scale]) scale--
+    while (scale > 0 && !this.#narrower?.[scale]) scale--
     return scale
   }
 
   isSpecial(): boolean {
-    return this.#special.NaN + this.#special.Infinity + this.#special['-Infinity'] > 0
+    return this.#special !== undefined && this.#special.NaN + this.#special.Infinity + this.#special['-Infinity'] > 0
   }
 
   sum(): Numeric {
-    const { NaN: nan, Infinity: up, '-Infinity': down } = this.#special
-    if (nan > 0 || (up > 0 && down > 0)) return n.NAN
-    if (up > 0) return n.INFINITY
-    if (down > 0) return n.NEGATIVE_INFINITY
+    if (this.isSpecial()) {
+      const { NaN: nan, Infinity: up, '-Infinity': down } = this.#special!
+      return nan > 0 || (up > 0 && down > 0) ? n.NAN : up > 0 ? n.INFINITY : n.NEGATIVE_INFINITY
+    }
     const scale = this.#shownScale()
+    if (this.#far === 0n && scale === this.#scale) return new Numeric(this.#near, scale)
     return n.numeric(n.truncate(this.#sum, this.#scale, scale), scale)
   }
 
@@ -166,11 +203,11 @@ function moments(needsSquares: boolean, final: (state: Moments) => Value): Aggre
     bind: () => ({
       init: () => new Moments(needsSquares),
       step(state, value: Numeric | Int64) {
-        state.put(value instanceof Numeric ? value : new Numeric(BigInt(value), 0), 1)
+        state.put(value instanceof Numeric ? value : n.fromInteger(value), 1)
         return state
       },
       inverse(state, value: Numeric | Int64) {
-        state.put(value instanceof Numeric ? value : new Numeric(BigInt(value), 0), -1)
+        state.put(value instanceof Numeric ? value : n.fromInteger(value), -1)
         return state
       },
       final,

@@ -37,7 +37,10 @@ function floatToNumeric(a: number, digits: number): Numeric {
   return n.parseDecimal(text)!
 }
 
-const numericToFloat8 = (a: Numeric): number => parseFloat8(n.toText(a))
+function numericToFloat8(a: Numeric): number {
+  const quick = n.quickDouble(a)
+  return Number.isNaN(quick) ? parseFloat8(n.toText(a)) : quick
+}
 
 const sign = (a: Numeric): Numeric => (a.special === 'NaN' ? a : n.fromInteger(n.sign(a)))
 const abs = (a: Numeric): Numeric => (n.sign(a) < 0 ? n.negate(a) : a)
@@ -59,6 +62,12 @@ function widthBucket(operand: Numeric, low: Numeric, high: Numeric, count: numbe
   const distance = up ? n.subtract(operand, low) : n.subtract(low, operand)
   const range = up ? n.subtract(high, low) : n.subtract(low, high)
   const scaled = n.multiply(distance, n.fromInteger(count))
+  // With so few digits, rounding the quotient cannot carry it over a whole number.
+  const [top, bottom] = [
+    n.unitsAt(scaled, Math.max(scaled.scale, range.scale)),
+    n.unitsAt(range, Math.max(scaled.scale, range.scale)),
+  ]
+  if (top < 1e12 && bottom < 1e12) return Math.floor(top / bottom) + 1
   const ratio = n.divideAt(scaled, range, n.divisionScale(scaled, range), true)
   return Math.min(Number(ratio.digits / n.pow10(ratio.scale)), count - 1) + 1
 }
@@ -110,9 +119,9 @@ export const NUMERIC_FUNCTIONS: FunctionTable = {
   width_bucket_numeric: scalar(widthBucket),
   in_range_numeric_numeric: scalar(inRange),
   numeric: scalar(coerceNumeric),
-  int2_numeric: scalar((a: number) => new Numeric(BigInt(a), 0)),
-  int4_numeric: scalar((a: number) => new Numeric(BigInt(a), 0)),
-  int8_numeric: scalar((a: Int64) => new Numeric(BigInt(a), 0)),
+  int2_numeric: scalar((a: number) => new Numeric(a, 0)),
+  int4_numeric: scalar((a: number) => new Numeric(a, 0)),
+  int8_numeric: scalar((a: Int64) => n.fromInteger(a)),
   float4_numeric: scalar((a: number) => floatToNumeric(a, 6)),
   float8_numeric: scalar((a: number) => floatToNumeric(a, 15)),
   numeric_int2: scalar((a: Numeric) => toInteger(a, 'smallint', -32768n, 32767n)),

@@ -45,6 +45,8 @@ export function coerceNumeric(a: Numeric, typmod: number): Numeric {
   }
   const rounded = a.scale === scale ? a : n.round(a, scale)
   const limit = precision - scale
+  if (typeof rounded.units === 'number' && scale >= 0 && precision < 16 && Math.abs(rounded.units) < 10 ** precision)
+    return rounded
   if (n.decimalLength(rounded.digits) - rounded.scale > limit && rounded.digits !== 0n) {
     const bound = limit === 0 ? '1' : `10^${limit}`
     throw fieldOverflow(
@@ -145,14 +147,14 @@ function write(a: Numeric, to: ByteWriter): void {
     to.uint8(STORED.wideScale)
     to.int16(a.scale)
   }
-  const digits = a.digits
-  if (digits >= -0x80000000n && digits <= 0x7fffffffn) {
-    const small = Number(digits)
+  const small = a.units
+  if (typeof small === 'number' && small >= -0x80000000 && small <= 0x7fffffff) {
     if (small >= -128 && small <= 127) to.uint8(small & 0xff)
     else if (small >= -32768 && small <= 32767) to.int16(small)
     else to.int32(small)
     return
   }
+  const { digits } = a
   const length = byteLength(digits)
   if (length <= 8) {
     to.int64(digits)
@@ -169,6 +171,14 @@ function write(a: Numeric, to: ByteWriter): void {
 }
 
 function read(from: Buffer, start: number, end: number): Numeric {
+  const scale = from[start]!
+  if (scale >= STORED.wideScale || end - start > 5) return readRare(from, start, end)
+  let units = (from[start + 1]! << 24) >> 24
+  for (let at = start + 2; at < end; at++) units = (units << 8) | from[at]!
+  return new Numeric(units, scale)
+}
+
+function readRare(from: Buffer, start: number, end: number): Numeric {
   const first = from[start]!
   if (first === STORED.NaN) return n.NAN
   if (first === STORED.Infinity) return n.INFINITY
@@ -177,7 +187,7 @@ function read(from: Buffer, start: number, end: number): Numeric {
   const scale = wide ? from.readUInt16BE(start + 1) : first
   const at = start + (wide ? 3 : 1)
   const length = end - at
-  if (length <= 6) return new Numeric(BigInt(from.readIntBE(at, length)), scale)
+  if (length <= 6) return new Numeric(from.readIntBE(at, length), scale)
   if (length === 8) return new Numeric(from.readBigInt64BE(at), scale)
   return new Numeric(BigInt.asIntN(length * 8, BigInt(`0x${from.toString('hex', at, end)}`)), scale)
 }

@@ -2,6 +2,7 @@
  * Exact decimal arithmetic: a Numeric is digits × 10^-scale, so sums and products are integer sums and products, and a
  * quotient is one integer division with a chosen scale. What PostgreSQL defines and we must follow is the scale of each
  * result; its division works in base 10000, and the number of quotient digits depends on where that base's digits fall.
+ * Comparisons, sums and products are first tried with doubles, which are exact as long as every result is a safe integer.
  * Source: PostgreSQL manual, "Arbitrary Precision Numbers".
  */
 import { sqlError } from '../error.ts'
@@ -30,8 +31,23 @@ const POWERS: bigint[] = [1n]
 for (let i = 1; i <= 64; i++) POWERS.push(POWERS[i - 1]! * 10n)
 export const pow10 = (n: number): bigint => (n <= 64 ? POWERS[n]! : 10n ** BigInt(n))
 
+/** The powers of ten that a double holds exactly. */
+const SMALL_POWERS = Array.from({ length: 23 }, (_, n) => Number(`1e${n}`))
+
+export const isSafe = (n: number): boolean => n <= Number.MAX_SAFE_INTEGER && n >= -Number.MAX_SAFE_INTEGER
+
+/** The digits at a scale that is no smaller than the number's own; NaN where they are no safe integer, or it is special. */
+export function unitsAt({ units, scale, special }: Numeric, to: number): number {
+  if (typeof units !== 'number' || special !== undefined) return Number.NaN
+  if (to === scale) return units
+  const moved = units * (SMALL_POWERS[to - scale] ?? Number.NaN)
+  return isSafe(moved) ? moved : Number.NaN
+}
+
+/** The nearest double, where one division finds it; else NaN. */
+export const quickDouble = (a: Numeric): number => unitsAt(a, a.scale) / (SMALL_POWERS[a.scale] ?? Number.NaN)
+
 const HUGE = 10n ** 1000n
-const TWO_53 = 1n << 53n
 
 export const abs = (n: bigint): bigint => (n < 0n ? -n : n)
 
@@ -63,7 +79,7 @@ export function numeric(digits: bigint, scale: number): Numeric {
   return new Numeric(digits, scale)
 }
 
-export const fromInteger = (n: number | bigint): Numeric => new Numeric(BigInt(n), 0)
+export const fromInteger = (n: number | bigint): Numeric => new Numeric(Number.isSafeInteger(n) ? n : BigInt(n), 0)
 
 /** Divides rounding half away from zero. */
 export function divideRounded(a: bigint, b: bigint): bigint {
@@ -85,7 +101,7 @@ export function truncate(digits: bigint, from: number, to: number): bigint {
 
 export function sign(a: Numeric): number {
   if (a.special !== undefined) return a.special === 'Infinity' ? 1 : a.special === '-Infinity' ? -1 : 0
-  return a.digits > 0n ? 1 : a.digits < 0n ? -1 : 0
+  return a.units > 0 ? 1 : a.units < 0 ? -1 : 0
 }
 
 const SPECIAL_RANK = { '-Infinity': -1, Infinity: 1, NaN: 2 } as const
@@ -93,6 +109,12 @@ const rank = (a: Numeric): number => (a.special === undefined ? 0 : SPECIAL_RANK
 
 /** -Infinity < numbers < Infinity < NaN; scale does not matter. */
 export function compare(a: Numeric, b: Numeric): number {
+  const scale = Math.max(a.scale, b.scale)
+  const difference = unitsAt(a, scale) - unitsAt(b, scale)
+  return difference < 0 ? -1 : difference > 0 ? 1 : difference === 0 ? 0 : compareLarge(a, b)
+}
+
+function compareLarge(a: Numeric, b: Numeric): number {
   if (a.special !== undefined || b.special !== undefined) return rank(a) - rank(b)
   let x = a.digits
   let y = b.digits
@@ -107,6 +129,12 @@ export function compare(a: Numeric, b: Numeric): number {
 const infinity = (sign: number): Numeric => (sign > 0 ? INFINITY : NEGATIVE_INFINITY)
 
 export function add(a: Numeric, b: Numeric): Numeric {
+  const scale = Math.max(a.scale, b.scale)
+  const sum = unitsAt(a, scale) + unitsAt(b, scale)
+  return isSafe(sum) ? new Numeric(sum, scale) : addLarge(a, b)
+}
+
+function addLarge(a: Numeric, b: Numeric): Numeric {
   if (a.special !== undefined || b.special !== undefined) return addSpecial(a, b)
   if (a.scale === b.scale) return numeric(a.digits + b.digits, a.scale)
   return a.scale > b.scale
@@ -123,12 +151,18 @@ function addSpecial(a: Numeric, b: Numeric): Numeric {
 
 export function negate(a: Numeric): Numeric {
   if (a.special !== undefined) return a.special === 'NaN' ? a : infinity(-sign(a))
-  return new Numeric(-a.digits, a.scale)
+  return new Numeric(-a.units, a.scale)
 }
 
 export const subtract = (a: Numeric, b: Numeric): Numeric => add(a, negate(b))
 
 export function multiply(a: Numeric, b: Numeric): Numeric {
+  const scale = a.scale + b.scale
+  const product = unitsAt(a, a.scale) * unitsAt(b, b.scale)
+  return isSafe(product) && scale <= SCALE_MAX ? new Numeric(product, scale) : multiplyLarge(a, b)
+}
+
+function multiplyLarge(a: Numeric, b: Numeric): Numeric {
   if (a.special !== undefined || b.special !== undefined) {
     if (a.special === 'NaN' || b.special === 'NaN') return NAN
     const s = sign(a) * sign(b)
@@ -231,6 +265,7 @@ export const ceil = (a: Numeric): Numeric => negate(floor(negate(a)))
 /** Without trailing zeros after the point. */
 export function trimScale(a: Numeric): Numeric {
   if (a.special !== undefined || a.scale === 0) return a
+  if (typeof a.units === 'number' && a.units % 10 !== 0) return a
   let { digits, scale } = a
   while (scale > 0 && digits % 10n === 0n) {
     digits /= 10n
@@ -242,9 +277,8 @@ export function trimScale(a: Numeric): Numeric {
 /** A Map key that is equal for equal numbers of whatever scale. */
 export function hashKey(a: Numeric): number | string {
   if (a.special !== undefined) return a.special
-  const { digits, scale } = trimScale(a)
-  if (scale === 0 && digits < TWO_53 && digits > -TWO_53) return Number(digits)
-  return `${digits}/${scale}`
+  const { units, scale } = trimScale(a)
+  return scale === 0 && typeof units === 'number' ? units : `${units}/${scale}`
 }
 
 export function gcd(a: Numeric, b: Numeric): Numeric {
@@ -268,11 +302,9 @@ export function lcm(a: Numeric, b: Numeric): Numeric {
 
 export function toText(a: Numeric): string {
   if (a.special !== undefined) return a.special
-  if (a.scale === 0) return a.digits.toString()
-  const negative = a.digits < 0n
-  const text = abs(a.digits)
-    .toString()
-    .padStart(a.scale + 1, '0')
+  if (a.scale === 0) return a.units.toString()
+  const negative = a.units < 0
+  const text = (negative ? -a.units : a.units).toString().padStart(a.scale + 1, '0')
   const point = text.length - a.scale
   return `${negative ? '-' : ''}${text.slice(0, point)}.${text.slice(point)}`
 }
@@ -287,6 +319,8 @@ export function parseDecimal(text: string): Numeric | undefined {
   const fraction = parts[3] ?? ''
   const all = parts[2]! + fraction
   if (all === '') return undefined
+  if (all.length < 16 && parts[4] === undefined)
+    return new Numeric(parts[1] === '-' ? -Number(all) : Number(all), fraction.length)
   let digits = all.length < 16 ? BigInt(Number(all)) : BigInt(all)
   if (parts[1] === '-') digits = -digits
   if (parts[4] === undefined) return numeric(digits, fraction.length)
