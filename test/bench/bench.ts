@@ -8,6 +8,7 @@
  *     npm run bench -- replicated     three nodes beside PostgreSQL with two standbys and three of etcd (replicated.ts)
  *     npm run bench -- embedded       the library, Parquet and the viewer beside their peers (embedded/)
  *     npm run bench -- threads        one thread beside one a core, and PostgreSQL (threads.ts)
+ *     npm run bench -- shop …         an analyst's 60 queries, before and after ANALYZE (shop/shop.ts says what may follow)
  *     npm run bench -- only-alopex …  without PostgreSQL
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -20,6 +21,7 @@ import { benchEmbedded } from './embedded/embedded.ts'
 import { benchReplicated } from './replicated.ts'
 import { report } from './report.ts'
 import { writeResults } from './results.ts'
+import { benchShop } from './shop/shop.ts'
 import { type Plan, postgresVersion, steps, vectorSteps } from './steps.ts'
 import { benchThreads } from './threads.ts'
 import { benchVectors } from './vector.ts'
@@ -59,5 +61,6 @@ async function bench(words: readonly string[]): Promise<void> {
 const words = process.argv.slice(2)
 if (words.includes('replicated')) await benchReplicated(words)
 else if (words.includes('threads')) await benchThreads(words)
+else if (words.includes('shop')) await benchShop(words)
 else if (words.includes('embedded')) await benchEmbedded(words)
 else await (words.includes('vector') ? benchVectors(words) : bench(words))

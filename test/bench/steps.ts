@@ -7,7 +7,7 @@ import { DiscardClient } from '../support/discard-client.ts'
 import { pgbench, psql } from '../support/psql.ts'
 import type { TestServer } from '../support/server.ts'
 import type { Side, Step } from './contest.ts'
-import { orderSteps } from './orders.ts'
+import { schemaSteps } from './schema-changes.ts'
 import { searchSteps } from './searches.ts'
 import { STALL_TABLE, STATEMENTS, waitsBeside } from './stalls.ts'
 
@@ -34,7 +34,7 @@ export const steps = (plan: Plan): Step[] => [
   memory('memory, after loads and transactions', { floorValue: 700, aimValue: 400 }),
   besideLongStatement(plan),
   longestWait(),
-  ...orderSteps(plan.rounds),
+  ...schemaSteps(),
   memory('memory, after all this', { floorValue: 700, aimValue: 400 }),
   ...startUps(plan),
   ...searchSteps(plan.scale * 100_000, plan.rounds),

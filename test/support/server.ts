@@ -65,7 +65,9 @@ export async function startAlopex(options: StartOptions = {}): Promise<TestServe
 /** With the settings initdb leaves behind. Throws when PostgreSQL 15 is not installed: ask `postgresBin` first. */
 export async function startPostgres(options: StartOptions = {}): Promise<TestServer> {
   const server = new Postgres(options)
+  const isNew = !existsSync(join(server.folder, 'PG_VERSION'))
   await started(server)
+  if (!isNew) return server
   execFileSync(join(postgresBin()!, 'createdb'), [
     '-h',
     server.host,
