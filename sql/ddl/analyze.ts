@@ -147,7 +147,8 @@ interface Run {
   readonly count: number
 }
 
-function columnStatistics(
+/** `values`: of a sample, in the table's order. */
+export function columnStatistics(
   column: ColumnRow,
   type: Type,
   values: readonly Value[],

@@ -6,6 +6,7 @@
  *     analyzed before              counted then, times how the store has grown
  *     never analyzed               bytes ÷ the width of the first rows, or of its columns when the table is large
  *
+ * Of a table that has many rows and no statistics, the planner also gets a first look at each column it asks about (first-look.ts).
  * A figure stays until the table's bytes have changed by an eighth.
  *
  * For people (pg_stat_user_tables) they are counted, where that takes no long time, and followed from then on.
@@ -14,13 +15,16 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { relationSpan, rowSpan } from '../access/keys.ts'
-import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import type { Catalog, ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import type { Counters } from '../executor/counters.ts'
 import type { CountedSizes } from '../session/backend.ts'
+import { firstLook } from './first-look.ts'
 
 const SAMPLE_ROWS = 1000
 /** In a larger table old versions may lie before its first rows for longer than a plan should take. */
 const LOOKED_THROUGH_BYTES = 16 << 20
+/** With fewer rows a wrong guess costs little. In a larger table too many old versions may lie at its ends. */
+const LOOKED_AT = { rowsMin: 2500, bytesMax: 256 << 20 }
 const UNKNOWN_ROWS = 1000
 const KNOWN_MAX = 10_000 // tables whose figures are kept
 
@@ -72,8 +76,27 @@ export function tableSizes(
     return Math.max(rows, (statistics.rows * bytes) / statistics.bytes)
   }
 
+  const looks = new WeakMap<Measured, Map<ColumnRow, ColumnStatistics>>()
+  const lookAt = (asked: RelationRow, number: number): ColumnStatistics | undefined => {
+    const catalog = catalogOf()
+    const table = catalog.relation(asked.oid)
+    const column = table?.columns[number - 1]
+    // The asking transaction may have changed the table.
+    if (isSnapshot || table?.storageId !== asked.storageId || table.storageId === 0 || table.virtual) return undefined
+    if (column === undefined || column.type !== asked.columns[number - 1]?.type || column.statisticsTarget === 0)
+      return undefined
+    const rows = rowsOf(table.oid)
+    const size = known.get(table.storageId)
+    if (size === undefined || rows < LOOKED_AT.rowsMin || size.bytes > LOOKED_AT.bytesMax) return undefined
+    const seen = looks.get(size) ?? new Map<ColumnRow, ColumnStatistics>()
+    looks.set(size, seen)
+    if (!seen.has(column)) seen.set(column, firstLook(kv, catalog, table, column, rows))
+    return seen.get(column)
+  }
+
   return {
     rows: rowsOf,
+    firstLook: lookAt,
     live: (oid) => {
       const counted = counters.relation(oid)
       const catalog = catalogOf()

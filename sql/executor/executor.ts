@@ -10,18 +10,21 @@
 
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Plan } from '../plan/plan.ts'
+import { some } from '../plan/walk.ts'
 import { compileAggregate } from './aggregate/aggregate.ts'
 import { compileWindow } from './aggregate/window.ts'
 import type { CompileEnv } from './env.ts'
 import { closeSubplans } from './expression/subplan.ts'
 import { compileForeign } from './foreign.ts'
+import { compileGroupTop } from './group-top.ts'
 import { compileHashJoin } from './join/hash-join.ts'
 import { compileMergeJoin } from './join/merge-join.ts'
 import { compileNestedLoop } from './join/nested-loop.ts'
 import { compileLimit, compileUnique } from './limit.ts'
 import { type Execution, type Instruments, type Operator, Pause, type Steps, usedSince } from './operator.ts'
-import { inputsOf } from './plan-walk.ts'
+import { expressionsOf, inputsOf } from './plan-walk.ts'
 import { otherCompilers } from './registry.ts'
+import { compileFusedJoin } from './row-loop.ts'
 import { compileAppend } from './scan/append.ts'
 import { compileFunctionScan, compileProjectSet } from './scan/function-scan.ts'
 import { compileSample } from './scan/sample.ts'
@@ -36,10 +39,16 @@ export const compileEnv = (catalog: Catalog, mode: CompileEnv['mode']): CompileE
 
 /** Rows from which generated code pays for itself. */
 const OFTEN_ROWS = 200
+/** The same for a scan that keeps few of its rows: what reading some thousands costs. */
+const OFTEN_COST = 100
 
 /** 'often' for plans that will run again or see many rows somewhere. */
 export function chooseMode(plan: Plan, repeated: boolean): CompileEnv['mode'] {
-  const many = (node: Plan): boolean => node.estimate.rows >= OFTEN_ROWS || inputsOf(node).some(many)
+  const many = (node: Plan): boolean =>
+    node.estimate.rows >= OFTEN_ROWS ||
+    node.estimate.totalCost >= OFTEN_COST ||
+    inputsOf(node).some(many) ||
+    expressionsOf(node).some((e) => some(e, (part) => part.kind === 'subplan' && many(part.plan)))
   return repeated || many(plan) ? 'often' : 'once'
 }
 
@@ -73,7 +82,9 @@ function compileNode(plan: Plan, env: CompileEnv): Operator {
     case 'nested-loop':
       return compileNestedLoop(plan, env)
     case 'hash-join':
-      return compileHashJoin(plan, env)
+      return compileFusedJoin(plan, env, () => compileHashJoin(plan, env)) ?? compileHashJoin(plan, env)
+    case 'group-top':
+      return compileGroupTop(plan, env)
     case 'sort':
       return compileSort(plan, env)
     case 'limit':

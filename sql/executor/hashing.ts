@@ -5,7 +5,7 @@
  *
  *     ('a', 7)   'a' -> 0, 7 -> 3   (0, 3) -> 12
  *
- * Integers take an open-addressed table of doubles (about 10 ns while it fits in the cache), the rest a Map.
+ * Integers that lie close together index an array, other integers take an open-addressed table of doubles, the rest a Map.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
@@ -34,6 +34,9 @@ const WHOLE: ReadonlySet<Oid> = new Set([
 ])
 const IDENTICAL: ReadonlySet<Oid> = new Set([...WHOLE, ...STRINGS, ...FLOATS, OID.bool, OID.uuid])
 
+/** Whether values of the type are equal just when `===` says so (under a deterministic collation). */
+export const isIdentical = (type: Oid): boolean => IDENTICAL.has(type) && !FLOATS.has(type)
+
 export function hashKeyOf(type: Type): HashKey {
   if (type.hashKey === undefined)
     throw sqlError('42883', `could not identify an equality operator for type ${type.name}`)
@@ -47,13 +50,25 @@ export function sameHash(catalog: Catalog, left: Oid, right: Oid): HashKey | und
   return undefined
 }
 
-/** Distinct non-NULL whole numbers to dense ones: open addressing, linear probing, at most half full. */
+/** Keys index an array where they span no more than so many numbers for each of them. */
+const SPAN_PER_KEY = 8
+const NO_KEYS = new Int32Array(0)
+
+/**
+ * Distinct non-NULL whole numbers to dense ones. Those from `#base` on index an array; the others are hashed: open addressing,
+ * linear probing, at most half full. Whenever that half is reached, all move to a new array if they are close enough by now.
+ */
 class NumberTable {
   size = 0
-  /** Key and number of each slot, side by side in the same order; number -1 is an empty slot. */
-  #keys = new Float64Array(32)
-  #ids = new Int32Array(32).fill(-1)
-  #mask = 31
+  #base = 0
+  /** Numbers plus one. */
+  #direct = NO_KEYS
+  #least = Number.POSITIVE_INFINITY
+  #greatest = Number.NEGATIVE_INFINITY
+  #hashed = 0
+  /** Key and number plus one of each slot; 0 is an empty slot. So few at first that they lie in V8's heap, which is quick. */
+  #keys = new Float64Array(8)
+  #ids = new Int32Array(8)
 
   static hash(key: number): number {
     let h = key | 0
@@ -62,46 +77,57 @@ class NumberTable {
     return h ^ (h >>> 13)
   }
   find(key: number): number {
-    const ids = this.#ids
-    const keys = this.#keys
-    const mask = this.#mask
-    for (let slot = NumberTable.hash(key) & mask; ; slot = (slot + 1) & mask) {
-      const id = ids[slot]!
-      if (id < 0 || keys[slot] === key) return id
-    }
+    const at = key - this.#base
+    if (at >= 0 && at < this.#direct.length) return this.#direct[at | 0]! - 1
+    return this.#ids[this.#slotOf(key)]! - 1
+  }
+  /** Of two numbers of other tables; -1 when one of them is. */
+  findPair(first: number, second: number): number {
+    return first < 0 || second < 0 ? -1 : this.find(first * PAIR + second)
   }
   add(key: number): number {
-    const mask = this.#mask
+    const found = this.find(key)
+    if (found >= 0) return found
+    if (key < this.#least) this.#least = key
+    if (key > this.#greatest) this.#greatest = key
+    this.#put(key, ++this.size)
+    if (this.#hashed * 2 > this.#ids.length) this.#grow()
+    return this.size - 1
+  }
+  /** The key's slot, or the empty one that it would take. */
+  #slotOf(key: number): number {
+    const ids = this.#ids
+    const keys = this.#keys
+    const mask = ids.length - 1
     let slot = NumberTable.hash(key) & mask
-    for (; ; slot = (slot + 1) & mask) {
-      const id = this.#ids[slot]!
-      if (id < 0) break
-      if (this.#keys[slot] === key) return id
+    while (ids[slot] !== 0 && keys[slot] !== key) slot = (slot + 1) & mask
+    return slot
+  }
+  #put(key: number, idPlusOne: number): void {
+    const at = key - this.#base
+    if (at >= 0 && at < this.#direct.length) {
+      this.#direct[at | 0] = idPlusOne
+      return
     }
-    const id = this.size++
+    const slot = this.#slotOf(key)
     this.#keys[slot] = key
-    this.#ids[slot] = id
-    if (this.size * 2 > this.#ids.length) this.#grow()
-    return id
+    this.#ids[slot] = idPlusOne
+    this.#hashed++
   }
   #grow(): void {
-    const oldKeys = this.#keys
-    const oldIds = this.#ids
-    const length = oldIds.length * 4
-    const mask = length - 1
-    const keys = new Float64Array(length)
-    const ids = new Int32Array(length).fill(-1)
-    for (let old = 0; old < oldIds.length; old++) {
-      const id = oldIds[old]!
-      if (id < 0) continue
-      let slot = NumberTable.hash(oldKeys[old]!) & mask
-      while (ids[slot]! >= 0) slot = (slot + 1) & mask
-      keys[slot] = oldKeys[old]!
-      ids[slot] = id
+    const [keys, ids, direct, base] = [this.#keys, this.#ids, this.#direct, this.#base]
+    const span = this.#greatest - this.#least + 1
+    const isClose = span <= this.size * SPAN_PER_KEY && this.#least > -(2 ** 52) && this.#greatest < 2 ** 52
+    // Room on both sides: keys that go on rising or falling move all others only a few times.
+    if (isClose) {
+      this.#base = this.#least - (span >>> 2)
+      this.#direct = new Int32Array(span + (span >>> 2) + (span >>> 1))
+      for (let at = 0; at < direct.length; at++) if (direct[at] !== 0) this.#put(base + at, direct[at]!)
     }
-    this.#keys = keys
-    this.#ids = ids
-    this.#mask = mask
+    this.#keys = new Float64Array(isClose ? 8 : ids.length * 4)
+    this.#ids = new Int32Array(this.#keys.length)
+    this.#hashed = 0
+    for (let slot = 0; slot < ids.length; slot++) if (ids[slot] !== 0) this.#put(keys[slot]!, ids[slot]!)
   }
 }
 
@@ -205,49 +231,46 @@ export interface KeyTable {
 }
 
 class OneKey implements KeyTable {
-  readonly #column: ColumnTable
+  readonly column: ColumnTable
   constructor(column: ColumnTable) {
-    this.#column = column
+    this.column = column
   }
   get size(): number {
-    return this.#column.size
+    return this.column.size
   }
   find(key: Row): number {
-    return this.#column.find(key[0]!)
+    return this.column.find(key[0]!)
   }
   add(key: Row): number {
-    return this.#column.add(key[0]!)
+    return this.column.add(key[0]!)
   }
   findOne(value: Value): number {
-    return this.#column.find(value)
+    return this.column.find(value)
   }
   addOne(value: Value): number {
-    return this.#column.add(value)
+    return this.column.add(value)
   }
 }
 
 class ManyKeys implements KeyTable {
-  readonly #columns: readonly ColumnTable[]
-  readonly #pairs: readonly NumberTable[]
+  readonly columns: readonly ColumnTable[]
+  readonly pairs: readonly NumberTable[]
   constructor(columns: readonly ColumnTable[]) {
-    this.#columns = columns
-    this.#pairs = columns.slice(1).map(() => new NumberTable())
+    this.columns = columns
+    this.pairs = columns.slice(1).map(() => new NumberTable())
   }
   get size(): number {
-    return this.#pairs[this.#pairs.length - 1]!.size
+    return this.pairs[this.pairs.length - 1]!.size
   }
   find(key: Row): number {
-    let id = this.#columns[0]!.find(key[0]!)
-    for (let i = 1; i < this.#columns.length && id >= 0; i++) {
-      const next = this.#columns[i]!.find(key[i]!)
-      id = next < 0 ? -1 : this.#pairs[i - 1]!.find(id * PAIR + next)
-    }
+    let id = this.columns[0]!.find(key[0]!)
+    for (let i = 1; i < this.columns.length && id >= 0; i++)
+      id = this.pairs[i - 1]!.findPair(id, this.columns[i]!.find(key[i]!))
     return id
   }
   add(key: Row): number {
-    let id = this.#columns[0]!.add(key[0]!)
-    for (let i = 1; i < this.#columns.length; i++)
-      id = this.#pairs[i - 1]!.add(id * PAIR + this.#columns[i]!.add(key[i]!))
+    let id = this.columns[0]!.add(key[0]!)
+    for (let i = 1; i < this.columns.length; i++) id = this.pairs[i - 1]!.add(id * PAIR + this.columns[i]!.add(key[i]!))
     return id
   }
   findOne(value: Value): number {
@@ -280,4 +303,13 @@ export function keyTable(catalog: Catalog, keys: readonly KeyColumn[]): KeyTable
   if (keys.length === 0) return new NoKey()
   const columns = keys.map((key) => columnTable(catalog, key))
   return columns.length === 1 ? new OneKey(columns[0]!) : new ManyKeys(columns)
+}
+
+/** Source that does `table.find(values)` without making a row of them. `table` and `values` are variables of generated code. */
+export function findSource(table: string, values: readonly string[]): string {
+  if (values.length === 0) return `${table}.find()`
+  if (values.length === 1) return `${table}.column.find(${values[0]})`
+  return values
+    .map((value, i) => `${table}.columns[${i}].find(${value})`)
+    .reduce((before, next, i) => `${table}.pairs[${i - 1}].findPair(${before}, ${next})`)
 }

@@ -1,7 +1,10 @@
 /** How much an operator holds: estimates of rows' bytes against the execution's work_mem. */
 import { sqlError } from '../types/error.ts'
 import { ArrayValue, Jsonb, RecordValue, type Row, SparseVector, type Value } from '../types/value.ts'
-import type { RowBatch } from './operator.ts'
+import type { Execution, RowBatch } from './operator.ts'
+
+/** What a hash table may hold: twice work_mem, as with PostgreSQL's default hash_mem_multiplier. */
+export const hashMemoryBytes = (x: Execution): number => 2 * x.workMemBytes
 
 /** A row's fixed part: the array and its header. */
 const ROW_BYTES = 40

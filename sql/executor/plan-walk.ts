@@ -15,6 +15,7 @@ export function inputsOf(plan: Plan): readonly Plan[] {
     case 'sort':
     case 'limit':
     case 'unique':
+    case 'group-top':
     case 'aggregate':
     case 'window':
     case 'materialize':
@@ -104,6 +105,8 @@ function maybeExpressionsOf(plan: Plan): readonly (Expression | undefined)[] {
       return [...plan.outerKeys, ...plan.innerKeys, plan.on]
     case 'sort':
       return [...keys(plan.keys), plan.limit, plan.offset]
+    case 'group-top':
+      return [...plan.group, ...keys(plan.keys)]
     case 'limit':
       return [plan.limit, plan.offset, ...keys(plan.ties ?? [])]
     case 'aggregate':
@@ -165,6 +168,9 @@ export function freeSlots(plan: Plan): ReadonlySet<number> {
   if (plan.kind === 'nested-loop') {
     addAll(plan.outer, none)
     addAll(plan.inner, new Set(plan.params.map((param) => param.slot)))
+  } else if (plan.kind === 'hash-join' && plan.range !== undefined) {
+    addAll(plan.outer, new Set([plan.range.least, plan.range.greatest]))
+    addAll(plan.inner, none)
   } else if (plan.kind === 'recursive-union') {
     addAll(plan.base, none)
     addAll(plan.step, new Set([-1 - plan.slot]))

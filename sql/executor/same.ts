@@ -4,16 +4,17 @@ import type { Expression } from '../plan/expression.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { ExpressionEnv } from './env.ts'
 import { compileRow } from './expression/compile.ts'
-import type { KeyColumn } from './hashing.ts'
+import { isIdentical, type KeyColumn } from './hashing.ts'
 import type { Execution } from './operator.ts'
 
 type SameValue = (a: Value, b: Value) => boolean
 
-function sameValue({ catalog }: ExpressionEnv, { type, collation }: KeyColumn): SameValue {
+export function sameValue({ catalog }: ExpressionEnv, { type, collation }: KeyColumn): SameValue {
   if (!hasByteEquality(catalog, collation)) {
     const compare = collatedType(catalog, type, collation).compare!
     return (a, b) => a === b || (a !== null && b !== null && compare(a, b) === 0)
   }
+  if (isIdentical(type)) return (a, b) => a === b
   const { hashKey } = catalog.type(type)
   return (a, b) => {
     if (a === b) return true

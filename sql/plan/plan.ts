@@ -33,7 +33,8 @@ export interface PlanSortKey {
   readonly collation?: Oid
 }
 
-export type PlanJoin = 'inner' | 'left' | 'right' | 'full' | 'semi' | 'anti'
+/** Semi and anti joins give outer rows alone; their right forms, which only hash joins have, inner rows alone. */
+export type PlanJoin = 'inner' | 'left' | 'right' | 'full' | 'semi' | 'anti' | 'right-semi' | 'right-anti'
 
 /** One condition on one index column, in index order: equalities first, then at most one range. */
 export interface IndexBounds {
@@ -147,6 +148,8 @@ export type PlanNode =
       readonly on: Expression | undefined
       /** anti for NOT IN: no row at all when an inner key is NULL, NULL outer keys only match an empty inner. */
       readonly nullAware: boolean
+      /** Slots that `outer` reads: the least and greatest first key of the inner rows, a whole number; NULL when there is none. */
+      readonly range?: { readonly least: number; readonly greatest: number }
     }
   /** `limit`: keep only that many (top-n); over parameters only; `offset` is added to it. */
   | {
@@ -163,6 +166,18 @@ export type PlanNode =
       readonly limit: Expression | undefined
       readonly offset: Expression | undefined
       readonly ties: readonly PlanSortKey[] | undefined
+    }
+  /**
+   * Drops rows that cannot be among the first `count` of their group in this order; it may let others pass. `ties`: rows equal to
+   * the last of those are wanted too.
+   */
+  | {
+      readonly kind: 'group-top'
+      readonly input: Plan
+      readonly group: readonly Expression[]
+      readonly keys: readonly PlanSortKey[]
+      readonly count: number
+      readonly ties: boolean
     }
   /** Drops rows equal to the row before in these columns (input sorted by them). */
   | { readonly kind: 'unique'; readonly input: Plan; readonly by: readonly number[] }
@@ -451,6 +466,10 @@ export interface SubplanExpression {
   readonly type: Oid
   readonly typmod: number
   readonly collation?: Oid
+  /** It runs for each row: other conditions come first. */
+  readonly isAskedLast?: true
+  /** The same parameters give the same answer: it may be kept for them. */
+  readonly isRemembered?: true
   /** Number in EXPLAIN: SubPlan 1, InitPlan 1. */
   readonly number: number
 }

@@ -57,7 +57,7 @@ export function conjunction(args: readonly Expression[]): Expression | undefined
   return { kind: 'and', args: ordered, type: OID.bool, typmod: -1 }
 }
 
-const runsSubquery = (e: Expression): boolean => some(e, (node) => node.kind === 'subplan' && node.params.length > 0)
+const runsSubquery = (e: Expression): boolean => some(e, (node) => node.kind === 'subplan' && node.isAskedLast === true)
 
 /** The same for rows that are read: the guards of row-level security are asked before all others, and in their order. */
 export function filterOf(
@@ -86,3 +86,40 @@ function rebaseIn(node: unknown, relation: number): unknown {
 /** Whether its equality is that of hashes and of the order of its types: a user's operator may mean another one. */
 export const isByValue = (operator: OperatorRow | undefined): operator is OperatorRow =>
   operator !== undefined && operator.owner === undefined
+
+/** True when the condition cannot be true if every column for which `isNull` holds is NULL. */
+export function rejectsNulls(level: Level, e: Expression, isNull: (column: Var) => boolean): boolean {
+  switch (e.kind) {
+    case 'and':
+      return e.args.some((arg) => rejectsNulls(level, arg, isNull))
+    case 'or':
+      return e.args.every((arg) => rejectsNulls(level, arg, isNull))
+    case 'is-null':
+      return e.negated && !e.argIsRow && strictIn(level, e.arg, isNull)
+    case 'boolean-test':
+      return e.test !== 'unknown' && !e.negated && strictIn(level, e.arg, isNull)
+    // Over an empty array it is false, not NULL: that rejects the row here, but not below NOT.
+    case 'any-array':
+      return !e.all && level.shared.catalog.function(e.function)?.strict === true && strictIn(level, e.left, isNull)
+    default:
+      return strictIn(level, e, isNull)
+  }
+}
+type Var = Extract<Expression, { kind: 'var' }>
+
+function strictIn(level: Level, e: Expression, isNull: (column: Var) => boolean): boolean {
+  switch (e.kind) {
+    case 'var':
+      return e.level === 0 && e.column > 0 && isNull(e)
+    case 'call':
+      return (
+        level.shared.catalog.function(e.function)?.strict === true && e.args.some((arg) => strictIn(level, arg, isNull))
+      )
+    case 'relabel':
+    case 'coerce-io':
+    case 'not':
+      return strictIn(level, e.arg, isNull)
+    default:
+      return false
+  }
+}

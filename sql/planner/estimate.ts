@@ -1,13 +1,17 @@
 /**
  * Estimates: how many rows a condition keeps and what an operator costs, in PostgreSQL's units (a sequentially read page is 1,
- * handling a row 0.01, an operator 0.0025). From ANALYZE's statistics where there are some, else PostgreSQL's defaults.
+ * handling a row 0.01, an operator 0.0025). From ANALYZE's statistics where there are some, else from a first look at a
+ * large table's rows, else PostgreSQL's defaults.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { Catalog, ColumnStatistics, TableStatistics } from '../catalog/catalog.ts'
+import type { Catalog, ColumnStatistics } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
-import type { Value } from '../types/value.ts'
+import { ExpressionList } from '../plan/walk.ts'
+import { quickDouble } from '../types/number/numeric.ts'
+import { Numeric, type Value } from '../types/value.ts'
+import { relationsIn } from './conditions.ts'
 import type { TableSizes } from './level.ts'
 import { rowsWhenNew } from './new-table.ts'
 
@@ -36,6 +40,14 @@ export interface Estimator {
   rowsOf(table: Oid): number
   /** Share of the rows that satisfies `e`, 0 to 1. `relations` are the query's. */
   selectivity(e: Expression, relations: readonly Relation[]): number
+  /** The same for all of them together. */
+  share(conditions: readonly Expression[], relations: readonly Relation[]): number
+  /** Says that conditions which follow from `e`, and keep this share of the rows, are asked before it. */
+  discount(e: Expression, share: number): void
+  /** Whether statistics tell of it. */
+  isKnown(e: Expression, relations: readonly Relation[]): boolean
+  /** How far the order of a column's values is that of its table's rows, 0 to 1. */
+  correlation(e: Expression, relations: readonly Relation[]): number
   /** Number of distinct values of an expression among `rows` rows. */
   distinct(e: Expression, relations: readonly Relation[], rows: number): number
 }
@@ -53,12 +65,24 @@ export function createEstimator(
   /** undefined: not known now. */
   const known = (e: Expression): Value | undefined =>
     e.kind === 'const' ? e.value : e.kind === 'param' ? peek(e.index) : undefined
-  const statistics = (relation: Relation | undefined): TableStatistics | undefined =>
-    relation?.kind === 'table' ? catalog.statistics(relation.oid) : undefined
+  const looks = new Map<string, ColumnStatistics | undefined>()
   const columnStatistics = (e: Expression, relations: readonly Relation[]): ColumnStatistics | undefined => {
     const column = stripRelabel(e)
     if (column.kind !== 'var' || column.level !== 0) return undefined
-    return statistics(relations[column.relation])?.columns.find((each) => each.column === column.column)
+    const relation = relations[column.relation]
+    if (relation?.kind !== 'table') return undefined
+    const analyzed = catalog.statistics(relation.oid)
+    if (analyzed !== undefined && analyzed.rows > 0)
+      return analyzed.columns.find((each) => each.column === column.column)
+    const name = `${relation.oid} ${column.column}`
+    const table = catalog.relation(relation.oid)
+    if (!looks.has(name)) looks.set(name, table && sizes.firstLook?.(table, column.column))
+    return looks.get(name)
+  }
+  /** What the shares in a column's statistics are of. */
+  const rowsBehind = (e: Expression, relations: readonly Relation[]): number => {
+    const { oid } = relations[(stripRelabel(e) as { relation: number }).relation] as { oid: Oid }
+    return catalog.statistics(oid)?.rows || rowsOf(oid)
   }
   const rowsOf = (table: Oid): number => {
     const row = catalog.relation(table)
@@ -88,11 +112,14 @@ export function createEstimator(
   const distinct = (e: Expression, relations: readonly Relation[], rows: number): number => {
     if (e.kind === 'const' || e.kind === 'param') return 1
     if (e.type === 16) return 2
+    const source = sourceOf(e, relations)
+    if (source !== undefined) return Math.min(rows, distinctOf(source.expression, source.relations))
     const stats = columnStatistics(e, relations)
     if (stats !== undefined && stats.distinct !== 0) {
-      const column = stripRelabel(e)
-      const total = column.kind === 'var' ? (statistics(relations[column.relation])?.rows ?? rows) : rows
-      return Math.max(1, Math.min(rows, stats.distinct > 0 ? stats.distinct : -stats.distinct * total))
+      return Math.max(
+        1,
+        Math.min(rows, stats.distinct > 0 ? stats.distinct : -stats.distinct * rowsBehind(e, relations)),
+      )
     }
     if (isUnique(e, relations)) return rows
     return Math.max(1, Math.min(rows, 200))
@@ -100,6 +127,8 @@ export function createEstimator(
 
   /** Among the rows of its own table. */
   const distinctOf = (e: Expression, relations: readonly Relation[]): number => {
+    const source = sourceOf(e, relations)
+    if (source !== undefined) return distinctOf(source.expression, source.relations)
     const column = stripRelabel(e)
     const relation = column.kind === 'var' && column.level === 0 ? relations[column.relation] : undefined
     return distinct(e, relations, relation?.kind === 'table' ? rowsOf(relation.oid) : DEFAULT_ROWS)
@@ -115,12 +144,10 @@ export function createEstimator(
       const at = stats.commonValues.findIndex((common) => common !== null && type.hashKey?.(common) === key)
       if (at >= 0) return stats.commonFrequencies[at]!
       const common = stats.commonFrequencies.reduce((sum, share) => sum + share, 0)
-      const table = statistics(relations[(stripRelabel(left) as { relation: number }).relation])
-      const others = Math.max(1, distinct(left, relations, table?.rows ?? DEFAULT_ROWS) - stats.commonValues.length)
+      const others = Math.max(1, distinct(left, relations, rowsBehind(left, relations)) - stats.commonValues.length)
       return Math.max(0, 1 - common - stats.nullFraction) / others
     }
-    const relation =
-      stripRelabel(left).kind === 'var' ? relations[(stripRelabel(left) as { relation: number }).relation] : undefined
+    const relation = isOwnColumn(left) ? relations[(stripRelabel(left) as { relation: number }).relation] : undefined
     if (relation?.kind === 'table' && (stats !== undefined || isUnique(left, relations)))
       return 1 / distinct(left, relations, rowsOf(relation.oid))
     return EQUAL
@@ -195,7 +222,11 @@ export function createEstimator(
   const nulls = (e: Expression, relations: readonly Relation[]): number =>
     columnStatistics(e, relations)?.nullFraction ?? 0
 
-  const selectivity = (e: Expression, relations: readonly Relation[]): number => {
+  const discounts = new Map<Expression, number>()
+  const selectivity = (e: Expression, relations: readonly Relation[]): number =>
+    Math.min(1, ownSelectivity(e, relations) / (discounts.get(e) ?? 1))
+
+  const ownSelectivity = (e: Expression, relations: readonly Relation[]): number => {
     switch (e.kind) {
       case 'const':
         return e.value === true ? 1 : 0
@@ -254,27 +285,35 @@ export function createEstimator(
   /** x > a AND x < b on one column is a range of its own. */
   const combineRanges = (args: readonly Expression[], relations: readonly Relation[]): number => {
     let product = 1
-    const sides = new Map<string, number[]>()
+    const sides = new ExpressionList()
+    /** Of each expression, the least share of its lower bounds and that of its upper ones. */
+    const bounds: [lower: number | undefined, upper: number | undefined][] = []
     for (const arg of args) {
-      const side = rangeSide(arg)
-      if (side === undefined) product *= selectivity(arg, relations)
-      else sides.set(side, [...(sides.get(side) ?? []), selectivity(arg, relations)])
-    }
-    for (const shares of sides.values()) {
-      if (shares.length < 2) product *= shares[0]!
-      else {
-        const joint = shares.reduce((sum, share) => sum + share, 0) - (shares.length - 1)
-        product *= shares.every((share) => share === RANGE) ? BETWEEN : Math.max(joint, 0.0001)
+      const side = args.length < 2 ? undefined : rangeSide(arg)
+      const share = selectivity(arg, relations)
+      if (side === undefined) {
+        product *= share
+        continue
       }
+      sides.addOnce(side)
+      const both = (bounds[sides.find(side)] ??= [undefined, undefined])
+      const { operator, args: operands } = arg as CallExpression
+      const isLess = catalog.operator(operator!)!.restriction.startsWith('scalarl')
+      const end = isLess === (stripRelabel(operands[0]!) === side) ? 1 : 0
+      both[end] = Math.min(share, both[end] ?? 1)
     }
+    bounds.forEach(([lower, upper], at) => {
+      if (lower === undefined || upper === undefined) product *= (lower ?? upper)!
+      else if (lower === RANGE || upper === RANGE) product *= Math.min(lower, upper, BETWEEN)
+      else product *= Math.max(lower + upper - 1 + nulls(sides.all[at]!, relations), 0.0001)
+    })
     return product
   }
-  const rangeSide = (e: Expression): string | undefined => {
+  const rangeSide = (e: Expression): Expression | undefined => {
     if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
     const name = catalog.operator(e.operator)?.restriction ?? ''
     if (!name.startsWith('scalar')) return undefined
-    const column = stripRelabel(e.args[0]!)
-    return column.kind === 'var' ? `${column.level}.${column.relation}.${column.column}` : undefined
+    return e.args.map(stripRelabel).find((arg) => relationsIn(arg).size > 0)
   }
 
   const binary = (
@@ -285,12 +324,19 @@ export function createEstimator(
     call?: CallExpression,
   ): number => {
     const row = catalog.operator(operator)
-    const swap = stripRelabel(left).kind !== 'var' && stripRelabel(right).kind === 'var'
+    const swap = !isOwnColumn(left) && isOwnColumn(right)
     const [column, other] = swap ? [right, left] : [left, right]
     switch (row?.restriction) {
       case 'eqsel': {
-        if (stripRelabel(left).kind === 'var' && stripRelabel(right).kind === 'var')
-          return 1 / Math.max(1, distinctOf(left, relations), distinctOf(right, relations))
+        if (relationsIn(left).size > 0 && relationsIn(right).size > 0) {
+          const present = (1 - nulls(left, relations)) * (1 - nulls(right, relations))
+          // A mere guess for one side yields to what statistics say of the other.
+          const isGuessed = (e: Expression): boolean => isOwnColumn(e) && !isOfTable(e, relations)
+          const sides = [left, right].filter(
+            (e, at, both) => !isGuessed(e) || !columnStatistics(both[1 - at]!, relations),
+          )
+          return Math.max(0.0001, present) / Math.max(1, ...sides.map((e) => distinctOf(e, relations)))
+        }
         return equality(column, other, relations)
       }
       case 'neqsel':
@@ -321,7 +367,37 @@ export function createEstimator(
         return row?.result === 16 ? 0.3333 : RANGE
     }
   }
-  return { rowsOf, selectivity, distinct }
+  return {
+    rowsOf,
+    selectivity,
+    distinct,
+    share: combineRanges,
+    isKnown: (e, relations) => columnStatistics(e, relations) !== undefined,
+    discount: (e, share) => void discounts.set(e, Math.max(share, 1e-9)),
+    correlation: (e, relations) => Math.abs(columnStatistics(e, relations)?.correlation ?? 0),
+  }
+}
+
+function isOwnColumn(e: Expression): boolean {
+  const column = stripRelabel(e)
+  return column.kind === 'var' && column.level === 0
+}
+
+function isOfTable(e: Expression, relations: readonly Relation[]): boolean {
+  const column = stripRelabel(e)
+  return column.kind === 'var' && (relations[column.relation]?.kind === 'table' || sourceOf(e, relations) !== undefined)
+}
+
+/** What a subquery's column shows, where that is a column of its own relations. */
+function sourceOf(e: Expression, relations: readonly Relation[]) {
+  const column = stripRelabel(e)
+  if (column.kind !== 'var' || column.level !== 0) return undefined
+  const relation = relations[column.relation]
+  if (relation?.kind !== 'subquery') return undefined
+  const expression = relation.query.targets[column.column - 1]?.expression
+  return expression !== undefined && isOwnColumn(expression)
+    ? { expression, relations: relation.query.relations }
+    : undefined
 }
 
 export const stripRelabel = (e: Expression): Expression =>
@@ -333,7 +409,15 @@ const arrayLength = (value: unknown): number =>
     : 1
 
 function fraction(low: unknown, high: unknown, value: unknown): number {
-  if (typeof low === 'number' && typeof high === 'number' && typeof value === 'number' && high > low)
+  if (low instanceof Numeric && high instanceof Numeric && value instanceof Numeric)
+    return fraction(quickDouble(low), quickDouble(high), quickDouble(value))
+  if (
+    typeof low === 'number' &&
+    typeof high === 'number' &&
+    typeof value === 'number' &&
+    high > low &&
+    Number.isFinite(high - low + value)
+  )
     return Math.min(1, Math.max(0, (value - low) / (high - low)))
   return 0.5
 }

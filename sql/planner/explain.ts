@@ -169,8 +169,16 @@ export function subplansOf(plan: Plan): readonly SubplanExpression[] {
 }
 const isPlan = (value: object): boolean => 'estimate' in value && 'columns' in value
 
-const JOINS = { inner: '', left: ' Left', right: ' Right', full: ' Full', semi: ' Semi', anti: ' Anti' } as const
-const JOIN_TYPES = { inner: 'Inner', left: 'Left', right: 'Right', full: 'Full', semi: 'Semi', anti: 'Anti' } as const
+const JOINS = {
+  inner: '',
+  left: ' Left',
+  right: ' Right',
+  full: ' Full',
+  semi: ' Semi',
+  anti: ' Anti',
+  'right-semi': ' Right Semi',
+  'right-anti': ' Right Anti',
+} as const
 const NO_LEVELS: readonly Level[] = []
 
 const OPERATIONS = { insert: 'Insert', update: 'Update', delete: 'Delete', merge: 'Merge' } as const
@@ -380,6 +388,17 @@ class Builder {
         const keys = this.#sortKeys(plan.keys, below.entries, slots, node, level)
         node.lines.push({ key: 'Sort Key', value: keys })
         if (plan.presorted > 0) node.lines.push({ key: 'Presorted Key', value: keys.slice(0, plan.presorted) })
+        return { node, entries: below.entries }
+      }
+      case 'group-top': {
+        const node = this.#node(plan, 'Top of Groups')
+        const below = this.#child(node, this.#build(plan.input, slots, level), 'Outer')
+        const print = this.#printing(below.entries, slots, node, level)
+        if (plan.group.length > 0)
+          node.lines.push({ key: 'Group Key', value: plan.group.map((e) => print(e, this.#prefix)) })
+        if (plan.keys.length > 0)
+          node.lines.push({ key: 'Sort Key', value: this.#sortKeys(plan.keys, below.entries, slots, node, level) })
+        node.lines.push({ key: 'Rows per Group', value: `${plan.count}${plan.ties ? ' with ties' : ''}` })
         return { node, entries: below.entries }
       }
       case 'limit':
@@ -672,8 +691,13 @@ class Builder {
       )
     }
     const node = this.#node(plan, title, [['Node Type', type]])
-    node.target.push(['Join Type', JOIN_TYPES[plan.join]])
-    const outer = this.#child(node, this.#build(plan.outer, slots, level), 'Outer')
+    node.target.push(['Join Type', words.trim() || 'Inner'])
+    const outerSlots = new Map(slots)
+    if (plan.kind === 'hash-join' && plan.range !== undefined) {
+      outerSlots.set(plan.range.least, { text: () => 'least key', bare: true, node })
+      outerSlots.set(plan.range.greatest, { text: () => 'greatest key', bare: true, node })
+    }
+    const outer = this.#child(node, this.#build(plan.outer, outerSlots, level), 'Outer')
     let innerSlots = slots
     if (plan.kind === 'nested-loop' && plan.params.length > 0) {
       const print = this.#printing(outer.entries, slots, node, level)
@@ -708,6 +732,7 @@ class Builder {
     }
     if (plan.on !== undefined)
       node.lines.push({ key: 'Join Filter', value: this.#printing(both, slots, node, level)(plan.on, this.#prefix) })
+    if (plan.join === 'right-semi' || plan.join === 'right-anti') return { node, entries: inner.entries }
     return { node, entries: plan.join === 'semi' || plan.join === 'anti' ? outer.entries : both }
   }
 
@@ -942,6 +967,7 @@ class Builder {
       node.children.push(made)
       if (e.link.kind === 'any' || e.link.kind === 'all') for (const left of e.link.left) print(left, this.#prefix)
     }
+    if (e.isRemembered) return `(memoized ${name})`
     return once && e.link.kind === 'any' && e.link.opName === '=' ? `(hashed ${name})` : `(${name})`
   }
 }

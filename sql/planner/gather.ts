@@ -82,6 +82,7 @@ function replaced(plan: Plan, by: (part: Plan) => Plan | undefined): Plan {
     case 'sort':
     case 'limit':
     case 'unique':
+    case 'group-top':
     case 'aggregate':
     case 'window':
       return within(plan, 'input')
@@ -89,7 +90,8 @@ function replaced(plan: Plan, by: (part: Plan) => Plan | undefined): Plan {
       return within(plan, 'outer')
     case 'hash-join':
     case 'merge-join':
-      return within(plan, 'outer', 'inner')
+      // An outer side that reads the range of the inner keys stays with its join.
+      return plan.range === undefined ? within(plan, 'outer', 'inner') : within(plan, 'inner')
     case 'set-op':
       return within(plan, 'left', 'right')
     case 'with':
@@ -154,10 +156,10 @@ function drivingScans(plan: Plan): Split['scans'] | undefined {
   }
 }
 
-/** Forward, and between bounds that are known without a subquery. */
+/** Forward, and between bounds that are known without a subquery or a join's keys. */
 function readsOneSpan({ bounds, reverse, unique }: Extract<Plan, { kind: 'index-scan' }>): boolean {
   if (reverse || unique || bounds.equal.some(({ kind }) => kind === 'any')) return false
-  return everyPart(bounds, (part) => !isPlan(part))
+  return everyPart(bounds, (part) => !isPlan(part) && (part as Expression).kind !== 'outer')
 }
 
 /** A piece sees only its own keys of these tables, wherever it looks. */

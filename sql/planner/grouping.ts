@@ -1,12 +1,13 @@
 /** GROUP BY, grouping sets and aggregates: what is computed below the groups, and how groups are found. */
 
-import type { Catalog } from '../catalog/catalog.ts'
 import type { AggregateCall, Expression } from '../plan/expression.ts'
 import type { Query } from '../plan/query.ts'
 import { ExpressionList, raiseExpression, sameExpression } from '../plan/walk.ts'
 import { ComputedBelow } from './computed-below.ts'
 import { COST } from './estimate.ts'
+import { extremeRows } from './extremes.ts'
 import { cheapest, type JoinContext } from './join-pair.ts'
+import type { Shared } from './level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf } from './path.ts'
 
 type Aggregate = Expression & { kind: 'aggregate' }
@@ -16,6 +17,18 @@ interface Above {
   readonly groupings: (Expression & { kind: 'grouping' })[]
   /** Columns that stand outside of aggregates and keys: they depend on the keys, and are carried along. */
   readonly carried: ExpressionList
+}
+
+function aboveGroups(query: Query, keys: readonly Expression[]): Above {
+  const found: Above = { aggregates: new ExpressionList(), groupings: [], carried: new ExpressionList() }
+  const windows = query.windows.map((window) => [window.partitionBy, window.orderBy, window.start, window.end])
+  collectAbove(
+    [query.targets.map((target) => target.expression), query.having, windows],
+    0,
+    new ExpressionList(keys),
+    found,
+  )
+  return found
 }
 
 /** What stands above the grouping: aggregates, GROUPING calls and columns of this level, also inside subqueries. */
@@ -59,7 +72,7 @@ export function groupOrder(order: readonly Order[], keys: readonly Expression[])
     const next = order[length]
     if (next === undefined) return undefined
     const others = left.filter((key) => !sameExpression(key, next.expression))
-    if (others.length === left.length) return undefined
+    if (others.length === left.length && !next.isFixed) return undefined
     left = others
   }
   return length === 0 ? undefined : order.slice(0, length)
@@ -69,8 +82,9 @@ export function groupOrder(order: readonly Order[], keys: readonly Expression[])
  * The keys that tell groups apart. Where a table's primary key is among them, its other columns say nothing more: they are not
  * compared, and the primary key's order is enough to bring groups together.
  */
-export function groupKeys(catalog: Catalog, query: Query): Expression[] {
+export function groupKeys({ catalog, applies }: Shared, query: Query): Expression[] {
   const keys = query.groupBy.map((key) => query.targets[key.target]!.expression)
+  if (!applies('drop-dependent-keys')) return keys
   if (keys.length < 2 || query.groupingSets !== undefined || asksGrouping([query.targets, query.having])) return keys
   const columns = new Map<number, Set<number>>()
   for (const key of keys)
@@ -101,8 +115,15 @@ const asksGrouping = (tree: unknown): boolean =>
  * needs no table of groups, and the first groups come before all rows are read.
  */
 export function groupedPaths(c: JoinContext, paths: readonly Path[], query: Query): Path[] {
-  const keys = groupKeys(c.level.shared.catalog, query)
-  const inOrder = query.groupingSets !== undefined ? [] : paths.filter((path) => groupOrder(path.order, keys))
+  const keys = groupKeys(c.level.shared, query)
+  if (keys.length === 0 && query.groupingSets === undefined) {
+    const ends = extremeRows(c, paths, query, aboveGroups(query, keys).aggregates.all as Aggregate[])
+    return [aggregatePath(c, cheapest([...paths, ...ends]), query)]
+  }
+  const inOrder =
+    query.groupingSets !== undefined || !c.level.shared.applies('groups-in-order')
+      ? []
+      : paths.filter((path) => groupOrder(path.order, keys))
   return [
     aggregatePath(c, cheapest(paths), query, undefined),
     ...inOrder.map((path) => aggregatePath(c, path, query, groupOrder(path.order, keys))),
@@ -118,15 +139,8 @@ export function aggregatePath(
 ): Path {
   const { level } = c
   const sets = query.groupingSets
-  const keys = groupKeys(level.shared.catalog, query)
-  const found: Above = { aggregates: new ExpressionList(), groupings: [], carried: new ExpressionList() }
-  const windows = query.windows.map((window) => [window.partitionBy, window.orderBy, window.start, window.end])
-  collectAbove(
-    [query.targets.map((target) => target.expression), query.having, windows],
-    0,
-    new ExpressionList(keys),
-    found,
-  )
+  const keys = groupKeys(level.shared, query)
+  const found = aboveGroups(query, keys)
   const { groupings } = found
   const aggregates = found.aggregates.all as Aggregate[]
   const carried = found.carried.all

@@ -3,8 +3,10 @@
  * made for the one that is taken; what it would cost is known before.
  */
 import { invariant } from '../../storage/keys/invariant.ts'
+import { hasKeyOrder } from '../catalog/collations.ts'
+import { collationOf } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
-import type { PlanJoin } from '../plan/plan.ts'
+import type { Plan, PlanJoin } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
@@ -12,13 +14,20 @@ import { conjunction, isByValue, relationsIn } from './conditions.ts'
 import { COST, DISABLED, type Estimator } from './estimate.ts'
 import { layoutOf } from './layout.ts'
 import type { Level } from './level.ts'
+import { narrowing } from './narrow.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from './path.ts'
 
 const FIRST_PASS = 0.01 // what of a pass over a nested loop's inner side the first one saves
 
 const KEPT_ROWS = 20_000 // an inner side with more goes to a file under the default work_mem, and is read from there in each pass
 
+const FIRST_FETCH = 32 // rows that an index scan fetches at first
+
 const FEW_ROWS = 8 // so many rows an inner side may have that is expected to have one
+
+const SWAPPED_ROWS_MIN = 5000 // an inner side with fewer rows is kept in no time, and rows come as FROM suggests
+
+const HASHED_BYTES = 8 << 20 // a hash table with more goes to files under the default work_mem
 
 export interface JoinContext {
   readonly level: Level
@@ -90,7 +99,7 @@ export function filtered(
 ): Path {
   const predicate = conjunction(conditions.map((e) => c.level.lower(e, path.layout, slotOf)))
   if (predicate === undefined) return path
-  const rows = rowsOf(path) * conditions.reduce((product, e) => product * c.estimator.selectivity(e, c.relations), 1)
+  const rows = rowsOf(path) * c.estimator.share(conditions, c.relations)
   return pathOf(
     { kind: 'filter', input: path.plan, predicate },
     path.layout.entries,
@@ -107,14 +116,14 @@ export const noSlots = (e: Expression): Expression => {
   invariant(false, `no row gives ${e.kind}`)
 }
 
-interface HashKeys {
+export interface HashKeys {
   readonly outer: Expression[]
   readonly inner: Expression[]
   readonly rest: Expression[]
 }
 
 /** Splits conditions into equalities `outer expression = inner expression` and the rest. */
-function hashKeys(
+export function hashKeys(
   c: JoinContext,
   conditions: readonly Expression[],
   outer: ReadonlySet<number>,
@@ -189,7 +198,7 @@ function slotInner(
   }
   const reachable = new Set([...available, ...outer.relations])
   for (const e of between) for (const each of relationsIn(e)) if (!member.relations.has(each)) reachable.add(each)
-  const paths = member.paths(between, reachable, slots).filter((path) => lateral || BY_VALUES.has(path.plan.kind))
+  const paths = member.paths(between, reachable, slots).filter((path) => lateral || isByValues(path.plan))
   const found = paths.length === 0 ? undefined : { path: cheapest(paths), params }
   member.inner?.set(key, found)
   return found
@@ -212,7 +221,7 @@ export function joinOption(
 ): JoinOption {
   const options: JoinOption[] = []
   const lateral = [...member.needs].some((need) => !available.has(need))
-  const selectivity = between.reduce((product, e) => product * joinSelectivity(c, e), 1)
+  const selectivity = c.estimator.share(between, c.relations)
   if (!lateral) {
     const paths = member.paths([], available, slotOf)
     const inner = cheapest(paths)
@@ -238,8 +247,10 @@ export function joinOption(
     }
     if (pair.keys.outer.length > 0 && !ordered) options.push(...hashOptions(pair), ...mergeOptions(pair, paths))
     if (!nullAware || options.length === 0) options.push(loopOption(pair, ordered))
+    if (!ordered) options.push(...swappedOptions(pair))
   }
-  if (join !== 'full' && !nullAware && (member.base || lateral) && (between.length > 0 || lateral)) {
+  const asksForOne = join === 'semi' || join === 'anti'
+  if (join !== 'full' && !nullAware && (member.base || lateral || asksForOne) && (between.length > 0 || lateral)) {
     const inner = slotInner(c, member, between, outer, lateral, available, slotOf)
     if (inner !== undefined) options.push(slotOption(c, outer, member, inner, join, slotOf, lateral, ordered))
   }
@@ -262,29 +273,54 @@ interface JoinedPair {
 
 function joinedRows(join: PlanJoin, outerRows: number, found: number): number {
   const matches = Math.max(1, found)
+  // Outer rows with a partner, when partners fall on them by chance.
+  const matched = outerRows * -Math.expm1(-found / outerRows)
   switch (join) {
     case 'left':
       return Math.max(matches, outerRows)
     case 'full':
       return matches + outerRows
     case 'semi':
-      return Math.max(1, Math.min(outerRows, matches) * 0.5)
+      return Math.max(1, matched)
     case 'anti':
-      return Math.max(1, outerRows * 0.5)
+      return Math.max(1, outerRows - matched, outerRows * 0.1)
     default:
       return matches
   }
 }
 
-/** Scans that another relation's values can narrow. */
-const BY_VALUES: ReadonlySet<string> = new Set(['index-scan', 'bitmap-scan', 'virtual-scan'])
+/** Begins with a scan that another relation's values can narrow. */
+function isByValues(plan: Plan): boolean {
+  if (plan.kind === 'nested-loop') return isByValues(plan.outer)
+  return plan.kind === 'index-scan' || plan.kind === 'bitmap-scan' || plan.kind === 'virtual-scan'
+}
 
 const penalty = (c: JoinContext, setting: string): number => (c.level.shared.enabled(setting) ? 0 : DISABLED)
 
 const joinedEntries = (pair: JoinedPair): readonly Expression[] =>
   pair.join === 'semi' || pair.join === 'anti'
     ? pair.outer.layout.entries
-    : [...pair.outer.layout.entries, ...pair.inner.layout.entries]
+    : pair.join === 'right-semi' || pair.join === 'right-anti'
+      ? pair.inner.layout.entries
+      : [...pair.outer.layout.entries, ...pair.inner.layout.entries]
+
+const SWAPPED: Partial<Record<PlanJoin, PlanJoin>> = {
+  inner: 'inner',
+  left: 'right',
+  semi: 'right-semi',
+  anti: 'right-anti',
+}
+
+/** The outer side is the one that is kept, and the inner one is read past it. */
+function swappedOptions(pair: JoinedPair): JoinOption[] {
+  const { c, outer, inner, keys } = pair
+  const join = SWAPPED[pair.join]
+  if (join === undefined || pair.nullAware || !c.level.shared.applies('keep-smaller-side')) return []
+  if (rowsOf(inner) < Math.max(SWAPPED_ROWS_MIN, 2 * rowsOf(outer))) return []
+  const swapped = { ...pair, join, outer: inner, inner: outer, keys: { ...keys, outer: keys.inner, inner: keys.outer } }
+  if (keys.outer.length > 0) return hashOptions(swapped)
+  return join === 'inner' || join === 'right' ? [loopOption(swapped, false)] : []
+}
 
 function keyedJoin(
   pair: JoinedPair,
@@ -311,14 +347,20 @@ function keyedJoin(
 
 function hashOptions(pair: JoinedPair): JoinOption[] {
   const { c, outer, inner, keys, rows } = pair
+  const spills = rowsOf(inner) * (80 + 2 * inner.plan.estimate.width) > HASHED_BYTES
+  const narrow = narrowing(c, pair.join, outer, keys.outer[0]!, inner, keys.inner[0]!)
   const cost =
-    costOf(outer) +
+    (costOf(outer) + rowsOf(outer) * COST.operator * keys.outer.length) * (narrow?.share ?? 1) +
     costOf(inner) +
     rowsOf(inner) * COST.row * 1.5 +
-    rowsOf(outer) * COST.operator * keys.outer.length +
+    (spills ? (rowsOf(inner) + rowsOf(outer)) * COST.row * 4 : 0) +
     rows * COST.row +
     penalty(c, 'enable_hashjoin')
-  return [{ cost, build: () => keyedJoin(pair, 'hash-join', inner, cost, []) }]
+  const build = (): Path => {
+    const path = keyedJoin(pair, 'hash-join', inner, cost, [])
+    return narrow === undefined ? path : { ...path, plan: narrow.apply(path.plan) }
+  }
+  return [{ cost, build }]
 }
 
 /** Both sides come in the order of the one key. */
@@ -327,6 +369,9 @@ function mergeOptions(pair: JoinedPair, innerPaths: readonly Path[]): JoinOption
   const [outerKey, innerKey] = [keys.outer[0]!, keys.inner[0]!]
   if (keys.outer.length !== 1 || nullAware || outerKey.type !== innerKey.type || join === 'full' || join === 'right')
     return []
+  const { catalog } = c.level.shared
+  const isByBytes = [outerKey, innerKey].every((key) => hasKeyOrder(catalog, key.type, collationOf(key)))
+  if (!isByBytes && collationOf(outerKey) !== collationOf(innerKey)) return []
   if (outer.order.length === 0 || !satisfies(outer.order, [ascending(outerKey)])) return []
   return innerPaths.flatMap((inner) => {
     if (inner.order.length === 0 || !satisfies(inner.order, [ascending(innerKey)])) return []
@@ -348,15 +393,29 @@ function loopOption(pair: JoinedPair, ordered: boolean): JoinOption {
   // Where there are keys to hash, one row expected that turns out to be many must not cost a pass over them for each outer row.
   const innerRows = pair.keys.outer.length > 0 ? Math.max(rowsOf(inner), FEW_ROWS) : rowsOf(inner)
   const each = COST.operator + (innerRows > KEPT_ROWS ? COST.row : 0)
+  const keeping = innerRows < SWAPPED_ROWS_MIN ? 0 : innerRows * COST.row
   const cost =
-    costOf(outer) + costOf(inner) + passes * innerRows * each + rows * COST.row + penalty(c, 'enable_nestloop')
+    costOf(outer) +
+    costOf(inner) +
+    keeping +
+    passes * innerRows * each +
+    rows * COST.row +
+    penalty(c, 'enable_nestloop')
   const build = (): Path => {
     const both = layoutOf([...outer.layout.entries, ...inner.layout.entries])
     const on = conjunction(between.map((e) => c.level.lower(e, both, slotOf)))
     const node = { kind: 'nested-loop', join, outer: outer.plan, inner: inner.plan, params: [], on } as const
     // The inner side is read once before the first row comes.
     const startup = ordered ? outer.plan.estimate.startupCost + costOf(inner) : 0
-    return pathOf(node, joinedEntries(pair), rows, startup, cost, relations, join === 'full' ? [] : outer.order)
+    return pathOf(
+      node,
+      joinedEntries(pair),
+      rows,
+      startup,
+      cost,
+      relations,
+      join === 'full' || join === 'right' ? [] : outer.order,
+    )
   }
   return { cost, build }
 }
@@ -374,7 +433,12 @@ function slotOption(
 ): JoinOption {
   const { path, params } = inner
   const rows = joinedRows(join, rowsOf(outer), rowsOf(outer) * rowsOf(path))
-  const cost = costOf(outer) + rowsOf(outer) * (costOf(path) + COST.row) + (lateral ? 0 : penalty(c, 'enable_nestloop'))
+  // The first partner ends the search, but rows are fetched some at a time.
+  const needed = join === 'semi' || join === 'anti' ? Math.min(1, FIRST_FETCH / rowsOf(path)) : 1
+  // A range needs a cursor of its own each time.
+  const opening = path.plan.kind === 'index-scan' && path.plan.unique ? 0 : COST.seek
+  const each = costOf(path) * needed + opening + COST.row
+  const cost = costOf(outer) + rowsOf(outer) * each + (lateral ? 0 : penalty(c, 'enable_nestloop'))
   const build = (): Path => {
     const keepsInner = join !== 'semi' && join !== 'anti'
     const entries = keepsInner ? [...outer.layout.entries, ...path.layout.entries] : outer.layout.entries
@@ -399,22 +463,4 @@ const sameVar = (x: Expression, y: Expression): boolean =>
 function isMergeable(c: JoinContext, e: Expression): boolean {
   const operator = e.kind === 'call' && e.operator !== undefined && c.level.shared.catalog.operator(e.operator)
   return operator !== false && isByValue(operator) && operator.canMerge
-}
-
-function joinSelectivity(c: JoinContext, e: Expression): number {
-  if (
-    e.kind === 'call' &&
-    e.operator !== undefined &&
-    e.args.length === 2 &&
-    c.level.shared.catalog.operator(e.operator)?.restriction === 'eqsel'
-  ) {
-    const distinct = (side: Expression): number => {
-      const relation = [...relationsIn(side)][0]
-      const source = relation === undefined ? undefined : c.relations[relation]
-      const rows = source?.kind === 'table' ? c.estimator.rowsOf(source.oid) : 1000
-      return c.estimator.distinct(side, c.relations, rows)
-    }
-    return 1 / Math.max(1, distinct(e.args[0]!), distinct(e.args[1]!))
-  }
-  return c.estimator.selectivity(e, c.relations)
 }

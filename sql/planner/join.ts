@@ -1,11 +1,21 @@
 /**
  * FROM: its inner joins are one pool of relations and conditions (join-order.ts finds their order, join-pair.ts joins two
- * sides). An outer join is one member of its pool, planned inside first; EXISTS and IN of WHERE are joined after the pool.
+ * sides). An outer join is one member of its pool, planned inside first; EXISTS and IN of WHERE are joined after the pool,
+ * or to one member before it (semijoin.ts).
  */
 import type { Expression } from '../plan/expression.ts'
 import type { FromItem, Relation } from '../plan/query.ts'
 import { some } from '../plan/walk.ts'
-import { collectRelations, conjunction, conjuncts, isVolatile, relationsIn, relationsInQuery } from './conditions.ts'
+import {
+  collectRelations,
+  conjunction,
+  conjuncts,
+  isVolatile,
+  rejectsNulls,
+  relationsIn,
+  relationsInQuery,
+} from './conditions.ts'
+import { acrossEqualities, withDerived } from './derived.ts'
 import { COST } from './estimate.ts'
 import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, poolOf } from './join-order.ts'
 import {
@@ -21,16 +31,9 @@ import {
   within,
 } from './join-pair.ts'
 import { layoutOf } from './layout.ts'
-import { type Path, pathOf, rowsOf } from './path.ts'
-
-/** A semi- or antijoin that came from EXISTS or IN in WHERE. */
-export interface SemiJoin {
-  readonly join: 'semi' | 'anti'
-  readonly inner: FromItem[]
-  /** All conditions between and inside. */
-  readonly on: readonly Expression[]
-  readonly nullAware: boolean
-}
+import { type Path, pathOf, projected, rowsOf } from './path.ts'
+import { isRepeatable } from './repeatable.ts'
+import { type SemiInner, type SemiJoin, semiJoin, semisFirst } from './semijoin.ts'
 
 /** Plans FROM with the conditions of WHERE; returns paths of which the caller may prefer one for its order. */
 export function planFrom(
@@ -42,7 +45,10 @@ export function planFrom(
   const members: Member[] = []
   const pooled = [...conditions]
   for (const item of items) flatten(c, item, members, pooled)
-  return joinPool(c, members, pooled, semis)
+  const inners = semis.map((semi) => semiInner(c, semi))
+  const after = joinPool(c, members, pooled, inners)
+  const early = semisFirst(c, members, inners)
+  return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
 }
 
 function flatten(c: JoinContext, item: FromItem, members: Member[], conditions: Expression[]): void {
@@ -172,7 +178,9 @@ function outerJoin(
   }
   const on = foldedConjuncts(c, item.on)
   // A condition that is never true for NULLs makes the padded rows vanish: the join is an inner one.
-  const strict = (set: ReadonlySet<number>): boolean => above.some((e) => rejectsNulls(c, e, set))
+  const strict = (set: ReadonlySet<number>): boolean =>
+    c.level.shared.applies('reduce-outer-joins') &&
+    above.some((e) => rejectsNulls(c.level, e, (column) => set.has(column.relation)))
   if (type === 'full') {
     if (strict(innerSet) && strict(outerSet)) type = 'inner'
     else if (strict(outerSet)) type = 'left'
@@ -192,19 +200,44 @@ function outerJoin(
   const outerReach = union(outerSet, available)
   const innerReach = union(innerSet, available)
   const down = type === 'left' ? above.filter((e) => within(e, outerReach) && !isVolatile(c.level, e)) : []
-  const rest = above.filter((e) => !down.includes(e))
+  const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
+  const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
   const innerDown =
     type === 'left' ? on.filter((e) => within(e, innerReach) && relationsIn(e).size > 0 && !isVolatile(c.level, e)) : []
   const match = on.filter((e) => !innerDown.includes(e))
   const outers = planSide(c, outerItem, down, available, slotOf)
-  const inner = sideMember(c, innerItem, innerSet, innerDown)
-  const join = type === 'full' ? 'full' : 'left'
-  const joined = (outer: Path, ordered: boolean): Path =>
-    filtered(c, joinPair(c, outer, inner, match, join, available, slotOf, false, ordered), rest, slotOf)
+  const implied = type === 'left' ? acrossEqualities(c, [...down, ...match]).filter((e) => within(e, innerSet)) : []
+  const inner = sideMember(c, innerItem, innerSet, [...innerDown, ...implied])
+  const join = type === 'full' ? 'full' : unmatched === undefined ? 'left' : 'anti'
+  const joined = (outer: Path, ordered: boolean): Path => {
+    const path = joinPair(c, outer, inner, match, join, available, slotOf, false, ordered)
+    if (join !== 'anti') return filtered(c, path, rest, slotOf)
+    const padding = cheapest(inner.paths([], union(available, outerSet), slotOf)).layout.entries
+    return filtered(c, projected(path, [...path.layout.entries, ...padding]), rest, slotOf)
+  }
   const plain = joined(cheapest(outers), false)
   return join === 'full'
     ? [plain]
     : [plain, ...outers.filter((outer) => isKept(c, outer)).map((outer) => joined(outer, true))]
+}
+
+/** `b.x IS NULL` above a left join with the table b, where no row that has a partner can be NULL there. */
+function asksUnmatched(c: JoinContext, e: Expression, inner: FromItem, on: readonly Expression[]): boolean {
+  const { catalog, applies } = c.level.shared
+  if (e.kind !== 'is-null' || e.negated || e.argIsRow || inner.kind !== 'relation') return false
+  const { arg } = e
+  const relation = c.relations[inner.relation]
+  if (arg.kind !== 'var' || arg.level !== 0 || arg.relation !== inner.relation || relation?.kind !== 'table')
+    return false
+  if (!applies('null-test-to-antijoin') || !isRepeatable(catalog, on)) return false
+  const table = catalog.relation(relation.oid)
+  const isStored = table?.kind === 'r' && !table.virtual && catalog.children(relation.oid).length === 0
+  return (
+    (isStored && table.columns[arg.column - 1]?.notNull === true) ||
+    on.some((each) =>
+      rejectsNulls(c.level, each, (column) => column.relation === arg.relation && column.column === arg.column),
+    )
+  )
 }
 
 function planSide(
@@ -230,46 +263,15 @@ function sideMember(c: JoinContext, item: FromItem, set: ReadonlySet<number>, ow
   }
 }
 
-/** True when the condition cannot be true if every column of `set` is NULL. */
-function rejectsNulls(c: JoinContext, e: Expression, set: ReadonlySet<number>): boolean {
-  switch (e.kind) {
-    case 'and':
-      return e.args.some((arg) => rejectsNulls(c, arg, set))
-    case 'or':
-      return e.args.every((arg) => rejectsNulls(c, arg, set))
-    case 'is-null':
-      return e.negated && !e.argIsRow && strictIn(c, e.arg, set)
-    case 'boolean-test':
-      return e.test !== 'unknown' && !e.negated && strictIn(c, e.arg, set)
-    default:
-      return strictIn(c, e, set)
-  }
-}
-function strictIn(c: JoinContext, e: Expression, set: ReadonlySet<number>): boolean {
-  switch (e.kind) {
-    case 'var':
-      return e.level === 0 && set.has(e.relation) && e.column > 0
-    case 'call':
-      return c.level.shared.catalog.function(e.function)?.strict === true && e.args.some((arg) => strictIn(c, arg, set))
-    case 'relabel':
-    case 'coerce-io':
-    case 'not':
-      return strictIn(c, e.arg, set)
-    case 'any-array':
-      return !e.all && strictIn(c, e.left, set)
-    default:
-      return false
-  }
-}
-
 function joinPool(
   c: JoinContext,
   members: readonly Member[],
-  conditions: readonly Expression[],
-  semis: readonly SemiJoin[],
+  given: readonly Expression[],
+  semis: readonly SemiInner[],
   available: ReadonlySet<number> = NONE,
   slotOf: (e: Expression) => Expression = noSlots,
 ): Path[] {
+  const conditions = members.length < 2 || members.length > POOL_MEMBERS_MAX ? given : withDerived(c, given, members)
   if (members.length === 0) {
     const result = pathOf(
       {
@@ -333,30 +335,23 @@ const locksRows = (e: Expression): boolean =>
 const isVolatileCall = (c: JoinContext, e: Expression): boolean =>
   some(e, (node) => node.kind === 'call' && c.level.shared.catalog.function(node.function)?.volatility === 'v')
 
-/** EXISTS and IN as joins, after the pool: outer rows with (or without) a match. */
-function semiJoin(
-  c: JoinContext,
-  outer: Path,
-  semi: SemiJoin,
-  available: ReadonlySet<number>,
-  slotOf: (e: Expression) => Expression,
-  ordered = false,
-): Path {
+/** What stands inside EXISTS or IN, as one member. */
+function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
   const inside = new Set<number>()
   for (const item of semi.inner) relationsOf(item, inside)
   const own = semi.on.filter((e) => within(e, inside) && relationsIn(e).size > 0)
-  const between = semi.on.filter((e) => !own.includes(e))
+  const members: Member[] = []
+  const pooled = [...own]
+  for (const item of semi.inner) flatten(c, item, members, pooled)
+  let alone: Path[] | undefined
   const member: Member = {
     relations: inside,
     needs: NONE,
     base: semi.inner.length === 1 && semi.inner[0]!.kind === 'relation',
-    paths: (conditions, reachable, slots) => {
-      const members: Member[] = []
-      const pooled = [...own, ...conditions]
-      for (const item of semi.inner) flatten(c, item, members, pooled)
-      return joinPool(c, members, pooled, [], reachable, slots)
-    },
+    paths: (conditions, reachable, slots) =>
+      conditions.length === 0 && reachable.size === 0
+        ? (alone ??= joinPool(c, members, pooled, []))
+        : joinPool(c, members, [...pooled, ...conditions], [], reachable, slots),
   }
-  const path = joinPair(c, outer, member, between, semi.join, available, slotOf, semi.nullAware, ordered)
-  return { ...path, relations: outer.relations }
+  return { join: semi.join, member, between: semi.on.filter((e) => !own.includes(e)), nullAware: semi.nullAware }
 }

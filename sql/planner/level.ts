@@ -9,7 +9,7 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import { InvariantError, invariant } from '../../storage/keys/invariant.ts'
-import type { Catalog } from '../catalog/catalog.ts'
+import type { Catalog, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import { collationPart } from '../plan/collation.ts'
 import type { Expression, SubqueryLink } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -18,11 +18,15 @@ import { mapChildren, raiseExpression, sameExpression } from '../plan/walk.ts'
 import type { CallContext } from '../types/function.ts'
 import type { Peek } from './estimate.ts'
 import type { Layout } from './layout.ts'
+import { isRepeatable } from './repeatable.ts'
+import type { Rule } from './rules.ts'
 
 /** What the planner asks of the store: sizes of tables that were never analyzed. */
 export interface TableSizes {
   /** Approximate live rows. */
   rows(table: Oid): number
+  /** Statistics from a few rows, for a column that has none; undefined where that is not worth it. */
+  firstLook?(table: RelationRow, column: number): ColumnStatistics | undefined
 }
 
 export interface Shared {
@@ -45,6 +49,7 @@ export interface Shared {
   readonly tempNamespace: Oid | undefined
   /** False switches a join method off (enable_hashjoin …). */
   enabled(name: string): boolean
+  applies(rule: Rule): boolean
 }
 
 /** Plans a query below another one; handed down, so that the stages of a SELECT need not import their beginning. */
@@ -67,12 +72,23 @@ interface PlannedSubquery {
   number(): number
 }
 
+/** A key of an order, as the place of an output column. */
+export interface OutputKey {
+  readonly column: number
+  readonly descending: boolean
+  readonly nullsFirst: boolean
+}
+
 export class Level {
   readonly parent: Level | undefined
   readonly shared: Shared
   /** What this level reads of the enclosing one. */
   readonly params: OuterParam[] = []
   readonly ctes = new Map<string, CteSource>()
+  /** From the enclosing level: it wants no row whose rank, which this output column shows, is above the count. */
+  rankBound: { readonly column: number; readonly count: number } | undefined
+  /** For the enclosing level: the order in which the plan gives its rows. */
+  outputOrder: readonly OutputKey[] = []
   readonly #planSubquery: (level: Level, query: Query) => Plan
   readonly #planned = new Map<Query, PlannedSubquery>()
 
@@ -172,6 +188,8 @@ export class Level {
             type: node.type,
             typmod: node.typmod,
             number: number(),
+            ...(params.length > 0 && this.shared.applies('cheap-conditions-first') ? { isAskedLast: true } : {}),
+            ...(params.length > 0 && this.#remembers(node) ? { isRemembered: true } : {}),
           }
         }
         default:
@@ -180,6 +198,11 @@ export class Level {
       return mapChildren(node, visit)
     }
     return visit(e)
+  }
+
+  #remembers({ link, query }: Expression & { kind: 'subquery' }): boolean {
+    if (link.kind === 'any' || link.kind === 'all') return false
+    return this.shared.applies('remember-subqueries') && isRepeatable(this.shared.catalog, query)
   }
 }
 

@@ -7,11 +7,12 @@ import type { Expression } from '../plan/expression.ts'
 import type { Plan, PlanSortKey } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
 import { COST, DISABLED } from './estimate.ts'
+import { groupTop } from './group-top.ts'
 import { groupCount, groupOrder } from './grouping.ts'
 import { isNearest, type JoinContext } from './join-pair.ts'
 import { layoutOf } from './layout.ts'
 import type { Level } from './level.ts'
-import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from './path.ts'
+import { costOf, isFixedIn, type Order, type Path, pathOf, rowsOf, satisfies } from './path.ts'
 
 export const ordersOf = (query: Query): Order[] =>
   query.orderBy.map(
@@ -43,17 +44,30 @@ export function cheapestFor(
   const sorting = level.shared.enabled('enable_sort') ? 0 : DISABLED
   const costWith = (path: Path): number => {
     const rows = Math.max(1, rowsOf(path))
-    const share = limit === undefined ? 1 : Math.min(1, limit / rows)
-    if (satisfies(path.order, order) || isPresorted(path, order))
+    const isSorted = satisfies(path.order, order)
+    const tied = isSorted ? 0 : tiedRows(level, path, order, limit !== undefined)
+    const share = limit === undefined ? 1 : Math.min(1, (limit + (tied ?? 0)) / rows)
+    if (tied !== undefined)
       return path.plan.estimate.startupCost + (costOf(path) - path.plan.estimate.startupCost) * share
     return sorting + costOf(path) + rows * COST.operator * 2 * Math.log2(Math.max(2, Math.min(rows, limit ?? rows)))
   }
   return paths.reduce((best, path) => (costWith(path) < costWith(best) ? path : best))
 }
 
-/** By its first key: what is left to do is sorting those that agree in it. */
-const isPresorted = (path: Path, order: readonly Order[]): boolean =>
-  order.length > 1 && isNearest(path) && satisfies(path.order, order.slice(0, 1))
+/** Rows that agree in the first key are sorted in memory. */
+const TIED_ROWS_MAX = 10_000
+
+/**
+ * Where rows come by the order's first key, and what is left to do is sorting those that agree in it: how many these are, about.
+ * Undefined: all have to be sorted.
+ */
+function tiedRows(level: Level, path: Path, order: readonly Order[], isLimited: boolean): number | undefined {
+  if (order.length < 2 || isFixedIn(path.order, order[0]!.expression) || !satisfies(path.order, order.slice(0, 1)))
+    return undefined
+  if (isNearest(path)) return 0
+  const tied = path.order.find((key) => !key.isFixed)?.tied ?? Number.POSITIVE_INFINITY
+  return isLimited && tied <= TIED_ROWS_MAX && level.shared.applies('sort-ties-only') ? tied : undefined
+}
 
 export function lowerLimit(
   level: Level,
@@ -85,7 +99,7 @@ export function sortPath(
   if (order.length === 0 || satisfies(path.order, order)) return path
   const needed = order.filter((key) => key.expression.kind !== 'const')
   if (needed.length === 0) return path
-  if (isPresorted(path, needed)) {
+  if (tiedRows(level, path, needed, limit !== undefined) !== undefined) {
     const { startupCost, totalCost } = path.plan.estimate
     const plan = sortPlan(path.plan, sortKeys(level, path, needed), limit, offset, 1)
     const estimate = { ...plan.estimate, startupCost, totalCost: totalCost + rowsOf(path) * COST.operator }
@@ -162,7 +176,7 @@ export function distinctPath(c: JoinContext, path: Path, query: Query): Path {
         ...collationPart(e),
       }),
     )
-    const order = groupOrder(path.order, entries)
+    const order = level.shared.applies('groups-in-order') ? groupOrder(path.order, entries) : undefined
     const strategy = order === undefined ? 'hash' : 'sorted'
     const work = rowsOf(path) * COST.operator * (order === undefined ? 2 : 1)
     const rows = groupCount(c, entries, rowsOf(path))
@@ -178,7 +192,9 @@ export function distinctPath(c: JoinContext, path: Path, query: Query): Path {
   }
   const on = query.distinct.targets
   const order = distinctOnOrder(query, on)
-  const sorted = sortPath(level, path, order, undefined, undefined)
+  const group = order.slice(0, new Set(on).size).map((key) => key.expression)
+  const firsts = groupTop(c, path, group, order.slice(group.length), 1, false)
+  const sorted = sortPath(level, firsts, order, undefined, undefined)
   return pathOf(
     { kind: 'unique', input: sorted.plan, by: on },
     entries,

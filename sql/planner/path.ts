@@ -1,4 +1,5 @@
 /** A partial plan with the layout of its rows and the order they come in. */
+import { collationPart } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan, PlanNode } from '../plan/plan.ts'
 import { sameExpression } from '../plan/walk.ts'
@@ -9,6 +10,10 @@ export interface Order {
   readonly expression: Expression
   readonly descending: boolean
   readonly nullsFirst: boolean
+  /** A condition allows it one value only: it holds wherever it stands in an order, and may be left out. */
+  readonly isFixed?: true
+  /** Of an index's key: how many rows of its table share a value, about. */
+  readonly tied?: number
 }
 
 export interface Path {
@@ -57,25 +62,40 @@ export function pathOf(
   }
 }
 
-/** Whether rows that come in `have` order also come in `want` order; expressions fixed to one value do not matter. */
-export function satisfies(
-  have: readonly Order[],
-  want: readonly Order[],
-  fixed: (e: Expression) => boolean = () => false,
-): boolean {
-  let at = 0
-  for (const key of want) {
-    if (fixed(key.expression)) continue
-    while (at < have.length && fixed(have[at]!.expression) && !sameExpression(have[at]!.expression, key.expression))
-      at++
-    const next = have[at++]
-    if (
-      next === undefined ||
-      next.descending !== key.descending ||
-      next.nullsFirst !== key.nullsFirst ||
-      !sameExpression(next.expression, key.expression)
-    )
-      return false
-  }
-  return true
+/** Whether rows that come in `have` order also come in `want` order. */
+export function satisfies(have: readonly Order[], want: readonly Order[]): boolean {
+  const varying = have.filter((key) => !key.isFixed)
+  return want
+    .filter((key) => !isFixedIn(have, key.expression))
+    .every((key, at) => {
+      const next = varying[at]
+      return (
+        next !== undefined &&
+        next.descending === key.descending &&
+        next.nullsFirst === key.nullsFirst &&
+        sameExpression(next.expression, key.expression)
+      )
+    })
+}
+
+export const isFixedIn = (order: readonly Order[], e: Expression): boolean =>
+  order.some((key) => key.isFixed && sameExpression(key.expression, e))
+
+/** The same rows with these values alone: entries of the layout, or else NULL. */
+export function projected(path: Path, entries: readonly Expression[]): Path {
+  const targets = entries.map((e): Expression => {
+    const index = path.layout.find(e)
+    const typed = { type: e.type, typmod: e.typmod, ...collationPart(e) }
+    return index < 0 ? { kind: 'const', value: null, ...typed } : { kind: 'column', index, ...typed }
+  })
+  const { startupCost, totalCost, rows } = path.plan.estimate
+  return pathOf(
+    { kind: 'project', input: path.plan, targets },
+    entries,
+    rows,
+    startupCost,
+    totalCost,
+    path.relations,
+    path.order,
+  )
 }

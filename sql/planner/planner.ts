@@ -1,8 +1,10 @@
 /**
  * The planner's door: a bound Query to a physical Plan.
  *
- *   rewrite (rules.ts) → FROM and WHERE (join.ts, scan.ts) → aggregate → HAVING → window → targets → DISTINCT → ORDER BY
+ *   rewrite (pull-up.ts) → FROM and WHERE (join.ts, scan.ts) → aggregate → HAVING → window → targets → DISTINCT → ORDER BY
  *   → locks → LIMIT; set operations and WITH around; INSERT, UPDATE, DELETE on top (modify.ts).
+ *
+ * rules.ts lists what is done on the way to make plans cheaper.
  */
 
 import type { Oid } from '../../storage/keys/brand.ts'
@@ -26,6 +28,7 @@ export interface PlannerOptions {
   readonly context: CallContext
   readonly tempNamespace?: Oid
   enabled(name: string): boolean
+  readonly disabledRules?: ReadonlySet<string>
 }
 
 /** Plans one statement. Pure: depends on the query, the catalog's statistics and the options only. */
@@ -44,6 +47,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     context: options.context,
     tempNamespace: options.tempNamespace,
     enabled: options.enabled,
+    applies: (rule) => options.disabledRules?.has(rule) !== true,
   }
   const root = planQuery(new Level(undefined, shared, planQuery), query)
   return {

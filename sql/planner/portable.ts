@@ -27,6 +27,7 @@ const KINDS: ReadonlySet<string> = new Set<Plan['kind']>([
   'sort',
   'limit',
   'unique',
+  'group-top',
   'aggregate',
   'window',
   'append',

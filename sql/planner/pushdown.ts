@@ -3,6 +3,8 @@
  * UNION, before GROUP BY when they concern its keys, before windows when they concern what all of them partition by.
  *
  *     select * from (select k, sum(v) from t group by k) s where k = 5    →    … from t where k = 5 group by k
+ *
+ * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
 import type { Expression } from '../plan/expression.ts'
 import type { Query, Relation, SetOperation } from '../plan/query.ts'
@@ -10,6 +12,7 @@ import { raiseExpression, sameExpression, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import { isVolatile } from './conditions.ts'
 import type { Level } from './level.ts'
+import { isRepeatable } from './repeatable.ts'
 
 export interface Pushed {
   readonly query: Query
@@ -22,7 +25,7 @@ export function pushConditions(level: Level, query: Query, at: number, condition
   if (query.command !== 'select' || query.limit !== undefined || query.offset !== undefined || query.withTies) {
     return { query, rest: conditions }
   }
-  if (query.rowLocks.length > 0) return { query, rest: conditions }
+  if (query.rowLocks.length > 0 || !level.shared.applies('push-conditions')) return { query, rest: conditions }
   const rest: Expression[] = []
   let current = query
   for (const e of conditions) {
@@ -31,6 +34,22 @@ export function pushConditions(level: Level, query: Query, at: number, condition
     else current = next
   }
   return { query: current, rest }
+}
+
+/** With NULL for the columns that are not among `used` (from 1), and that the subquery itself does not sort or group by. */
+export function withoutUnused(level: Level, query: Query, used: ReadonlySet<number>): Query {
+  if (query.command !== 'select' || query.setOperation !== undefined || query.distinct.kind === 'all') return query
+  if (used.has(0) || query.rowLocks.length > 0 || !level.shared.applies('drop-unused-columns')) return query
+  const keys = new Set([...query.groupBy, ...query.orderBy].map((key) => key.target))
+  for (const target of query.distinct.kind === 'on' ? query.distinct.targets : []) keys.add(target)
+  const targets = query.targets.map((target, at) => {
+    const { expression: e } = target
+    const spreads = some(e, (node) => node.kind === 'call' && node.setReturning)
+    if (used.has(at + 1) || keys.has(at) || spreads || isVolatile(level, e) || !isRepeatable(level.shared.catalog, e))
+      return target
+    return { ...target, expression: { kind: 'const', value: null, type: e.type, typmod: e.typmod } as const }
+  })
+  return { ...query, targets }
 }
 
 /** `e` already counts levels as inside the subquery: its columns are vars of level 1, relation `at`. */

@@ -22,7 +22,9 @@ import { COST, DISABLED, type Estimator, stripRelabel } from './estimate.ts'
 import { impliedBy } from './implies.ts'
 import { layoutOf, ROW_KEY } from './layout.ts'
 import type { Level } from './level.ts'
+import { passSlots } from './outer.ts'
 import { type Order, type Path, pathOf, type WantedOrder } from './path.ts'
+import { isRepeatable } from './repeatable.ts'
 
 export interface ScanRequest {
   readonly level: Level
@@ -58,7 +60,7 @@ export function tablePaths(r: ScanRequest): Path[] {
   const lower = (e: Expression): Expression => r.level.lower(e, layout, r.slotOf)
   const local = r.conditions.filter((e) => [...relationsIn(e)].every((each) => each === r.relation))
   const total = r.estimator.rowsOf(relation.oid)
-  const kept = total * local.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
+  const kept = total * r.estimator.share(local, r.relations)
   const source = { table: relation.oid, alias: relation.alias, wanted, withKey }
   const inside = new Set([r.relation])
   const pages = Math.max(1, total / 80)
@@ -101,12 +103,13 @@ export function tablePaths(r: ScanRequest): Path[] {
     .find((index) => index.index?.clustered)
   const { catalog } = r.level.shared
   const order = clustered?.index === undefined ? [] : indexOrder(catalog, clustered.index, r.relation, relation, false)
-  const matching =
-    local.length === r.conditions.length
-      ? kept
-      : total * r.conditions.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
+  const matching = local.length === r.conditions.length ? kept : total * r.estimator.share(r.conditions, r.relations)
   const node = { kind: 'seq-scan', ...source, filter: filterOf(r.conditions, r.guards, lower) } as const
-  paths.push(pathOf(node, entries, matching, disabled, cost, inside, order))
+  const counted = order.map((key) => ({
+    ...key,
+    tied: total / r.estimator.distinct(key.expression, r.relations, total),
+  }))
+  paths.push(pathOf(node, entries, matching, disabled, cost, inside, counted))
   for (const oid of row.indexes) {
     const index = r.level.shared.catalog.relation(oid)
     if (index?.index === undefined || !READ_BY_KEY.has(index.index.method)) continue
@@ -181,12 +184,13 @@ export interface ColumnCondition {
 }
 
 /** `column op value` (either way round) where value does not read this relation. */
-export function columnCondition(r: ScanRequest, e: Expression): ColumnCondition | undefined {
+export function columnCondition(r: ScanRequest, e: Expression, takesSubqueries = false): ColumnCondition | undefined {
   if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
   const catalog = r.level.shared.catalog
   if (!followsBytes(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3)) return undefined
   const usable = (value: Expression): boolean =>
-    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) && !isVolatile(r.level, value)
+    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
+    (!isVolatile(r.level, value) || (takesSubqueries && relationsIn(value).size === 0 && isRepeatable(catalog, value)))
   const [left, right] = [e.args[0]!, e.args[1]!]
   if (relationsIn(left).has(r.relation) && usable(right)) {
     const strategy = catalog.btreeStrategy(e.operator)
@@ -247,12 +251,21 @@ function indexPaths(
   )
     return []
   const isHash = info.method === 'hash'
-  const matches = r.conditions.map((e) => columnCondition(r, e))
+  const { applies } = r.level.shared
+  const parameterized = r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
+  const matches = r.conditions.map((e) => columnCondition(r, e, !parameterized && applies('subquery-as-bound')))
   const used = new Set<Expression>()
   const equal: IndexBounds['equal'][number][] = []
   let lowerBound: IndexBounds['lower']
   let upperBound: IndexBounds['upper']
+  /** Subqueries are answered before the scan begins. */
+  const answers: { readonly slot: number; readonly expression: Expression }[] = []
   const outerOnly = (e: Expression): Expression => r.level.lower(e, layoutOf([]), r.slotOf)
+  const boundOf = (e: Expression): Expression => {
+    if (!isVolatile(r.level, e)) return outerOnly(e)
+    answers.push({ slot: r.level.newSlot(), expression: outerOnly(e) })
+    return { kind: 'outer', slot: answers.at(-1)!.slot, type: e.type, typmod: e.typmod }
+  }
   const isKey = (e: Expression, at: number): boolean => {
     const key = info.keys[at]!
     if (key.expression !== undefined) return sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
@@ -271,7 +284,7 @@ function indexPaths(
       isComparable(key.type, match.value.type)
     const equality = matches.find((match): match is ColumnCondition => fits(match) && match.strategy === 3)
     if (equality !== undefined) {
-      equal.push({ kind: 'value', expression: outerOnly(equality.value) })
+      equal.push({ kind: 'value', expression: boundOf(equality.value) })
       used.add(equality.source)
       continue
     }
@@ -310,17 +323,16 @@ function indexPaths(
       if (!fits(match)) continue
       const inclusive = match.strategy === 2 || match.strategy === 4
       if ((match.strategy === 4 || match.strategy === 5) && lowerBound === undefined) {
-        lowerBound = { expression: outerOnly(match.value), inclusive }
+        lowerBound = { expression: boundOf(match.value), inclusive }
         used.add(match.source)
       } else if ((match.strategy === 1 || match.strategy === 2) && upperBound === undefined) {
-        upperBound = { expression: outerOnly(match.value), inclusive }
+        upperBound = { expression: boundOf(match.value), inclusive }
         used.add(match.source)
       }
     }
     break
   }
   const usedIn = [...used]
-  const parameterized = r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
   if (used.size === 0 && parameterized) return []
   const rest = r.conditions.filter((e) => !used.has(e))
   if (
@@ -334,20 +346,29 @@ function indexPaths(
     equal.every((each) => each.kind === 'value') &&
     lowerBound === undefined &&
     upperBound === undefined
-  const share = usedIn.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
+  const share = r.estimator.share(usedIn, r.relations)
   const found = unique ? 1 : Math.max(1, total * share)
-  const rows = unique
-    ? Math.min(1, found)
-    : found * rest.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
+  const rows = unique ? Math.min(1, found) : found * r.estimator.share(rest, r.relations)
   // When the bounds say all that is asked of the rows, the index's entries are enough.
   const isCounted =
+    applies('count-index-entries') &&
     used.size > 0 &&
     rest.length === 0 &&
     !r.wanted.has(ROW_KEY) &&
     given.length <= usedIn.length &&
     r.beside(undefined, usedIn).size === 0
   const entries = isCounted ? [] : given
-  const perRow = info.clustered || isCounted ? COST.row : COST.row + COST.indexRow + COST.seek * 0.6
+  const inOrder = indexOrder(catalog, info, r.relation, relation, false)
+  // Rows that lie side by side are fetched in about half the time.
+  const closeness = inOrder.length === 0 ? 0 : r.estimator.correlation(inOrder[0]!.expression, r.relations) ** 2
+  const perRow =
+    info.clustered || isCounted ? COST.row : COST.row + COST.indexRow + COST.seek * (0.8 - 0.35 * closeness)
+  const orderOf = (reverse: boolean): Order[] =>
+    indexOrder(catalog, info, r.relation, relation, reverse).map((key, at) =>
+      at < equal.length && equal[at]!.kind !== 'any' && applies('order-after-equality')
+        ? { ...key, isFixed: true }
+        : { ...key, tied: total / r.estimator.distinct(key.expression, r.relations, total) },
+    )
   // Backwards, and without bounds, an index is never preferred for reading everything.
   const pages = used.size === 0 ? Math.max(1, total / 80) * COST.page * 1.5 : 0
   const disabled = r.level.shared.enabled('enable_indexscan') ? 0 : DISABLED
@@ -358,7 +379,11 @@ function indexPaths(
     upper: upperBound,
     notNull: lowerBound !== undefined || upperBound !== undefined,
   }
-  const make = (reverse: boolean): Path => ({
+  const make = (reverse: boolean): Path => {
+    const path = scanPath(reverse)
+    return answers.length === 0 ? path : { ...path, plan: passSlots(path.plan, answers) }
+  }
+  const scanPath = (reverse: boolean): Path => ({
     ...pathOf(
       {
         kind: 'index-scan',
@@ -379,7 +404,7 @@ function indexPaths(
       disabled,
       cost,
       new Set([r.relation]),
-      isHash || multiple > 1 ? [] : indexOrder(catalog, info, r.relation, relation, reverse),
+      isHash || multiple > 1 ? [] : orderOf(reverse),
     ),
     ...(used.size === 0 ? {} : { found, rest }),
   })

@@ -19,7 +19,7 @@ import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './g
 import { planFrom } from './join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from './join-pair.ts'
 import { infoOf, layoutOf, ROW_KEY } from './layout.ts'
-import type { Level, QueryPlanner } from './level.ts'
+import type { Level, OutputKey, QueryPlanner } from './level.ts'
 import {
   cheapestFor,
   distinctOnOrder,
@@ -33,8 +33,8 @@ import {
 } from './order.ts'
 import { splitByPartition } from './partition-wise.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from './path.ts'
+import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from './pull-up.ts'
 import { partnersOf, planRecheck } from './recheck.ts'
-import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from './rules.ts'
 import { planSetQuery } from './set-operation.ts'
 import { type Derived, functionRows, scanPaths, spellRow, wholeRowType } from './source.ts'
 import { columnsUsed } from './used.ts'
@@ -268,6 +268,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     path = sortPath(level, path, order, ties ? undefined : limit, offset)
     path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
     if (compared.length > visible.length) path = targetPath(level, path, visible, false)
+    level.outputOrder = outputOrder(path, visible)
     return named(path.plan, visible)
   }
   // What is sorted by is computed once, before sorting, not again after it.
@@ -303,7 +304,20 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   }
   path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
   path = targetPath(level, path, visible, false)
+  // A locked row may be another by now.
+  if (query.rowLocks.length === 0) level.outputOrder = outputOrder(path, visible)
   return named(path.plan, visible)
+}
+
+/** As far as the targets show it. */
+function outputOrder({ order }: Path, targets: readonly Target[]): OutputKey[] {
+  const keys: OutputKey[] = []
+  for (const { expression, descending, nullsFirst, isFixed } of order) {
+    const column = targets.findIndex((target) => sameExpression(target.expression, expression))
+    if (column >= 0) keys.push({ column, descending, nullsFirst })
+    else if (!isFixed) break
+  }
+  return keys
 }
 
 /** The order that FROM's rows themselves are to have; undefined when something else is made of them first, or there is none. */
@@ -324,10 +338,10 @@ function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
 function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
   if (query.command !== 'select' || query.setOperation !== undefined || limitOf(level, query) === undefined)
     return undefined
-  if (query.windows.length > 0 || query.hasSetReturning) return undefined
+  if (query.windows.length > 0 || query.hasSetReturning || !level.shared.applies('order-below-joins')) return undefined
   const order = ordersOf(query)
   if (isGrouped(query)) {
-    const keys = groupKeys(level.shared.catalog, query)
+    const keys = groupKeys(level.shared, query)
     if (keys.length === 0 || query.groupingSets !== undefined || query.distinct.kind !== 'none') return undefined
     return (given) => {
       const groups = groupOrder(given, keys)
@@ -335,7 +349,8 @@ function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
     }
   }
   if (query.distinct.kind !== 'none') return (given) => distinctOrder(given, query) !== undefined
-  return order.length === 0 ? undefined : (given) => satisfies(given, order)
+  const needed = level.shared.applies('sort-ties-only') ? order.slice(0, 1) : order
+  return order.length === 0 ? undefined : (given) => satisfies(given, needed)
 }
 
 /** Of rows that come in this order, that of the different ones; undefined: it does not bring equal ones together. */

@@ -9,15 +9,17 @@ import type { Query, Relation, Sample } from '../plan/query.ts'
 import { replaceVars } from '../plan/walk.ts'
 import { notSupported } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
+import { Interval } from '../types/value.ts'
 import { relationsIn } from './conditions.ts'
 import { COST, DEFAULT_ROWS, type Estimator } from './estimate.ts'
 import { familyPaths } from './family.ts'
+import { rankBoundOf } from './group-top.ts'
 import { filtered } from './join-pair.ts'
 import { infoOf, layoutOf } from './layout.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { passSlots } from './outer.ts'
 import { costOf, type Path, pathOf, rowsOf, type WantedOrder } from './path.ts'
-import { pushConditions } from './pushdown.ts'
+import { pushConditions, withoutUnused } from './pushdown.ts'
 import { entriesOf, type ScanRequest, tablePaths } from './scan.ts'
 import { vectorPaths } from './vector.ts'
 
@@ -121,7 +123,11 @@ export function scanPaths(
       if (known === undefined || !sameConditions(known.conditions, own)) {
         const child = level.child()
         const pushed = pushConditions(level, relation.query, at, own)
-        known = { child, plan: planQuery(child, pushed.query), conditions: own, rest: pushed.rest }
+        child.rankBound = rankBoundOf(level, pushed.query, pushed.rest)
+        // What a statement changes or locks may be asked for more than its query shows.
+        const isRead = query.command === 'select' && query.rowLocks.length === 0
+        const inner = isRead ? withoutUnused(level, pushed.query, columns) : pushed.query
+        known = { child, plan: planQuery(child, inner), conditions: own, rest: pushed.rest }
         derived.set(at, known)
       }
       const { child, plan, rest } = known
@@ -276,7 +282,9 @@ function derivedPath(
   const path: Path = {
     plan: { ...inner, columns: entries.map((e) => infoOf(e)) },
     layout: layoutOf(entries),
-    order: [],
+    order: level.shared.applies('order-from-subquery')
+      ? child.outputOrder.map(({ column, ...direction }) => ({ expression: entries[column]!, ...direction }))
+      : [],
     relations: new Set([at]),
   }
   return filtered({ level, estimator, relations: query.relations, scan: () => [] }, path, conditions, slotOf)
@@ -341,16 +349,21 @@ export function functionRows(level: Level, calls: readonly Expression[]): number
   for (const call of calls) {
     if (call.kind !== 'call' || !call.setReturning) continue
     const fn = level.shared.catalog.function(call.function)
-    const [from, to] = call.args
     const known =
-      fn?.name === 'generate_series' &&
-      from?.kind === 'const' &&
-      to?.kind === 'const' &&
-      typeof from.value === 'number' &&
-      typeof to.value === 'number'
-        ? to.value - from.value + 1
-        : undefined
+      fn?.name === 'generate_series' ? seriesLength(call.args.map((arg) => level.shared.fold(arg))) : undefined
     rows = Math.max(rows, known ?? fn?.rows ?? DEFAULT_ROWS)
   }
   return rows
+}
+
+const DAY_MICROS = 86_400_000_000
+
+/** Of numbers, or of times by an interval; undefined unless all arguments are known. */
+function seriesLength(args: readonly Expression[]): number | undefined {
+  const [from, to, step] = [...args.map((arg) => (arg.kind === 'const' ? arg.value : undefined)), 1].map((value) =>
+    value instanceof Interval ? (value.months * 30 + value.days) * DAY_MICROS + Number(value.micros) : value,
+  )
+  if (typeof from !== 'number' || typeof to !== 'number' || typeof step !== 'number') return undefined
+  const length = Math.floor((to - from) / step) + 1
+  return Number.isFinite(length) ? length : undefined
 }

@@ -8,10 +8,12 @@ import { forEachChild, sameExpression } from '../plan/walk.ts'
 import { ComputedBelow } from './computed-below.ts'
 import { isVolatile } from './conditions.ts'
 import { COST } from './estimate.ts'
+import { groupTop } from './group-top.ts'
 import type { JoinContext } from './join-pair.ts'
 import type { Level } from './level.ts'
 import { ordersOf, sortPath } from './order.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from './path.ts'
+import { isRepeatable } from './repeatable.ts'
 
 type WindowExpression = Expression & { kind: 'window' }
 
@@ -55,12 +57,25 @@ export function rankedOrder(level: Level, query: Query): readonly Order[] | unde
 
 export function windowPath(c: JoinContext, input: Path, query: Query): Path {
   const calls = callsOf(query)
-  let path = input
+  let path = firstRanks(c, input, query, calls)
   query.windows.forEach((window, at) => {
     const own = calls.filter((call) => call.window === at)
     if (own.length > 0) path = oneWindow(c, path, window, own)
   })
   return path
+}
+
+/** Without rows that the enclosing query will leave out for their rank, where no other row's values depend on them. */
+function firstRanks(c: JoinContext, path: Path, query: Query, calls: readonly WindowExpression[]): Path {
+  const { rankBound, shared } = c.level
+  const bounded = rankBound && query.targets[rankBound.column]!.expression
+  if (rankBound === undefined || bounded?.kind !== 'window') return path
+  if (query.distinct.kind !== 'none' || query.limit !== undefined || query.offset !== undefined) return path
+  const sourceOf = (call: WindowExpression): string => shared.catalog.function(call.function)?.source ?? ''
+  if (!calls.every((call) => call.window === bounded.window && RANKS.has(sourceOf(call)))) return path
+  if (sourceOf(bounded) === 'window_dense_rank' || !isRepeatable(shared.catalog, query.targets)) return path
+  const { partitionBy, orderBy } = query.windows[bounded.window]!
+  return groupTop(c, path, partitionBy, orderBy, rankBound.count, sourceOf(bounded) === 'window_rank')
 }
 
 function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly WindowExpression[]): Path {

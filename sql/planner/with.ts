@@ -7,7 +7,7 @@ import type { Plan } from '../plan/plan.ts'
 import type { Cte, Query } from '../plan/query.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { passOuter } from './outer.ts'
-import { mayInline } from './rules.ts'
+import { mayInline } from './pull-up.ts'
 import { cast, planSetTree } from './set-operation.ts'
 
 export interface PlannedCte {

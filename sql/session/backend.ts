@@ -404,6 +404,7 @@ export abstract class Backend implements ContextHost {
       if (txn === undefined || row === undefined || row.storageId === 0) return rows
       return Math.max(rows, txn.countOwn(rowSpan(this.databaseOid, row)))
     },
+    firstLook: (table, column) => this.server.sizes(this.databaseOid).firstLook?.(table, column),
   }
   get typeContext(): TypeContext {
     return this.context

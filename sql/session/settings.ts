@@ -17,6 +17,7 @@ import { encodingName, isSingleByte } from '../types/text/encodings.ts'
 import { defaultVectorSettings, type VectorSettings } from '../vector/settings.ts'
 import { EXTENSION_PATH, ownParameter } from './own-parameter.ts'
 import { CLUSTER_PARAMETERS } from './settings-cluster.ts'
+import { DISABLED_RULES, PLANNER_PARAMETERS, rulesIn } from './settings-planner.ts'
 import { PLPGSQL_PARAMETERS } from './settings-plpgsql.ts'
 import { TRIGRAM_FIELDS, TRIGRAM_PARAMETERS } from './settings-trigram.ts'
 import { VECTOR_FIELDS, VECTOR_PARAMETERS } from './settings-vector.ts'
@@ -180,6 +181,7 @@ const OWN: readonly SettingDefinition[] = [
   ...VECTOR_PARAMETERS,
   ...CLUSTER_PARAMETERS,
   ...TRIGRAM_PARAMETERS,
+  ...PLANNER_PARAMETERS,
   ownParameter(
     EXTENSION_PATH,
     'string',
@@ -385,6 +387,7 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
   },
   DateStyle: (value, current) => printDateStyle(parseDateStyle(value, current)),
   TimeZone: (value) => parseTimeZone(value),
+  [DISABLED_RULES]: (value) => [...rulesIn(value)].join(', '),
   IntervalStyle: (value) => parseIntervalStyle(value),
   client_encoding: (value) => {
     const name = encodingName(value.replace(/^'|'$/g, ''))
@@ -507,7 +510,7 @@ const OF_LITERALS: ReadonlySet<string> = new Set([
   'xmloption',
 ])
 /** Settings that plans are chosen by. */
-const isOfPlans = (name: string): boolean => name.startsWith('enable_')
+const isOfPlans = (name: string): boolean => name.startsWith('enable_') || name === DISABLED_RULES
 
 /** One number for equal texts, in all sessions: they share bound statements. */
 const numbers = new Map<string, number>()

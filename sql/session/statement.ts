@@ -34,6 +34,7 @@ import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
 import type { SessionSettings } from './settings.ts'
+import { DISABLED_RULES, rulesIn } from './settings-planner.ts'
 import { type Peek, peeksOf, variantOf } from './variants.ts'
 
 /** Plans a statement may have by its parameters' values. */
@@ -354,6 +355,7 @@ export function planOnly(
     context: host.context,
     fold: (e) => constantFold(e, host.catalog, host.context, onConstantError),
     enabled: (name) => host.settings.bool(name),
+    disabledRules: rulesIn(host.settings.get(DISABLED_RULES)),
   })
 }
 

@@ -73,3 +73,26 @@ test("a table's size follows its rows, not its old versions, and sees the transa
   await ask('ROLLBACK')
   await close()
 })
+
+test('a large table that was never analyzed is estimated by a look at its rows', async () => {
+  const { ask, close } = await openEmbedded()
+  await ask('CREATE TABLE big (id int PRIMARY KEY, day int, who int, status text, note text)')
+  await ask(`INSERT INTO big SELECT i, i / 20, i * 7919 % 700, CASE WHEN i % 10 = 0 THEN 'open' ELSE 'done' END,
+             CASE WHEN i % 4 = 0 THEN 'x' END FROM generate_series(1, 12000) i`)
+  const all = estimated(await ask('EXPLAIN SELECT * FROM big'))
+  const shares = {
+    "status = 'done'": 0.9,
+    'who = 5': 1 / 700,
+    'note IS NULL': 0.75,
+    'day BETWEEN 200 AND 350': 0.25,
+    'day = 300': 1 / 600,
+  }
+  for (const [condition, share] of Object.entries(shares)) {
+    const found = estimated(await ask(`EXPLAIN SELECT * FROM big WHERE ${condition}`)) / all
+    expect(Math.abs(Math.log2(found / share)), condition).toBeLessThan(1)
+  }
+  // What was seen is not taken for values of another type.
+  await ask('BEGIN; ALTER TABLE big ALTER who TYPE numeric')
+  expect(await ask('SELECT count(*) FROM big WHERE who < 0.5')).toBe('17\nSELECT 1')
+  await close()
+})

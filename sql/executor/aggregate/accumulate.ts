@@ -19,6 +19,7 @@ import { type ColumnOrder, rowOrder } from '../order.ts'
 import { sortNow } from '../sort-rows.ts'
 import { definedAggregate, definedOrderedSet } from './defined.ts'
 import { orderedSet } from './ordered-set.ts'
+import { bareSum } from './sums.ts'
 
 export type AggregatePlan = Extract<Plan, { kind: 'aggregate' }>
 export type AggregateOfPlan = AggregatePlan['aggregates'][number]
@@ -112,8 +113,12 @@ export function aggregateSite(call: AggregateOfPlan, env: CompileEnv): Aggregate
   const strictInputs = plain.strict ? call.args.length : 0
   const common = { strictInputs, filter: call.filter }
   if (!call.distinct && call.orderBy.length === 0) {
-    return { ...common, inputs: call.args, counts: plain.counts, make: plain.make }
+    const bare = row?.definition === undefined ? bareSum(row?.signature) : undefined
+    const make = bare === undefined ? plain.make : (context: CallContext) => bare(plain.make(context))
+    return { ...common, inputs: call.args, counts: plain.counts, make }
   }
+  if (plain.counts && call.orderBy.length === 0 && call.args.length === 1)
+    return { ...common, inputs: call.args, counts: false, make: () => distinctCount(env.catalog, call.args[0]!) }
   const width = call.args.length
   const inputs = [...call.args, ...call.orderBy.map((key) => key.expression)]
   const columns: ColumnOrder[] = call.orderBy.map((key, i) => ({
@@ -168,6 +173,18 @@ export function aggregateSite(call: AggregateOfPlan, env: CompileEnv): Aggregate
   }
 }
 
+function distinctCount(catalog: Catalog, arg: Expression): Accumulator {
+  const keys = [{ type: arg.type, ...collationPart(arg) }]
+  return {
+    init: () => keyTable(catalog, keys),
+    step(seen, value) {
+      ;(seen as KeyTable).addOne(value!)
+      return seen
+    },
+    final: (seen) => (seen as KeyTable).size,
+  }
+}
+
 /** Whether the table did not have the key yet. */
 function fresh(table: KeyTable, key: Row): boolean {
   const before = table.size
@@ -208,7 +225,7 @@ function orderedSetSite(call: AggregateOfPlan, env: CompileEnv): AggregateSite {
         step(state, ...args) {
           const collected = state as Collected
           collected.direct ??= args.slice(width)
-          collected.rows.push(args.slice(0, width))
+          collected.rows.push(width === 1 ? [args[0]!] : args.slice(0, width))
           return state
         },
         final(state) {

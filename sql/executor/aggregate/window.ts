@@ -48,8 +48,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
       const samePeers = order?.(x)
       const framesOf = frames(x)
       const columns = calls.map((call) => call(x))
-      const newMemory = () => new Memory(Math.max(x.workMemBytes, PARTITION_BYTES_MIN), 'window partition')
-      let memory = newMemory()
+      const memory = new Memory(Math.max(x.workMemBytes, PARTITION_BYTES_MIN), 'window partition')
       let rows: MutableRow[] = []
       function* flush(): Steps {
         const p = { rows, ...(yield* peers(x, rows, samePeers)) }
@@ -60,13 +59,18 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
           if (x.sliceOver()) yield SLICE_OVER
         }
         for (let i = 0; i < rows.length; i++) {
-          rows[i] = widened(rows[i]!, results, i)
+          done.push(widened(rows[i]!, results, i))
           if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
         }
-        const done = rows
         rows = []
-        memory = newMemory()
-        yield* inBatches(done, () => x.sliceOver())
+        memory.bytes = 0
+      }
+      /** Rows of the partitions that are whole: small ones share a batch. */
+      let done: MutableRow[] = []
+      function* handOn(): Steps {
+        const whole = done
+        done = []
+        yield* inBatches(whole, () => x.sliceOver())
       }
       for (const step of input.run(x)) {
         if (step instanceof Pause) {
@@ -79,9 +83,11 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
             yield* flush()
           rows.push(row)
         }
+        yield* handOn()
         if (x.sliceOver()) yield SLICE_OVER
       }
       if (rows.length > 0) yield* flush()
+      yield* handOn()
     },
   }
 }

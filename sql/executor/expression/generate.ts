@@ -93,6 +93,7 @@ export class CodeWriter {
   readonly #stored: ((index: number) => Stored | undefined) | undefined
   /** Columns already read, by enclosing block, innermost last. */
   readonly #blocks: Map<number, string>[] = [new Map()]
+  readonly #defined = new Map<number, string>()
   readonly #notNull = new Set<string>(['true', 'false'])
   readonly #helpers = new Map<string, string>()
   readonly #once = new Map<string, string>()
@@ -238,6 +239,12 @@ export class CodeWriter {
     this.lines.push(`} ${tail}`)
   }
 
+  /** From here on this source reads the column: one that a join has added to the row. */
+  define(index: number, source: string): void {
+    this.#defined.set(index, source)
+    for (const block of this.#blocks) block.delete(index)
+  }
+
   /** A fresh label or variable name. */
   fresh(prefix: string): string {
     return `${prefix}${this.#next++}`
@@ -300,9 +307,10 @@ export class CodeWriter {
       if (known !== undefined) return known
     }
     const name = this.fresh('c')
-    this.lines.push(`const ${name} = ${this.#column(index)}`)
+    const defined = this.#defined.get(index)
+    this.lines.push(`const ${name} = ${defined ?? this.#column(index)}`)
     this.#blocks[this.#blocks.length - 1]!.set(index, name)
-    if (this.#columnNotNull(index)) this.#notNull.add(name)
+    if (defined === undefined && this.#columnNotNull(index)) this.#notNull.add(name)
     return name
   }
 
@@ -325,7 +333,7 @@ export class CodeWriter {
     if (site.body?.kind !== 'scalar' || site.body.stored === undefined || !site.strict) return undefined
     const [column, other] = first.kind === 'column' ? [first, second] : [second, first]
     if (column.kind !== 'column' || (other.kind !== 'const' && other.kind !== 'param')) return undefined
-    const place = this.#isRead(column.index) ? undefined : this.#stored(column.index)
+    const place = this.#isRead(column.index) || this.#defined.has(column.index) ? undefined : this.#stored(column.index)
     if (place === undefined) return undefined
     const { stage, run } = site.body.stored
     const value = this.value(other)

@@ -12,6 +12,7 @@ import { OID } from '../../types/oids.ts'
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
+import { rowBytes } from '../memory.ts'
 import { type Execution, type Operator, Pause, SLICE_OVER } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
 import { freeSlots } from '../plan-walk.ts'
@@ -158,7 +159,48 @@ export function bindSubplan(site: SubplanSite, x: Execution): (left: Row) => Val
   // An array of int2vectors holds them as elements; of other arrays as one more dimension.
   const nested = site.expression.type === site.expression.plan.columns[0]?.type
   const run = asked(x, () => answer(site.operator(), x, nested))
-  return params.length > 0 ? run : keepWhile(site.watched, x, run)
+  if (params.length === 0) return keepWhile(site.watched, x, run)
+  return site.expression.isRemembered ? remembered(site.watched, x, run) : run
+}
+
+/** A remembered answer's share of the tables that lead to it. */
+const ANSWER_BYTES = 80
+/** After so many answers none of which was asked for again, no more are kept. */
+const UNASKED_MAX = 10_000
+
+/**
+ * Answers again what it answered for the same values of these slots, as far as work_mem holds the answers. Only values that are
+ * the same in every respect when they are equal: not 1.0 and 1.00, nor 0 and -0.
+ */
+function remembered(slots: readonly number[], x: Execution, make: () => Value): () => Value {
+  const answers = new Map<Value, unknown>()
+  let room = x.workMemBytes
+  let unasked = 0
+  const isPlain = (slot: number): boolean => {
+    const value = x.outer[slot] ?? null
+    return value === null || (typeof value !== 'object' && !Object.is(value, -0))
+  }
+  return () => {
+    if (slots.length === 0 || unasked > UNASKED_MAX || !slots.every(isPlain)) return make()
+    const values = slots.map((slot) => x.outer[slot] ?? null)
+    let known: unknown = answers
+    for (const value of values) known = (known as typeof answers | undefined)?.get(value)
+    if (known !== undefined) {
+      unasked = Number.NEGATIVE_INFINITY
+      return known as Value
+    }
+    const answer = make()
+    unasked++
+    room -= ANSWER_BYTES * values.length + rowBytes([...values, answer])
+    if (room < 0) return answer
+    let table = answers
+    for (const value of values.slice(0, -1)) {
+      if (!table.has(value)) table.set(value, new Map())
+      table = table.get(value) as typeof answers
+    }
+    table.set(values.at(-1)!, answer)
+    return answer
+  }
 }
 
 /** Answers again what it answered as long as the watched slots hold the same values; never when a working table is among them. */

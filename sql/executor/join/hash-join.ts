@@ -2,7 +2,9 @@
  * Hash join: a table of the inner rows by their keys, probed with the outer rows. When the inner rows outgrow work_mem,
  * both sides are parted into files by a hash of their keys and the parts are joined one after another.
  *
- *     inner rows by key number:  offsets  0 2 3 …      key 0 has rows order[0], order[1]; key 1 has order[2]; …
+ *     inner rows by key number:  offsets  0 2 3 …      key 0 has rows 0 and 1; key 1 has row 2; …
+ *
+ * Right semi and right anti joins give inner rows: those that an outer row has found, or those that none has.
  */
 import { hasByteEquality } from '../../catalog/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
@@ -13,7 +15,7 @@ import type { Compiled, CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow, compileValue } from '../expression/compile.ts'
 import type { KeyColumn } from '../hashing.ts'
 import { hashKeyOf, type KeyTable, keyTable } from '../hashing.ts'
-import { batchBytes } from '../memory.ts'
+import { batchBytes, hashMemoryBytes } from '../memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -26,8 +28,10 @@ import {
   type Step,
   type Steps,
 } from '../operator.ts'
+import { inBatches } from '../simple.ts'
 import { SpillFile } from '../spill.ts'
 import { rowJoiner } from './join-row.ts'
+import type { KeepInner, KeptInner, Partners } from './kept.ts'
 import { nulls, unmatched } from './nested-loop.ts'
 
 type HashJoin = Extract<Plan, { kind: 'hash-join' | 'merge-join' }>
@@ -38,19 +42,29 @@ const DEPTH_MAX = 4
 
 export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
   const outer = env.compilePlan(plan.outer, env)
+  const keep = keepHashed(plan, env)
+  return {
+    *run(x) {
+      yield* (yield* keep(x)).join(outer.run(x))
+    },
+  }
+}
+
+export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
   const inner = env.compilePlan(plan.inner, env)
   const outerWidth = plan.outer.columns.length
   const innerWidth = plan.inner.columns.length
   const outerKey = joinKey(plan.outerKeys, env)
   const innerKey = joinKey(plan.innerKeys, env)
   const on = plan.on && compileJoinPredicate(plan.on, outerWidth, env)
-  const joined = rowJoiner(outerWidth, innerWidth)
+  const joined = rowJoiner(outerWidth, innerWidth, plan.estimate.rows)
   const { join, nullAware } = plan
   const outerOnly = join === 'semi' || join === 'anti'
   /** Whether there is a partner is all that is asked: one row a key is enough. */
   const onePerKey = outerOnly && on === undefined
   const keepsOuter = join === 'left' || join === 'full' || join === 'anti'
-  const keepsInner = join === 'right' || join === 'full'
+  const keepsInner = join === 'right' || join === 'full' || join === 'right-anti'
+  const innerOnly = join === 'right-semi' || join === 'right-anti'
   const innerNulls = nulls(innerWidth)
   const outerNulls = nulls(outerWidth)
   const keys = plan.innerKeys.map((key, i): KeyColumn => {
@@ -58,19 +72,14 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
     return { type: key.type, ...(collation === undefined ? {} : { collation }) }
   })
 
-  return {
-    *run(x) {
-      yield* joinAll(x, inner.run(x), outer.run(x), 0)
-    },
-  }
+  return (x) => keep(x, inner.run(x), 0)
 
-  function* joinAll(x: Execution, innerSteps: Iterable<Step>, outerSteps: Iterable<Step>, depth: number): Steps {
+  function* keep(x: Execution, innerSteps: Iterable<Step>, depth: number): Generator<Pause, KeptInner, undefined> {
     const built = yield* build(x, innerSteps, depth)
-    if (built.parts !== undefined) {
-      yield* joinParts(x, built.parts, built.sawNull, outerSteps, depth)
-      return
-    }
-    yield* probe(x, built, outerSteps)
+    const { parts, sawNull } = built
+    if (parts !== undefined) return { partners: undefined, join: (outer) => joinParts(x, parts, sawNull, outer, depth) }
+    const partners = byKey(built)
+    return { partners, join: (outer) => (innerOnly ? mark(x, partners, outer) : probe(x, partners, sawNull, outer)) }
   }
 
   /** Reads the inner side. With `parts`, it did not fit and lies in files. */
@@ -82,6 +91,7 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
     let ids = new Int32Array(BATCH_ROWS)
     let bytes = 0
     let sawNull = false
+    let [least, greatest]: Value[] = [null, null]
     let parts: SpillFile[] | undefined
     const part = partOf(env, keys, depth)
     const spill = (row: MutableRow, k: Value | Row) => parts![part(k)]!.write(row)
@@ -102,6 +112,10 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
         if (isNull) {
           sawNull = true
           if (!keepsInner) continue
+        } else if (plan.range !== undefined) {
+          const first = single ? (k as number) : ((k as Row)[0] as number)
+          if (least === null || first < (least as number)) least = first
+          if (greatest === null || first > (greatest as number)) greatest = first
         }
         if (parts !== undefined) spill(row, k)
         else {
@@ -114,7 +128,7 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
       if (parts !== undefined) continue
       // The table's share of a row is about 40 bytes.
       bytes += ((batchBytes(step) + step.length * 40) * (rows.length - before)) / step.length
-      if (bytes > x.workMemBytes && depth < DEPTH_MAX) {
+      if (bytes > hashMemoryBytes(x) && depth < DEPTH_MAX) {
         parts = Array.from({ length: PARTS }, () => new SpillFile(x, plan))
         for (let i = 0; i < rows.length; i++) {
           spill(rows[i]!, key(rows[i]!))
@@ -123,6 +137,10 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
         rows = []
       }
       if (x.sliceOver()) yield SLICE_OVER
+    }
+    if (plan.range !== undefined && depth === 0) {
+      x.outer[plan.range.least] = least!
+      x.outer[plan.range.greatest] = greatest!
     }
     return { table, rows, ids, sawNull, parts }
   }
@@ -155,7 +173,7 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
         if (x.sliceOver()) yield SLICE_OVER
       }
       for (let i = 0; i < PARTS; i++) {
-        yield* joinAll(x, innerParts[i]!.read(), outerParts[i]!.read(), depth + 1)
+        yield* (yield* keep(x, innerParts[i]!.read(), depth + 1)).join(outerParts[i]!.read())
         innerParts[i]!.close()
         outerParts[i]!.close()
       }
@@ -164,22 +182,45 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
     }
   }
 
-  function* probe(x: Execution, built: Built, outerSteps: Iterable<Step>): Steps {
-    const { table, rows, ids, sawNull } = built
+  /** Finds out which inner rows have a partner; the outer rows are read only until all have. */
+  function* mark(x: Execution, { table, rows, offsets }: Hashed, outerSteps: Iterable<Step>): Steps {
+    const key = outerKey.bind(x)
+    const matches = on?.bind(x)
+    const matched = new Uint8Array(rows.length)
+    /** Of each key, rows without a partner so far. */
+    const open = Int32Array.from({ length: table.size }, (_, id) => (offsets ? offsets[id + 1]! - offsets[id]! : 1))
+    let openKeys = table.size
+    const markPartners = (row: Row): void => {
+      const k = key(row)
+      const id = outerKey.single ? table.findOne(k as Value) : table.find(k as Row)
+      if (id < 0 || open[id] === 0) return
+      for (let at = offsets?.[id] ?? id, end = offsets?.[id + 1] ?? id + 1; at < end; at++) {
+        if (matched[at] === 1 || (matches !== undefined && !matches(row, rows[at]!))) continue
+        matched[at] = 1
+        if (--open[id]! === 0) openKeys--
+      }
+    }
+    for (const step of openKeys === 0 ? [] : outerSteps) {
+      if (step instanceof Pause) {
+        yield step
+        continue
+      }
+      for (let i = 0; i < step.length; i++) {
+        markPartners(step[i]!)
+        if (matches !== undefined && x.sliceOver()) yield SLICE_OVER
+      }
+      if (openKeys === 0) break
+    }
+    const wanted = join === 'right-semi' ? 1 : 0
+    yield* inBatches(rows.filter((_, at) => matched[at] === wanted) as MutableRow[], () => x.sliceOver())
+  }
+
+  function* probe(x: Execution, { table, rows, offsets }: Hashed, sawNull: boolean, outerSteps: Iterable<Step>): Steps {
     if (nullAware && sawNull) return
     if (rows.length === 0 && !keepsOuter) return
     const key = outerKey.bind(x)
     const single = outerKey.single
     const matches = on?.bind(x)
-    // Rows in the order of their keys; when every key is there once, a key's number is its row's.
-    const unique = table.size === rows.length
-    const offsets = unique ? undefined : new Int32Array(table.size + 2)
-    const order = unique ? undefined : new Int32Array(rows.length)
-    if (offsets !== undefined && order !== undefined) {
-      for (let i = 0; i < rows.length; i++) if (ids[i]! >= 0) offsets[ids[i]! + 2]!++
-      for (let i = 2; i < offsets.length; i++) offsets[i]! += offsets[i - 1]!
-      for (let i = 0; i < rows.length; i++) if (ids[i]! >= 0) order[offsets[ids[i]! + 1]!++] = i
-    }
     const matched = keepsInner ? new Uint8Array(rows.length) : undefined
     const emptyInner = rows.length === 0 && !sawNull
     let out: RowBatch = []
@@ -201,8 +242,7 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
             : table.find(k as Row)
         if (id >= 0) {
           const end = offsets === undefined ? id + 1 : offsets[id + 1]!
-          for (let j = offsets === undefined ? id : offsets[id]!; j < end; j++) {
-            const at = order === undefined ? j : order[j]!
+          for (let at = offsets === undefined ? id : offsets[id]!; at < end; at++) {
             const innerRow = rows[at]!
             if (matches !== undefined && !matches(row, innerRow)) continue
             found = true
@@ -239,8 +279,26 @@ interface Built {
   readonly parts: readonly SpillFile[] | undefined
 }
 
+type Hashed = Partners & { readonly table: KeyTable }
+
+function byKey({ table, rows, ids }: Built): Hashed {
+  // When every key is there once, a key's number is its row's.
+  if (table.size === rows.length) return { table, rows, offsets: undefined, widest: Math.min(1, rows.length) }
+  const placeOf = (i: number): number => (ids[i]! < 0 ? table.size : ids[i]!)
+  const offsets = new Int32Array(table.size + 3)
+  let widest = 0
+  for (let i = 0; i < rows.length; i++) widest = Math.max(widest, ++offsets[placeOf(i) + 2]!)
+  for (let i = 2; i < offsets.length; i++) offsets[i]! += offsets[i - 1]!
+  const ordered = rows.slice()
+  for (let i = 0; i < rows.length; i++) ordered[offsets[placeOf(i) + 1]!++] = rows[i]!
+  return { table, rows: ordered, offsets, widest }
+}
+
 /** A key of one column is the bare value, of several a row. */
-function joinKey(keys: HashJoin['outerKeys'], env: CompileEnv): Compiled<Value | Row> & { readonly single: boolean } {
+export function joinKey(
+  keys: HashJoin['outerKeys'],
+  env: CompileEnv,
+): Compiled<Value | Row> & { readonly single: boolean } {
   const [only] = keys
   if (keys.length === 1 && only !== undefined) {
     const compiled = compileValue(only, env)

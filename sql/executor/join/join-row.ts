@@ -1,6 +1,7 @@
 /**
  * An outer and an inner row as one. Code written out for the widths makes the row in one allocation, four times as fast
- * as concat; it is made once for each pair of widths and kept for the process.
+ * as concat; it is made once for each pair of widths and kept for the process. A join of many rows gets code of its own: V8 then
+ * sees arrays of one kind in it, and whether they live long.
  */
 import type { Row, Value } from '../../types/value.ts'
 import type { MutableRow } from '../operator.ts'
@@ -10,19 +11,26 @@ const joiners = new Map<number, Joiner>()
 /** Wider rows are concatenated. */
 const WIDTH_MAX = 64
 
-export function rowJoiner(outerWidth: number, innerWidth: number): Joiner {
+const OWN_CODE_ROWS = 5000
+
+/** `rows`: how many are expected. */
+export function rowJoiner(outerWidth: number, innerWidth: number, rows = 0): Joiner {
   if (outerWidth + innerWidth > WIDTH_MAX) return (outer, inner) => outer.concat(inner)
+  if (rows >= OWN_CODE_ROWS) return writtenOut(outerWidth, innerWidth)
   const id = outerWidth * (WIDTH_MAX + 1) + innerWidth
   let joiner = joiners.get(id)
-  if (joiner === undefined) {
-    const items = [
-      ...Array.from({ length: outerWidth }, (_, i) => `outer[${i}]`),
-      ...Array.from({ length: innerWidth }, (_, i) => `inner[${i}]`),
-    ]
-    joiner = new Function('outer', 'inner', `return [${items.join(', ')}]`) as Joiner
-    joiners.set(id, joiner)
-  }
+  if (joiner === undefined) joiners.set(id, (joiner = writtenOut(outerWidth, innerWidth)))
   return joiner
+}
+
+let written = 0
+function writtenOut(outerWidth: number, innerWidth: number): Joiner {
+  const items = [
+    ...Array.from({ length: outerWidth }, (_, i) => `outer[${i}]`),
+    ...Array.from({ length: innerWidth }, (_, i) => `inner[${i}]`),
+  ]
+  // The number keeps V8 from sharing what it has learnt of the same text elsewhere.
+  return new Function('outer', 'inner', `return [${items.join(', ')}] // ${written++ % 256}`) as Joiner
 }
 
 type Widener = (row: Row, columns: readonly (readonly Value[])[], at: number) => MutableRow

@@ -4,9 +4,9 @@
  */
 import { collationPart } from '../../plan/collation.ts'
 import type { Plan } from '../../plan/plan.ts'
-import type { Row } from '../../types/value.ts'
+import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
-import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
+import { compileJoinPredicate } from '../expression/compile.ts'
 import {
   grownBatch,
   type MutableRow,
@@ -16,21 +16,25 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { rowOrder } from '../order.ts'
+import { isOrderedByNumber, rowOrder } from '../order.ts'
+import { joinKey } from './hash-join.ts'
 import { rowJoiner } from './join-row.ts'
 import { nulls } from './nested-loop.ts'
 
 type MergeJoin = Extract<Plan, { kind: 'hash-join' | 'merge-join' }>
 
+/** Of one column the bare value. */
+type Key = Value | Row
+
 /** An input read row by row with its keys. */
 class Cursor {
   row: MutableRow | undefined
-  key: Row = []
+  key: Key = null
   readonly #steps: Steps
-  readonly #keyOf: (row: Row) => Row
+  readonly #keyOf: (row: Row) => Key
   #batch: RowBatch = []
   #at = 0
-  constructor(steps: Steps, keyOf: (row: Row) => Row) {
+  constructor(steps: Steps, keyOf: (row: Row) => Key) {
     this.#steps = steps
     this.#keyOf = keyOf
   }
@@ -65,10 +69,10 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
   const outerInput = env.compilePlan(plan.outer, env)
   const innerInput = env.compilePlan(plan.inner, env)
   const outerWidth = plan.outer.columns.length
-  const outerKeys = compileRow(plan.outerKeys, env)
-  const innerKeys = compileRow(plan.innerKeys, env)
+  const outerKeys = joinKey(plan.outerKeys, env)
+  const innerKeys = joinKey(plan.innerKeys, env)
   const on = plan.on && compileJoinPredicate(plan.on, outerWidth, env)
-  const order = rowOrder(
+  const byColumns = rowOrder(
     env.catalog,
     plan.outerKeys.map((key, i) => ({
       column: i,
@@ -78,7 +82,17 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
       ...collationPart(key),
     })),
   )
-  const joined = rowJoiner(outerWidth, plan.inner.columns.length)
+  const { single } = outerKeys
+  const isNumber = single && isOrderedByNumber(plan.outerKeys[0]!.type)
+  const order = (a: Key, b: Key): number => {
+    if (isNumber && a !== null && b !== null) {
+      if (a === b) return 0
+      if (a < b) return -1
+      if (a > b) return 1
+    }
+    return single ? byColumns([a as Value], [b as Value]) : byColumns(a as Row, b as Row)
+  }
+  const joined = rowJoiner(outerWidth, plan.inner.columns.length, plan.estimate.rows)
   const innerNulls = nulls(plan.inner.columns.length)
   const outerNulls = nulls(outerWidth)
   const { join } = plan
@@ -93,13 +107,13 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
       let out: RowBatch = []
       let full = 1
       /** Inner rows of one key, and which of them found a partner. */
-      let group: MutableRow[] = []
-      let groupKey: Row | undefined
-      let found: boolean[] = []
+      const group: MutableRow[] = []
+      let members = 0
+      let groupKey: Key | undefined
+      const found: boolean[] = []
       const leaveGroup = () => {
-        if (keepsInner) for (let i = 0; i < group.length; i++) if (!found[i]) out.push(joined(outerNulls, group[i]!))
-        group = []
-        found = []
+        if (keepsInner) for (let i = 0; i < members; i++) if (!found[i]) out.push(joined(outerNulls, group[i]!))
+        members = 0
         groupKey = undefined
       }
       try {
@@ -107,7 +121,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
         yield* inner.next()
         while (outer.row !== undefined) {
           const { row, key } = outer
-          const isNull = key.includes(null)
+          const isNull = single ? key === null : (key as Row).includes(null)
           if (!isNull && (groupKey === undefined || order(groupKey, key) !== 0)) {
             leaveGroup()
             // Inner rows before this key have no partner.
@@ -122,14 +136,14 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
             }
             groupKey = key
             while (inner.row !== undefined && order(inner.key, key) === 0) {
-              group.push(inner.row)
-              found.push(false)
+              group[members] = inner.row
+              found[members++] = false
               if (!inner.advance()) yield* inner.next()
             }
           }
           let any = false
           if (!isNull) {
-            for (let i = 0; i < group.length; i++) {
+            for (let i = 0; i < members; i++) {
               if (matches !== undefined && !matches(row, group[i]!)) continue
               any = true
               if (outerOnly) break

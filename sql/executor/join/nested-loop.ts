@@ -18,11 +18,13 @@ import {
   Pause,
   type RowBatch,
   SLICE_OVER,
+  type Step,
   type Steps,
 } from '../operator.ts'
 import { RowStore } from '../row-store.ts'
 import { eachRow } from '../spill.ts'
 import { rowJoiner } from './join-row.ts'
+import type { KeepInner } from './kept.ts'
 
 type NestedLoop = Extract<Plan, { kind: 'nested-loop' }>
 
@@ -30,10 +32,27 @@ export const nulls = (count: number): Value[] => new Array<Value>(count).fill(nu
 
 export function compileNestedLoop(plan: NestedLoop, env: CompileEnv): Operator {
   const outer = env.compilePlan(plan.outer, env)
+  const { withParams, kept } = loops(plan, env)
+  return { run: plan.params.length > 0 ? (x) => withParams(x, outer.run(x)) : (x) => kept(x, outer.run(x)) }
+}
+
+/** For a loop without parameters. */
+export function keepAll(plan: NestedLoop, env: CompileEnv): KeepInner {
+  const { readInner, kept } = loops(plan, env)
+  return function* (x) {
+    const store = yield* readInner(x)
+    const batches = store.batches()
+    const rows = Array.isArray(batches) ? (batches as RowBatch[]).flat() : undefined
+    const partners = rows && { rows, table: undefined, offsets: undefined, widest: rows.length }
+    return { partners, join: (outer) => kept(x, outer, store) }
+  }
+}
+
+function loops(plan: NestedLoop, env: CompileEnv) {
   // Runs once an outer row: worth its code.
   const inner = env.compilePlan(plan.inner, env)
   const outerWidth = plan.outer.columns.length
-  const joined = rowJoiner(outerWidth, plan.inner.columns.length)
+  const joined = rowJoiner(outerWidth, plan.inner.columns.length, plan.estimate.rows)
   const on = compileJoinPredicate(plan.on, outerWidth, env)
   const values = compileRow(
     plan.params.map((param) => param.expression),
@@ -49,12 +68,12 @@ export function compileNestedLoop(plan: NestedLoop, env: CompileEnv): Operator {
   const innerNulls = nulls(plan.inner.columns.length)
   const outerNulls = nulls(outerWidth)
 
-  function* withParams(x: Execution): Steps {
+  function* withParams(x: Execution, outerSteps: Iterable<Step>): Steps {
     const matches = on.bind(x)
     const valuesOf = values.bind(x)
     let out: RowBatch = []
     let full = 1
-    for (const step of outer.run(x)) {
+    for (const step of outerSteps) {
       if (step instanceof Pause) {
         yield step
         continue
@@ -95,29 +114,31 @@ export function compileNestedLoop(plan: NestedLoop, env: CompileEnv): Operator {
     if (out.length > 0) yield out
   }
 
-  function* kept(x: Execution): Steps {
+  function* readInner(x: Execution): Generator<Pause, RowStore, undefined> {
+    const rows = new RowStore(x)
+    for (const step of inner.run(x)) {
+      if (step instanceof Pause) yield step
+      else rows.add(step)
+      if (x.sliceOver()) yield SLICE_OVER
+    }
+    return rows
+  }
+
+  /** Without `given`, the inner side is read when the first outer row has come. */
+  function* kept(x: Execution, outerSteps: Iterable<Step>, given?: RowStore): Steps {
     const matches = on.bind(x)
-    let store: RowStore | undefined
+    let store = given
     let matched: Uint8Array | undefined
     const marks = join === 'right' || join === 'full'
-    function* readInner(): Generator<Pause, RowStore, undefined> {
-      const rows = new RowStore(x)
-      for (const step of inner.run(x)) {
-        if (step instanceof Pause) yield step
-        else rows.add(step)
-        if (x.sliceOver()) yield SLICE_OVER
-      }
-      matched = marks ? new Uint8Array(rows.count) : undefined
-      return rows
-    }
     let out: RowBatch = []
     let full = 1
-    for (const step of outer.run(x)) {
+    for (const step of outerSteps) {
       if (step instanceof Pause) {
         yield step
         continue
       }
-      store ??= yield* readInner()
+      store ??= yield* readInner(x)
+      if (marks) matched ??= new Uint8Array(store.count)
       for (const row of step) {
         let found = false
         let at = 0
@@ -146,12 +167,12 @@ export function compileNestedLoop(plan: NestedLoop, env: CompileEnv): Operator {
       }
     }
     if (marks) {
-      store ??= yield* readInner()
-      yield* unmatched(eachRow(store.batches()), matched!, joined, outerNulls, out)
+      store ??= yield* readInner(x)
+      yield* unmatched(eachRow(store.batches()), matched ?? new Uint8Array(store.count), joined, outerNulls, out)
     } else if (out.length > 0) yield out
     store?.close()
   }
-  return { run: params.length > 0 ? withParams : kept }
+  return { withParams, readInner, kept }
 }
 
 /** Inner rows without a partner, for RIGHT and FULL, after what is already in `out`. */

@@ -208,6 +208,8 @@ export function compilePoint(
  */
 export interface ScanLoop<S> {
   run(x: Execution, state: S): Generator<Pause, void, undefined>
+  /** The same, with undefined after each page. */
+  pages(x: Execution, state: S): Generator<Pause | undefined, void, undefined>
 }
 export type LoopBody = (w: CodeWriter) => { readonly before: string; readonly after: string }
 
@@ -218,6 +220,9 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
   let made: PageLoop<S> | undefined
   return {
     *run(x, state) {
+      for (const pause of this.pages(x, state)) if (pause !== undefined) yield pause
+    },
+    *pages(x, state) {
       if (made === undefined) {
         made = source.loop<S>(body)
         if (made.isLong) yield SLICE_OVER
@@ -238,6 +243,7 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
           for (let page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
             counted.rowsRead += page.count
             fed(page)
+            yield undefined
             if (x.sliceOver()) yield SLICE_OVER
           }
         } finally {
@@ -246,8 +252,8 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
         return
       }
       for (const page of indexPages(plan, source, env, x, () => want, countOnly)) {
-        if (page instanceof Pause) yield page
-        else fed(page)
+        if (!(page instanceof Pause)) fed(page)
+        yield page instanceof Pause ? page : undefined
       }
     },
   }

@@ -1,0 +1,134 @@
+/**
+ * The groups of one grouping set: their keys, and the aggregates' states in one array each, indexed by group number. Hashed groups
+ * are found by a table, and rows of groups that no longer fit into memory go to files. Sorted groups follow one another.
+ */
+import { withInterludes } from '../../types/deadline.ts'
+import type { Row, Value } from '../../types/value.ts'
+import type { CompileEnv } from '../env.ts'
+import { type KeyTable, keyTable } from '../hashing.ts'
+import { partOf } from '../join/hash-join.ts'
+import { rowWidener } from '../join/join-row.ts'
+import { nulls } from '../join/nested-loop.ts'
+import { hashMemoryBytes, rowBytes } from '../memory.ts'
+import type { Execution, RowBatch } from '../operator.ts'
+import { SpillFile } from '../spill.ts'
+import type { Accumulator, AggregatePlan } from './accumulate.ts'
+
+/** Of one column the bare value. */
+export type GroupKey = Value | Row
+
+const PARTS = 16
+const DEPTH_MAX = 4
+/** Bytes of a group besides its key: its place in the table, and each state. */
+const GROUP_BYTES = 40
+const STATE_BYTES = 24
+const NOTHING: Row = []
+
+export class Groups {
+  readonly set: number
+  /** Positions of its keys among all keys. */
+  readonly positions: readonly number[]
+  readonly bodies: readonly Accumulator[]
+  keys: GroupKey[] = []
+  /** What is carried of each group's first row. */
+  firsts: Row[] = []
+  states: unknown[][]
+  protected readonly plan: AggregatePlan
+
+  constructor(plan: AggregatePlan, set: number, bodies: readonly Accumulator[]) {
+    this.plan = plan
+    this.set = set
+    this.positions = positionsOf(plan, set)
+    this.bodies = bodies
+    this.states = bodies.map(() => [])
+  }
+
+  /** Answers the new group's number. */
+  open(key: GroupKey, first?: Row): number {
+    if (first !== undefined) this.firsts.push(first)
+    for (let k = 0; k < this.bodies.length; k++) this.states[k]!.push(this.bodies[k]!.init())
+    return this.keys.push(key) - 1
+  }
+
+  /** The output rows of these groups. */
+  rows(from: number, to: number): RowBatch {
+    const { plan, positions, bodies } = this
+    const count = to - from
+    const column = (of: (group: number) => Value): Value[] => {
+      const values = nulls(count)
+      for (let i = 0; i < count; i++) values[i] = of(from + i)
+      return values
+    }
+    const keys = plan.keys.map((_, position) => {
+      const at = positions.indexOf(position)
+      if (at < 0) return nulls(count)
+      return column((group) => (positions.length === 1 ? (this.keys[group] as Value) : (this.keys[group] as Row)[at]!))
+    })
+    const carried = (plan.carried ?? []).map((_, at) => column((group) => this.firsts[group]![at]!))
+    const results = withInterludes(() => bodies.map((body, k) => column((group) => body.final(this.states[k]![group]))))
+    const groupings = plan.groupings.map((asked) => nulls(count).fill(groupingBits(asked, positions)))
+    const columns = [...keys, ...carried, ...results, ...groupings]
+    const rowAt = rowWidener(0, columns.length)
+    const rows: RowBatch = []
+    for (let i = 0; i < count; i++) rows.push(rowAt(NOTHING, columns, i))
+    return rows
+  }
+
+  /** Forgets the groups before this one. */
+  dropBefore(group: number): void {
+    this.keys = this.keys.slice(group)
+    this.firsts = this.firsts.slice(group)
+    this.states = this.states.map((column) => column.slice(group))
+  }
+}
+
+export class HashedGroups extends Groups {
+  readonly table: KeyTable
+  /** Once memory is full. */
+  parts: SpillFile[] | undefined
+  readonly #x: Execution
+  readonly #partOf: (key: GroupKey) => number
+  /** Bytes that further groups may take. */
+  #room: number
+
+  /** `depth`: how often these rows have been in files before. */
+  constructor(
+    plan: AggregatePlan,
+    set: number,
+    bodies: readonly Accumulator[],
+    env: CompileEnv,
+    x: Execution,
+    depth: number,
+  ) {
+    super(plan, set, bodies)
+    const keys = this.positions.map((position) => plan.keys[position]!)
+    this.table = keyTable(env.catalog, keys)
+    this.#x = x
+    this.#partOf = partOf(env, keys, depth + 7)
+    this.#room = depth < DEPTH_MAX && keys.length > 0 ? hashMemoryBytes(x) : Number.POSITIVE_INFINITY
+  }
+
+  /** For a key that the table does not have, while there are no parts. */
+  override open(key: GroupKey, first?: Row): number {
+    const single = this.positions.length === 1
+    if (single) this.table.addOne(key as Value)
+    else this.table.add(key as Row)
+    const keyBytes = single ? (typeof key === 'string' ? 24 + key.length : 8) : rowBytes(key as Row)
+    this.#room -=
+      GROUP_BYTES + this.bodies.length * STATE_BYTES + keyBytes + (first === undefined ? 0 : rowBytes(first))
+    if (this.#room < 0) this.parts = Array.from({ length: PARTS }, () => new SpillFile(this.#x, this.plan))
+    return super.open(key, first)
+  }
+
+  /** The same when there are. */
+  spill(key: GroupKey, row: Row): void {
+    this.parts![this.#partOf(key)]!.write(row)
+  }
+}
+
+export const positionsOf = (plan: AggregatePlan, set: number): readonly number[] =>
+  plan.sets?.[set] ?? plan.keys.map((_, i) => i)
+
+/** Bit i (from the right) is 1 when the i-th last key is not in the set. */
+const groupingBits = (positions: readonly number[], set: readonly number[]): number =>
+  positions.reduce((bits, position) => bits * 2 + (set.includes(position) ? 0 : 1), 0)

@@ -1,0 +1,17 @@
+/** Whether a query or expression may be evaluated more or less often than it is written, without anybody being able to tell. */
+import type { Catalog } from '../catalog/catalog.ts'
+import type { Expression } from '../plan/expression.ts'
+import type { Query, Relation } from '../plan/query.ts'
+
+/** Not with volatile functions, samples or row locks, nor with WITH entries, whose rows may be others at another time. */
+export function isRepeatable(catalog: Catalog, tree: unknown): boolean {
+  if (typeof tree !== 'object' || tree === null) return true
+  if (Array.isArray(tree)) return tree.every((each) => isRepeatable(catalog, each))
+  if (Object.getPrototypeOf(tree) !== Object.prototype) return true
+  const node = tree as Expression | Relation | (Query & { readonly kind?: undefined })
+  if (node.kind === 'const') return true
+  if (node.kind === 'cte' || (node.kind === 'table' && node.sample !== undefined)) return false
+  if ('rowLocks' in node && node.rowLocks.length > 0) return false
+  if ('function' in node && catalog.function(node.function)?.volatility === 'v') return false
+  return Object.values(tree).every((each) => isRepeatable(catalog, each))
+}

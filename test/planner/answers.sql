@@ -1,0 +1,156 @@
+-- Queries for which the planner's rules and the fused loops apply, or must not; the tables are in answers.test.ts. One a line.
+-- Rows are compared in any order unless the line ends in an ORDER BY of the whole query.
+
+-- Outer, semi- and antijoins with the smaller side kept: NULLs and duplicates on both sides.
+select s.id, b.id from small s left join big b on b.k = s.k
+select s.id, b.id from small s left join big b on b.k = s.k and b.v > s.v and s.v > 2
+select s.id, count(b.id), sum(b.n) from small s left join big b on b.v = s.k and b.t = s.t group by s.id
+select s.id, count(b.id) from small s left join big b on b.u + 1 between s.k and s.k + s.v group by s.id
+select s.id, b.id from small s left join big b on b.u > s.k * 50 and b.v = 1 where s.id < 9
+select m.id from mid m where exists (select from big b where b.u = m.k)
+select m.id from mid m where not exists (select from big b where b.u = m.k)
+select m.id from mid m where not exists (select from big b where b.u = m.k and b.v > m.v and b.t <> m.t)
+select m.id from mid m where exists (select from big b where b.u = m.k and b.v = m.v and b.id > m.id * 9)
+select m.id from mid m where not exists (select from big b where b.u = m.k and m.v > 3)
+select m.id from mid m where not exists (select from big b where b.u = m.k and b.id < 0 - b.v)
+select m.id from mid m where m.n in (select n from big)
+select m.id from mid m where m.k not in (select u from big)
+select m.id from mid m where m.k not in (select u from big where u is not null)
+select m.id from mid m where m.ci in (select ci from big)
+select m.id from mid m where not exists (select from big b where b.ci = m.ci and b.u = m.k)
+select count(*), count(m.id), count(s.id), sum(b.id) from big b left join mid m on m.k = b.u left join small s on s.id = m.v and s.v > 1
+select m.t, s.t, count(*) from big b join mid m on m.id = b.u left join small s on s.k = b.v where coalesce(s.v, 0) < 4 group by rollup (1, 2)
+select b.id, m.t from big b left join mid m on m.k = b.u and m.v > b.v where b.t = 'a' and not exists (select from small s where s.k = m.v)
+select count(*), sum(b.id), sum(m.id) from big b full join mid m on m.k = b.u and m.v = b.v
+select count(*), sum(a.id::bigint * b.id) from big a join big b on a.u = b.u and a.t = b.t
+select count(*), sum(m.id) from big b join mid m on m.v = b.v
+select count(*), sum(a.v) from (select s.k, m.v from small s join mid m on m.v = s.v) a join big b on b.u = a.k
+select count(*) from big b join small s on s.v <> 0 and 100 / s.v > b.v
+select count(*) from big b join small s on b.v <> s.v * 0 and 100 / b.v > s.k
+
+-- A test for NULL above a left join.
+select m.id, b.t, b.id from mid m left join big b on b.k = m.k where b.id is null
+select m.id, b.t from mid m left join big b on b.k = m.k where b.k is null and coalesce(b.v, 1) = 1
+select m.id, b.id from mid m left join big b on b.k = m.k where b.v is null
+select m.id, b.id from mid m left join big b on b.k = m.k and (b.v is null or b.v = 1) where b.v is null
+select m.id, b.id from mid m left join big b on b.k = m.k and not (b.v = any ('{}')) where b.v is null
+select m.id, b.id from mid m left join big b on b.k = m.k where not (b.v = any ('{}')) and m.id < 50
+select m.id, b from mid m left join big b on b.k = m.k and m.v > 2 where b.id is null
+select m.id from big b right join mid m on b.k = m.k where b.id is null or m.v = 99
+
+-- The subquery first, and as the values to look up.
+select id from big where k in (select k from small where v < 2)
+select id from big where id in (select k::bigint from small) and v > 1
+select id from big where (k, v) in (select k, v from small where id < 9)
+select id from big where name in (select name from small where id < 9)
+select id from big where ci in (select ci from small where id = 3)
+select id from big where name collate folded in (select upper(name) from small where id < 9)
+select id from big where n in (select n from small where id < 4 union all select n * 1.0 from small where id < 4)
+select b.id, m.id from big b join mid m on m.k = b.u where b.k in (select k from small where v = 1) and not exists (select from small where k = m.v)
+select b.id, m.id from big b left join mid m on m.k = b.u where exists (select from small s where s.k = m.v and s.id < 3)
+select s.id from small s where exists (select from big b join mid m on m.id = b.u where b.k = s.k and m.v = s.v)
+select s.id from small s where not exists (select from big b left join mid m on m.id = b.u where b.k = s.k and m.id is null and s.v > 1)
+
+-- A table read between the keys of a hash table.
+select count(*), sum(b.v) from big b join mid m on m.k = b.id
+select count(*), sum(b.v) from big b join mid m on m.k + 7000 = b.id and m.v = b.v
+select m.id, b.v from mid m left join big b on b.id = m.k - 300
+select m.id from mid m where not exists (select from big b where b.id = m.k * 30 and b.v > 2)
+select count(*) from big b join mid m on m.k = b.id where m.t || '' = 'none'
+select s.id, (select count(*) from big b join mid m on m.k + s.k = b.id where b.v = s.v) from small s where id < 6
+
+-- Conditions that follow from others.
+select b.id, m.id from big b, mid m where (b.u = m.k and b.v = 1 and m.t = 'a') or (b.u = m.k and b.v is null and m.t is null)
+select b.id, m.id from big b, mid m where (b.u = m.k and b.v = 1) or (b.u = m.k and b.v = 1 and m.t = 'b')
+select b.id, m.id from big b join mid m on b.u = m.k where (b.v = 1 and m.v = 2) or m.v is null
+select b.id, m.id, s.id from big b left join mid m on b.u = m.k join small s on s.id = b.v where (m.id is null and s.v = 1) or (m.v = 2 and s.v = 2)
+select m.id, g.* from mid m join (select k, count(*) from big group by k) g on g.k = m.k where m.k between 10 and 30
+select m.id, g.* from mid m left join (select k, count(*) from big group by k) g on g.k = m.k where m.k in (3, 4, 590, null)
+select m.id, g.* from mid m left join (select k, count(*) from big group by k) g on g.k = m.k and m.k = 4
+select m.id, g.* from mid m full join (select k, count(*) from big group by k) g on g.k = m.k and m.k < 40
+select m.id, g.count from mid m join (select ci, count(*) from big group by ci) g on g.ci = m.ci where m.ci collate "C" = 'A'
+select m.id, g.count from mid m join (select n, count(*) from big group by n) g on g.n = m.n where m.n::text = '1.50'
+select m.id, g.* from mid m join (select k, id from big order by id limit 900) g on g.k = m.k where m.k < 20
+
+-- Subqueries that are remembered, or answered before a scan.
+select id, (select max(id) from big b where b.k = m.v) from mid m
+select id, (select m.n::text || count(*) from small s where s.n = m.n), (select m.f::text), (select m.ci || '') from mid m
+select id, array(select s.id from small s where s.v = m.v and s.t is not distinct from m.t order by 1) from mid m
+select s.id, (select sum((select count(*) from small i where i.v = m.v and i.k > s.k)) from mid m) from small s
+select s.id, (with w as materialized (select s.k) select sum((select count(*) from w where w.k > m.v)) from mid m) from small s
+select count(distinct x) from (select (select nextval('counter') + m.v * 0) x from mid m where v is not null) t
+select id from big where id = (select max(k) from mid)
+select id from big where k = (select k from small where id < 0)
+select id from big where id > (select max(id) - 5 from big) and id <= (select 100000)
+select s.id, (select v from big where id = (select max(k) from mid where v = s.v)) from small s
+
+-- Orders that rows have already.
+select v, id from big where k = 7 order by v desc, id
+select v from big where k = 7 order by k desc, v nulls first limit 4
+select v from big where k is null order by v desc limit 9
+select k, v from big where k in (7, 3) order by v, k limit 9
+select v, count(*) from big where k = 7 group by v order by v
+select distinct v from big where k = 7 order by v desc
+select k, id from big order by k desc, id limit 40 offset 700
+select k, id from big order by k, t collate "en-x-icu", id desc limit 40
+select b.k, b.id, m.id from big b left join mid m on m.k = b.u order by b.k, b.id, m.id limit 30
+select k from big order by k, v fetch first 20 rows with ties
+select * from (select k, id from big order by k desc, id limit 900) t order by k, id
+select k, count(*) from (select k from big order by k desc limit 2000) t group by k
+select count(*), sum(g.id) from (select name collate "en-x-icu" as name, id from big order by 1 offset 0) g join (select name from mid order by 1 offset 0) m using (name)
+select count(*), sum(g.c) from (select id / 3 as id, count(*) c from big group by 1 order by 1) g join big b on b.id = g.id
+select x, count(*) from (select ci as x from big order by ci collate "C" offset 0) t group by x having x = 'none'
+
+-- Least and greatest values.
+select min(k), max(k), min(id), max(id) + 1 from big
+select max(v), min(v) from big where k = 7
+select max(v) from big where k = -1
+select max(v), min(v) from big where k is null
+select max(k) from big where t = 'a' and k < 100 having max(k) > 0
+select min(name), max(name) from big
+select min(name collate "en-x-icu"), max(name collate "en-x-icu") from big
+select max(n)::float8, min(n)::float8 from big
+select max(k), count(*) from big
+select max(k) filter (where v = 1), min(k) from big
+select s.id, (select max(v) from big where k = s.k) from small s
+
+-- The first rows of each group.
+select distinct on (u) u, id from big order by u, v desc, id
+select distinct on (v, t) v, t, id from big order by t desc, v nulls first, n desc nulls last, id
+select distinct on (ci) id from big order by ci, id desc
+select distinct on (n) id from big order by n, name collate "en-x-icu" desc, id
+select distinct on (v) v from big
+select id, r from (select id, rank() over (partition by t order by u) r from big) x where r <= 20
+select id, r, d from (select id, rank() over w r, dense_rank() over w d from big window w as (partition by u order by v desc)) x where 3 > r
+select id, r from (select id, row_number() over (partition by v, ci order by n, id) r from big) x where r = 2
+select id, r from (select id, row_number() over (order by u desc, id) r from big) x where r < 5
+select id, r from (select id, dense_rank() over (partition by t order by u) r from big) x where r <= 2
+select id, c from (select id, row_number() over w r, count(*) over (partition by v) c from big window w as (partition by v order by id)) x where r = 1
+select id, c from (select id, row_number() over w r, lead(id) over w c from big window w as (partition by v order by id)) x where r = 1
+select id from (select id, row_number() over (partition by v order by id) r from big) x where r = 1 or r = 9
+select id from (select id, row_number() over (partition by v order by id) r from big) x where r <= 0
+select id from (select id, row_number() over (partition by v order by id) r from big order by id limit 100) x where r <= 2
+
+-- Columns that nobody reads.
+select count(*) from (select distinct v, t from big) x
+select count(*) from (select v, generate_series(1, v) from mid) x
+select count(*) from (select sum(v), max(k) from big) x
+select k from (select k, v, sum(id) s from big group by k, v order by s desc, k, v limit 5) x
+select setval('counter', 1); select count(*) from (select id, nextval('counter') from mid offset 0) x; select currval('counter')
+
+-- Groups of many rows, which also go to files.
+select u, v, t, count(*), sum(n), avg(n), count(distinct k), min(name) from big group by 1, 2, 3
+select u, v, grouping(u, v), sum(id) filter (where t = 'a') from big group by cube (u, v)
+select count(*), sum(c) from (select ci, f, count(*) c from big group by 1, 2) x
+select b.id, b.name, count(m.id), sum(m.n * b.n) from big b left join mid m on m.k = b.u group by b.id
+select v, percentile_disc(0.9) within group (order by n)::float8, percentile_cont(0.5) within group (order by n) from big group by v
+select u, sum(n), sum(n * 1e14), sum(n::numeric(9, 1) * 1e14::bigint), sum(case when id = 70 then 'NaN' else n::numeric(9, 2) end) from big group by u
+select id, sum(n) over (partition by u order by id rows 2 preceding), sum(n * 1e13) over (partition by v) from big
+
+-- Rows that are changed or locked.
+begin; delete from big where k in (select k from small where v < 2) returning id; rollback
+begin; update big b set v = m.v from mid m where m.id + 100 = b.id and m.t = 'a' returning b.id, b.v; rollback
+begin; update mid m set v = 0 where not exists (select from big b where b.u = m.k) returning id; rollback
+begin; update big set v = 9 where id = (select max(k) from mid) returning id, v; rollback
+begin; select m.id from mid m left join big b on b.u = m.k where b.id is null for update of m; rollback
+begin; insert into big (id, k) values (9000, 7000), (-5, -5); select min(k), max(k), max(id) from big; rollback

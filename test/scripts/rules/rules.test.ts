@@ -1,0 +1,56 @@
+/**
+ * Each of the planner's rules has a golden script of its name. `plans QUERY` prints the plan without that rule and with it; they
+ * must differ, and give the same rows. All scripts read the tables below.
+ */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { RULES } from '../../../sql/planner/rules.ts'
+import { type Embedded, openEmbedded } from '../../session/embedded.ts'
+import { golden } from '../golden.ts'
+
+const TABLES = `
+  CREATE TABLE customer (id int PRIMARY KEY, name text, country text);
+  CREATE TABLE orders (id int PRIMARY KEY, customer int, day int, total int);
+  CREATE TABLE line (orders int, number int, price int, PRIMARY KEY (orders, number));
+  INSERT INTO customer SELECT i, 'c' || i, 'k' || i % 10 FROM generate_series(1, 500) i;
+  INSERT INTO orders SELECT i, i * 7 % 450 + 1, i / 10, i * 31 % 1000 FROM generate_series(1, 6000) i;
+  INSERT INTO line SELECT i / 2, i % 2, i % 97 FROM generate_series(2, 12001) i;
+  CREATE INDEX orders_customer ON orders (customer, total);
+  CREATE INDEX orders_day ON orders (day);
+  ANALYZE`
+
+let database: Embedded
+beforeAll(async () => {
+  database = await openEmbedded()
+  expect(await database.ask(TABLES)).not.toContain('ERROR')
+})
+afterAll(() => database.close())
+
+async function without(rule: string, query: string): Promise<{ plan: string; rows: string[] }> {
+  expect(await database.ask(`SET alopex.disabled_planner_rules = '${rule}'`)).toBe('SET')
+  const plan = await database.ask(`EXPLAIN (COSTS OFF) ${query}`)
+  const rows = (await database.ask(query)).split('\n')
+  expect(rows.at(-1)).toMatch(/^SELECT [1-9]/)
+  return { plan: plan.replace(/\nEXPLAIN$/, '').replace(/^/gm, '    '), rows: rows.sort() }
+}
+
+test.each(RULES)('%s', (rule) =>
+  golden(join(import.meta.dirname, `${rule}.txt`), async ({ rest: query }) => {
+    const [before, after] = [await without(rule, query), await without('', query)]
+    expect(after.plan).not.toBe(before.plan)
+    expect(after.rows).toEqual(before.rows)
+    return `without\n${before.plan}\nwith\n${after.plan}`
+  }),
+)
+
+test('every script is of a rule', () => {
+  const scripts = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.txt'))
+  expect(scripts.sort()).toEqual(RULES.map((rule) => `${rule}.txt`).sort())
+})
+
+test('a rule that does not exist cannot be switched off', async () => {
+  expect(await database.ask("SET alopex.disabled_planner_rules = 'hash-exists, magic'")).toMatch(
+    /^ERROR 22023.*\nDETAIL: There is no rule "magic"/,
+  )
+})
