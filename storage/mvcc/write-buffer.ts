@@ -31,6 +31,8 @@ const LEAF_ENTRIES = 128
 const NONE = 0xffff_ffff
 /** So many writes behind a mark are looked at: a millisecond. */
 const WRITES_LOOKED_AT = 16_384
+/** Searching for one key costs as much as walking over so many. */
+const SEARCH_COST = 32
 /** Below this a loop copies faster than a call. */
 const COPY_LOOP_MAX = 48
 
@@ -564,15 +566,37 @@ export class WriteBuffer {
       this.#marked = writes
       this.#undone++
     }
+    const isMuch = (this.#writes - writes) * SEARCH_COST > this.#count
+    if (isMuch) this.#keepAsOf(writes)
     while (this.#writes > writes) {
       const at = this.#journal[--this.#writes]!
       if (at === NONE) continue
-      this.#find(this.keyOf(at))
-      const before = this.#before[this.#writes]!
-      if (before === NONE) this.#delete()
-      else this.#leaves[this.#leaf]!.entries[this.#slot] = before
+      if (!isMuch) {
+        this.#find(this.keyOf(at))
+        const before = this.#before[this.#writes]!
+        if (before === NONE) this.#delete()
+        else this.#leaves[this.#leaf]!.entries[this.#slot] = before
+      }
       this.#giveBack(at)
     }
+  }
+
+  /** The order as it was after so many writes, in one walk over all keys. */
+  #keepAsOf(writes: number): void {
+    const leaves = this.#leaves
+    let keptLeaves = 0
+    this.#count = this.#leaf = this.#slot = 0
+    for (const leaf of leaves) {
+      const { entries, count } = leaf
+      leaf.count = 0
+      for (let i = 0; i < count; i++) {
+        const entry = this.asOf(entries[i]!, writes)
+        if (entry !== undefined) entries[leaf.count++] = entry
+      }
+      this.#count += leaf.count
+      if (leaf.count > 0) leaves[keptLeaves++] = leaf
+    }
+    leaves.length = Math.max(keptLeaves, 1)
   }
 
   /** Takes back an entry that was undone, the newest of its lane. */
