@@ -8,6 +8,7 @@ import { systemColumn } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { GroupKey, Query, Target } from '../plan/query.ts'
 import { ExpressionList, sameExpression } from '../plan/walk.ts'
+import { passNode } from '../types/deadline.ts'
 import { type BindContext, errorAt, ownPlace, placeOf } from './context.ts'
 import type { Scope } from './scope.ts'
 
@@ -19,6 +20,7 @@ export interface Grouping {
 /** Rebuilds a tree with what `f` gives for a node at its depth of queries; `f` undefined: go on below. */
 function rebuild<T>(node: T, depth: number, f: (e: Expression, depth: number) => Expression | undefined): T {
   if (typeof node !== 'object' || node === null) return node
+  passNode()
   if (Array.isArray(node)) {
     let changed = false
     const result = node.map((each) => {

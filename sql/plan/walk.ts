@@ -124,6 +124,7 @@ function shapeOf(x: unknown): number {
   if (typeof x === 'string') return textShape(x)
   if (typeof x === 'number') return Number.isInteger(x) ? x | 0 : 3
   if (typeof x !== 'object' || x === null) return x === true ? 1 : 2
+  passNode()
   const known = shapes.get(x)
   if (known !== undefined) return known
   let shape = 5

@@ -30,6 +30,7 @@ import type {
 } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
 import { mapChildren } from '../plan/walk.ts'
+import { passNode } from '../types/deadline.ts'
 import { conjunction, conjuncts } from './conditions.ts'
 
 /** Blocks found in memory and read, of the store and of temporary files. */
@@ -118,6 +119,7 @@ export function explainTree(
 /** Relations of a query and of all inside it, joins too (PostgreSQL's range table). */
 function countRelations(catalog: Catalog, tree: unknown): number {
   if (typeof tree !== 'object' || tree === null) return 0
+  passNode()
   let count = 0
   if (!Array.isArray(tree)) {
     if (Object.getPrototypeOf(tree) !== Object.prototype) return 0

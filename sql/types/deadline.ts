@@ -61,6 +61,13 @@ export function passNode(): void {
   if ((++nodes & 31) === 0) lookUp()
 }
 
+/** `items.map(f)` for any number of items. */
+export const mapMany = <T, U>(items: readonly T[], f: (item: T) => U): U[] =>
+  items.map((item) => {
+    passNode()
+    return f(item)
+  })
+
 /**
  * Work in which others may be served whenever it looks up: preparing a statement, expressions over rows that were handed on.
  * `allowed` false: part of it that reads the store after all.

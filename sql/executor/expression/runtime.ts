@@ -2,10 +2,12 @@
  * What the rarer expressions do once their operands are values: arrays, rows, subscripts, conversions. Both the
  * tree-walking evaluation and the generated code call these.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { SqlValueOp } from '../../plan/expression.ts'
 import { DIMENSIONS_MAX, EMPTY_ARRAY, tooManyDimensions } from '../../types/array/shape.ts'
 import { assignSlice, assignSubscript, type SliceBound, slice, subscript } from '../../types/array/subscript.ts'
+import { mapMany } from '../../types/deadline.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { fetchHstoreSubscript, hstoreType, storeHstoreSubscript } from '../../types/extension/hstore.ts'
 import { type CallContext, functionBodies } from '../../types/function.ts'
@@ -53,7 +55,7 @@ export function mapArray(array: Value, convert: (element: Value) => Value): Valu
   if (array === null) return null
   const { elements, dimensions, lower } = asArray(array)
   if (elements.length === 0) return array
-  return new ArrayValue(elements.map(convert), dimensions, lower)
+  return new ArrayValue(mapMany(elements, convert), dimensions, lower)
 }
 
 /** IS NULL (or IS NOT NULL when negated) of a row: every field is (not) null; fields that are rows are not looked into. */

@@ -36,8 +36,9 @@ function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): (x: Executi
     return (row) => {
       const given = values(row)
       if (site.strict && given.includes(null)) return NONE[Symbol.iterator]()
-      body ??= bindSet(site, x.context, columns)
-      return body(...given)[Symbol.iterator]()
+      const run = (body ??= bindSet(site, x.context, columns))
+      // Many sets are made whole at once.
+      return withInterludes(() => run(...given), isBuiltIn(e.function))[Symbol.iterator]()
     }
   }
 }

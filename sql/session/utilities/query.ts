@@ -1,6 +1,8 @@
 /** Queries inside utility statements (DECLARE, COPY, EXPLAIN, CREATE TABLE AS): bound, planned and given their parameters. */
+
 import type { Node } from '@pgsql/types'
 import { type BindContext, bind } from '../../binder/binder.ts'
+import { withInterludes } from '../../types/deadline.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
@@ -38,7 +40,7 @@ export function innerQuery(
 ): InnerQuery {
   const b = contextOf(session, statement, parameters)
   const prepared: PreparedQuery = {
-    ...planQuery(session, b, bind(b, node), false),
+    ...withInterludes(() => planQuery(session, b, bind(b, node), false)),
     again: () => innerQuery(session, statement, node, undefined).prepared,
   }
   if (parameters !== undefined) refuseFailed(prepared)

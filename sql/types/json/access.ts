@@ -3,6 +3,7 @@
  * text, the jsonb ones nodes of the tree; both are here side by side because they answer alike.
  * https://www.postgresql.org/docs/15/functions-json.html
  */
+import { mapMany } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
 import { divideRounded, pow10, toText } from '../number/numeric.ts'
@@ -105,7 +106,7 @@ function* treePairs(value: Jsonb, asText: boolean): Generator<RecordValue> {
 
 /** json without its null members, and without spaces. */
 function stripSpan(text: string, span: Span): string {
-  if (span.kind === 'array') return `[${span.items.map((item) => stripSpan(text, item)).join()}]`
+  if (span.kind === 'array') return `[${mapMany(span.items, (item) => stripSpan(text, item)).join()}]`
   if (span.kind !== 'object') return spanText(text, span)
   const members: string[] = []
   span.keys.forEach((key, i) => {
@@ -229,13 +230,13 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   jsonb_each: set<[Jsonb]>(() => (value) => treePairs(value, false)),
   jsonb_each_text: set<[Jsonb]>(() => (value) => treePairs(value, true)),
   json_array_elements: set<[string]>(
-    () => (text) => spanItems(text, 'json_array_elements').map((item) => spanText(text, item)),
+    () => (text) => mapMany(spanItems(text, 'json_array_elements'), (item) => spanText(text, item)),
   ),
   json_array_elements_text: set<[string]>(
-    () => (text) => spanItems(text, 'json_array_elements_text').map((item) => spanAsText(text, item)),
+    () => (text) => mapMany(spanItems(text, 'json_array_elements_text'), (item) => spanAsText(text, item)),
   ),
-  jsonb_array_elements: set<[Jsonb]>(() => (value) => treeItems(value).map(jsonb)),
-  jsonb_array_elements_text: set<[Jsonb]>(() => (value) => treeItems(value).map(nodeAsText)),
+  jsonb_array_elements: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), jsonb)),
+  jsonb_array_elements_text: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), nodeAsText)),
 
   jsonb_contains: scalar((a: Jsonb, b: Jsonb) => containsNode(a.root, b.root)),
   jsonb_contained: scalar((a: Jsonb, b: Jsonb) => containsNode(b.root, a.root)),

@@ -3,6 +3,7 @@
  * and never altered: what lies on the path is copied, the rest is the same nodes.
  * https://www.postgresql.org/docs/15/functions-json.html#FUNCTIONS-JSON-PROCESSING-TABLE
  */
+import { mapMany, passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import type { ArrayValue, Jsonb, JsonNode } from '../value.ts'
 import { isArray, isObject, isScalar, type JsonArray, type JsonObject, jsonb, makeObject } from './node.ts'
@@ -159,8 +160,9 @@ export function concatenate(a: Jsonb, b: Jsonb): Jsonb {
 }
 
 export function stripNulls(node: JsonNode): JsonNode {
-  if (isArray(node)) return node.map(stripNulls)
+  if (isArray(node)) return mapMany(node, stripNulls)
   if (!isObject(node)) return node
+  passNode()
   const kept = new Map<string, JsonNode>()
   for (const [key, value] of node) if (value !== null) kept.set(key, stripNulls(value))
   return kept

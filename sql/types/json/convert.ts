@@ -4,12 +4,15 @@
  * its text in quotes. A writer is made once for a type and used for every value.
  * https://www.postgresql.org/docs/15/functions-json.html#FUNCTIONS-JSON-CREATION-TABLE
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { parseDecimal } from '../number/numeric.ts'
 import { OID } from '../oids.ts'
 import { compositeColumns } from '../record/composite.ts'
 import { DEFAULT_SETTINGS } from '../settings.ts'
+import { joined } from '../text/long.ts'
 import type { TypeContext } from '../type.ts'
 import { type ArrayValue, type Jsonb, type JsonNode, Numeric, type RecordValue, type Value } from '../value.ts'
 import { inKeyOrder, integerNode, jsonb, parseTree, quoteJson } from './node.ts'
@@ -86,8 +89,10 @@ function nested<T>(array: ArrayValue, leaf: (value: Value) => T, level: (items: 
   const walk = (depth: number): T => {
     const items: T[] = []
     const length = array.dimensions[depth] ?? 0
-    for (let i = 0; i < length; i++)
+    for (let i = 0; i < length; i++) {
+      passNode()
       items.push(depth + 1 === array.dimensions.length ? leaf(array.elements[next++]!) : walk(depth + 1))
+    }
     return level(items, depth)
   }
   return walk(0)
@@ -109,7 +114,9 @@ export function jsonWriter(type: Oid, context: TypeContext, pretty = false): (va
       return (value) =>
         value === null
           ? 'null'
-          : nested(value as ArrayValue, element, (items, depth) => `[${items.join(depth === 0 ? separator : ',')}]`)
+          : nested(value as ArrayValue, element, (items, depth) =>
+              joined(items, depth === 0 ? separator : ',', '[', ']'),
+            )
     }
     case 'row': {
       const fields = rowWriter((column) => jsonWriter(column, context))

@@ -160,6 +160,7 @@ const rank = (node: JsonNode): number => {
 }
 
 function compareNodes(a: JsonNode, b: JsonNode): number {
+  if (a === b) return 0
   const kind = rank(a)
   const other = rank(b)
   if (kind !== other) return kind < other ? -1 : 1
@@ -167,6 +168,7 @@ function compareNodes(a: JsonNode, b: JsonNode): number {
   if (a instanceof Numeric) return compareNumbers(a, b as Numeric)
   if (typeof a === 'boolean') return a === b ? 0 : a ? 1 : -1
   if (a === null) return 0
+  passNode()
   if (isArray(a)) {
     const right = b as JsonArray
     if (a.length !== right.length) return a.length < right.length ? -1 : 1
@@ -204,6 +206,7 @@ const equalNodes = (a: JsonNode, b: JsonNode): boolean => compareNodes(a, b) ===
 export function hashNode(node: JsonNode): string {
   if (node instanceof Numeric) return String(hashNumber(node))
   if (isArray(node)) {
+    if (node.length > MANY) return printMany('[', node, hashNode, ']')
     let text = '['
     for (const item of node) text += `${hashNode(item)},`
     return `${text}]`
@@ -250,6 +253,7 @@ export function containsNode(outer: JsonNode, inner: JsonNode): boolean {
 }
 
 function containsNested(outer: JsonNode, inner: JsonNode): boolean {
+  passNode()
   if (isObject(outer)) {
     if (!isObject(inner) || outer.size < inner.size) return false
     for (const [key, value] of inner) {
@@ -267,6 +271,7 @@ function containsNested(outer: JsonNode, inner: JsonNode): boolean {
 }
 
 function containsItem(outer: JsonArray, wanted: JsonNode): boolean {
+  passNode()
   const scalar = isScalar(wanted)
   for (const item of outer)
     if (isScalar(item) === scalar && (scalar ? equalNodes(item, wanted) : containsNested(item, wanted))) return true

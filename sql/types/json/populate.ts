@@ -4,8 +4,10 @@
  * are. json's text and jsonb's tree are read through one `View`.
  * https://www.postgresql.org/docs/15/functions-json.html#FUNCTIONS-JSON-PROCESSING-TABLE
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { shaped } from '../array/shape.ts'
+import { mapMany } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { bound, type CallInfo, type FunctionBody, type FunctionTable, set } from '../function.ts'
 import { OID } from '../oids.ts'
@@ -35,7 +37,7 @@ function viewSpan(whole: string, span: Span): View {
       const found = spanField(span, name)
       return found && viewSpan(whole, found)
     },
-    items: () => (span.kind === 'array' ? span.items.map((item) => viewSpan(whole, item)) : []),
+    items: () => (span.kind === 'array' ? mapMany(span.items, (item) => viewSpan(whole, item)) : []),
   }
 }
 
@@ -59,7 +61,7 @@ function viewNode(node: JsonNode): View {
       const found = isObject(node) ? node.get(name) : undefined
       return found === undefined ? undefined : viewNode(found)
     },
-    items: () => (isArray(node) ? node.map(viewNode) : []),
+    items: () => (isArray(node) ? mapMany(node, viewNode) : []),
   }
 }
 
