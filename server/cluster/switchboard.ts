@@ -76,6 +76,9 @@ export class Switchboard implements Database {
   figures(): readonly DatabaseFigures[] {
     return this.#current?.figures() ?? []
   }
+  trustedTables(schema: string, name: string): ReturnType<NonNullable<Database['trustedTables']>> {
+    return this.#current?.trustedTables?.(schema, name) ?? []
+  }
   setting(name: string): string {
     return this.#current?.setting(name) ?? this.#setting(name)
   }

@@ -25,6 +25,7 @@ import type {
   RelationRow,
   TypeRow,
 } from './catalog.ts'
+import { PLPGSQL_LANGUAGE } from './system-tables/function-view.ts'
 import { OWN_VIEWS } from './system-tables/own-views.ts'
 import { columnOf, type DataTable, dataTable, dataText, type FieldReader, fields, reader } from './tsv.ts'
 
@@ -236,6 +237,7 @@ export const functions = new Table<FunctionRow>('pg_proc', (r) => {
     leakproof: r.bool('proleakproof'),
     source: sql ? signature(name, argTypes) : source,
     ...(sql ? { body: r.nullable('prosqlbody') ?? source } : {}),
+    ...(language === PLPGSQL_LANGUAGE ? { body: source } : {}),
     ...(defaults === undefined ? {} : { defaults }),
     ...acl(r.texts('proacl')),
   }

@@ -35,7 +35,7 @@ function fieldText(field: Field | undefined, type: string): string {
   if (field === null || field === undefined) return '\\N'
   if (typeof field === 'boolean') return field ? 't' : 'f'
   if (typeof field === 'object') return type.endsWith('[]') ? `{${field.join(',')}}` : field.join(' ')
-  return String(field)
+  return String(field).replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }
 
 export function extraLines(name: string, columns: readonly string[], types: readonly string[]): string[] {

@@ -260,6 +260,19 @@ class Node implements EmbeddedDatabase, Server {
     })
   }
 
+  trustedTables(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[] {
+    if (this.#closing || this.cluster?.isReplica === true) return []
+    return [...this.catalogs.catalog(POSTGRES_DATABASE).databases()].flatMap((row) => {
+      if (!row.allowConnections) return []
+      const catalog = this.catalogs.catalog(row.oid)
+      const namespace = catalog.namespaceByName(schema)
+      const table = namespace && catalog.relationByName(namespace.oid, name)
+      const owner = table && catalog.role(table.owner)
+      const isTrusted = owner?.superuser === true && catalog.role(namespace!.owner)?.superuser === true
+      return isTrusted ? [{ database: row.name, owner: owner.name }] : []
+    })
+  }
+
   expect(user: string, database: string): Promise<void> | undefined {
     const { cluster } = this
     if (cluster?.isReplica !== true) return undefined
@@ -484,6 +497,7 @@ const roleOf = (row: RoleRow): Role => ({
   password: row.password,
   validUntil: row.validUntil === undefined || row.validUntil === 'infinity' ? undefined : new Date(row.validUntil),
   connectionLimit: row.connectionLimit,
+  settings: row.settings?.['0'],
 })
 
 /** name=value */

@@ -12,6 +12,7 @@ import type { Kv, ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
+import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
@@ -423,6 +424,14 @@ export abstract class Backend implements ContextHost {
     return this.path().path
   }
 
+  /** What "$user" stands for. The role alopex must not find its new tables in the schema that alopex_enable has made. */
+  get #userSchema(): string | undefined {
+    const { catalog } = this
+    const name = catalog.role(this.userOid)?.name
+    const own = name === OWN_SCHEMA ? catalog.namespaceByName(name) : undefined
+    return own !== undefined && catalog.relationByName(own.oid, OWN_SCHEMA_MARK) !== undefined ? undefined : name
+  }
+
   /** The effective path: temporary schema, pg_catalog where it is not listed, then the listed schemas that exist. */
   path(): Path {
     const { catalog } = this
@@ -438,7 +447,7 @@ export abstract class Backend implements ContextHost {
     ) {
       return known
     }
-    const user = catalog.role(this.userOid)?.name
+    const user = this.#userSchema
     const path: Oid[] = []
     for (const name of splitIdentifiers(setting)) {
       const schema = name === '$user' ? (user ?? '') : name
@@ -466,7 +475,7 @@ export abstract class Backend implements ContextHost {
 
   /** The schemas of search_path that exist, without those that are looked in anyway. */
   listedNamespaces(): readonly Oid[] {
-    const user = this.catalog.role(this.userOid)?.name
+    const user = this.#userSchema
     const found: Oid[] = []
     for (const name of splitIdentifiers(this.settings.get('search_path'))) {
       const namespace =
@@ -481,7 +490,7 @@ export abstract class Backend implements ContextHost {
   /** The schema new objects go to; undefined when the path has none. */
   creationNamespace(): Oid | undefined {
     const listed = splitIdentifiers(this.settings.get('search_path'))
-    const user = this.catalog.role(this.userOid)?.name
+    const user = this.#userSchema
     for (const name of listed) {
       const found = this.catalog.namespaceByName(name === '$user' ? (user ?? '') : name)
       if (found !== undefined) return found.oid

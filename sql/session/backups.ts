@@ -148,6 +148,10 @@ export class Backups {
     return Buffer.concat([head, batch])
   }
 
+  isUsedBy(pid: number): boolean {
+    return this.#open.has(pid) || this.#readers.has(pid)
+  }
+
   #leave(pid: number): void {
     this.#readers.get(pid)?.reader.close()
     this.#readers.delete(pid)

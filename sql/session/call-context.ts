@@ -128,6 +128,9 @@ export class SessionContext implements SessionCallContext {
     this.#seed = s >>> 0 || 1
     return this.#seed / 4294967296
   }
+  get isSeeded(): boolean {
+    return this.#seed !== undefined
+  }
   setSeed(seed: number): void {
     this.#seed = (Math.floor((seed + 1) * 1073741823) ^ 0x9e3779b9) >>> 0 || 1
   }

@@ -18,6 +18,28 @@ export class ClientSession extends Backend implements Session {
   readonly extended: ExtendedQuery = new ExtendedQuery(this)
   readonly #simple = new SimpleQuery(this)
 
+  /** Roles, their rights and their settings are in the catalog too. */
+  readonly #firstVersion = this.catalog.version
+
+  renew(): boolean {
+    const hasNames = (kept: ReadonlyMap<string, unknown>): boolean => kept.size > (kept.has('') ? 1 : 0)
+    const isUsed =
+      this.transaction.block !== 'idle' ||
+      this.isInterrupted ||
+      this.catalog.version !== this.#firstVersion ||
+      !this.settings.isUntouched ||
+      this.tempNamespace !== 0 ||
+      hasNames(this.prepared) ||
+      hasNames(this.portals) ||
+      this.onDiscard.length + this.onEnd.length > 0 ||
+      this.context.isSeeded ||
+      this.server.backups.isUsedBy(this.pid)
+    if (isUsed) return false
+    this.kv.unlockSessionAll(this.pid)
+    this.sequences.discard()
+    return true
+  }
+
   query(sql: string, sink: Sink): MaybePromise<void> {
     return this.#simple.query(sql, sink)
   }

@@ -90,6 +90,12 @@ export interface Session {
   /** The extended-protocol message before Sync failed outside this session (a malformed message): same clean-up as an own error. */
   fail(): void
 
+  /**
+   * Between transactions, for a door that lets one session serve request after request: frees advisory locks and forgets sequences'
+   * values. True: nothing else tells it from a session that begins now.
+   */
+  renew(): boolean
+
   /** Ends the running statement with 57014. May be called at any time. */
   cancel(): void
   /** Ends the session: running statement and everything after fail with 57P01. */
@@ -131,6 +137,8 @@ export interface Role {
   readonly validUntil: Date | undefined
   /** -1: no limit. */
   readonly connectionLimit: number
+  /** What ALTER ROLE … SET has said for all databases, as name=value. */
+  readonly settings?: readonly string[] | undefined
 }
 
 export interface ConnectOptions {
@@ -184,6 +192,8 @@ export interface Database {
   /** Number of open sessions. */
   readonly sessions: number
   figures(): readonly DatabaseFigures[]
+  /** Where this node may write: the databases that have such a table, which like its schema is a superuser's. */
+  trustedTables?(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[]
   /** Value of a server-level setting (max_connections, authentication_timeout, …) as SHOW prints it. */
   setting(name: string): string
   /** Stops new statements, waits at most `graceMs` for running ones, then terminates the rest. */

@@ -690,6 +690,12 @@ export class SessionSettings {
     yield* this.#custom
     yield* last.sort(([a], [b]) => (a < b ? 1 : -1))
   }
+  /** All is as the layers said. Who has taken on another role once has `is_superuser` among the values for good. */
+  get isUntouched(): boolean {
+    if (this.#values.size > 0) return false
+    for (const [name, value] of this.#custom) if (this.#base.get(name)?.value !== value) return false
+    return true
+  }
   *customNames(): Iterable<string> {
     yield* this.#custom.keys()
   }
@@ -739,6 +745,7 @@ export class SessionSettings {
       if (['role', 'session_authorization', 'is_superuser', 'transaction_isolation'].includes(definition.name)) continue
       this.set(name, undefined, false, true)
     }
+    for (const name of [...this.#custom.keys()]) this.set(name, undefined, false, true)
   }
 
   // -- transactions

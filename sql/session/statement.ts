@@ -13,6 +13,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import { constantError, constantFold, givenConstants, givenError } from '../executor/expression/evaluate.ts'
+import { isRunBySession } from '../executor/expression/functions.ts'
 import type { Operator } from '../executor/operator.ts'
 import { catalogEditOf } from '../parser/catalog-edit.ts'
 import { tagOf } from '../parser/parser.ts'
@@ -437,9 +438,9 @@ function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | u
   if (node.kind === 'const') return undefined
   if (!Array.isArray(tree) && Object.getPrototypeOf(tree) !== Object.prototype) return undefined
   let found: 'other' | undefined
-  if (typeof node.function === 'number' && node.function >= FIRST_USER_OID) {
+  if (typeof node.function === 'number') {
     const row = catalog.function(node.function as Oid)
-    if (row?.body !== undefined) {
+    if (row !== undefined && isRunBySession(row)) {
       if (row.volatility === 'v') return 'volatile'
       found = 'other'
     }

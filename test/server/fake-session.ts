@@ -225,6 +225,9 @@ export class FakeSession implements Session {
     if (this.#terminated) throw terminated()
     if (this.#database.asynchronous) return new Promise((resolve) => setImmediate(resolve))
   }
+  renew(): boolean {
+    return false
+  }
   fail(): void {
     this.fails++
     this.#aborted(sqlError('XX000', ''))

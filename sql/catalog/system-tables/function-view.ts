@@ -10,10 +10,14 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 const PG_CATALOG = 11
 const PG_CLASS = 1259
 const SUPERUSER = 10
+export const PLPGSQL_LANGUAGE = 13_563
 
 const TYPES = {
   oid: { oid: 26, length: 4, byValue: true, align: 'i', storage: 'p', collation: 0 },
   bool: { oid: 16, length: 1, byValue: true, align: 'c', storage: 'p', collation: 0 },
+  int4: { oid: 23, length: 4, byValue: true, align: 'i', storage: 'p', collation: 0 },
+  json: { oid: 114, length: -1, byValue: false, align: 'i', storage: 'x', collation: 0 },
+  regclass: { oid: 2205, length: 4, byValue: true, align: 'i', storage: 'p', collation: 0 },
   name: { oid: 19, length: 64, byValue: false, align: 'c', storage: 'p', collation: 950 },
   text: { oid: 25, length: -1, byValue: false, align: 'i', storage: 'x', collation: 100 },
   int8: { oid: 20, length: 8, byValue: true, align: 'd', storage: 'p', collation: 0 },
@@ -56,6 +60,12 @@ export interface BuiltinFunction {
   readonly calledOnNull?: boolean
   /** Where not everybody may call it. */
   readonly acl?: string
+  /** Its text, where it is written in PL/pgSQL. */
+  readonly plpgsql?: string
+  /** It reads in its caller's snapshot and writes nothing. */
+  readonly isStable?: boolean
+  /** Of the last arguments, as SQL. */
+  readonly defaults?: readonly string[]
 }
 
 const VOID = 2278
@@ -69,17 +79,23 @@ export function functionRow({ oid: own, name, output, result, calledOnNull, acl,
     proname: name,
     pronamespace: PG_CATALOG,
     proowner: SUPERUSER,
-    prolang: 12,
+    prolang: rest.plpgsql === undefined ? 12 : PLPGSQL_LANGUAGE,
     procost: 1,
     prorows: output === undefined ? 0 : 10,
     provariadic: 0,
     prokind: 'f',
     proisstrict: calledOnNull !== true,
     proretset: output !== undefined,
-    provolatile: 'v',
+    provolatile: rest.isStable === true ? 's' : 'v',
     proparallel: 'r',
     pronargs: input.length,
-    pronargdefaults: 0,
+    pronargdefaults: rest.defaults?.length ?? 0,
+    ...(rest.defaults === undefined
+      ? {}
+      : {
+          proargdefaults: rest.defaults.join(', '),
+          argdefaults: `{${rest.defaults.map((each) => `"${each}"`).join(',')}}`,
+        }),
     prorettype: output === undefined ? (result ?? VOID) : RECORD,
     proargtypes: input.map(([, type]) => TYPES[type].oid),
     ...(both.length > 0
@@ -89,7 +105,7 @@ export function functionRow({ oid: own, name, output, result, calledOnNull, acl,
           proargnames: `{${both.map(([each]) => each).join(',')}}`,
         }
       : {}),
-    prosrc: name,
+    prosrc: rest.plpgsql ?? name,
     ...(acl === undefined ? {} : { proacl: acl }),
   }
 }

@@ -10,6 +10,8 @@
  *
  * And functions of its own, for `alopex-cli`.
  */
+import { ENABLE } from '../own-routines/enable.ts'
+import { GRAPH_TRAVERSE } from '../own-routines/graph.ts'
 import { type BuiltinFunction, type FunctionView, functionRow, functionView, type ViewColumn } from './function-view.ts'
 
 const VECTOR_STATUS: readonly ViewColumn[] = [
@@ -167,6 +169,8 @@ export const CLUSTER_FUNCTION_OIDS = {
 } as const
 
 const FUNCTIONS: readonly BuiltinFunction[] = [
+  ENABLE,
+  GRAPH_TRAVERSE,
   {
     oid: CLUSTER_FUNCTION_OIDS.join,
     name: 'alopex_node_join',

@@ -2,11 +2,13 @@
  * From a row of pg_proc to something that can be called: `catalog.function(oid).source` names the body. A function
  * without a body is an error of the call, not of the plan: `CASE WHEN false THEN missing() END` is fine.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/collations.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
 import { allows, securable } from '../../catalog/privileges.ts'
+import { PLPGSQL_LANGUAGE } from '../../catalog/system-tables/function-view.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'
@@ -133,9 +135,9 @@ const COMPARES_PARTS: ReadonlySet<string> = new Set(
 
 /** A user's function is run by the session, which plans its statements. */
 function bodyOf(row: FunctionRow): FunctionBody | undefined {
-  const { oid, body, returnsSet } = row
+  const { oid, returnsSet } = row
   if (DRAWN.has(row.source)) return drawnOnce(functionBodies.get(row.source))
-  if (body === undefined || oid < FIRST_USER_OID)
+  if (!isRunBySession(row))
     return functionBodies.get(row.source) ?? (row.kind === 'f' ? rareBody(row.source) : undefined)
   if (returnsSet)
     return {
@@ -180,18 +182,20 @@ const noSession = (): never => {
   throw notSupported("a user's function here")
 }
 const FIRST_USER_OID = 16384
+/** Users' functions, and the few built in that are written in PL/pgSQL. */
+export const isRunBySession = ({ oid, body, language }: FunctionRow): boolean =>
+  body !== undefined && (oid >= FIRST_USER_OID || language === PLPGSQL_LANGUAGE)
 export const isBuiltIn = (fn: Oid): boolean => fn < FIRST_USER_OID
 
 export function siteOfCall(catalog: Catalog, e: Extract<Expression, { kind: 'call' }>): CallSite {
   const site = callSite(catalog, e.function, e.args, e.type, e.variadic)
   const row = catalog.function(e.function)
-  const isRunBySession = row?.body !== undefined && row.oid >= FIRST_USER_OID
-  if (row?.acl !== undefined && !isRunBySession && site.body !== undefined)
+  if (row?.acl !== undefined && !isRunBySession(row) && site.body !== undefined)
     return { ...site, body: withExecute(site.body, row) }
   // With arguments that are all known PostgreSQL runs a function of language SQL; otherwise its body stands in the query.
   if (
     row?.body === undefined ||
-    row.oid >= FIRST_USER_OID ||
+    isRunBySession(row) ||
     site.body === undefined ||
     !e.args.every((arg) => arg.kind === 'const')
   )

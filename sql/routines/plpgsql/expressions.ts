@@ -21,6 +21,7 @@ import {
 import { compileEnv } from '../../executor/executor.ts'
 import { compileValue } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'
+import { isRunBySession } from '../../executor/expression/functions.ts'
 import type { Execution } from '../../executor/operator.ts'
 import { parse } from '../../parser/parser.ts'
 import { collationOfColumn } from '../../plan/collation.ts'
@@ -250,7 +251,13 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
   })
   const x = executionOf(session)
   const compile = (mode: 'once' | 'often') => compileValue(overValues, compileEnv(catalog, mode)).bind(x)
-  if (some(folded, (node) => node.kind === 'call' && node.function >= FIRST_USER_OID)) {
+  if (
+    some(
+      folded,
+      (node) =>
+        node.kind === 'call' && (node.function >= FIRST_USER_OID || isRunBySession(catalog.function(node.function)!)),
+    )
+  ) {
     let run = compile('once')
     let left = OFTEN
     const evaluate: Evaluate = (frame) => {
