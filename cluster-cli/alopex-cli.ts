@@ -4,6 +4,8 @@
  *     alopex-cli backup  FOLDER [-h host] [-p port] [-U user]     of a running server; again into the same folder: only what is new
  *     alopex-cli backup  FOLDER --follow                          and all that is committed from then on
  *     alopex-cli verify  FOLDER                                   reads a backup and compares its checksums
+ *     alopex-cli verify  --ledger [--tip HASH]                    the same for a database's ledger
+ *     alopex-cli token create | list | revoke                     bearer tokens for HTTP and gRPC
  *     alopex-cli restore FOLDER DATA                              makes a data folder for alopex-server --data
  *     alopex-cli restore --from FOLDER --to DATA --at TIME        as it was then
  *     alopex-cli list    FOLDER
@@ -14,6 +16,7 @@
  *     alopex-cli snapshot create [--out FILE] [--tables …]         a file for viewers in browsers
  *     alopex-cli snapshot view FILE
  */
+
 import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import pg from 'pg'
@@ -23,6 +26,7 @@ import { forgetChanges } from './backup/changes.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
 import { takeBackup } from './backup/take.ts'
 import { enableReplicas } from './enable.ts'
+import { verifyLedger } from './ledger.ts'
 import {
   addNode,
   lostChanges,
@@ -33,6 +37,7 @@ import {
   replicationStatus,
   switchOver,
 } from './replication.ts'
+import { addTokens } from './tokens.ts'
 import { addTransfer } from './transfer.ts'
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string }
@@ -50,6 +55,12 @@ interface RestoreOptions {
   readonly to?: string
   readonly backup?: string
   readonly at?: string
+}
+
+interface VerifyOptions {
+  readonly backup?: string
+  readonly ledger?: true
+  readonly tip?: string
 }
 
 interface SnapshotOptions {
@@ -118,12 +129,20 @@ function commands(): Command {
       }
     })
 
-  program
-    .command('verify')
-    .description('Reads a backup and compares its checksums.')
-    .argument('<folder>')
+  connecting(program.command('verify'), 'alopex')
+    .description("Reads a backup and compares its checksums; or a running server's ledger, and its hashes.")
+    .argument('[folder]', 'where backups are kept')
     .option(...revision)
-    .action(async (folder: string, { backup }: { readonly backup?: string }) => {
+    .addOption(new Option('--ledger', 'the table alopex.ledger, from its first record on').conflicts('backup'))
+    .addOption(new Option('--tip <hash>', 'a hash noted earlier, which must be in it').implies({ ledger: true }))
+    .action(async (folder: string | undefined, { backup, ledger, tip, ...server }: Server & VerifyOptions) => {
+      if ((folder === undefined) === (ledger === undefined))
+        throw new BackupError('say what to verify: either a folder of backups, or --ledger')
+      if (folder === undefined) {
+        const database = server.dbname ?? process.env.PGDATABASE ?? 'alopex'
+        say(await verifyLedger({ ...connectionOf(server), database }, tip))
+        return
+      }
       const { name, files, bytes } = await withProgress((progress) =>
         verifyBackup(new Archive(folder), backup, progress),
       )
@@ -177,6 +196,7 @@ function commands(): Command {
     })
 
   addTransfer(program, connecting, connectionOf)
+  addTokens(program, connecting, connectionOf)
 
   program
     .command('config')

@@ -21,7 +21,7 @@ export interface Status {
   readonly nodes: readonly NodeRow[]
 }
 
-async function connected<T>(connection: pg.ClientConfig, use: (client: pg.Client) => Promise<T>): Promise<T> {
+export async function connected<T>(connection: pg.ClientConfig, use: (client: pg.Client) => Promise<T>): Promise<T> {
   const open = async (options: pg.ClientConfig): Promise<pg.Client> => {
     const opened = new pg.Client({ ...connection, ...options, application_name: 'alopex-cli replication' })
     opened.on('error', () => {}) // the query that runs throws it too

@@ -21,7 +21,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = { localhost: ['127.0.
 
 /** In the order of the flags. Throws ConfigError. */
 export async function listenAll(
-  listener: Listener,
+  listener: Pick<Listener, 'listen'>,
   config: Config,
   database: Database,
 ): Promise<readonly ListenAddress[]> {
@@ -60,7 +60,7 @@ export async function listenForMetrics(
   log.info(`metrics are on port ${port}, at /metrics`)
 }
 
-async function onWhatThereIs(
+export async function onWhatThereIs(
   word: string,
   listen: (host: string) => Promise<void>,
   port: number,
@@ -83,7 +83,11 @@ async function onWhatThereIs(
   if (count === 0) throw listenError(missing, `${word}:${port}${purpose}`)
 }
 
-async function listenOnFile(listener: Listener, path: string, database: Database): Promise<ListenAddress> {
+async function listenOnFile(
+  listener: Pick<Listener, 'listen'>,
+  path: string,
+  database: Database,
+): Promise<ListenAddress> {
   if (Buffer.byteLength(path) > SOCKET_PATH_BYTES_MAX)
     throw new ConfigError(`Unix-domain socket path "${path}" is too long (maximum ${SOCKET_PATH_BYTES_MAX} bytes)`)
   try {

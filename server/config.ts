@@ -71,6 +71,18 @@ const OPTIONS = [
   { name: 'tls-ca', kind: 'text', argument: 'file', help: 'authorities whose certificates clients may show, PEM' },
   { name: 'hba', kind: 'text', argument: 'file', help: 'who may connect and how, as pg_hba.conf' },
   { name: 'metrics-port', kind: 'port', argument: 'port', help: 'figures for Prometheus, at /metrics on this port' },
+  {
+    name: 'http-port',
+    kind: 'port',
+    argument: 'port',
+    help: 'HTTP on this port, or off (7475 or the next free one, on loopback)',
+  },
+  {
+    name: 'grpc-port',
+    kind: 'port',
+    argument: 'port',
+    help: 'gRPC on this port, or off (7476 or the next free one, on loopback)',
+  },
   { name: 'max-connections', kind: 'count', argument: 'number', help: 'sessions at most (100)' },
   {
     name: 'threads',
@@ -124,6 +136,9 @@ export interface Config {
   readonly hba: string | undefined
   readonly insecureListen: boolean
   readonly metricsPort: number | undefined
+  /** undefined: none was asked for. */
+  readonly httpPort: number | 'off' | undefined
+  readonly grpcPort: number | 'off' | undefined
   /** With the one that has the sessions. */
   readonly threads: number
   readonly mode: (typeof MODES)[number] | undefined
@@ -262,6 +277,8 @@ export function readWhatIsRight(
     const number = said(name)
     return number && attempt(() => integer(number, min, max))
   }
+  const doorPortOf = (name: Name): Config['httpPort'] =>
+    said(name)?.value === 'off' ? 'off' : numberOf(name, 0, 65_535)
   const maxConnections = numberOf('max-connections', 1, 262_143)
   if (maxConnections !== undefined)
     settings.set('max_connections', { ...said('max-connections')!, value: String(maxConnections) })
@@ -281,6 +298,8 @@ export function readWhatIsRight(
     hba: textOf('hba'),
     metricsPort: numberOf('metrics-port', 0, 65_535),
     threads: attempt(() => threads(said('threads'))) ?? 1,
+    httpPort: doorPortOf('http-port'),
+    grpcPort: doorPortOf('grpc-port'),
     mode: attempt(() => mode(said('mode'), said('primary'))),
     primary: attempt(() => address(said('primary'))),
     replication: attempt(() => policy(said('replication'))),

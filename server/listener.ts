@@ -8,14 +8,14 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, TLSSocket } from 'node:tls'
-import type { ConnectOptions, Database, LoggedSession, Role } from '../sql/session/session.ts'
+import type { ConnectOptions, Database, LoggedSession, Role, Session } from '../sql/session/session.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
 import { howToCompile } from '../storage/engine/addon-file.ts'
 import { authenticate } from './auth/authenticate.ts'
 import { certifiedName, endPointHash, readAuthorities } from './auth/certificate.ts'
 import { type HbaRule, matchHba, plainAddress } from './auth/hba.ts'
 import type { Log } from './log.ts'
-import { Connection } from './pgwire/connection.ts'
+import { Connection, type Wire } from './pgwire/connection.ts'
 import { ClientGone, Handshake, type Keys } from './pgwire/handshake.ts'
 import * as messages from './pgwire/messages.ts'
 import { PROTOCOL_VERSION, readStartupPacket, type StartupPacket } from './pgwire/startup-packet.ts'
@@ -51,11 +51,19 @@ export interface ListenerOptions {
 
 export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string }
 
+export type Arrival = Omit<ConnectOptions, 'idleSink' | 'onTerminate'>
+
 export interface Listener {
   /** May be called more than once. Rejects with Node's error (EADDRINUSE, EACCES, …). */
   listen(address: ListenAddress): Promise<ListenAddress>
   /** Takes new rules and keys for connections to come. Throws and changes nothing when the keys do not fit. */
   reload(hba: readonly HbaRule[], tls: TlsFiles | undefined): void
+  /** For other doors: the rules and keys as they are now. */
+  readonly hba: readonly HbaRule[]
+  readonly keys: Keys | undefined
+  readonly isClosing: boolean
+  /** A session for a client whom another door has let in, over a socket of this process. It counts as any other. */
+  attach(wire: Wire, options: Arrival): Promise<Connection>
   /** Clients with a session or on the way to one. */
   readonly connections: number
   /** Stops accepting, lets running statements finish for at most `graceMs`, ends every connection with 57P01. */
@@ -103,6 +111,32 @@ class PgListener implements Listener {
 
   get connections(): number {
     return this.#slots
+  }
+
+  get hba(): readonly HbaRule[] {
+    return this.#hba
+  }
+  get keys(): Keys | undefined {
+    return this.#identity
+  }
+  get isClosing(): boolean {
+    return this.#closing
+  }
+
+  async attach(wire: Wire, options: Arrival): Promise<Connection> {
+    if (this.#closing) throw sqlError('57P03', 'the database system is shutting down')
+    if (this.#slots >= this.#maxConnections()) throw tooMany()
+    this.#slots++
+    this.#sockets.add(wire.socket)
+    wire.socket.once('close', () => {
+      this.#sockets.delete(wire.socket)
+      this.#slots--
+    })
+    const from = `host=${options.clientAddress ?? '[local]'}`
+    const { connection, session } = await this.#connect(wire, options, this.#database.role(options.user), from)
+    this.#running.add(connection)
+    connection.start(session, false, false)
+    return connection
   }
 
   listen(address: ListenAddress): Promise<ListenAddress> {
@@ -249,38 +283,15 @@ class PgListener implements Listener {
     const role = this.#database.role(start.user)
     await this.#authenticate(client, start, role)
     messages.authentication(output.to, { kind: 'ok' })
-    if (role === undefined) throw sqlError('28000', `role "${start.user}" does not exist`)
-    const reserved = Number.parseInt(this.#database.setting('superuser_reserved_connections'), 10)
-    if (!role.superuser && this.#slots > this.#maxConnections() - reserved) {
-      throw sqlError('53300', 'remaining connection slots are reserved for non-replication superuser connections')
-    }
-
-    const who = `user=${start.user} database=${start.database}`
-    const connection: Connection = new Connection(handshake, this.#log, () => {
-      this.#running.delete(connection)
-      if (!this.#isOn('log_disconnections')) return
-      const { pid, logged } = session
-      const time = `session time: ${clockTime(Date.now() - Math.floor(logged.startedAt))}`
-      this.#log.info({ process: pid, session: logged }, `disconnection: ${time} ${who} ${client.from}`)
-    })
-    const session = await this.#database.connect({
-      user: start.user,
-      database: start.database,
-      parameters: start.parameters,
-      clientAddress: client.address,
-      clientPort: handshake.socket.remotePort,
-      ...encryptionOf(handshake.socket),
-      idleSink: connection.idleSink,
-      onTerminate: (error) => connection.terminate(error),
-    })
-    if (this.#isOn('log_connections')) {
-      const application = start.parameters.get('application_name')
-      const what = application === undefined ? who : `${who} application_name=${application}`
-      const tls = encryptionOf(handshake.socket).encryption
-      const how =
-        tls === undefined ? '' : ` SSL enabled (protocol=${tls.version}, cipher=${tls.cipher}, bits=${tls.bits})`
-      this.#log.info({ process: session.pid, session: session.logged }, `connection authorized: ${what}${how}`)
-    }
+    const { user, database, parameters } = start
+    const { socket } = handshake
+    const where = { clientAddress: client.address, clientPort: socket.remotePort, ...encryptionOf(socket) }
+    const { connection, session } = await this.#connect(
+      handshake,
+      { user, database, parameters, ...where },
+      role,
+      client.from,
+    )
     client.stopTimer()
     handshake.release()
     for (const [name, value] of session.reportedParameters) {
@@ -291,6 +302,42 @@ class PgListener implements Listener {
     this.#running.add(connection)
     connection.start(session, handshake.gone, this.#pump)
     if (this.#closing) connection.terminate(sqlError('57P03', 'the database system is shutting down'))
+  }
+
+  async #connect(
+    wire: Wire,
+    options: Arrival,
+    role: Role | undefined,
+    from: string,
+  ): Promise<{ connection: Connection; session: Session }> {
+    if (role === undefined) throw sqlError('28000', `role "${options.user}" does not exist`)
+    const reserved = Number.parseInt(this.#database.setting('superuser_reserved_connections'), 10)
+    if (!role.superuser && this.#slots > this.#maxConnections() - reserved) {
+      throw sqlError('53300', 'remaining connection slots are reserved for non-replication superuser connections')
+    }
+
+    const who = `user=${options.user} database=${options.database}`
+    const connection: Connection = new Connection(wire, this.#log, () => {
+      this.#running.delete(connection)
+      if (!this.#isOn('log_disconnections')) return
+      const { pid, logged } = session
+      const time = `session time: ${clockTime(Date.now() - Math.floor(logged.startedAt))}`
+      this.#log.info({ process: pid, session: logged }, `disconnection: ${time} ${who} ${from}`)
+    })
+    const session = await this.#database.connect({
+      ...options,
+      idleSink: connection.idleSink,
+      onTerminate: (error) => connection.terminate(error),
+    })
+    if (this.#isOn('log_connections')) {
+      const application = options.parameters.get('application_name')
+      const what = application === undefined ? who : `${who} application_name=${application}`
+      const tls = options.encryption
+      const how =
+        tls === undefined ? '' : ` SSL enabled (protocol=${tls.version}, cipher=${tls.cipher}, bits=${tls.bits})`
+      this.#log.info({ process: session.pid, session: session.logged }, `connection authorized: ${what}${how}`)
+    }
+    return { connection, session }
   }
 
   async #authenticate(client: Client, start: Start, role: Role | undefined): Promise<void> {
@@ -411,7 +458,7 @@ function identityOf(tls: TlsFiles | undefined): Identity | undefined {
 }
 
 /** What pg_stat_ssl says of a connection; nothing for one that is not encrypted. */
-function encryptionOf(socket: Socket): Pick<ConnectOptions, 'encryption'> {
+export function encryptionOf(socket: Socket): Pick<ConnectOptions, 'encryption'> {
   if (!(socket instanceof TLSSocket)) return {}
   const { name, standardName } = socket.getCipher()
   // AES_256, AES256 or CHACHA20, whose keys have 256 bits.

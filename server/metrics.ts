@@ -23,7 +23,15 @@ const DATABASE_COUNTERS: readonly (readonly [name: string, help: string, value: 
   ['alopex_active_seconds_total', 'Time that sessions spent running statements', (of) => of.activeMs / 1000],
 ]
 
-export function makeRegistry(database: Database): Registry {
+const registries = new WeakMap<Database, Registry>()
+
+/** One for this port and the HTTP door. */
+export function registryOf(database: Database): Registry {
+  if (!registries.has(database)) registries.set(database, makeRegistry(database))
+  return registries.get(database)!
+}
+
+function makeRegistry(database: Database): Registry {
   const registry = new Registry()
   const registers = [registry]
   collectDefaultMetrics({ register: registry })
@@ -68,7 +76,7 @@ export function makeRegistry(database: Database): Registry {
 
 /** Listens at once; `listening` and `error` are the server's. */
 export function serveMetrics(database: Database, host: string, port: number): Server {
-  const registry = makeRegistry(database)
+  const registry = registryOf(database)
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? '/', 'http://localhost')
     if (request.method !== 'GET' && request.method !== 'HEAD') response.writeHead(405, { allow: 'GET, HEAD' }).end()

@@ -13,6 +13,7 @@ import { listenAll, listenForMetrics } from './addresses.ts'
 import { defaultRules, HbaError, type HbaRule, parseHba } from './auth/hba.ts'
 import { type Config, ConfigError, hostsOf } from './config.ts'
 import { ServerConfiguration } from './configuration.ts'
+import { openDoors } from './doors/doors.ts'
 import { createListener, type ListenAddress, type Listener, type TlsFiles } from './listener.ts'
 import { beginLinesWith, createLog, type Log } from './log.ts'
 import { type Host, receiveVisitors } from './visitors.ts'
@@ -58,6 +59,7 @@ export async function serve(config: Config, version: string, open: OpenTopology)
   const around = existsSync(config.data) ? lookAround(config.data) : undefined
   let listener: Listener
   let addresses: readonly ListenAddress[]
+  let doors: readonly string[]
   try {
     const connectionsMax = around === undefined ? undefined : clientsMax(around.openFilesMax)
     const { database } = topology
@@ -66,6 +68,7 @@ export async function serve(config: Config, version: string, open: OpenTopology)
     const tcp = addresses.find((address) => 'port' in address)
     if (tcp !== undefined && config.port === 0) configuration.listens(tcp.port)
     await listenForMetrics(config, topology.database, log)
+    doors = await openDoors({ config, version, database, listener, log, addresses })
   } catch (error) {
     await topology.close(0)
     throw error
@@ -77,7 +80,7 @@ export async function serve(config: Config, version: string, open: OpenTopology)
   runs({ listener, topology, visitors: receiveVisitors(resolve(config.data), topology.database, log) })
   warn(config, topology.database, hba, around, log)
   process.stdout.on('error', (error) => log.warn(`could not write to standard output: ${error.message}`))
-  process.stdout.write(`${readyLine(config, version, addresses)}\n`)
+  process.stdout.write(`${readyLine(config, version, addresses, doors)}\n`)
 }
 
 function warn(
@@ -137,13 +140,18 @@ export function readTls(config: Config): TlsFiles | undefined {
   }
 }
 
-function readyLine(config: Config, version: string, addresses: readonly ListenAddress[]): string {
+function readyLine(
+  config: Config,
+  version: string,
+  addresses: readonly ListenAddress[],
+  doors: readonly string[],
+): string {
   const printed = addresses.map((address) =>
     'path' in address
       ? address.path
       : `${address.host.includes(':') ? `[${address.host}]` : address.host}:${address.port}`,
   )
-  return `Alopex ${version} is ready on ${printed.join(', ')}. Connect with: psql ${wayTo(config, addresses[0]!)} -U alopex -d alopex`
+  return `Alopex ${version} is ready on ${[printed.join(', '), ...doors].join('; ')}. Connect with: psql ${wayTo(config, addresses[0]!)} -U alopex -d alopex`
 }
 
 function wayTo({ host, port }: Config, first: ListenAddress): string {

@@ -134,7 +134,7 @@ function passwordText(body: Buffer): string {
   return decodeText(body, 0, body.length - 1)
 }
 
-async function matchesPlain(stored: string, user: string, password: string): Promise<boolean> {
+export async function matchesPlain(stored: string, user: string, password: string): Promise<boolean> {
   const verifier = parseScramVerifier(stored)
   if (verifier === undefined) {
     return isMd5Verifier(stored) && equalText(makeMd5Verifier(password, user), stored)

@@ -21,12 +21,21 @@ const CACHE = join(ROOT, 'node_modules', '.cache', 'alopex')
 const KEPT = 16
 /** Packages that have files of their own to find: the package depends on them. */
 export const APART = ['libpg-query']
+/**
+ * Packages that a door loads with its first client: 3 MB that no start should read. A checkout takes them from node_modules, the
+ * package has a script of each, at this path from its root.
+ */
+export const LATE = new Map([
+  ['fastify', './server/built/fastify.cjs'],
+  ['@grpc/grpc-js', './server/built/grpc-js.cjs'],
+  ['@grpc/proto-loader', './server/built/proto-loader.cjs'],
+])
 
 /** The script of a checkout, joined when a source has changed. */
 export async function joinedForCheckout(entry, maps) {
   const file = join(CACHE, `${entry.replaceAll(/[/.]/g, '-')}-${signature(maps)}.cjs`)
   if (!existsSync(file)) {
-    const { text } = await joined(entry, { root: JSON.stringify(ROOT), maps })
+    const { text } = await joined(entry, { root: JSON.stringify(ROOT), maps, isCheckout: true })
     await writeWhole(file, text)
     await tidy()
   }
@@ -53,7 +62,7 @@ function signature(maps) {
 }
 
 /** The script's text, and the files it is made of. `root` is a JavaScript expression for the folder that holds `server/`. */
-export async function joined(entry, { root, maps = false }) {
+export async function joined(entry, { root, maps = false, isCheckout = false }) {
   const { build, stop } = await import('esbuild')
   const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
@@ -74,12 +83,21 @@ const alopexPath = require('node:url').fileURLToPath`,
     // Maps cost 13 MB resident: stack traces name functions and the joined file's lines unless they are asked for.
     sourcemap: maps && 'inline',
     sourcesContent: false,
-    plugins: [ownPlaces],
+    plugins: [ownPlaces, latePackages(isCheckout)],
     logLevel: 'error',
   })
   await stop()
   return { text: outputFiles[0].contents, files: Object.keys(metafile.inputs) }
 }
+
+const latePackages = (isCheckout) => ({
+  name: 'late packages',
+  setup({ onResolve }) {
+    onResolve({ filter: new RegExp(`^(${[...LATE.keys()].join('|')})$`) }, ({ path, importer }) =>
+      importer.endsWith('.ts') ? { path: isCheckout ? path : LATE.get(path), external: true } : undefined,
+    )
+  },
+})
 
 const ownPlaces = {
   name: 'own places',

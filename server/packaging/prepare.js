@@ -3,6 +3,7 @@
  *
  *     server/built/<entry>.cjs             each program, joined into one script: the package needs no TypeScript and few packages
  *     server/built/{alopex,replication}.cjs  what programs import as alopex and alopex/replication, with their types under types/
+ *     server/built/fastify.cjs …           what a door loads with its first client
  *     server/built/licences.txt            the licences of all that was joined
  *     server/built/addon-sources.tar.gz    for machines that no compiled addon fits: install.cjs compiles them
  *     …/native/prebuilt/<machine>/*.node   the addons compiled for this machine, beside those for others (compile-for.js)
@@ -17,7 +18,7 @@ import { basename, dirname, join } from 'node:path'
 import { builtScript, writeWhole } from '../bin/script-file.js'
 import { ADDONS, dropOutdated, layOutSources, putPrebuilt, ROOT, rocksdbFolder } from './addon-sources.js'
 import { describe } from './describe.js'
-import { joined } from './join.js'
+import { joined, LATE } from './join.js'
 
 const BUILT = join(ROOT, 'server', 'built')
 const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'cluster-cli/alopex-cli.ts', 'cluster-cli/alopex-cluster.ts']
@@ -45,6 +46,11 @@ async function joinPrograms(files) {
     await writeWhole(builtScript(entry), program.text)
     rmSync(`${builtScript(entry)}.code`, { force: true })
     for (const file of program.files) files.add(file)
+  }
+  for (const [name, script] of LATE) {
+    const late = await joined(name, { root: '__dirname' })
+    await writeWhole(join(ROOT, script), late.text)
+    for (const file of late.files) files.add(file)
   }
   return packagesOf([...files])
 }

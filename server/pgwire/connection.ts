@@ -107,6 +107,11 @@ export class Connection implements CopyHost, Pumped {
     return this.#session
   }
 
+  /** As `Session.renew`. Of what was left behind on another node nothing is known here. */
+  renew(): boolean {
+    return this.#state === 'open' && !this.#busy && this.#relay?.hasPassedOn !== true && this.#session!.renew()
+  }
+
   /** Takes the socket over from start-up, with whatever has come already; `ended`: nothing more will; `pumped`: if it can be. */
   start(session: Session, ended: boolean, pumped: boolean): void {
     this.#session = session

@@ -128,6 +128,10 @@ export class Relay {
     }
   }
 
+  get hasPassedOn(): boolean {
+    return this.#line !== undefined || this.#isForGood
+  }
+
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
     if (type === TERMINATE) return false

@@ -9,6 +9,7 @@
  *     npm run bench -- embedded       the library, Parquet and the viewer beside their peers (embedded/)
  *     npm run bench -- threads        one thread beside one a core, and PostgreSQL (threads.ts)
  *     npm run bench -- shop …         an analyst's 60 queries, before and after ANALYZE (shop/shop.ts says what may follow)
+ *     npm run bench -- doors          HTTP, keys and values, and gRPC beside fastify with pg, Redis and COPY (doors.ts)
  *     npm run bench -- only-alopex …  without PostgreSQL
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -17,6 +18,7 @@ import { join } from 'node:path'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { isPgvectorInstalled } from '../support/target.ts'
 import { contest, type Result } from './contest.ts'
+import { benchDoors } from './doors.ts'
 import { benchEmbedded } from './embedded/embedded.ts'
 import { benchReplicated } from './replicated.ts'
 import { report } from './report.ts'
@@ -62,5 +64,6 @@ const words = process.argv.slice(2)
 if (words.includes('replicated')) await benchReplicated(words)
 else if (words.includes('threads')) await benchThreads(words)
 else if (words.includes('shop')) await benchShop(words)
+else if (words.includes('doors')) await benchDoors(words)
 else if (words.includes('embedded')) await benchEmbedded(words)
 else await (words.includes('vector') ? benchVectors(words) : bench(words))

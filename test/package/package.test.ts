@@ -20,6 +20,9 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { Client } from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { http } from '../support/doors.ts'
+import { grpcClient, rowsOf } from '../support/grpc.ts'
+import type { TestServer } from '../support/server.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 /** No such user: a container's. Only root can become somebody else. */
@@ -195,6 +198,11 @@ test('a stranger who may write nothing but the store starts it, and all parts of
     const nearest = await client.query(`SELECT embedding FROM items ORDER BY embedding <-> '[20,6,9]' LIMIT 1`)
     expect(nearest.rows[0].embedding).toBe('[20,6,9]')
     await client.end()
+    // What is loaded with a door's first client, and the .proto files.
+    const doors = { readyLine: said } as TestServer
+    expect((await http(doors, 'GET /v1/tables/items?limit=1')).json.row_count).toBe(1)
+    const grpc = grpcClient(doors)
+    expect(await rowsOf(grpc, 'select 1').finally(() => grpc.close())).toEqual([['1']])
     expect(said).not.toContain('not built')
   } finally {
     server.kill('SIGTERM')

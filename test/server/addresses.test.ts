@@ -20,14 +20,14 @@ const config = (...args: string[]): Config => {
 }
 
 /** Of a machine with these families only. */
-function machine(has: 4 | 6): Listener {
+function machine(has: 4 | 6): Pick<Listener, 'listen'> {
   const listen = async (address: ListenAddress): Promise<ListenAddress> => {
     if (!('port' in address)) return address
     if (address.host.includes(':') !== (has === 6))
       throw Object.assign(new Error('no such family'), { code: has === 6 ? 'EADDRNOTAVAIL' : 'EAFNOSUPPORT' })
     return { ...address, port: address.port === 0 ? 7000 : address.port }
   }
-  return { listen, reload: () => {}, connections: 0, close: async () => {} }
+  return { listen }
 }
 const bound = async (has: 4 | 6, host: string): Promise<string> =>
   (await listenAll(machine(has), config('--host', host), new FakeDatabase()))

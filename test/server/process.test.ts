@@ -49,7 +49,7 @@ describe('a server process', () => {
   test('says where it is in one line; SIGTERM lets the running statement finish', async () => {
     const server = await ready(['--socket-dir', folder])
     expect(server.out).toMatch(
-      /^Alopex 0\.0\.0 is ready on 127\.0\.0\.1:\d+, \S+\/\.s\.PGSQL\.\d+\. Connect with: psql -h 127\.0\.0\.1 -p \d+ -U alopex -d alopex\n$/,
+      /^Alopex 0\.0\.0 is ready on 127\.0\.0\.1:\d+, \S+\/\.s\.PGSQL\.\d+; HTTP on 127\.0\.0\.1:\d+; gRPC on 127\.0\.0\.1:\d+\. Connect with: psql -h 127\.0\.0\.1 -p \d+ -U alopex -d alopex\n$/,
     )
     const local = await psql(server.port, ['-h', folder, '-At', '-c', 'select 1'])
     expect(local).toMatchObject({ code: 0, out: '1\n' })

@@ -20,6 +20,8 @@ export interface TestServer {
   /** Where the store is. */
   readonly folder: string
   readonly pid: number
+  /** Alopex's, of its last start. */
+  readonly readyLine: string
   /** False before the first start, after stop and kill, and when it ended by itself. */
   readonly running: boolean
   /** Starts again on the same store and port. Resolves when it is ready, with the milliseconds that took. */
@@ -124,6 +126,7 @@ abstract class Child implements TestServer {
   abstract readonly kind: 'alopex' | 'postgres'
   readonly host = '127.0.0.1'
   port = 0
+  readyLine = ''
   readonly folder: string
   protected readonly options: StartOptions
   protected child: ChildProcess | undefined
@@ -233,6 +236,7 @@ class Alopex extends Child {
         if (ready === null || !line.includes('\n')) return
         clearTimeout(timer)
         this.port = Number(ready[1])
+        this.readyLine = line
         child.stdout!.removeAllListeners('data')
         child.stdout!.resume()
         resolve()

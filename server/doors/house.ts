@@ -1,0 +1,36 @@
+/** What lies behind all doors, made when the first client comes. */
+import { SqlError, sqlError } from '../../sql/types/error.ts'
+import { Sagas } from '../sagas/sagas.ts'
+import { Admission } from './admission.ts'
+import type { DoorOptions } from './doors.ts'
+import { Pool } from './pool.ts'
+
+export class House {
+  readonly options: DoorOptions
+  /** What other nodes call this one, or would. */
+  readonly nodeName: string
+  readonly admission: Admission
+  readonly pool: Pool
+  readonly sagas: Sagas
+
+  constructor(options: DoorOptions, nodeName: string) {
+    this.options = options
+    this.nodeName = nodeName
+    this.admission = new Admission(options)
+    this.pool = new Pool(options.listener)
+    this.sagas = new Sagas(this.pool, nodeName, options.log)
+  }
+
+  /** Not while it stops or changes its role, and never as a witness. */
+  get isReady(): boolean {
+    return !this.options.listener.isClosing && this.options.database.superusers().length > 0
+  }
+
+  /** What the client is told. Anything but SqlError is a bug, and is logged. */
+  told(thrown: unknown): SqlError {
+    if (thrown instanceof SqlError) return thrown
+    const message = `internal error: ${thrown instanceof Error ? thrown.message : String(thrown)}`
+    this.options.log.error({ err: thrown }, message)
+    return sqlError('XX000', message)
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Sessions for requests. Every request finds one that is like new: a session serves the next request of the same role, database
+ * and address only if nothing was left behind in it (`Session.renew`), and otherwise ends. It waits only a moment for that one,
+ * because meanwhile it counts against the connection limits and keeps its database from being dropped.
+ */
+import type { ConnectOptions } from '../../sql/session/session.ts'
+import { SqlError } from '../../sql/types/error.ts'
+import type { Listener } from '../listener.ts'
+import { Link } from './link.ts'
+
+/** An idle session ends after one or two of these. */
+const SWEEP_MS = 100
+
+export interface Caller {
+  readonly user: string
+  readonly database: string
+  /** undefined: the server itself. */
+  readonly address: string | undefined
+  /** A session that serves several sockets shows the first one's. */
+  readonly port?: number | undefined
+  readonly application: string
+  readonly encryption?: ConnectOptions['encryption']
+}
+
+/** How values are printed is part of the doors' promise, whatever the role or the database has set. */
+const PRINTING = [
+  ['client_encoding', 'UTF8'],
+  ['DateStyle', 'ISO'],
+  ['bytea_output', 'hex'],
+] as const
+
+const keyOf = ({ user, database, address, application, encryption }: Caller): string =>
+  `${user}\0${database}\0${address}\0${application}\0${encryption?.cipher}`
+
+export class Pool {
+  readonly #listener: Listener
+  /** Given back since the last sweep, and before it. */
+  #young = new Map<string, Link[]>()
+  #old = new Map<string, Link[]>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(listener: Listener) {
+    this.#listener = listener
+  }
+
+  /** What `work` leaves open is rolled back. */
+  async use<T>(caller: Caller, work: (link: Link) => Promise<T>): Promise<T> {
+    const key = keyOf(caller)
+    const link = fitOf(this.#young.get(key)) ?? fitOf(this.#old.get(key)) ?? (await this.#open(caller))
+    try {
+      return await work(link)
+    } finally {
+      this.#giveBack(key, link)
+    }
+  }
+
+  async #open(caller: Caller): Promise<Link> {
+    const { user, database, address, application, encryption } = caller
+    const parameters = new Map<string, string>([...PRINTING, ['application_name', application]])
+    // The server's own work must not find functions where a database's owner has put them.
+    if (address === undefined) parameters.set('search_path', 'pg_catalog, pg_temp')
+    const arrival = {
+      user,
+      database,
+      parameters,
+      clientAddress: address,
+      clientPort: caller.port,
+      ...(encryption && { encryption }),
+    }
+    try {
+      return await Link.open(this.#listener, arrival)
+    } catch (error) {
+      if (!(error instanceof SqlError) || error.code !== '53300' || this.#young.size + this.#old.size === 0) throw error
+      // Those that wait for others' requests make room.
+      this.#endOld()
+      this.#endOld()
+      await new Promise(setImmediate)
+      return Link.open(this.#listener, arrival)
+    }
+  }
+
+  #giveBack(key: string, link: Link): void {
+    if (!link.renew()) {
+      link.close()
+      return
+    }
+    const links = this.#young.get(key)
+    if (links === undefined) this.#young.set(key, [link])
+    else links.push(link)
+    this.#timer ??= setInterval(() => this.#endOld(), SWEEP_MS).unref()
+  }
+
+  #endOld(): void {
+    for (const links of this.#old.values()) for (const link of links) link.close()
+    this.#old = this.#young
+    this.#young = new Map()
+    if (this.#old.size > 0) return
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+}
+
+/** While it waited it may have been ended, or its role been changed. */
+function fitOf(links: Link[] | undefined): Link | undefined {
+  for (let link = links?.pop(); link !== undefined; link = links!.pop()) {
+    if (link.renew()) return link
+    link.close()
+  }
+  return undefined
+}

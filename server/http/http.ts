@@ -1,0 +1,151 @@
+/**
+ * The HTTP door: fastify over the table of routes. A request is guarded and admitted before its body is read.
+ *
+ *     guard.ts → doors/admission.ts → the body, by the route's schema → its `answer` → doors/link.ts
+ */
+import { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
+import { type SqlError, sqlError } from '../../sql/types/error.ts'
+import type { Welcome } from '../doors/doors.ts'
+import type { House } from '../doors/house.ts'
+import type { Caller } from '../doors/pool.ts'
+import { aboutRoutes } from './about.ts'
+import { CLUSTER_ROUTES } from './cluster.ts'
+import { errorJson, HttpError, statusOf } from './errors.ts'
+import { GRAPH_ROUTES } from './graph.ts'
+import { guard, isForwarded, namesOf } from './guard.ts'
+import { parseJson, textOf } from './json.ts'
+import { KEY_VALUE_ROUTES } from './key-value.ts'
+import { QUERY_ROUTES } from './query.ts'
+import type { Call, Route } from './route.ts'
+import { SAGA_ROUTES } from './sagas.ts'
+import { TABLE_ROUTES } from './tables.ts'
+
+const BODY_BYTES_MAX = 16 * 2 ** 20
+/** For a whole request to arrive. */
+const REQUEST_MS = 120_000
+const JSON_TYPE = 'application/json; charset=utf-8'
+
+const WORKING = [
+  ...QUERY_ROUTES,
+  ...TABLE_ROUTES,
+  ...KEY_VALUE_ROUTES,
+  ...GRAPH_ROUTES,
+  ...SAGA_ROUTES,
+  ...CLUSTER_ROUTES,
+]
+const ROUTES = [...WORKING, ...aboutRoutes(WORKING)]
+
+export async function openHttp(house: House): Promise<Welcome> {
+  const refuse = (thrown: unknown, _: FastifyRequest, reply: FastifyReply): void => {
+    const error = ofFastify(thrown as FastifyError) ?? house.told(thrown)
+    const status = statusOf(error)
+    // Not Basic: a browser would ask for a password, and then send it by itself.
+    if (status === 401) reply.header('www-authenticate', 'Bearer')
+    if (status === 503) reply.header('retry-after', '1')
+    void reply.code(status).type(JSON_TYPE).send(errorJson(error))
+  }
+  const app = fastify({
+    bodyLimit: BODY_BYTES_MAX,
+    requestTimeout: REQUEST_MS,
+    routerOptions: { maxParamLength: 1000 },
+    frameworkErrors: refuse,
+    ajv: { customOptions: { coerceTypes: false, removeAdditional: false, allowUnionTypes: true } },
+    schemaErrorFormatter: ([first], part) => {
+      const { instancePath, message, params } = first!
+      const named = params.additionalProperty ?? params.allowedValues
+      return sqlError('22023', `${part}${instancePath} ${message}${named === undefined ? '' : `: ${named}`}`)
+    },
+  })
+  const names = namesOf(house.options.config)
+  app.decorateRequest('caller', null)
+  app.setErrorHandler(refuse)
+  app.addHook('onRequest', async (request, reply) => {
+    const { raw } = request
+    const mustProve = guard(raw, names)
+    checkEscapes(raw.url!)
+    if (request.is404) throw noRoute(app, request, reply)
+    if ((request.routeOptions.config as Pick<Route, 'isPublic'>).isPublic && !mustProve) return
+    const { database } = request.query as Call['query']
+    if (Array.isArray(database)) throw sqlError('22023', 'database is given twice')
+    const { authorization } = raw.headers
+    const claim = {
+      socket: raw.socket,
+      application: 'alopex http',
+      authorization,
+      database,
+      isForwarded: isForwarded(raw),
+    }
+    ;(request as Admitted).caller = await house.admission.admit(claim)
+  })
+  app.removeAllContentTypeParsers()
+  app.register(async (ofJson) => {
+    ofJson.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_: FastifyRequest, body: Buffer) =>
+      body.length === 0 ? undefined : parseJson(textOf(body)),
+    )
+    for (const route of ROUTES) if (route.body !== 'raw') add(ofJson, route, house)
+  })
+  app.register(async (ofBytes) => {
+    ofBytes.addContentTypeParser('*', { parseAs: 'buffer' }, (_, body, done) => done(null, body))
+    for (const route of ROUTES) if (route.body === 'raw') add(ofBytes, route, house)
+  })
+  await app.ready()
+  // Its sockets are accepted elsewhere; from this event on it watches their time limits.
+  app.server.emit('listening')
+  return (socket) => {
+    app.server.emit('connection', socket)
+    socket.resume()
+  }
+}
+
+type Admitted = FastifyRequest & { caller: Caller }
+
+function add(app: FastifyInstance, route: Route, house: House): void {
+  const { method, path, query = {}, required = [], body, isPublic } = route
+  const querystring = {
+    type: 'object',
+    properties: Object.fromEntries([...Object.keys(query), 'database'].map((name) => [name, { type: 'string' }])),
+    required,
+    additionalProperties: route.takesFilters === true,
+  }
+  app.route({
+    method,
+    url: path,
+    config: { isPublic },
+    schema: { ...(!isPublic && { querystring }), ...(typeof body === 'object' && { body }) },
+    handler: async (request, reply) => {
+      const { caller, query, params, headers, body } = request as Admitted
+      reply
+        .header('content-type', JSON_TYPE)
+        .header('cache-control', 'no-store')
+        .header('x-content-type-options', 'nosniff')
+      return route.answer({ house, caller, query, params, headers, body, reply } as Call)
+    },
+  })
+}
+
+/** Otherwise what cannot be decoded would stay as it is, and two keys be one. */
+function checkEscapes(url: string): void {
+  try {
+    if (url.includes('%')) decodeURIComponent(url)
+  } catch {
+    throw sqlError('22021', 'the URL has an escape that is not UTF-8')
+  }
+}
+
+function noRoute(app: FastifyInstance, request: FastifyRequest, reply: FastifyReply): HttpError {
+  const url = request.url.split('?')[0]!
+  const allowed = [...new Set(ROUTES.map(({ method }) => method))].filter(
+    (method) => app.findRoute({ method, url }) !== null,
+  )
+  if (allowed.length === 0)
+    return new HttpError(404, '42704', 'there is no such path', '/openapi.json and /docs list them.')
+  reply.header('allow', allowed.join(', '))
+  return new HttpError(405, '42809', `this path takes ${allowed.join(', ')}`)
+}
+
+function ofFastify({ code, statusCode = 500, message, name }: FastifyError): SqlError | undefined {
+  if (code === 'FST_ERR_CTP_BODY_TOO_LARGE')
+    return sqlError('54000', `a body can have ${BODY_BYTES_MAX >> 20} MB at most`)
+  if (statusCode === 415) return new HttpError(415, '22023', 'the body must have Content-Type: application/json')
+  return statusCode < 500 && name !== 'SqlError' ? new HttpError(statusCode, '08P01', message) : undefined
+}

@@ -1,0 +1,192 @@
+/** Keys and values over the table alopex.kv; its rules are in its functions (sql/catalog/own-routines/key-value.ts). */
+import { sqlError } from '../../sql/types/error.ts'
+import type { Link, TextRow } from '../doors/link.ts'
+import { wellFormed } from '../doors/statements.ts'
+import { nodesOf } from './cluster.ts'
+import { printJson, textOf } from './json.ts'
+import { type Call, inSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
+import { Allowance, JsonRows } from './rows.ts'
+
+const KEY_BYTES_MAX = 1024
+/** A hundred years. */
+const TTL_MAX = 3_155_760_000
+const KEY = { key: `1 to ${KEY_BYTES_MAX} bytes` }
+const QUORUM = { quorum: 'so many nodes must have the write before it is answered (1)' }
+const NOT_FOUND = '{"found":false}'
+
+/** What alopex.kv_get does, as a look-up by the key. */
+const GET = 'select value, ts from alopex.kv where key = $1 and (expires_at is null or expires_at > pg_catalog.now())'
+
+interface Operation {
+  readonly op: 'get' | 'put' | 'delete'
+  readonly key: string
+  readonly value?: unknown
+  readonly ttl?: number
+  readonly if_ts?: number
+}
+
+function checked(key: string): string {
+  if (key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) return wellFormed(key)
+  throw sqlError('22023', `key must have 1 to ${KEY_BYTES_MAX} bytes`)
+}
+
+const found = (row: TextRow | undefined): string =>
+  row === undefined ? NOT_FOUND : `{"found":true,"value":${row[0]},"ts":${row[1]}}`
+
+async function put(
+  link: Link,
+  key: string,
+  json: string,
+  ttl: number | undefined,
+  ifTs: number | undefined,
+): Promise<string> {
+  const parameters = [checked(key), json, ttl === undefined ? null : `${ttl} seconds`, ifTs?.toString() ?? null]
+  return `{"ok":true,"ts":${await link.value('select alopex.kv_put($1, $2, $3, $4)', parameters)}}`
+}
+
+async function remove(link: Link, key: string, ifTs: number | undefined): Promise<string> {
+  const was = await link.value('select alopex.kv_delete($1, $2)', [checked(key), ifTs?.toString() ?? null])
+  return `{"ok":true,"deleted":${was === 't'}}`
+}
+
+/** The ts that the key must have; 0: it must not be there. */
+function conditionOf({ 'if-match': match, 'if-none-match': none }: Call['headers']): number | undefined {
+  if (none === undefined) return wholeNumber(match?.replace(/^"(.*)"$/, '$1'), 'If-Match', 0, Number.MAX_SAFE_INTEGER)
+  if (none === '*' && match === undefined) return 0
+  throw sqlError('22023', 'a write takes either If-Match with a ts, or If-None-Match: *')
+}
+
+/** Refused where too few nodes are there, and answered when enough have it. */
+async function withQuorum(link: Link, { query }: Call, work: () => Promise<string>): Promise<string> {
+  const quorum = wholeNumber(query.quorum, 'quorum', 1, 1000) ?? 1
+  const answer = await writing(link, 'kv', async () => {
+    if (quorum > 1) await link.run('select alopex.kv_require_quorum($1)', [String(quorum)])
+    return work()
+  })
+  if (quorum > 1) await link.transaction(() => link.run('select alopex.kv_await_quorum($1)', [String(quorum)]))
+  return answer
+}
+
+async function batch(link: Link, operations: readonly Operation[]): Promise<string> {
+  const allowance = new Allowance()
+  const results: string[] = []
+  for (const { op, key, value, ttl, if_ts } of operations) {
+    if ((op === 'put') !== (value !== undefined)) throw sqlError('22023', 'every put has a value, and nothing else has')
+    if (op === 'get') results.push(found((await link.rows(GET, [checked(key)]))[0]))
+    else results.push(await (op === 'put' ? put(link, key, printJson(value), ttl, if_ts) : remove(link, key, if_ts)))
+    allowance.take(results.at(-1)!.length)
+  }
+  return `{"results":[${results.join(',')}]}`
+}
+
+export const KEY_VALUE_ROUTES: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/kv',
+    summary: 'The value of a key, and when it was written; 404 with {"found":false} where there is none.',
+    query: KEY,
+    required: ['key'],
+    answer: inSession(async (link, { query, reply }) => {
+      const [row] = await orEmpty(link.rows(GET, [checked(query.key!)]), [])
+      if (row === undefined) reply.code(404)
+      else reply.header('etag', `"${row[1]}"`)
+      return found(row)
+    }),
+  },
+  {
+    method: 'PUT',
+    path: '/kv',
+    summary:
+      'Writes a string, or with Content-Type: application/json any JSON. If-Match: ts and If-None-Match: * make it conditional.',
+    query: { ...KEY, ttl: 'seconds after which it is gone', ...QUORUM },
+    required: ['key'],
+    body: 'raw',
+    example: { name: 'Alice', age: 30 },
+    answer: inSession((link, call) => {
+      const { query, headers } = call
+      const text = textOf((call.body as Buffer | undefined) ?? Buffer.alloc(0))
+      const json = /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '') ? text : JSON.stringify(text)
+      const [ttl, ifTs] = [wholeNumber(query.ttl, 'ttl', 1, TTL_MAX), conditionOf(headers)]
+      return withQuorum(link, call, () => put(link, query.key!, json, ttl, ifTs))
+    }),
+  },
+  {
+    method: 'DELETE',
+    path: '/kv',
+    summary: 'Removes a key, if it is there. If-Match: ts makes it conditional.',
+    query: { ...KEY, ...QUORUM },
+    required: ['key'],
+    answer: inSession((link, call) =>
+      withQuorum(link, call, () => remove(link, call.query.key!, conditionOf(call.headers))),
+    ),
+  },
+  {
+    method: 'GET',
+    path: '/kv/scan',
+    summary: 'Keys that begin with a prefix, in the order of their bytes.',
+    query: { prefix: 'what they begin with', after: 'the last key of the page before', limit: 'keys at most (100)' },
+    answer: inSession(async (link, { query }) => {
+      const limit = wholeNumber(query.limit, 'limit', 1, 10_000) ?? 100
+      const rows = new JsonRows()
+      const parameters = [query.prefix ?? '', query.after ?? '', String(limit)]
+      await orEmpty(link.run('select * from alopex.kv_scan($1, $2, $3)', parameters, rows), undefined)
+      return `{"items":${rows.list}}`
+    }),
+  },
+  {
+    method: 'POST',
+    path: '/kv/batch',
+    summary: 'Reads, writes and removes keys in one transaction.',
+    query: QUORUM,
+    body: objectOf(
+      {
+        operations: {
+          type: 'array',
+          minItems: 1,
+          maxItems: 10_000,
+          items: objectOf(
+            {
+              op: { enum: ['get', 'put', 'delete'] },
+              key: { type: 'string' },
+              value: {},
+              ttl: { type: 'integer', minimum: 1, maximum: TTL_MAX },
+              if_ts: { type: 'integer', minimum: 0 },
+            },
+            'op',
+            'key',
+          ),
+        },
+      },
+      'operations',
+    ),
+    example: {
+      operations: [
+        { op: 'put', key: 'a', value: 1 },
+        { op: 'get', key: 'a' },
+      ],
+    },
+    answer: inSession((link, call) => {
+      const { operations } = call.body as { readonly operations: readonly Operation[] }
+      if (operations.some(({ op }) => op !== 'get')) return withQuorum(link, call, () => batch(link, operations))
+      const reading = link.transaction(() => batch(link, operations), 'isolation level repeatable read read only')
+      return orEmpty(reading, `{"results":[${operations.map(() => NOT_FOUND).join(',')}]}`)
+    }),
+  },
+  {
+    method: 'GET',
+    path: '/route',
+    summary: 'Which node writes a key (shard), and which have it. All keys lie in one range.',
+    query: KEY,
+    required: ['key'],
+    answer: inSession(async (link, call) => {
+      const nodes = (await nodesOf(link, call)).filter(({ role }) => role !== 'witness')
+      const shard = nodes.find(({ role }) => role === 'primary')?.agent_id ?? null
+      return JSON.stringify({
+        key: checked(call.query.key!),
+        shard,
+        range: 1,
+        nodes: nodes.map(({ agent_id }) => agent_id),
+      })
+    }),
+  },
+]

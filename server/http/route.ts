@@ -1,0 +1,122 @@
+/** A route is a row of data: fastify checks requests by it, and /openapi.json is written from it. */
+import type { IncomingHttpHeaders } from 'node:http'
+import type { FastifyReply } from 'fastify'
+import { SqlError, sqlError } from '../../sql/types/error.ts'
+import type { House } from '../doors/house.ts'
+import type { Link, Parameter } from '../doors/link.ts'
+import type { Caller } from '../doors/pool.ts'
+import { errorJson } from './errors.ts'
+import { JsonRows, STREAMS, StreamedRows } from './rows.ts'
+
+export interface Route {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+  readonly path: string
+  readonly summary: string
+  /** What each parameter of the URL means. Others are refused, unless `takesFilters`. */
+  readonly query?: Readonly<Record<string, string>>
+  readonly required?: readonly string[]
+  readonly takesFilters?: true
+  /** A JSON Schema; 'raw': the bytes, of any type. */
+  readonly body?: object | 'raw'
+  readonly example?: unknown
+  /** Nobody is asked who he is. */
+  readonly isPublic?: true
+  /** The answer's text, JSON unless the reply was given another type; undefined: it has been sent. */
+  answer(call: Call): Promise<string | undefined> | string
+}
+
+export interface Call {
+  readonly house: House
+  readonly caller: Caller
+  readonly query: Readonly<Record<string, string | undefined>>
+  readonly params: Readonly<Record<string, string>>
+  readonly headers: IncomingHttpHeaders
+  readonly body: unknown
+  readonly reply: FastifyReply
+}
+
+/** A client that goes away takes its statement with it. */
+export const inSession =
+  <T>(work: (link: Link, call: Call) => Promise<T>) =>
+  (call: Call): Promise<T> =>
+    call.house.pool.use(call.caller, async (link) => {
+      const { raw } = call.reply
+      const leave = (): void => link.close()
+      if (raw.destroyed) leave()
+      raw.on('close', leave)
+      try {
+        return await work(link, call)
+      } finally {
+        raw.off('close', leave)
+      }
+    })
+
+/** In the form that Accept asks for. */
+export async function answerRows(
+  link: Link,
+  call: Call,
+  sql: string,
+  parameters: readonly Parameter[],
+): Promise<string | undefined> {
+  const type = streamOf(call.headers.accept)
+  if (type === undefined) {
+    const rows = new JsonRows()
+    return rows.result(await link.run(sql, parameters, rows))
+  }
+  const { reply } = call
+  const rows = new StreamedRows(reply.raw, type)
+  try {
+    await link.run(sql, parameters, rows)
+    rows.end()
+  } catch (error) {
+    if (!reply.raw.headersSent) throw error
+    rows.breakOff(errorJson(call.house.told(error)))
+  }
+  reply.hijack()
+  return undefined
+}
+
+/** The first that is named of those that there are; JSON where none is. */
+function streamOf(accept: string | undefined): (typeof STREAMS)[number] | undefined {
+  const first = accept?.match(/application\/(?:x-nd)?json|text\/csv/i)?.[0].toLowerCase()
+  return STREAMS.find((type) => type === first)
+}
+
+/** Its schema, function or table is not there. */
+const isMissing = (error: unknown): boolean =>
+  error instanceof SqlError && ['3F000', '42883', '42P01'].includes(error.code)
+
+/** One transaction. The first write of a feature makes its tables, in that transaction. */
+export async function writing<T>(link: Link, feature: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await link.transaction(work, 'isolation level read committed')
+  } catch (error) {
+    if (!isMissing(error)) throw error
+    return link.transaction(async () => {
+      await link.run('select pg_catalog.alopex_enable($1)', [feature])
+      return work()
+    }, 'isolation level read committed')
+  }
+}
+
+/** Reading makes nothing: what was never written to is empty. */
+export const orEmpty = <T>(reading: Promise<T>, empty: T): Promise<T> =>
+  reading.catch((error: unknown) => {
+    if (isMissing(error)) return empty
+    throw error
+  })
+
+/** Throws 22023. */
+export function wholeNumber(text: string | undefined, name: string, least: number, most: number): number | undefined {
+  if (text === undefined) return undefined
+  if (/^\d{1,16}$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text)
+  throw sqlError('22023', `${name} must be a whole number from ${least} to ${most}`)
+}
+
+/** A JSON Schema. */
+export const objectOf = (properties: object, ...required: string[]): object => ({
+  type: 'object',
+  properties,
+  required,
+  additionalProperties: false,
+})

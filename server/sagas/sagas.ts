@@ -1,0 +1,193 @@
+/**
+ * Carries out the sagas that are written in alopex.sagas.
+ *
+ *     pending → executing ─ every step applied → committed
+ *                  └ one failed → compensating ─ tombstones, the last step's first → compensated
+ *                                      └ one could not be written → failed ─ saga_retry → compensating
+ *
+ * Whoever holds a saga's advisory lock runs it: the node that took the request, or, once that session is gone, the primary, which
+ * looks every second. A step is marked before it is sent, so that after a crash it is known which targets may have it. Those get
+ * a tombstone too, which also keeps the step out if it is still on its way.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { encode } from '@msgpack/msgpack'
+import type { Link } from '../doors/link.ts'
+import type { Caller, Pool } from '../doors/pool.ts'
+import type { Log } from '../log.ts'
+import { deliver, type Target } from './deliver.ts'
+
+/** "alos", and the saga's id. */
+const LOCK = "1634496371, ('x' || $1)::bit(32)::integer"
+/** That no client waits for. Each has a session. */
+const BACKGROUND_MAX = 8
+const LOOK_AGAIN_MS = 50
+const TOMBSTONE = 2
+
+interface Step extends Target {
+  readonly step_id: number
+  readonly payload: string | null
+  readonly document: unknown
+  readonly flags: number
+  readonly status: string
+  readonly is_sent: boolean
+  readonly compensation_hash: string | null
+}
+
+export class Sagas {
+  readonly #pool: Pool
+  readonly #nodeName: string
+  readonly #log: Log
+  /** Database and id. */
+  readonly #background = new Set<string>()
+  #isLooking = false
+  #lastTrouble = ''
+
+  constructor(pool: Pool, nodeName: string, log: Log) {
+    this.#pool = pool
+    this.#nodeName = nodeName
+    this.#log = log
+  }
+
+  /** The saga as JSON, when it has ended. */
+  async finish(caller: Caller, id: string): Promise<string> {
+    for (;;) {
+      const ended = await this.#runIfFree(caller, id)
+      if (ended !== undefined) return ended
+      await sleep(LOOK_AGAIN_MS)
+    }
+  }
+
+  /** What there is no room for now, `resume` finds. */
+  finishLater(caller: Caller, id: string): void {
+    const key = `${caller.database}\0${id}`
+    if (this.#background.size >= BACKGROUND_MAX || this.#background.has(key)) return
+    this.#background.add(key)
+    void this.#runIfFree(caller, id)
+      .catch((error: Error) => this.#trouble(`saga ${id} is interrupted, and will be taken up again: ${error.message}`))
+      .finally(() => this.#background.delete(key))
+  }
+
+  /** Takes up those that nobody runs: begun in SQL, or left by a crash. */
+  async resume(places: readonly { readonly database: string; readonly owner: string }[]): Promise<void> {
+    if (this.#isLooking) return
+    this.#isLooking = true
+    for (const { database, owner } of places) {
+      const caller = { user: owner, database, address: undefined, application: 'alopex sagas' }
+      try {
+        const sql = 'select id from alopex.sagas where completed_at_ms is null order by number limit 1000'
+        for (const [id] of await this.#pool.use(caller, (link) => link.rows(sql))) this.finishLater(caller, id!)
+      } catch (error) {
+        this.#trouble(`could not look for unfinished sagas in "${database}": ${(error as Error).message}`)
+      }
+    }
+    this.#isLooking = false
+  }
+
+  /** Not once a second. */
+  #trouble(message: string): void {
+    if (message !== this.#lastTrouble) this.#log.warn(message)
+    this.#lastTrouble = message
+  }
+
+  #runIfFree(caller: Caller, id: string): Promise<string | undefined> {
+    return this.#pool.use(caller, async (link) => {
+      if ((await link.value(`select pg_catalog.pg_try_advisory_lock(${LOCK})`, [id])) !== 't') return undefined
+      const [[state, run] = []] = await link.rows('select state, run from alopex.sagas where id = $1', [id])
+      if (state !== undefined) await new Run(link, id, run!).from(state!, this.#nodeName)
+      return (await link.value('select alopex.saga($1)', [id])) ?? 'null'
+    })
+  }
+}
+
+class Run {
+  readonly #link: Link
+  readonly #id: string
+  readonly #run: string
+
+  constructor(link: Link, id: string, run: string) {
+    this.#link = link
+    this.#id = id
+    this.#run = run
+  }
+
+  async from(state: string, nodeName: string): Promise<void> {
+    if (state === 'pending') {
+      const sql =
+        "update alopex.sagas set state = 'executing', coordinator_agent_id = coalesce(coordinator_agent_id, $2) where id = $1"
+      await this.#link.run(sql, [this.#id, nodeName])
+    } else if (state !== 'executing' && state !== 'compensating') return
+    if (state !== 'compensating' && (await this.#execute())) await this.#end('committed')
+    else await this.#end((await this.#compensate()) ? 'compensated' : 'failed')
+  }
+
+  async #execute(): Promise<boolean> {
+    for (const step of await this.#steps()) {
+      if (step.status === 'applied') continue
+      await this.#note(step, 'is_sent = true')
+      const record = { key: this.#keyOf(step), flags: step.flags, payload_b64: step.payload ?? packed(step.document) }
+      const delivery = await deliver(step, record, step.is_sent)
+      if (delivery.kind === 'written') {
+        await this.#note(step, "status = 'applied', record_hash = $3", delivery.hash)
+        continue
+      }
+      await this.#link.transaction(async () => {
+        const mayHaveIt = step.is_sent || delivery.kind === 'unknown'
+        await this.#note(step, "status = 'failed', error = $3, is_sent = $4", delivery.error, String(mayHaveIt))
+        await this.#link.run("update alopex.sagas set state = 'compensating' where id = $1", [this.#id])
+      })
+      return false
+    }
+    return true
+  }
+
+  /** Stops at the first that fails: what stays done is always the saga's beginning. */
+  async #compensate(): Promise<boolean> {
+    for (const step of (await this.#steps()).toReversed()) {
+      if (!step.is_sent || step.compensation_hash !== null) continue
+      const undoes = this.#keyOf(step)
+      const payload_b64 = packed({ _saga_compensation: true, saga_id: this.#id, step_id: String(step.step_id) })
+      const delivery = await deliver(step, { key: `${undoes}/undo`, undoes, flags: TOMBSTONE, payload_b64 }, true)
+      if (delivery.kind !== 'written') {
+        if (step.status === 'applied') await this.#note(step, 'error = $3', delivery.error)
+        return false
+      }
+      const undone = step.status === 'applied' ? ", status = 'compensated', error = null" : ''
+      await this.#note(step, `compensation_hash = $3${undone}`, delivery.hash)
+    }
+    return true
+  }
+
+  #end(state: string): Promise<void> {
+    return this.#link.transaction(async () => {
+      const now = 'greatest(created_at_ms, floor(extract(epoch from clock_timestamp()) * 1000))'
+      await this.#link.run(`update alopex.sagas set state = $2, completed_at_ms = ${now} where id = $1`, [
+        this.#id,
+        state,
+      ])
+      if (state !== 'failed')
+        await this.#link.run('update alopex.saga_steps set token = null where saga_id = $1 and token is not null', [
+          this.#id,
+        ])
+    })
+  }
+
+  async #steps(): Promise<readonly Step[]> {
+    const sql = `select to_json(step) from (
+      select step_id, target_agent_url as url, database, token, translate(encode(payload, 'base64'), e'\\n', '') as payload, document,
+        flags, status, is_sent, compensation_hash from alopex.saga_steps where saga_id = $1 order by step_id) step`
+    return (await this.#link.rows(sql, [this.#id])).map(([json]) => JSON.parse(json!) as Step)
+  }
+
+  async #note(step: Step, changes: string, ...values: readonly string[]): Promise<void> {
+    const sql = `update alopex.saga_steps set ${changes} where saga_id = $1 and step_id = $2`
+    await this.#link.run(sql, [this.#id, String(step.step_id), ...values])
+  }
+
+  #keyOf(step: Step): string {
+    return `saga/${this.#id}/${this.#run}/${step.step_id}`
+  }
+}
+
+/** As deep as JSON can be. */
+const packed = (value: unknown): string =>
+  Buffer.from(encode(value, { maxDepth: Number.POSITIVE_INFINITY })).toString('base64')

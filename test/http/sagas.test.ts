@@ -1,0 +1,220 @@
+/** Sagas between two servers, with a relay of the test's own in front of one, which holds requests back or loses their answers. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import { json as readJson } from 'node:stream/consumers'
+import { decode, ExtData, encode } from '@msgpack/msgpack'
+import fc from 'fast-check'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { payloadOf } from '../../server/sagas/payload.ts'
+import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
+import { startAlopex, type TestServer } from '../support/server.ts'
+
+let first: TestServer
+let second: TestServer
+beforeAll(async () => {
+  first = await startAlopex()
+  second = await startAlopex()
+})
+afterAll(() => Promise.all([first?.dispose(), second?.dispose()]))
+
+const packed = (value: unknown): string => Buffer.from(encode(value)).toString('base64')
+const step = (url: string, value: unknown = { x: 1 }) => ({
+  target_agent_url: url,
+  payload_b64: packed(value),
+  flags: 0,
+})
+const saga = (steps: object[], headers = {}) => http(first, 'POST /v1/saga', { steps }, headers)
+const sagaOf = async (id: string) => (await http(first, `GET /v1/saga/${id}`)).json
+const recordOf = async (server: TestServer, hash: string) => {
+  const [record] = (await http(server, `GET /v1/ledger?record_hash=${hash}`)).json.records
+  return { ...record, payload: decode(Buffer.from(record.payload_b64, 'base64')) }
+}
+const counts = async (server: TestServer, id: string) =>
+  (
+    await sql(
+      server,
+      `select (select count(*)::int from alopex.ledger where key like 'saga/${id}/%'), count(*)::int from alopex.ledger_current where key like 'saga/${id}/%'`,
+    )
+  )[0]
+const HASH = expect.stringMatching(/^[0-9a-f]{64}$/)
+
+/** A port of the test's own, on which nothing listens. */
+async function deaf(): Promise<string> {
+  const socket = connect({ port: first.port, host: first.host })
+  await once(socket, 'connect')
+  onTestFinished(() => void socket.destroy())
+  return `http://127.0.0.1:${socket.localPort}`
+}
+
+/** In front of the second server. `rule` is asked after that has answered: true passes the answer on. */
+async function relay(rule: (record: { flags: number }) => Promise<boolean> | boolean): Promise<string> {
+  const server = createServer(async (request, response) => {
+    const record = (await readJson(request)) as { flags: number }
+    const { status, text } = await http(second, 'POST /v1/ledger', record)
+    if (await rule(record)) response.writeHead(status).end(text)
+    else response.destroy()
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => void server.close().closeAllConnections())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+test('a transfer is committed', async () => {
+  const [debit, credit] = ['debit', 'credit'].map((action) => ({ action, amount: 100.5, currency: 'USD' }))
+  const { status, json } = await saga([step(urlOf(first), debit), step(urlOf(second), credit)])
+  expect([status, json]).toEqual([
+    200,
+    {
+      id: expect.stringMatching(/^[0-9a-f]{8}$/),
+      coordinator_agent_id: (await http(first, 'GET /route?key=a')).json.shard,
+      state: 'committed',
+      created_at_ms: expect.any(Number),
+      completed_at_ms: expect.any(Number),
+      steps: [first, second].map((server, i) => ({
+        step_id: String(i),
+        target_agent_url: urlOf(server),
+        status: 'applied',
+        record_hash: HASH,
+      })),
+    },
+  ])
+  expect(await sagaOf(json.id)).toEqual(json)
+  expect(await recordOf(second, json.steps[1].record_hash)).toMatchObject({ flags: 0, payload: credit })
+  expect((await http(first, 'GET /v1/saga/00000000')).status).toBe(404)
+})
+
+test('a step that fails has the others undone, the last one first, by tombstones', async () => {
+  const { json } = await saga([step(urlOf(second)), step(urlOf(second)), step(await deaf()), step(urlOf(second))])
+  const undone = { status: 'compensated', compensation_hash: HASH }
+  expect(json).toMatchObject({
+    state: 'compensated',
+    steps: [undone, undone, { step_id: '2', status: 'failed', error: 'connection refused' }, { status: 'pending' }],
+  })
+  const [zero, one] = await Promise.all([0, 1].map((i) => recordOf(second, json.steps[i].compensation_hash)))
+  expect(zero).toMatchObject({ flags: 2, payload: { _saga_compensation: true }, previous_hash: one.record_hash })
+  expect(await counts(second, json.id)).toEqual([4, 0])
+  expect((await http(first, 'GET /v1/saga')).json.sagas.map(({ state }: { state: string }) => state)).toEqual([
+    'compensated',
+    'committed',
+  ])
+})
+
+test('a step whose answers are lost is undone too; an undoing that fails can be tried again', async () => {
+  let isWell = false
+  const { json } = await saga([step(urlOf(first)), step(await relay(() => isWell))])
+  expect(json).toMatchObject({ state: 'failed', steps: [{ status: 'applied' }, { status: 'failed' }] })
+  isWell = true
+  expect((await http(first, `POST /v1/saga/${json.id}/retry`)).json.state).toBe('compensated')
+  for (const server of [first, second]) expect(await counts(server, json.id)).toEqual([2, 0])
+  expect((await http(first, `POST /v1/saga/${json.id}/retry`)).status).toBe(409)
+})
+
+test.each([
+  ['executing', 0, 'committed', [1, 1]],
+  ['compensating', 2, 'compensated', [2, 0]],
+])('killed while %s, it goes on after the start', async (state, flags, end, expected) => {
+  let held = 0
+  const target = await relay((record) => record.flags !== flags || held++ > 0 || new Promise(() => {}))
+  const steps = flags === 0 ? [step(target)] : [step(target), step(await deaf())]
+  const { status, json } = await saga(steps, { prefer: 'respond-async' })
+  expect([status, json.completed_at_ms]).toEqual([202, undefined])
+  await expect.poll(() => held).toBeGreaterThan(0)
+  await first.kill()
+  await first.start()
+  await expect.poll(async () => (await sagaOf(json.id)).state).toBe(end)
+  expect([state, held, await counts(second, json.id)]).toEqual([state, 2, expected])
+})
+
+test('with an idempotency key it runs once', async () => {
+  const key = { 'idempotency-key': 'order 7' }
+  const [one, other] = await Promise.all([saga([step(urlOf(second))], key), saga([step(urlOf(second))], key)])
+  expect([one.json.state, one.json]).toEqual(['committed', other.json])
+  expect((await saga([step(urlOf(second), 2)], key)).status).toBe(409)
+})
+
+test('from SQL, to a target that wants a token', async () => {
+  await sql(second, 'create role clerk login; grant select, insert on alopex.ledger to clerk')
+  const token = (await cli(second, 'token', 'create', '--role', 'clerk')).out.trim()
+  const steps = [
+    { target_agent_url: urlOf(second), payload: { from: 'SQL' }, token },
+    { target_agent_url: urlOf(second), payload: 1, token: 'wrong' },
+  ]
+  const [[id]] = (await sql(first, `select alopex.saga_start('${JSON.stringify(steps)}')`)) as [[string]]
+  await expect.poll(() => sql(first, `select alopex.saga('${id}') ->> 'state'`)).toEqual([['compensated']])
+  const ended = await sagaOf(id)
+  expect((await recordOf(second, ended.steps[0].record_hash)).payload).toEqual({ from: 'SQL' })
+  expect(ended.steps[1].error).toBe('the target answered 401: this is no token of alopex-cli token create')
+  expect(await sql(first, 'select from alopex.saga_steps where token is not null')).toEqual([])
+})
+
+test('what is no saga is refused, and so is whoever may not run one', async () => {
+  const good = step(urlOf(second))
+  const bad = [
+    { payload_b64: '!' },
+    { payload_b64: 'wQ==' },
+    { payload_b64: '3f////8=' },
+    { payload_b64: undefined },
+    { flags: 256 },
+    { target_agent_url: `${urlOf(second)}/kv?` },
+    { target_agent_url: 'ledger' },
+    { token: 'a\nb' },
+  ]
+  for (const steps of [[], ...bad.map((change) => [good, { ...good, ...change }])])
+    expect([steps, (await saga(steps)).status]).toEqual([steps, 400])
+  await sql(first, 'create role app login')
+  await sql(first, 'create database apps owner app')
+  for (const database of ['alopex', 'apps'])
+    expect((await http(first, `POST /v1/saga?database=${database}`, { steps: [good] }, basic('app'))).status).toBe(403)
+})
+
+test("the server runs no sagas from a schema that is not a superuser's", async () => {
+  await sql(first, `select alopex_enable('kv')`, { user: 'app', database: 'apps' })
+  await expect(sql(first, `select alopex_enable('sagas')`, { database: 'apps' })).rejects.toMatchObject({
+    code: '55000',
+  })
+})
+
+test('every value of MessagePack is a payload, and no part of one', () => {
+  const leaves = [
+    fc.uint8Array({ maxLength: 300 }),
+    fc.string({ maxLength: 300, size: 'max' }),
+    fc.date({ noInvalidDate: true }),
+    fc.maxSafeInteger(),
+    fc.integer({ min: -70_000, max: 70_000 }),
+    fc.double(),
+    fc.uint8Array({ maxLength: 17 }).map((data) => new ExtData(1, data)),
+  ]
+  fc.assert(
+    fc.property(fc.anything({ values: leaves, maxKeys: 20, maxDepth: 2 }), fc.nat(), (value, cut) => {
+      const bytes = Buffer.from(encode(value))
+      expect(payloadOf(bytes.toString('base64')).equals(bytes)).toBe(true)
+      for (const wrong of [bytes.subarray(0, cut % bytes.length), Buffer.concat([bytes, Buffer.of(0)])])
+        expect(() => payloadOf(wrong.toString('base64'))).toThrow('MessagePack')
+    }),
+  )
+})
+
+test('the ledger: a key once, nothing after its tombstone, and every change is found', async () => {
+  const add = (record: object) => http(second, 'POST /v1/ledger', { payload_b64: packed(1), ...record })
+  const hashes = await Promise.all(['é', 'é', 'b', 'c'].map(async (key) => (await add({ key })).json.record_hash))
+  expect(new Set(hashes).size).toBe(3)
+  expect((await add({ key: 'é', flags: 1 })).status).toBe(409)
+  const tip = (await add({ undoes: 'late', flags: 2 })).json.record_hash
+  expect((await add({ key: 'late' })).status).toBe(409)
+  await expect(sql(second, 'delete from alopex.ledger')).rejects.toThrow('the ledger is only added to')
+  const [[records, ...rest]] = (await sql(second, 'select * from alopex.ledger_verify()')) as [unknown[]]
+  expect(rest).toEqual([tip, null])
+  expect((await cli(second, 'verify', '--ledger')).out).toBe(`the ledger is whole: ${records} records, tip ${tip}\n`)
+  await sql(second, `alter table alopex.ledger disable trigger all; delete from alopex.ledger where seq = ${records}`)
+  expect(await cli(second, 'verify', '--tip', tip)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`has the hash ${tip}`),
+  })
+  await sql(second, `update alopex.ledger set payload = '\\x02' where seq = 2`)
+  expect(await cli(second, 'verify', '--ledger')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('record 2 does not fit'),
+  })
+  expect(await sql(second, 'select broken_at::int from alopex.ledger_verify()')).toEqual([[2]])
+})
