@@ -44,7 +44,6 @@ function declareVariable(c: Compiler, declaration: Extract<Declaration, { kind: 
   const { name, constant, notNull, value } = declaration
   const declared = typeOf(c, declaration.type)
   const { type, typmod } = declared
-  // Its own name means an outer variable in its default.
   const options = {
     typmod,
     notNull,
@@ -53,6 +52,9 @@ function declareVariable(c: Compiler, declaration: Extract<Declaration, { kind: 
     ...statedCollation(c, type, declaration.type),
   }
   const variable = c.variable(name, type, options)
+  // Its own name means an outer variable in its default.
+  const { scope } = c
+  c.scope = scope.soFar()
   if (value === undefined) {
     const isDomain = c.session.catalog.typeRow(type)?.kind === 'd'
     c.emit((next) => (frame) => {
@@ -77,7 +79,8 @@ function declareVariable(c: Compiler, declaration: Extract<Declaration, { kind: 
       return next
     })
   }
-  c.scope.add(name, variable)
+  c.scope = scope
+  scope.add(name, variable)
 }
 
 function statedCollation(c: Compiler, type: Oid, { collation, at }: TypeText): Collated {
@@ -89,7 +92,7 @@ function statedCollation(c: Compiler, type: Oid, { collation, at }: TypeText): C
 }
 
 function declareCursor(c: Compiler, declaration: Extract<Declaration, { kind: 'cursor' }>): void {
-  const scope = new Scope(c.scope, declaration.name)
+  const scope = new Scope(c.scope.soFar(), declaration.name)
   const parameters = declaration.parameters.map(({ name, type: text }) => {
     const { type, typmod } = typeOf(c, text)
     const parameter = c.variable(name, type, { typmod })

@@ -215,12 +215,16 @@ const selecting = (e: Expression): Query => ({
 })
 
 /** The tree of SELECT and the expression. Throws 42601 for what is more than that. */
-export function parseExpression({ text }: Fragment): Node {
-  const parsed = parse(SELECT + text)
+export function parseExpression(fragment: Fragment): Node {
+  const known = trees.get(fragment)
+  if (known !== undefined) return known
+  const parsed = parse(SELECT + fragment.text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
   if (parsed.length !== 1) throw sqlError('42601', `syntax error at or near ";"`)
+  trees.set(fragment, parsed[0]!.node)
   return parsed[0]!.node
 }
+const trees = new WeakMap<Fragment, Node>()
 
 const settled = (b: BindContext, e: Expression): Expression =>
   e.type === OID.unknown ? coerceTo(b, e, OID.text, -1, 'implicit', 'implicit') : e

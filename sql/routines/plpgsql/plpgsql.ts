@@ -19,6 +19,7 @@ import { generationOf } from './generation.ts'
 import { type Code, Frame, run } from './machine.ts'
 import { parseBody } from './parse.ts'
 import { Scope, type Variable } from './scope.ts'
+import type { Body } from './tree.ts'
 
 /** A body ready to be called. */
 export interface Compiled {
@@ -39,9 +40,16 @@ export interface Signature {
   readonly collation?: Oid | undefined
 }
 
+const bodies = new WeakMap<FunctionRow, Body>()
+/** Every change of the catalog has a function compiled again; its text need not be read again. */
+function bodyOf(row: FunctionRow): Body {
+  let body = bodies.get(row)
+  if (body === undefined) bodies.set(row, (body = parseBody(row.body!)))
+  return body
+}
+
 export function compileFunction(session: Backend, row: FunctionRow, signature: Signature): Compiled {
-  const source = row.body!
-  const body = parseBody(source)
+  const body = bodyOf(row)
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returnsOf(session, row, signature, []), scope)
   c.collation = signature.collation
@@ -73,7 +81,7 @@ export function compileTrigger(
   row: FunctionRow,
   rowType: Oid,
 ): { readonly compiled: Compiled; readonly variables: TriggerVariables } {
-  const body = parseBody(row.body!)
+  const body = bodyOf(row)
   const returns: Returns = { type: OID.trigger, isSet: false, outs: [], kind: 'trigger', isProcedure: false }
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returns, scope)
@@ -93,7 +101,7 @@ export function compileEventTrigger(
   session: Backend,
   row: FunctionRow,
 ): { readonly compiled: Compiled; readonly event: Variable; readonly tag: Variable } {
-  const body = parseBody(row.body!)
+  const body = bodyOf(row)
   const returns: Returns = { type: OID.void, isSet: false, outs: [], kind: 'void', isProcedure: false }
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returns, scope)

@@ -70,9 +70,10 @@ export function renew(frame: Asking): void {
   frame.generation = generationOf(session)
 }
 
+const trees = new WeakMap<Fragment, Node>()
+
 /** A statement of the body, ready to run: planned at its first run, and kept. */
 export function statement(around: Surroundings, scope: Scope, fragment: Fragment): (frame: Frame) => Ready {
-  let node: Node | undefined
   let ready: Ready | undefined
   let generation: Generation | undefined
   let watched: readonly Watched[] = []
@@ -87,7 +88,8 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
     )
       return ready
     try {
-      node ??= onlyStatement(fragment.text)
+      const node = trees.get(fragment) ?? onlyStatement(fragment.text)
+      trees.set(fragment, node)
       if (!isQueryNode(node)) {
         const types = parameterTypes(around.variables, frame.values.length)
         const { variables } = contextIn(frame, around, scope, fragment.text)

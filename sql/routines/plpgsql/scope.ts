@@ -52,7 +52,9 @@ export interface FieldType extends Collated {
 export class Scope {
   readonly parent: Scope | undefined
   readonly label: string | undefined
-  readonly #names = new Map<string, Variable>()
+  /** With the order in which they came. */
+  #names = new Map<string, { readonly variable: Variable; readonly place: number }>()
+  #inSight = Number.POSITIVE_INFINITY
   constructor(parent: Scope | undefined, label: string | undefined) {
     this.parent = parent
     this.label = label
@@ -61,20 +63,28 @@ export class Scope {
     return this.#names.has(name)
   }
   add(name: string, variable: Variable): void {
-    this.#names.set(name, variable)
+    this.#names.set(name, { variable, place: this.#names.size })
   }
   get(name: string): Variable | undefined {
-    return this.#names.get(name)
+    const found = this.#names.get(name)
+    return found !== undefined && found.place < this.#inSight ? found.variable : undefined
+  }
+  /** Without what is declared from now on: a declaration is bound when it first runs, but sees only those before it. */
+  soFar(): Scope {
+    const scope = new Scope(this.parent, this.label)
+    scope.#names = this.#names
+    scope.#inSight = this.#names.size
+    return scope
   }
 
   /** The variable that a path begins with, and what is left of the path: fields. */
   find(path: readonly string[]): { readonly variable: Variable; readonly rest: readonly string[] } | undefined {
     const [first, second] = path as [string, string?]
     for (let scope: Scope | undefined = this; scope !== undefined; scope = scope.parent) {
-      const variable = scope.#names.get(first)
+      const variable = scope.get(first)
       if (variable !== undefined && (path.length === 1 || variable.shape !== 'scalar'))
         return { variable, rest: path.slice(1) }
-      const labelled = scope.label === first && second !== undefined ? scope.#names.get(second) : undefined
+      const labelled = scope.label === first && second !== undefined ? scope.get(second) : undefined
       if (labelled !== undefined && (path.length === 2 || labelled.shape !== 'scalar'))
         return { variable: labelled, rest: path.slice(2) }
     }
