@@ -10,7 +10,7 @@ import { NAMED_KINDS, type NamedKind } from '../catalog/named-objects.ts'
 import type { RowOf } from '../catalog/objects.ts'
 import { memberships } from '../catalog/privileges.ts'
 import { sqlError } from '../types/error.ts'
-import { current, type Ddl, defineDdl, roleFrom, roleOf, update } from './context.ts'
+import { current, type Ddl, defineDdl, lockRelation, roleFrom, roleOf, update } from './context.ts'
 import { forgetDefaults } from './default-acl.ts'
 import type { ObjectAddress } from './depend.ts'
 import { drop } from './drop.ts'
@@ -28,7 +28,7 @@ export function registerOwned(): void {
       requireUnpinned(ddl, role, 'drop objects owned by')
       revokeAll(ddl, role)
       await dropLargeObjects(ddl, role)
-      targets.push(...ownedBy(ddl, role))
+      targets.push(...(await leavePolicies(ddl, role)), ...ownedBy(ddl, role))
     }
     if (targets.length > 0) await drop(ddl, targets, node.behavior === 'DROP_CASCADE')
     return 'DROP OWNED'
@@ -83,6 +83,24 @@ function ownedBy(ddl: Ddl, role: Oid): ObjectAddress[] {
     for (const row of editor.ownAll(kind)) if (row.owner === role) add(CLASS_OF[kind], row.oid)
   for (const row of editor.ownAll('user-mapping')) if (row.role === role) add(CLASS.userMapping, row.oid)
   return found
+}
+
+/** Takes the role out of the policies that name it. Gives those that name nobody else: they go. */
+async function leavePolicies(ddl: Ddl, role: Oid): Promise<ObjectAddress[]> {
+  const alone: ObjectAddress[] = []
+  for (const { oid, policies: before = [] } of [...ddl.editor.ownAll('relation')]) {
+    if (!before.some(({ roles }) => roles.includes(role))) continue
+    await lockRelation(ddl, oid, 'access-exclusive')
+    const table = current(ddl, oid)
+    const policies = table.policies?.map((policy) => {
+      const roles = policy.roles.filter((each) => each !== role)
+      if (roles.length > 0) return { ...policy, roles }
+      alone.push({ classOid: CLASS.policy, object: policy.oid, sub: 0 })
+      return policy
+    })
+    if (policies !== undefined) update(ddl, { ...table, policies })
+  }
+  return alone
 }
 
 function reassign(ddl: Ddl, role: Oid, owner: Oid): void {

@@ -334,6 +334,9 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
       if (kind === 'relation' && 'columns' in row) {
         for (const column of row.columns)
           if (has(column.acl)) out.push(`privileges for ${describe(ddl, classOid, row.oid, column.number)}`)
+        for (const policy of row.policies ?? [])
+          if (policy.roles.includes(role))
+            out.push(`target of policy ${policy.name} on ${describe(ddl, classOid, row.oid)}`)
       }
     }
   }
@@ -358,6 +361,8 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
     let count = 0
     for (const [kind] of kinds) for (const row of other.ownAll(kind)) if (row.owner === role || has(row.acl)) count++
     for (const kind of ONLY_OWNED) for (const row of other.ownAll(kind)) if (row.owner === role) count++
+    for (const { policies = [] } of other.ownAll('relation'))
+      count += policies.filter(({ roles }) => roles.includes(role)).length
     if (count > 0) out.push(`${count} object${count === 1 ? '' : 's'} in database ${database.name}`)
   }
   return out

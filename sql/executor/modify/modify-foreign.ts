@@ -834,7 +834,7 @@ function* lockTable(x: Execution, table: RelationRow, mode: TableLockMode): Wait
 
 /** At the end of the transaction: the child row must still be there, with these values, for its parent to matter. */
 function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: Row): Waits<void> {
-  const found = x.txn.getNewest(key)
+  const found = isDropped(x, fk) ? undefined : x.txn.getNewest(key)
   if (found === undefined) return
   const now = pick(fk.child.read(found.buffer, found.start), fk.childPositions)
   const run = fk.childTypes.map((type) => x.catalog.type(type).hashKey)
@@ -849,9 +849,14 @@ function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: Row): Wa
 }
 
 function* deferredParent(x: Execution, fk: ForeignKey, key: Row): Waits<void> {
+  if (isDropped(x, fk)) return
   yield* lockTable(x, fk.childTable, 'row-share')
   yield* noAction(x, fk, key, true)
 }
+
+/** The constraint may have gone with its other table while the check waited. */
+const isDropped = ({ catalog }: Execution, { childTable, constraint }: ForeignKey): boolean =>
+  catalog.relation(childTable.oid)?.constraints.some(({ oid }) => oid === constraint.oid) !== true
 
 // ---- parents look for their children
 
