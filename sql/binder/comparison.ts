@@ -35,7 +35,10 @@ export function bindDistinct(
   if (rows && left.kind === 'row' && right.kind === 'row') {
     checkRowLengths(b, left.fields, right.fields, location)
     const args = left.fields.map((field, i) => bindDistinct(b, op, field, right.fields[i]!, false, location))
-    return args.length === 1 ? args[0]! : { kind: 'or', args, ...BOOL }
+    // PostgreSQL joins them two by two, and dumps show it.
+    return args.length === 0
+      ? { kind: 'or', args, ...BOOL }
+      : args.reduce((x, y) => ({ kind: 'or', args: [x, y], ...BOOL }))
   }
   const call = bindBinary(b, { ...op, name: '=' }, left, right, location)
   if (call.kind !== 'call' || call.type !== OID.bool)

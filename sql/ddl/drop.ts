@@ -447,7 +447,9 @@ async function resolve(
       const row = missingOk ? dropRoutine(ddl, type, named) : requireRoutine(ddl, type, named)
       if (row === undefined) {
         const args = (named.objargs ?? []).flatMap((arg) =>
-          'TypeName' in arg ? [namesOf(arg.TypeName.names).join('.')] : [],
+          'TypeName' in arg
+            ? [namesOf(arg.TypeName.names).join('.') + (arg.TypeName.arrayBounds === undefined ? '' : '[]')]
+            : [],
         )
         const shown = schema === undefined ? name : `${schema}.${name}`
         return skip('42883', `${type.slice('OBJECT_'.length).toLowerCase()} ${shown}(${args.join(',')}) does not exist`)

@@ -1,8 +1,10 @@
 /** Prints bound SELECTs (and VALUES) as pg_get_viewdef does: clause by clause, one output column a line. */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Cte, FromItem, Query, Relation, Sample, SetOperation } from '../../plan/query.ts'
+import { replaceVars } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
@@ -459,9 +461,12 @@ function columnDefinitions(p: Printer, columns: Relation['columns']): string {
 
 /** A function in FROM that uses columns of its own query: only then was LATERAL needed. */
 function refersOut(relation: Extract<Relation, { kind: 'function' }>): boolean {
-  return JSON.stringify(relation.calls, (_, value: unknown) =>
-    typeof value === 'bigint' ? String(value) : value,
-  ).includes('"kind":"var"')
+  let refers = false
+  replaceVars(relation.calls, () => {
+    refers = true
+    return undefined
+  })
+  return refers
 }
 
 function printGroupBy(p: Printer, query: Query): void {

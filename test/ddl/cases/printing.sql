@@ -27,3 +27,6 @@ select pg_get_indexdef('i8'::regclass);
 create view vectors as select array[23, 25]::oidvector as o, array[1, 2]::int2vector as i, array['text'::regtype]::oidvector = proargtypes as same from pg_proc where oid = 'lower(text)'::regprocedure;
 select * from vectors;
 select '{1,2}'::oid[]::oidvector;
+create table pairs (a int, b int, c int);
+create view pairs_shown as select (a, b, c) is distinct from (1, 2, 3) as differs, g, h from pairs p, generate_series(1, (select max(a) from pairs)) g, lateral generate_series(1, (select p.b)) h;
+select pg_get_viewdef('pairs_shown');
