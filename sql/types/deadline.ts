@@ -26,7 +26,7 @@ export const timedOut = (): SqlError => sqlError('57014', TIMED_OUT)
 export const isTimeout = ({ code, message }: SqlError): boolean => code === '57014' && message === TIMED_OUT
 
 /** `at`: by performance.now(), in milliseconds; Infinity: never. `check` throws when the session has been told to stop. */
-export function setDeadline(at: number, check: () => void = () => {}): void {
+export function setDeadline(at: number, check: () => void): void {
   deadline = at
   checkInterrupts = check
   heapSeen = 0
