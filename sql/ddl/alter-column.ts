@@ -190,7 +190,9 @@ function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retypin
       detail: `Column "${column.name}" is a generated column.`,
     })
   }
-  return { number: column.number, target, conversion: using(ddl, table, column, target, def.raw_default) }
+  // A composite type has no rows to convert.
+  const from = table.kind === 'c' ? { ...column, ...target } : column
+  return { number: column.number, target, conversion: using(ddl, table, from, target, def.raw_default) }
 }
 
 /** In the catalog: the column, its default, and what was bound to its old type. */

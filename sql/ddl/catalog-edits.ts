@@ -74,9 +74,6 @@ async function edit(ddl: Ddl, node: UpdateStmt & DeleteStmt, others: readonly No
 
 /** It is set to false to spare a large UPDATE the work, and REINDEX follows: indexes that were kept up give the same in the end. */
 function keepIndexes(ddl: Ddl, rows: readonly Row[]): void {
-  for (const [index, isReady] of rows)
-    if (isReady === true && ddl.editor.relation(index as Oid)?.index?.valid === false)
-      throw notSupported('making an invalid index ready', { hint: 'Use REINDEX.' })
   if (rows.some(([, isReady]) => isReady === false)) notice(ddl, 'indexes stay ready, and are kept up to date')
 }
 

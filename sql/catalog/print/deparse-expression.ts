@@ -480,7 +480,7 @@ const SQL_SYNTAX: Readonly<Record<string, (p: Printer, e: Call) => boolean>> = {
   extract: (p, e) => {
     const field = e.args[0]
     if (field?.kind !== 'const' || typeof field.value !== 'string') return false
-    p.text += `EXTRACT(${quoteIdentifier(String(field.value))} FROM `
+    p.text += `EXTRACT(${/^[A-Z]+$/.test(field.value) ? field.value : quoteIdentifier(field.value)} FROM `
     printExpression(p, e.args[1]!, false)
     p.text += ')'
     return true

@@ -346,6 +346,7 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
         : view.relation(constraint.index)?.index?.include
     for (const column of [...constraint.columns, ...(included ?? [])])
       yield { from, to: address(CLASS.relation, row.oid, column), type: 'a' }
+    if (constraint.type === 'x' && constraint.columns.length === 0) yield { from, to: self, type: 'a' }
     if (constraint.check !== undefined) {
       for (const to of references(view, constraint.check, row)) if (to.object !== row.oid) yield { from, to, type: 'n' }
     }

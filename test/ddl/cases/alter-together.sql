@@ -27,3 +27,6 @@ insert into alarm values (2);
 select * from alarm order by id;
 alter table alarm alter many type text, alter l type int using 'x'::int;
 select * from alarm order by id;
+create type retyped as (a int, b varchar);
+alter type retyped alter attribute b type int;
+select ('(1,2)'::retyped).b + 1;

@@ -19,3 +19,6 @@ drop role policy_one;
 drop owned by policy_two;
 select policyname, roles from pg_policies order by 1;
 drop role policy_two;
+-- An exclusion constraint over expressions alone goes with its table.
+create table spans (a int, b int, exclude using gist (int4range(a, b) with &&));
+drop table spans;

@@ -30,3 +30,5 @@ select '{1,2}'::oid[]::oidvector;
 create table pairs (a int, b int, c int);
 create view pairs_shown as select (a, b, c) is distinct from (1, 2, 3) as differs, g, h from pairs p, generate_series(1, (select max(a) from pairs)) g, lateral generate_series(1, (select p.b)) h;
 select pg_get_viewdef('pairs_shown');
+create view years as select extract('YEAR' from date '2020-02-02') a, extract(year from date '2020-02-02') b;
+select pg_get_viewdef('years');
