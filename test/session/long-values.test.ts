@@ -31,6 +31,7 @@ const ENDED = [
   "select length(initcap(repeat('ab ', 20000000)))",
   'select length(array_fill(1, array[10000000])::text)',
   "select array_length(regexp_split_to_array(repeat('a,', 5000000), ','), 1)",
+  "select jsonb_path_exists(jsonb_agg(i), '$[*] ? ($[*] == @ - 99999)', silent => true) from generate_series(1, 30000) i",
 ]
 
 describe('functions on very long values', () => {
