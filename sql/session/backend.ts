@@ -148,6 +148,8 @@ export interface Identity {
 
 export type ActivityState = 'active' | 'idle' | 'idle in transaction' | 'idle in transaction (aborted)'
 
+const EARLIER_PATHS_MAX = 8
+
 interface Path {
   readonly setting: string
   readonly version: number
@@ -300,6 +302,8 @@ export abstract class Backend implements ContextHost {
   #running = false
   #closed = false
   #known: Path | undefined
+  /** Those before it: a function with SET search_path or SECURITY DEFINER comes back to its own, and keeps its plans. */
+  #earlierPaths: readonly Path[] = []
   /** Settings whose new values the client is told when the statement is over, with what it knows. */
   readonly #toReport = new Map<string, string>()
   /** Inside a simple Query with several statements: they share one implicit transaction. */
@@ -447,6 +451,16 @@ export abstract class Backend implements ContextHost {
     ) {
       return known
     }
+    const recent = known?.version === catalog.version ? [known, ...this.#earlierPaths] : []
+    this.#known = recent.find(
+      ({ setting: its, user, temporary, planning }) =>
+        its === setting &&
+        user === this.userOid &&
+        temporary === this.tempNamespace &&
+        planning === this.settings.planning,
+    )
+    this.#earlierPaths = recent.filter((each) => each !== this.#known).slice(0, EARLIER_PATHS_MAX)
+    if (this.#known !== undefined) return this.#known
     const user = this.#userSchema
     const path: Oid[] = []
     for (const name of splitIdentifiers(setting)) {
@@ -904,7 +918,7 @@ const IDLE_STATES = { I: 'idle', T: 'idle in transaction', E: 'idle in transacti
 const LEVELS = ['debug5', 'debug4', 'debug3', 'debug2', 'debug1', 'debug', 'log', 'info', 'notice', 'warning', 'error']
 
 /** 'a, "B c", $user' to its names, folded as identifiers are. */
-function splitIdentifiers(text: string): string[] {
+export function splitIdentifiers(text: string): string[] {
   const names: string[] = []
   const pattern = /\s*(?:"((?:[^"]|"")*)"|([^",\s]+))\s*(?:,|$)/gy
   for (let match = pattern.exec(text); match !== null && match[0] !== ''; match = pattern.exec(text)) {

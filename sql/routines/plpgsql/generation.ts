@@ -24,11 +24,12 @@ export class Generation {
   }
 }
 
-const latest = new WeakMap<Backend, Generation>()
+/** By search path, each of which is one session's: functions with paths of their own do not renew each other's. */
+const latest = new WeakMap<readonly Oid[], Generation>()
 /** The session's generation as it is now: the same object as long as nothing changes. */
 export function generationOf(session: Backend): Generation {
-  const known = latest.get(session)
+  const known = latest.get(session.searchPath)
   const now = known === undefined ? new Generation(session) : known.renewed(session)
-  if (now !== known) latest.set(session, now)
+  if (now !== known) latest.set(now.path, now)
   return now
 }
