@@ -39,6 +39,13 @@ test('a table with vectors', async () => {
   expect(await db.query("SELECT vec FROM docs WHERE id = 'near'")).toEqual([{ vec: [0.1, 0.2, 0.3] }])
 })
 
+test('a folder that one program opens twice is one database', async () => {
+  const folder = join(temporaryFolder(), 'data')
+  const [first, second] = await Promise.all([open(folder), open(`${folder}/../data/`)])
+  await first.execute('CREATE TABLE t (id int); INSERT INTO t VALUES (1)')
+  expect(await second.query('TABLE t')).toEqual([{ id: 1 }])
+})
+
 test('vectors as Float32Array', async () => {
   const db = await open(Config.default().path(':memory:').vectors('float32'))
   expect(await db.query("SELECT '[0.5,2]'::vector AS v")).toEqual([{ v: new Float32Array([0.5, 2]) }])
