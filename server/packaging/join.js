@@ -62,7 +62,7 @@ function signature(maps) {
 }
 
 /** The script's text, and the files it is made of. `root` is a JavaScript expression for the folder that holds `server/`. */
-export async function joined(entry, { root, maps = false, isCheckout = false }) {
+export async function joined(entry, { root, maps = false, isCheckout = false, isLibrary = false }) {
   const { build, stop } = await import('esbuild')
   const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
@@ -83,7 +83,7 @@ const alopexPath = require('node:url').fileURLToPath`,
     // Maps cost 13 MB resident: stack traces name functions and the joined file's lines unless they are asked for.
     sourcemap: maps && 'inline',
     sourcesContent: false,
-    plugins: [ownPlaces, latePackages(isCheckout)],
+    plugins: [ownPlaces, latePackages(isCheckout), ...(isLibrary ? [oneEngine] : [])],
     logLevel: 'error',
   })
   await stop()
@@ -110,6 +110,14 @@ const ownPlaces = {
         .replaceAll('import.meta.dirname', `alopexPath(${place(dirname(path))})`)
       return { loader: 'ts', contents }
     })
+  },
+}
+
+/** A library that is built on `alopex` loads the script beside it: a program that imports both has one engine. */
+const oneEngine = {
+  name: 'one engine',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\.\/library\/alopex\.ts$/ }, () => ({ path: './alopex.cjs', external: true }))
   },
 }
 

@@ -2,7 +2,7 @@
  * Builds what the package carries (npm's `prepare`: before `npm pack`, after `npm ci`, and when it is installed from git):
  *
  *     server/built/<entry>.cjs             each program, joined into one script: the package needs no TypeScript and few packages
- *     server/built/{alopex,replication}.cjs  what programs import as alopex and alopex/replication, with their types under types/
+ *     server/built/{alopex,replication,sync}.cjs  what programs import as alopex, alopex/replication and alopex/sync, with their types under types/
  *     server/built/fastify.cjs …           what a door loads with its first client
  *     server/built/licences.txt            the licences of all that was joined
  *     server/built/addon-sources.tar.gz    for machines that no compiled addon fits: install.cjs compiles them
@@ -23,12 +23,12 @@ import { joined, LATE } from './join.js'
 const BUILT = join(ROOT, 'server', 'built')
 const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'cluster-cli/alopex-cli.ts', 'cluster-cli/alopex-cluster.ts']
 /** The package's doors. CommonJS: `import` takes it too, names and all. */
-const LIBRARIES = ['server/library/alopex.ts', 'replication/replication.ts']
+const LIBRARIES = ['server/library/alopex.ts', 'replication/replication.ts', 'server/sync/sync.ts']
 
 async function joinLibraries() {
   const files = new Set()
   for (const entry of LIBRARIES) {
-    const library = await joined(entry, { root: "require('node:path').join(__dirname, '..', '..')" })
+    const library = await joined(entry, { root: "require('node:path').join(__dirname, '..', '..')", isLibrary: true })
     await writeWhole(join(BUILT, `${basename(entry, '.ts')}.cjs`), library.text)
     for (const file of library.files) files.add(file)
   }

@@ -50,6 +50,7 @@ import { withRowSecurity } from './policies.ts'
 import { withSwitchedRule } from './rules.ts'
 import { sequenceOptions } from './sequence-options.ts'
 import { changeSequence } from './sequences.ts'
+import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
 import { switchCopies, withSwitched } from './triggers.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
@@ -113,6 +114,8 @@ export function registerAlterTable(): void {
         if (row.foreign !== undefined && command.subtype === 'AT_AddColumn')
           setColumnOptions(ddl, row.oid, command.def!)
       }
+      requireSyncKept(ddl, row)
+      await alterSync(ddl, row.oid, commands)
       return alterTag(node.objtype)
     },
   )
@@ -356,7 +359,7 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
     case 'AT_SetRelOptions':
     case 'AT_ResetRelOptions':
     case 'AT_ReplaceRelOptions': {
-      const list = command.def !== undefined && 'List' in command.def ? command.def.List.items : []
+      const list = itemsOf(command.def).filter((each) => !isSyncOption(each))
       const kind = table.kind === 'i' ? optionKind(table.index!.method) : table.kind === 'v' ? 'view' : 'table'
       const { options, ...rest } = table
       const next = changeOptions(

@@ -84,7 +84,7 @@ const PARAMETERS: Readonly<Record<Kind, Readonly<Record<string, Parameter>>>> = 
 /** Which parameters an index of that access method has. */
 export const optionKind = (method: IndexMethod): Kind => (method === 'btree' || method === 'hash' ? 'index' : method)
 
-function textOf(arg: Node | undefined): string {
+export function textOf(arg: Node | undefined): string {
   if (arg === undefined) return 'true'
   if ('Integer' in arg) return String(arg.Integer.ival ?? 0)
   if ('Float' in arg) return arg.Float.fval ?? '0'

@@ -42,6 +42,7 @@ import { requireDatabase } from './roles.ts'
 import { isRoutineKind, requireRoutine } from './routine-names.ts'
 import { renameRule } from './rules.ts'
 import { changeStatistics, ownStatistics } from './statistics.ts'
+import { requireSyncKept } from './sync.ts'
 import { renameTrigger } from './triggers.ts'
 import { requireType } from './type-statements.ts'
 import { changeType, freeTypeName } from './types.ts'
@@ -588,7 +589,11 @@ async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: strin
   const family = await lockFamily(ddl, row)
   if (inheritedFromOutside(ddl, row, from) !== undefined)
     throw sqlError('42P16', `cannot rename inherited column "${from}"`)
-  for (const each of family) renameColumn(ddl, current(ddl, each), from, to)
+  for (const each of family) {
+    const before = current(ddl, each)
+    renameColumn(ddl, before, from, to)
+    requireSyncKept(ddl, before)
+  }
 }
 
 function renameColumn(ddl: Ddl, row: RelationRow, from: string, to: string): void {

@@ -37,6 +37,7 @@ import { conflictingDefaults, inheritChecks, inheritedDrafts, mergedDraft, openP
 import { optionList } from './options.ts'
 import { partitioningOf } from './partition-bounds.ts'
 import { becomePartition, inheritParts, partitionDraft } from './partitions.ts'
+import { isSyncOption, setSync } from './sync.ts'
 import { onCommit, prepareTemporary } from './temporary.ts'
 import { freeTypeName, putRowType } from './types.ts'
 
@@ -112,7 +113,11 @@ export async function createTable(
   const base = await newRelation(ddl, name, node.if_not_exists === true)
   if (base === undefined) return undefined
   const commit = onCommitOf(node.oncommit, base.persistence)
-  const options = optionList(ddl, node.options, 'table')
+  const options = optionList(
+    ddl,
+    node.options?.filter((each) => !isSyncOption(each)),
+    'table',
+  )
 
   const isPartition = node.partbound !== undefined
   const parents = await openParents(ddl, node.inhRelations ?? [], base.persistence, isPartition)
@@ -186,6 +191,7 @@ export async function createTable(
     await addOne(ddl, row, each)
   if (isPartition) await inheritParts(ddl, row.oid, parents[0]!)
   if (commit !== undefined && commit !== 'preserve') onCommit(ddl, row.oid, commit)
+  await setSync(ddl, row.oid, node.options ?? [])
   return row.oid
 }
 

@@ -180,6 +180,7 @@ const OWN: readonly SettingDefinition[] = [
   ...PLPGSQL_PARAMETERS,
   ...VECTOR_PARAMETERS,
   ...CLUSTER_PARAMETERS,
+  ownParameter('alopex.replica_checks_keys', 'bool', 'off', 'Keeps foreign keys at work in the role replica.', {}),
   ...TRIGRAM_PARAMETERS,
   ...PLANNER_PARAMETERS,
   ownParameter(
@@ -858,7 +859,9 @@ export class SessionSettings {
         this.live.textSearchConfig = this.get(name)
         break
       case 'session_replication_role':
-        this.live.checksForeignKeys = this.get(name) !== 'replica'
+      case 'alopex.replica_checks_keys':
+        this.live.isReplica = this.get('session_replication_role') === 'replica'
+        this.live.checksForeignKeys = !this.live.isReplica || this.bool('alopex.replica_checks_keys')
         break
       case 'xmloption':
         this.live.xmlOption = this.get(name)

@@ -11,7 +11,9 @@ export interface Settings {
   readonly clientEncoding: string
   /** default_text_search_config: a configuration's name as regconfig reads it. */
   readonly textSearchConfig: string
-  /** False while session_replication_role is replica: what is loaded was checked where it comes from. */
+  /** session_replication_role is replica: ordinary triggers rest. */
+  readonly isReplica: boolean
+  /** False in that role, unless alopex.replica_checks_keys is on: what is loaded was checked where it comes from. */
   readonly checksForeignKeys: boolean
   /** array_nulls: a bare NULL in an array's text is one. */
   readonly arrayNulls: boolean
@@ -34,6 +36,7 @@ export const DEFAULT_SETTINGS: Settings = {
   extraFloatDigits: 1,
   clientEncoding: 'UTF8',
   textSearchConfig: 'pg_catalog.english',
+  isReplica: false,
   checksForeignKeys: true,
   arrayNulls: true,
   nullEquals: false,

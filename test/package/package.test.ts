@@ -143,6 +143,20 @@ test('the retrieval example puts the passage that answers first', () => {
   expect(example('rag.mjs', 'What do tides follow?').split('\n\n')[1]).toBe('[facts.txt] Tides follow the moon.')
 })
 
+test('the example of two nodes merges their notes; alopex/sync has types, and no engine of its own', () => {
+  const note = '[{"id":"trip","title":"Porto","likes":5,"tags":["sun","wine"]}]\n'
+  expect(example('two-nodes.mjs')).toBe(`${note}${note}title: kept Porto, lost Lisbon\n`)
+  const program = `import { Database } from 'alopex'
+import { Client, ClientOptions } from 'alopex/sync'
+const client = new Client(ClientOptions.memory('a'))
+await client.open()
+const size: number = (await client.syncState()).value().outboxSize
+console.log(size, client.database instanceof Database)
+await client.close()
+`
+  expect(outputOf(program)).toBe('0 true\n')
+})
+
 test('the notes example watches what another run of it adds', async () => {
   expect(example('notes.mjs', 'add', 'feed the foxes')).toBe('1\tfeed the foxes\n')
   const watcher = spawn(process.execPath, ['notes.mjs', 'watch'], { cwd: home })

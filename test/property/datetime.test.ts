@@ -82,6 +82,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   extraFloatDigits: fc.constant(1),
   textSearchConfig: fc.constant('pg_catalog.english'),
   clientEncoding: fc.constant('UTF8'),
+  isReplica: fc.constant(false),
   checksForeignKeys: fc.constant(true),
   arrayNulls: fc.constant(true),
   nullEquals: fc.constant(false),

@@ -1,0 +1,240 @@
+/**
+ * One peer's copy of a row: its history, and those writes of it that the table shows. The two differ while a peer's change cannot be
+ * applied. A local change overwrites only what was shown, so nothing is lost that nobody could have seen.
+ *
+ *     notes of the outbox + the row as it is ──record──▶ copy ◀──merge── a peer's history
+ *                                                         └──targetOf──▶ what the host writes to the table ──▶ shownIn
+ */
+import { byName, GONE, type History, NO_HISTORY, nameOf, ROW, THERE, type Write } from './history.ts'
+import {
+  areEqual,
+  isDecimal,
+  isThere,
+  isZero,
+  itemsOf,
+  lastReset,
+  minus,
+  plus,
+  type Rule,
+  type Values,
+  valueIn,
+  valuesOf,
+  winnerOf,
+  writesOf,
+} from './values.ts'
+
+export interface Copy {
+  readonly history: History
+  readonly shown: readonly Write[]
+}
+export const NO_COPY: Copy = { history: NO_HISTORY, shown: [] }
+
+/** The columns that sync, without the key's. */
+export type Rules = ReadonlyMap<string, Rule>
+
+export interface Author {
+  readonly writer: string
+  readonly rank: number
+  readonly now: number
+}
+
+/** The rank of a default that a new column has got: any write wins over it, and that is no conflict. */
+export const DEFAULT_RANK = -2
+
+/** An entry of the outbox. Its row is read when it is recorded: triggers of triggers may note changes in another order than they had. */
+export interface Note {
+  /** found: the row was there when its table began to sync, with `values`. check: the table's columns have changed. */
+  readonly operation: 'insert' | 'update' | 'delete' | 'found' | 'check'
+  readonly at: number
+  /** Those that an update has changed. */
+  readonly columns?: readonly string[]
+  readonly values?: Values
+}
+
+/** Makes writes of what happened to a row here. `current`: as the table has it; undefined when it is not there. */
+export function record(
+  copy: Copy,
+  notes: readonly Note[],
+  current: Values | undefined,
+  rules: Rules,
+  author: Author,
+): Copy {
+  const draft = new Draft(copy, author)
+  let from = 0
+  for (const [i, { values }] of notes.entries()) {
+    if (values === undefined) continue
+    recordRow(draft, notes.slice(from, i + 1), values, rules)
+    from = i + 1
+  }
+  const rest = notes.slice(from)
+  if (current !== undefined) recordRow(draft, rest, current, rules)
+  else if (isThere(draft.shown)) {
+    const deleted = rest.findLast(({ operation }) => operation === 'delete')
+    // It went unnoted, as with a table that was dropped and made again. That must not empty every peer's: it comes back.
+    if (deleted === undefined) draft.shown = []
+    else draft.overwrite(ROW, GONE, deleted.at)
+  }
+  return draft.copy
+}
+
+function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: Rules): void {
+  const changes = notes.filter(({ operation }) => operation === 'insert' || operation === 'update')
+  const inserted = changes.findLast(({ operation }) => operation === 'insert')
+  const lastAt = (changes.at(-1) ?? notes.at(-1))?.at ?? draft.author.now
+  const wasThere = isThere(draft.shown)
+  const isNew = inserted !== undefined || !wasThere
+  // A row that lost to a delete is a conflict. What it held stays one under the row that takes its place.
+  const hadLost = !wasThere && writesOf(draft.shown, ROW, 'value').some(({ value }) => value === THERE)
+  let isChanged = isNew || changes.length > 0
+  for (const [column, rule] of rules) {
+    const value = values.get(column)
+    if (value === undefined) continue
+    const shown = valueIn(draft.shown, column)
+    const noted = changes.findLast((note) => note === inserted || note.columns?.includes(column) === true)
+    const at = noted?.at ?? lastAt
+    if (!isNew && noted === undefined) {
+      if (shown === undefined && value !== null && valueIn(draft.writes, column) === undefined)
+        draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
+      if (shown === undefined || areEqual(rule, shown, value)) continue
+    }
+    isChanged = true
+    if (rule === 'last writer') draft.drop((write) => write.column === column && write.kind !== 'value')
+    if (rule === 'last writer') draft.overwrite(column, value, at, hadLost)
+    else if (rule === 'set') writeSet(draft, column, value, at, isNew)
+    else if (!isNew && isDecimal(shown) && isDecimal(value)) count(draft, column, minus(value, shown), at)
+    else restartCounter(draft, column, value, at, isNew && inserted === undefined)
+    if (hadLost && rule !== 'last writer' && shown !== undefined) draft.keepAsLoser(column, shown)
+  }
+  if (isNew) draft.drop((write) => write.column === ROW)
+  if (isChanged) draft.overwrite(ROW, THERE, lastAt)
+}
+
+function writeSet(draft: Draft, column: string, value: string | null, at: number, isNew: boolean): void {
+  const items = itemsOf(value)
+  const start = items === undefined ? value : '{}'
+  if (winnerOf(draft.shown, column)?.value !== start) draft.overwrite(column, start, at)
+  draft.drop(
+    (write) => write.column === column && write.kind !== 'value' && (isNew || items?.has(write.value!) !== true),
+  )
+  const kept = writesOf(draft.shown, column, 'item')
+  const known = new Set(kept.map((write) => write.value))
+  const after = kept.reduce((latest, write) => Math.max(latest, write.at + 1), at)
+  for (const item of items ?? [])
+    if (!known.has(item)) draft.add({ column, kind: 'item', value: item, at: after, rank: 0 })
+}
+
+function count(draft: Draft, column: string, by: string, at: number): void {
+  if (isZero(by)) return
+  const own = draft.ownCount(column)
+  if (own !== undefined) draft.remove([own])
+  draft.add({ column, kind: 'count', value: plus(own?.value ?? '0', by), at, rank: 0 })
+}
+
+/** What was inserted counts, on each peer that inserts it. What was found is a start: two copies of a table do not add up. */
+function restartCounter(draft: Draft, column: string, value: string | null, at: number, isFound: boolean): void {
+  const others = writesOf(draft.shown, column, 'count').filter(({ writer }) => writer !== draft.author.writer)
+  const own = draft.ownCount(column)
+  for (const each of own === undefined ? others : [...others, own]) {
+    if (lastReset(draft.shown, each)?.of?.serial === each.serial) continue
+    draft.drop((write) => write.column === column && write.of?.writer === each.writer)
+    const of = { writer: each.writer, serial: each.serial }
+    draft.add({ column, kind: 'reset', value: each.value, at, rank: 0, of })
+  }
+  draft.drop((write) => write.column === column && write.kind === 'item')
+  const counts = !isFound && isDecimal(value)
+  draft.overwrite(column, counts ? '0' : value, at)
+  if (counts) count(draft, column, value, at)
+}
+
+/** A copy while one writer changes it. */
+export class Draft {
+  readonly author: Author
+  writes: readonly Write[]
+  shown: readonly Write[]
+  readonly #seen: Map<string, number>
+
+  constructor({ history, shown }: Copy, author: Author) {
+    this.author = author
+    this.writes = [...history.writes]
+    this.shown = [...shown]
+    this.#seen = new Map(history.seen)
+  }
+
+  get copy(): Copy {
+    return { history: { seen: this.#seen, writes: this.writes.toSorted(byName) }, shown: this.shown.toSorted(byName) }
+  }
+
+  add(content: Omit<Write, 'writer' | 'serial'>): void {
+    const { writer } = this.author
+    const serial = (this.#seen.get(writer) ?? 0) + 1
+    this.#seen.set(writer, serial)
+    const write = { ...content, writer, serial }
+    for (const list of [this.writes, this.shown] as Write[][]) list.push(write)
+  }
+
+  remove(writes: readonly Write[]): void {
+    if (writes.length === 0) return
+    const names = new Set(writes.map(nameOf))
+    this.writes = this.writes.filter((write) => !names.has(nameOf(write)))
+    this.shown = this.shown.filter((write) => !names.has(nameOf(write)))
+  }
+
+  /** Of those that are shown. */
+  drop(isDropped: (write: Write) => boolean): void {
+    this.remove(this.shown.filter(isDropped))
+  }
+
+  /** Takes the place of the value that is shown. What had lost to that one stays a conflict, and loses to this one too. */
+  overwrite(column: string, value: string | null, at: number, keepsWinner = false): void {
+    const before = writesOf(this.shown, column, 'value')
+    const winner = winnerOf(before, column)
+    const isReplaced = (write: Write): boolean =>
+      write.rank === DEFAULT_RANK || write.value === value || (!keepsWinner && write.value === winner!.value)
+    this.remove(before.filter(isReplaced))
+    const ranks = before.filter((write) => !isReplaced(write)).map(({ rank }) => rank)
+    const after = before.reduce((latest, write) => Math.max(latest, write.at + 1), at)
+    this.add({ column, kind: 'value', value, at: after, rank: Math.max(this.author.rank, ...ranks) })
+  }
+
+  keepAsLoser(column: string, value: string | null): void {
+    const { at, rank } = winnerOf(this.shown, column)!
+    this.add({ column, kind: 'value', value, at: at - 1, rank })
+  }
+
+  ownCount(column: string): Write | undefined {
+    return writesOf(this.writes, column, 'count').find(({ writer }) => writer === this.author.writer)
+  }
+}
+
+export interface Target {
+  /** What the table should show; undefined: no row. Columns that nobody has written are left out. */
+  readonly values: Values | undefined
+  /** Columns that have a value and are not among the rules. */
+  readonly unknown: readonly string[]
+  /** A column that a peer merges by another rule: the row cannot be shown. */
+  readonly disputed: { readonly column: string; readonly rule: Rule } | undefined
+}
+
+const RULE_OF_KIND = { count: 'counter', reset: 'counter', item: 'set' } as const
+
+export function targetOf({ history: { writes }, shown }: Copy, rules: Rules): Target {
+  if (!isThere(writes)) return { values: undefined, unknown: [], disputed: undefined }
+  const all = [...valuesOf(writes)]
+  const known = new Set(shown.map(nameOf))
+  const [disputed] = writes.flatMap((write) => {
+    if (write.kind === 'value' || !rules.has(write.column) || known.has(nameOf(write))) return []
+    const rule = RULE_OF_KIND[write.kind]
+    return rule === rules.get(write.column) ? [] : [{ column: write.column, rule }]
+  })
+  return {
+    values: new Map(all.filter(([column]) => rules.has(column))),
+    unknown: all.filter(([column, value]) => value !== null && !rules.has(column)).map(([column]) => column),
+    disputed,
+  }
+}
+
+/** The copy once the table has its target. */
+export const shownIn = ({ history }: Copy, rules: Rules): Copy => ({
+  history,
+  shown: history.writes.filter(({ column }) => column === ROW || rules.has(column)),
+})

@@ -1,0 +1,71 @@
+/**
+ * What peers know of one row: the writes that nobody has overwritten yet, and how many writes of each writer were ever seen.
+ * Who has seen a write and lacks it has overwritten it (Bieniusa et al. 2012), so two histories merge in any order, any number of
+ * times, and without knowing the table:
+ *
+ *     a: title=x (a1) ──▶ title=y (a2) ─────────▶ merged: a2 and b1 stay, a1 is gone.
+ *     b:      └─────────▶ title=z (b1) ─────┘     One of them is shown; the other is a conflict until somebody decides.
+ *
+ * Values are PostgreSQL's texts; `null` is NULL.
+ */
+import { mergeCounts } from '../crdt/vector-clock.ts'
+
+/** The row's own column, in which each insert and update writes THERE and each delete GONE. No table has a column without a name. */
+export const ROW = ''
+export const THERE = 'there'
+export const GONE = 'gone'
+
+export interface Write {
+  readonly column: string
+  /**
+   * value: the column's; in a counter or a set, what it starts from. count: all that its writer has ever added to a counter.
+   * reset: so much of a writer's count no longer counts. item: an element of a set.
+   */
+  readonly kind: 'value' | 'count' | 'reset' | 'item'
+  readonly value: string | null
+  /** Together they name the write: the writer's `serial`th in this row. */
+  readonly writer: string
+  readonly serial: number
+  /** Of writes that did not know of each other the higher rank wins, then the later time (milliseconds). */
+  readonly rank: number
+  readonly at: number
+  /** Of a reset: which count it has seen. */
+  readonly of?: { readonly writer: string; readonly serial: number }
+}
+
+export interface History {
+  readonly seen: ReadonlyMap<string, number>
+  /** By writer and serial, so that equal histories look the same. */
+  readonly writes: readonly Write[]
+}
+
+export const NO_HISTORY: History = { seen: new Map(), writes: [] }
+
+export const nameOf = ({ writer, serial }: Write): string => `${serial} ${writer}`
+
+export const byName = (a: Write, b: Write): number =>
+  a.writer === b.writer ? a.serial - b.serial : a.writer < b.writer ? -1 : 1
+
+/** The winner comes last. */
+export const byStrength = (a: Write, b: Write): number => a.rank - b.rank || a.at - b.at || byName(a, b)
+
+export function merge(own: History, other: History): History {
+  const others = new Set(other.writes.map(nameOf))
+  const writes = [
+    ...own.writes.filter((write) => others.has(nameOf(write)) || !hasSeen(other, write)),
+    ...other.writes.filter((write) => !hasSeen(own, write)),
+  ]
+  const seen = new Map(own.seen)
+  mergeCounts(seen, other.seen)
+  return { seen, writes: writes.sort(byName) }
+}
+
+const hasSeen = ({ seen }: History, { writer, serial }: Write): boolean => serial <= (seen.get(writer) ?? 0)
+
+export const areSame = (a: readonly Write[], b: readonly Write[]): boolean =>
+  a.length === b.length && a.every((write, i) => byName(write, b[i]!) === 0)
+
+export const isSame = (a: History, b: History): boolean =>
+  a.seen.size === b.seen.size &&
+  [...a.seen].every(([writer, count]) => b.seen.get(writer) === count) &&
+  areSame(a.writes, b.writes)

@@ -1,0 +1,89 @@
+/**
+ * What a row's writes come to. A column is its strongest value; a counter adds what each writer has counted since the last reset;
+ * a set has the items that anybody added and nobody who saw that has removed, in the order in which they came.
+ */
+import { byStrength, ROW, THERE, type Write } from './history.ts'
+
+export type Rule = 'last writer' | 'counter' | 'set'
+export type Values = ReadonlyMap<string, string | null>
+
+export const writesOf = (writes: readonly Write[], column: string, kind: Write['kind']): Write[] =>
+  writes.filter((write) => write.column === column && write.kind === kind)
+
+export const winnerOf = (writes: readonly Write[], column: string): Write | undefined =>
+  writesOf(writes, column, 'value').sort(byStrength).at(-1)
+
+export const isThere = (writes: readonly Write[]): boolean => winnerOf(writes, ROW)?.value === THERE
+
+/** Of every column that was ever written, also in a deleted row. */
+export function valuesOf(writes: readonly Write[]): Values {
+  const columns = new Set(writes.map(({ column }) => column))
+  columns.delete(ROW)
+  return new Map([...columns].sort().map((column) => [column, valueIn(writes, column) ?? null]))
+}
+
+/** undefined: nobody has written it. */
+export function valueIn(writes: readonly Write[], column: string): string | null | undefined {
+  const start = winnerOf(writes, column)?.value
+  const items = writesOf(writes, column, 'item')
+  if (items.length > 0) {
+    const added = items.sort(byStrength).map(({ value }) => value)
+    return `{${[...new Set([...(itemsOf(start) ?? []), ...added])].join(',')}}`
+  }
+  const counts = writesOf(writes, column, 'count')
+  if (counts.length === 0) return start
+  const counted = counts.reduce(
+    (sum, count) => plus(sum, minus(count.value!, lastReset(writes, count)?.value ?? '0')),
+    '0',
+  )
+  if (isDecimal(start)) return plus(start, counted)
+  return start ?? (isZero(counted) ? null : counted)
+}
+
+export function lastReset(writes: readonly Write[], count: Write): Write | undefined {
+  const resets = writesOf(writes, count.column, 'reset').filter(({ of }) => of!.writer === count.writer)
+  return resets.sort((a, b) => a.of!.serial - b.of!.serial).at(-1)
+}
+
+/** As the rule sees it: 1.50 is the counter 1.5, and {b,a,a} the set {a,b}. */
+export function areEqual(rule: Rule, a: string | null | undefined, b: string | null | undefined): boolean {
+  if (a === b) return true
+  if (rule === 'counter') return isDecimal(a) && isDecimal(b) && isZero(minus(a, b))
+  if (rule !== 'set') return false
+  const [first, second] = [itemsOf(a), itemsOf(b)]
+  return first !== undefined && first.size === second?.size && [...first].every((item) => second.has(item))
+}
+
+/** An array's elements as it prints them, quotes and all; undefined unless it is a plain list. */
+export function itemsOf(text: string | null | undefined): Set<string> | undefined {
+  if (typeof text !== 'string' || !text.startsWith('{') || text.startsWith('{{')) return undefined
+  const items = new Set<string>()
+  let isQuoted = false
+  for (let from = 1, at = 1; at < text.length; at++) {
+    const letter = text[at]
+    if (letter === '\\') at++
+    else if (letter === '"') isQuoted = !isQuoted
+    else if (!isQuoted && (letter === ',' || at === text.length - 1)) {
+      if (at > from) items.add(text.slice(from, at))
+      from = at + 1
+    }
+  }
+  return items
+}
+
+/** With no more digits than PostgreSQL's numeric, and room for sums. */
+export const isDecimal = (text: string | null | undefined): text is string =>
+  typeof text === 'string' && /^-?\d{1,131100}(\.\d{1,16383})?$/.test(text)
+
+export const isZero = (decimal: string): boolean => !/[1-9]/.test(decimal)
+
+export const minus = (a: string, b: string): string => plus(a, b.startsWith('-') ? b.slice(1) : `-${b}`)
+
+export function plus(a: string, b: string): string {
+  const parts = [a.split('.'), b.split('.')]
+  const scale = Math.max(...parts.map(([, fraction = '']) => fraction.length))
+  const sum = parts.reduce((total, [whole, fraction = '']) => total + BigInt(whole + fraction.padEnd(scale, '0')), 0n)
+  if (scale === 0) return String(sum)
+  const digits = String(sum < 0n ? -sum : sum).padStart(scale + 1, '0')
+  return `${sum < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
+}

@@ -1,0 +1,148 @@
+/**
+ * A node's own tables (sql/ddl/sync-schema.ts), and the transactions in which they change. Those run one at a time, also among
+ * processes, at REPEATABLE READ: the outbox and the program's tables are seen as of one moment. They wait for no lock of the program's
+ * long enough to be part of a deadlock.
+ */
+import { randomBytes } from 'node:crypto'
+import { statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { RetryPolicy } from '../../replication/sync/delivery.ts'
+import { SYNC_SCHEMA, SYNC_VERSION, syncSchema, TEXT_FORMS } from '../../sql/ddl/sync-schema.ts'
+import type { Database } from '../library/alopex.ts'
+import type { Runner } from '../library/runner.ts'
+import { MEMORY } from './options.ts'
+import { SyncError } from './result.ts'
+import { readTables, type Table } from './table.ts'
+
+/** In the role replica the program's triggers rest: what they did where a change was made comes as changes too. */
+const SETTINGS = [
+  ...TEXT_FORMS,
+  ['synchronous_commit', 'on'],
+  ['session_replication_role', 'replica'],
+  ['alopex.replica_checks_keys', 'on'],
+  ['statement_timeout', '0'],
+  ['lock_timeout', '0'],
+].map(([name, value]) => `SET LOCAL ${name} = '${value}';`)
+const BEGIN = `${SETTINGS.join(' ')} LOCK TABLE alopex_sync.node IN EXCLUSIVE MODE;
+  SET LOCAL lock_timeout = '100ms'; SET CONSTRAINTS ALL IMMEDIATE`
+
+export const MARK = 'sync-mark'
+
+export interface Identity {
+  /** null: only commands have used the folder so far, and none named it. */
+  readonly id: string | null
+  readonly writer: string
+}
+
+/** One transaction. */
+export class Step {
+  readonly sql: Runner
+  readonly policy: RetryPolicy
+  readonly writer: string
+  readonly now: number = Date.now()
+  /** The last sequence number that a row was given, and all retries so far; saved with the step. */
+  sequence: number
+  retries: number
+  #tables: Promise<ReadonlyMap<string, Table>> | undefined
+
+  constructor(sql: Runner, policy: RetryPolicy, node: { writer: string; sequence: string; retries: string }) {
+    this.sql = sql
+    this.policy = policy
+    this.writer = node.writer
+    this.sequence = Number(node.sequence)
+    this.retries = Number(node.retries)
+  }
+
+  tables(): Promise<ReadonlyMap<string, Table>> {
+    this.#tables ??= readTables(this.sql)
+    return this.#tables
+  }
+
+  /** What `work` gives, or the database's error; then all that it did is undone. */
+  async attempt<T>(work: () => Promise<T>): Promise<T | SyncError> {
+    await this.sql.execute('SAVEPOINT attempt')
+    try {
+      const result = await work()
+      await this.sql.execute('RELEASE attempt')
+      return result
+    } catch (error) {
+      const { code, message, detail } = error as { code?: string; message: string; detail?: string }
+      if (!/^[0-9A-Z]{5}$/.test(code ?? '')) throw error
+      await this.sql.execute('ROLLBACK TO attempt; RELEASE attempt')
+      return new SyncError(code!, detail === undefined ? message : `${message}: ${detail}`)
+    }
+  }
+}
+
+export class Ledger {
+  readonly database: Database
+  readonly #policy: RetryPolicy
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(database: Database, policy: RetryPolicy) {
+    this.database = database
+    this.#policy = policy
+  }
+
+  /** After all that was asked before. */
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(work, work)
+    this.#last = result
+    return result
+  }
+
+  step<T>(work: (step: Step) => Promise<T>): Promise<T> {
+    const inTransaction = async (sql: Runner): Promise<T> => {
+      await sql.execute(BEGIN)
+      const [node] = await sql.query<{ writer: string; sequence: string; retries: string }>(
+        'SELECT writer, sequence, retries FROM alopex_sync.node',
+      )
+      const step = new Step(sql, this.#policy, node!)
+      const result = await work(step)
+      if (step.sequence !== Number(node!.sequence) || step.retries !== Number(node!.retries))
+        await sql.execute('UPDATE alopex_sync.node SET sequence = $1, retries = $2', [step.sequence, step.retries])
+      return result
+    }
+    return this.inTurn(() => this.database.transaction(inTransaction, { isolation: 'repeatable read', retries: 10 }))
+  }
+
+  /**
+   * Makes the schema if need be, and says who writes here. A store that was restored or copied becomes a new writer, because the old one
+   * may have made writes since, whose numbers must not be used again; it may take a new id too.
+   */
+  async identify(path: string, wanted: string | undefined): Promise<Identity> {
+    await this.database.transaction(async (sql) => {
+      await sql.execute("SELECT pg_advisory_xact_lock(hashtext('alopex_sync'), 0)")
+      if (!(await hasSchema(sql))) await sql.execute(syncSchema())
+    })
+    const [{ version, oid }] = (await this.database.query('SELECT version, tableoid AS oid FROM alopex_sync.node')) as [
+      { version: number; oid: number },
+    ]
+    if (version > SYNC_VERSION) throw new SyncError('version', `${path} was synced by a later release`)
+    const home = `${markOf(path)} ${oid}`
+    return await this.step(async ({ sql }) => {
+      const [node] = await sql.query<Identity & { home: string | null }>(
+        'SELECT id, writer, home FROM alopex_sync.node',
+      )
+      const id = wanted ?? node!.id
+      if (node!.home === home && id === node!.id) return { id, writer: node!.writer }
+      if (node!.home === home && node!.id !== null)
+        throw new SyncError('wrong_node', `${path} belongs to node ${node!.id}: each node needs a path of its own`)
+      const writer = `${id ?? 'local'}/${randomBytes(6).toString('hex')}`
+      await sql.execute('UPDATE alopex_sync.node SET id = $1, writer = $2, home = $3', [id, writer, home])
+      return { id, writer }
+    })
+  }
+}
+
+export const hasSchema = async (sql: Runner): Promise<boolean> =>
+  (await sql.query('SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1', [SYNC_SCHEMA])).length > 0
+
+/** Of an empty file in the folder: no copy can have the same inode and time of change. */
+function markOf(path: string): string {
+  if (path === MEMORY) return MEMORY
+  const file = join(path, MARK)
+  writeFileSync(file, '', { flag: 'a' })
+  const { ino, ctimeNs } = statSync(file, { bigint: true })
+  return `${ino} ${ctimeNs}`
+}

@@ -1,0 +1,157 @@
+/**
+ * The occasions on which rows are brought up to date (row.ts): entries of the outbox, decisions, a peer's batch, and retries of what
+ * could not be applied. A step takes a bounded number of rows, so that the program's own writes never wait for long.
+ */
+import { backoffMs } from '../../replication/sync/delivery.ts'
+import type { History } from '../../replication/sync/history.ts'
+import { untie } from './knots.ts'
+import type { Ledger, Step } from './ledger.ts'
+import { BUSY, type RowName, SyncedRow } from './row.ts'
+
+const STEP_ROWS = 256
+/** Rows that are applied together, at most. */
+const KNOT_ROWS_MAX = 1024
+/** Dead letters that get another chance after each change, in turns. */
+const DEAD_LETTERS_TRIED = 64
+const NAME = 'table_name AS "table", key'
+const idOf = ({ table, key }: RowName): string => `${table}\0${key}`
+
+/** Takes in all that the program has done so far. Says whether that was anything. */
+export async function recordLocal(ledger: Ledger): Promise<boolean> {
+  const { last, hasDecided } = await ledger.step(async (step) => {
+    await noteReshaped(step)
+    const hasDecided = await carryOutDecisions(step)
+    const [newest] = await step.sql.query<{ id: string }>(
+      "SELECT id FROM alopex_sync.outbox WHERE stage = 'new' ORDER BY id DESC LIMIT 1",
+    )
+    return { last: Number(newest?.id ?? 0), hasDecided }
+  })
+  for (let after = 0; after < last; ) {
+    const from = after
+    after = await ledger.step(async (step) => {
+      const entries = await step.sql.query<RowName & { id: string }>(
+        `SELECT ${NAME}, id FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 ORDER BY id LIMIT ${STEP_ROWS}`,
+        [from],
+      )
+      for (const name of new Map(entries.map((entry) => [idOf(entry), entry])).values()) await settle(step, name)
+      return Number(entries.at(-1)?.id ?? last)
+    })
+  }
+  return last > 0 || hasDecided
+}
+
+async function settle(step: Step, name: RowName, change?: (row: SyncedRow) => void): Promise<void> {
+  const row = await SyncedRow.load(step, name)
+  change?.(row)
+  await row.apply()
+  await row.save()
+}
+
+/** No trigger tells what ALTER TABLE does to rows. Of a table that no longer syncs, what was not recorded yet stays here. */
+async function noteReshaped(step: Step): Promise<void> {
+  const { sql } = step
+  const tables = await step.tables()
+  const known = await sql.query<{ table_name: string; shape: string }>('SELECT * FROM alopex_sync.tables')
+  const names = [...tables.keys()]
+  await sql.execute('DELETE FROM alopex_sync.tables WHERE table_name <> ALL ($1)', [names])
+  await sql.execute("DELETE FROM alopex_sync.outbox WHERE stage = 'new' AND table_name <> ALL ($1)", [names])
+  for (const table of tables.values()) {
+    if (known.some(({ table_name, shape }) => table_name === table.name && shape === table.shape)) continue
+    // While the table is locked its shape stays the old one, so the next tick tries again.
+    await step.attempt(async () => {
+      await table.noteAll()
+      await sql.execute(
+        'INSERT INTO alopex_sync.tables VALUES ($1, $2) ON CONFLICT (table_name) DO UPDATE SET shape = $2',
+        [table.name, table.shape],
+      )
+    })
+  }
+}
+
+async function carryOutDecisions(step: Step): Promise<boolean> {
+  const decided = await step.sql.query<RowName & { write: string; decision: 'kept' | 'lost' }>(
+    `SELECT ${NAME}, write, decision FROM alopex_sync.conflicts WHERE decision IS NOT NULL ORDER BY id`,
+  )
+  for (const each of decided) await settle(step, each, (row) => row.decide(each.write, each.decision))
+  return decided.length > 0
+}
+
+/** When it resolves they are on disk, applied or not. `source`: the sender's writer. */
+export function receiveRows(
+  ledger: Ledger,
+  rows: readonly (RowName & { readonly history: History })[],
+  source: string,
+): Promise<void> {
+  return ledger.step(async (step) => {
+    for (const each of rows) await settle(step, each, (row) => row.merge(each.history, source))
+  })
+}
+
+/** Those whose time has come. Gives how many, without those that only waited for the program. */
+export async function retryDue(ledger: Ledger): Promise<number> {
+  const { retried, hasApplied } = await ledger.step(async (step) => {
+    const { sql, now, policy } = step
+    const due = await sql.query<RowName & { code: string }>(
+      `SELECT ${NAME}, code FROM alopex_sync.unapplied WHERE NOT has_failed AND (due_at <= $1 OR due_at > $2)
+       ORDER BY due_at LIMIT ${STEP_ROWS}`,
+      [now, now + backoffMs(Number.POSITIVE_INFINITY, policy)],
+    )
+    const stuck = await retry(step, due, true)
+    const retried = due.filter(({ code }) => !BUSY.includes(code)).length
+    step.retries += retried
+    return { retried, hasApplied: stuck.length < due.length }
+  })
+  if (hasApplied) await retryBlocked(ledger)
+  return retried
+}
+
+/** After a change, which may have made way for rows that a constraint kept out: a parent has come, a unique value is free. */
+export async function retryBlocked(ledger: Ledger): Promise<void> {
+  const blocked = `SELECT ${NAME} FROM alopex_sync.unapplied WHERE code LIKE '23%'`
+  const next = `${blocked} AND NOT has_failed UNION ALL (${blocked} AND has_failed ORDER BY due_at LIMIT ${DEAD_LETTERS_TRIED})`
+  for (let hasApplied = true; hasApplied; ) {
+    const names = await ledger.database.query<RowName>(next)
+    hasApplied = (await retryUntilStuck(ledger, names)) < names.length
+  }
+}
+
+/** All of them, and their attempts begin anew. */
+export async function retryAll(ledger: Ledger): Promise<void> {
+  const names = await ledger.step(({ sql }) =>
+    sql.query<RowName>(`UPDATE alopex_sync.unapplied SET attempts = 0 RETURNING ${NAME}`),
+  )
+  await retryUntilStuck(ledger, names)
+}
+
+/** Gives how many are left. */
+async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promise<number> {
+  for (let left = names; left.length > 0; ) {
+    const stuck: RowName[] = []
+    for (let from = 0; from < left.length; from += KNOT_ROWS_MAX) {
+      const some = left.slice(from, from + KNOT_ROWS_MAX)
+      stuck.push(...(await ledger.step((step) => retry(step, some, false))))
+    }
+    if (stuck.length === left.length) return left.length
+    // A chain of rows that refer to each other comes apart in one of the two directions.
+    left = stuck.reverse()
+  }
+  return 0
+}
+
+/** Gives those that are still not applied. */
+async function retry(step: Step, names: readonly RowName[], isCounted: boolean): Promise<RowName[]> {
+  const stuck = new Map<SyncedRow, RowName>()
+  for (const name of names) {
+    const row = await SyncedRow.load(step, name)
+    await row.apply()
+    await row.save(isCounted)
+    if (row.problem !== undefined) stuck.set(row, name)
+  }
+  if (stuck.size < 2 || stuck.size < names.length) return [...stuck.values()]
+  // Nothing was written since they were loaded.
+  const rows = [...stuck.keys()]
+  const problems = rows.map(({ problem }) => problem)
+  await untie(step, rows)
+  for (const [i, row] of rows.entries()) if (row.problem !== problems[i]) await row.save()
+  return rows.filter(({ problem }) => problem !== undefined).map((row) => stuck.get(row)!)
+}

@@ -1,0 +1,267 @@
+/**
+ * One row in one step. Whatever the occasion (a local change, a peer's, a decision, a retry), the order is the same:
+ *
+ *     load ─▶ record what happened here ─▶ merge or decide ─▶ bring the table to the result ─▶ save
+ *
+ * The merged history is always saved and passed on. Where the table cannot take it, the row is listed as unapplied, with the reason.
+ */
+import { createHash } from 'node:crypto'
+import { conflictsOf, decide } from '../../replication/sync/conflicts.ts'
+import { type Author, NO_COPY, type Note, record, shownIn, targetOf } from '../../replication/sync/copy.ts'
+import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
+import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
+import { printHistory, readHistory } from '../../replication/sync/message.ts'
+import { areEqual, isThere, type Values } from '../../replication/sync/values.ts'
+import type { Step } from './ledger.ts'
+import { SyncError } from './result.ts'
+import type { Table } from './table.ts'
+
+export interface RowName {
+  readonly table: string
+  readonly key: string
+}
+
+/** The program has the row or its table just now. That is no failure: the next tick tries again. */
+export const BUSY: readonly string[] = ['55P03', '40001', '40P01']
+const MESSAGE_LENGTH_MAX = 1000
+const OF_ROW = 'table_name = $1 AND key = $2'
+
+interface StoredNote {
+  readonly operation: Note['operation']
+  readonly columns: string[] | null
+  readonly found: Record<string, string | null> | null
+  readonly at: number
+}
+
+export class SyncedRow {
+  readonly key: string
+  readonly table: Table | undefined
+  /** As the table has it. */
+  current: Values | undefined
+  /** Why the table does not show all of the history. */
+  problem: SyncError | undefined
+  readonly #step: Step
+  readonly #name: readonly [string, string]
+  readonly #author: Author
+  #before = NO_COPY
+  #copy = NO_COPY
+  #notes: readonly Note[] = []
+  #isRead = false
+  #incoming: { readonly history: History; readonly source: string } | undefined
+
+  private constructor(step: Step, { table: name, key }: RowName, table: Table | undefined) {
+    this.#step = step
+    this.#name = [name, key]
+    this.key = key
+    this.table = table
+    this.#author = { writer: step.writer, rank: table?.rank ?? 0, now: step.now }
+  }
+
+  static async load(step: Step, name: RowName): Promise<SyncedRow> {
+    const row = new SyncedRow(step, name, (await step.tables()).get(name.table))
+    await row.#loadCopy()
+    await row.#record()
+    return row
+  }
+
+  async #loadCopy(): Promise<void> {
+    const [stored] = await this.#step.sql.query<{ history: string; shown: string | null }>(
+      `SELECT history, shown FROM alopex_sync.rows WHERE ${OF_ROW}`,
+      this.#name,
+    )
+    if (stored === undefined) return
+    const history = readHistory(JSON.parse(stored.history))
+    this.#before = { history, shown: (stored.shown === null ? history : readHistory(JSON.parse(stored.shown))).writes }
+    this.#copy = this.#before
+  }
+
+  async #record(): Promise<void> {
+    const { table } = this
+    if (table === undefined) return
+    const current = await this.#step.attempt(() => table.read(this.key))
+    if (current instanceof SyncError) {
+      this.problem = current
+      return
+    }
+    const notes = await this.#step.sql.query<StoredNote>(
+      `SELECT operation, columns, found, floor(date_part('epoch', written_at) * 1000) AS at
+       FROM alopex_sync.outbox WHERE ${OF_ROW} AND stage = 'new' ORDER BY id`,
+      this.#name,
+    )
+    if (current === undefined && (await this.#hasJustVanished(notes))) {
+      this.problem = new SyncError('40001', `table ${table.name} was emptied or rewritten just now`)
+      return
+    }
+    this.#notes = notes.map(({ operation, columns, found, at }) => ({
+      operation,
+      at,
+      columns: columns ?? [],
+      ...(found === null ? {} : { values: new Map(Object.entries(found)) }),
+    }))
+    this.#isRead = true
+    this.current = current
+    this.#copy = record(this.#copy, this.#notes, current, table.rules, this.#author)
+  }
+
+  /** TRUNCATE and rewrites can take rows out of a snapshot that has none of their notes. The next step has them, if there are any. */
+  async #hasJustVanished(notes: readonly StoredNote[]): Promise<boolean> {
+    if (!isThere(this.#copy.shown) || notes.some(({ operation }) => ['delete', 'check'].includes(operation)))
+      return false
+    const text = `SELECT FROM alopex_sync.unapplied WHERE ${OF_ROW} AND code = '40001'`
+    return (await this.#step.sql.query(text, this.#name)).length === 0
+  }
+
+  merge(history: History, source: string): void {
+    this.#incoming = { history, source }
+    this.#copy = { ...this.#copy, history: merge(this.#copy.history, history) }
+  }
+
+  decide(write: string, choice: 'kept' | 'lost'): void {
+    this.#copy = decide(this.#copy, write, choice, this.#author)
+  }
+
+  /** With the columns that stay here; undefined: no row. */
+  get wanted(): Values | undefined {
+    const { values } = targetOf(this.#copy, this.table!.rules)
+    return values && new Map([...(this.current ?? []), ...values])
+  }
+
+  async apply(): Promise<void> {
+    const { table, key, current } = this
+    if (table === undefined) {
+      const { history, shown } = this.#copy
+      if (!areSame(history.writes, shown) && (isThere(history.writes) || isThere(shown)))
+        this.problem = new SyncError('42P01', `no table syncs under the name ${this.#name[0]} here`)
+      return
+    }
+    if (!this.#isRead) {
+      // No row can have such a key here, and none is wanted.
+      if (this.problem!.code.startsWith('22') && !isThere(this.#copy.history.writes)) this.problem = undefined
+      return
+    }
+    const { values, disputed } = targetOf(this.#copy, table.rules)
+    if (disputed !== undefined) {
+      this.problem = new SyncError(
+        '42804',
+        `column "${disputed.column}" is a ${disputed.rule} at a peer, and none here`,
+      )
+      return
+    }
+    const changes = new Map([...(values ?? [])].filter(([column, value]) => current?.get(column) !== value))
+    if (changes.size === 0 && (values === undefined) === (current === undefined)) return this.applied(current)
+    const stored = await this.#step.attempt(async () => {
+      if (current === undefined) return this.checked(await table.insert(key, changes))
+      await table.lock(key)
+      if (values !== undefined) return this.checked(await table.update(key, changes))
+      await table.delete(key)
+      return undefined
+    })
+    if (stored instanceof SyncError) this.problem = stored
+    else this.applied(stored)
+  }
+
+  /** Throws where a column's type has changed a value on its way in, as by rounding. */
+  checked(stored: Values): Values {
+    const { rules } = this.table!
+    for (const [column, value] of targetOf(this.#copy, rules).values ?? [])
+      if (!areEqual(rules.get(column)!, value, stored.get(column)))
+        throw new SyncError('22000', `column "${column}" would hold ${stored.get(column)} instead of ${value}`)
+    return stored
+  }
+
+  /** The table has the row as it is wanted. Defaults of columns that the peer lacks become writes. */
+  applied(stored: Values | undefined): void {
+    const { rules, except, name } = this.table!
+    this.#copy = record(shownIn(this.#copy, rules), [], stored, rules, this.#author)
+    const unknown = targetOf(this.#copy, rules).unknown.find((column) => !except.includes(column))
+    this.problem =
+      unknown === undefined
+        ? undefined
+        : new SyncError('42703', `column "${unknown}" of table ${name} does not exist here`)
+  }
+
+  /** `isRetry`: a failure counts as an attempt. */
+  async save(isRetry = false): Promise<void> {
+    const { sql } = this.#step
+    const { history, shown } = this.#copy
+    const isNoted = this.#notes.some(({ operation }) => operation !== 'check')
+    const text = printHistory(history)
+    const bytes = Buffer.byteLength(text) + Buffer.byteLength(JSON.stringify(this.#name))
+    const shownText = areSame(shown, history.writes) ? null : printHistory({ ...history, writes: shown })
+    if (isNoted || !isSame(history, this.#before.history)) {
+      const source =
+        this.#incoming !== undefined && isSame(history, this.#incoming.history) ? this.#incoming.source : null
+      await sql.execute(
+        `INSERT INTO alopex_sync.rows AS r (table_name, key, sequence, bytes, source, history, shown) VALUES ($1, $2, $3, $4, $5, $6, $7)
+         ON CONFLICT (table_name, key) DO UPDATE SET sequence = $3, bytes = $4, source = $5, history = $6, shown = $7`,
+        [...this.#name, ++this.#step.sequence, bytes, source, text, shownText],
+      )
+      await this.#saveConflicts()
+    } else if (!areSame(shown, this.#before.shown))
+      await sql.execute(`UPDATE alopex_sync.rows SET shown = $3 WHERE ${OF_ROW}`, [...this.#name, shownText])
+    if (this.#notes.some(({ operation }) => operation === 'check'))
+      await sql.execute(`DELETE FROM alopex_sync.outbox WHERE ${OF_ROW} AND operation = 'check'`, this.#name)
+    if (isNoted)
+      await sql.execute(
+        `UPDATE alopex_sync.outbox SET stage = 'recorded', found = NULL WHERE ${OF_ROW} AND stage = 'new'`,
+        this.#name,
+      )
+    if (bytes > HISTORY_BYTES_MAX)
+      this.problem = new SyncError(
+        'too_large',
+        `the row takes ${bytes} bytes; at most ${HISTORY_BYTES_MAX} can be sent`,
+      )
+    await this.#saveProblem(isRetry)
+  }
+
+  async #saveConflicts(): Promise<void> {
+    const { sql } = this.#step
+    const conflicts = conflictsOf(this.#copy.history.writes)
+    if (conflictsOf(this.#before.history.writes).length > 0)
+      await sql.execute(`DELETE FROM alopex_sync.conflicts WHERE ${OF_ROW} AND write <> ALL ($3)`, [
+        ...this.#name,
+        conflicts.map(({ name }) => name),
+      ])
+    const origin = ({ writer, at }: Write): unknown[] => [writer.split('/')[0], Math.max(at, 0) / 1000]
+    for (const { name, column = null, kept, lost, winner, loser } of conflicts) {
+      const id = createHash('sha256')
+        .update(JSON.stringify([...this.#name, name]))
+        .digest('hex')
+        .slice(0, 20)
+      await sql.execute(
+        `INSERT INTO alopex_sync.conflicts (table_name, key, write, id, column_name, kept, kept_by, kept_at, lost, lost_by, lost_at)
+         VALUES ($1, $2, $3, $4, $5, $6, $7, to_timestamp($8), $9, $10, to_timestamp($11))
+         ON CONFLICT (table_name, key, write) DO UPDATE SET kept = $6, kept_by = $7, kept_at = to_timestamp($8), lost = $9`,
+        [...this.#name, name, id, column, kept, ...origin(winner), lost, ...origin(loser)],
+      )
+    }
+  }
+
+  async #saveProblem(isRetry: boolean): Promise<void> {
+    const { sql, now, policy } = this.#step
+    if (this.problem === undefined) {
+      await sql.execute(`DELETE FROM alopex_sync.unapplied WHERE ${OF_ROW}`, this.#name)
+      return
+    }
+    const { code, message } = this.problem
+    const [before] = await sql.query<{ attempts: number; due_at: string; code: string }>(
+      `SELECT attempts, due_at, code FROM alopex_sync.unapplied WHERE ${OF_ROW}`,
+      this.#name,
+    )
+    const isBusy = BUSY.includes(code)
+    const attempts = (before?.attempts ?? 0) + (isRetry && !isBusy ? 1 : 0)
+    const hasFailed = code === 'too_large' || (!isBusy && attempts >= policy.maxRetries)
+    // Of one that has failed it says when it was last tried: they take turns.
+    const dueAt =
+      isBusy || hasFailed
+        ? now
+        : before?.code === code && !isRetry
+          ? before.due_at
+          : now + backoffMs(attempts + 1, policy)
+    await sql.execute(
+      `INSERT INTO alopex_sync.unapplied (table_name, key, code, message, attempts, due_at, has_failed) VALUES ($1, $2, $3, $4, $5, $6, $7)
+       ON CONFLICT (table_name, key) DO UPDATE SET code = $3, message = $4, attempts = $5, due_at = $6, has_failed = $7`,
+      [...this.#name, code, message.slice(0, MESSAGE_LENGTH_MAX), attempts, dueAt, hasFailed],
+    )
+  }
+}

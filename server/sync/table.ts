@@ -1,0 +1,146 @@
+/**
+ * A table that syncs, as the catalog here has it, and its rows as texts. Statements are made of the catalog's names alone: a peer's
+ * table and column names are only looked up, and its keys and values are parameters.
+ */
+import type { Rules } from '../../replication/sync/copy.ts'
+import type { Rule, Values } from '../../replication/sync/values.ts'
+import { type Declaration, SYNC_TRIGGER } from '../../sql/ddl/sync-schema.ts'
+import type { Runner } from '../library/runner.ts'
+import { SyncError } from './result.ts'
+
+const RANKS = { keep_local: 1, last_write_wins: 0, keep_remote: -1 } as const
+const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
+
+interface Described {
+  readonly relation: string
+  readonly trigger: number
+  readonly args: Buffer
+  readonly columns: string[]
+  readonly types: string[]
+  readonly referenced: string[]
+}
+
+const TABLES = `
+  SELECT format('%I.%I', n.nspname, c.relname) AS relation, t.oid AS trigger, t.tgargs AS args,
+    array_agg(a.attname::text ORDER BY a.attnum) AS columns,
+    array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
+    coalesce(array_agg(a.attname::text) FILTER (WHERE EXISTS (
+      SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND a.attnum = ANY (f.confkey))), '{}') AS referenced
+  FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+  WHERE t.tgname = $1 AND t.tgfoid = 'alopex_sync.note()'::regprocedure
+  GROUP BY 1, 2, 3`
+
+/** By their names among peers. */
+export async function readTables(sql: Runner): Promise<ReadonlyMap<string, Table>> {
+  const tables = (await sql.query<Described>(TABLES, [SYNC_TRIGGER])).map((each) => new Table(sql, each))
+  return new Map(tables.map((table) => [table.name, table]))
+}
+
+export class Table {
+  readonly name: string
+  readonly rules: Rules
+  readonly rank: number
+  /** Columns that stay here, and those of peers that are not wanted. */
+  readonly except: readonly string[]
+  /** Columns that foreign keys refer to. */
+  readonly referenced: readonly string[]
+  /** Changes with its columns and its declaration. */
+  readonly shape: string
+  readonly #sql: Runner
+  readonly #relation: string
+  readonly #key: readonly string[]
+  /** All that can be written, but the key's. */
+  readonly #columns: readonly string[]
+  /** The key as the triggers print it. */
+  readonly #keyText: string
+  readonly #texts: string
+  readonly #where: string
+
+  constructor(sql: Runner, { relation, trigger, args, columns, types, referenced }: Described) {
+    const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
+    const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
+    const ruleOf = (column: string): Rule =>
+      counters.includes(column) ? 'counter' : sets.includes(column) ? 'set' : 'last writer'
+    this.#sql = sql
+    this.#relation = relation
+    this.#key = key
+    this.#columns = columns.filter((column) => !key.includes(column))
+    this.name = name!
+    this.rules = new Map(this.#columns.filter((each) => !except.includes(each)).map((each) => [each, ruleOf(each)]))
+    this.rank = RANKS[policy]
+    this.except = except
+    this.referenced = referenced
+    this.shape = JSON.stringify([trigger, json, columns, types])
+    this.#keyText = `to_jsonb(ARRAY[${key.map((column) => `to_jsonb(${quoted(column)}) #>> '{}'`).join(', ')}])::text`
+    this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map((column) => `${quoted(column)}::text`)].join(', ')}] AS texts`
+    this.#where = key.map((column, i) => `${quoted(column)} = $${i + 1}`).join(' AND ')
+  }
+
+  /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one. */
+  async read(key: string): Promise<Values | undefined> {
+    const text = `SELECT ${this.#texts} FROM ONLY ${this.#relation} WHERE ${this.#where}`
+    return await this.#row(key, text, this.#parts(key))
+  }
+
+  /** Throws 55P03 while a transaction of the program has the row. */
+  async lock(key: string): Promise<void> {
+    const text = `SELECT FROM ONLY ${this.#relation} WHERE ${this.#where} FOR NO KEY UPDATE NOWAIT`
+    await this.#sql.execute(text, this.#parts(key))
+  }
+
+  /** Both give the row as it was stored. */
+  async insert(key: string, values: Values): Promise<Values> {
+    const [columns, given] = this.#own(values)
+    const names = [...this.#key, ...columns].map(quoted)
+    const text = `INSERT INTO ${this.#relation} (${names.join(', ')}) OVERRIDING SYSTEM VALUE
+      VALUES (${names.map((_, i) => `$${i + 1}`).join(', ')}) RETURNING ${this.#texts}`
+    return await this.#write('+', key, text, given)
+  }
+
+  async update(key: string, values: Values): Promise<Values> {
+    const [columns, given] = this.#own(values)
+    const changes = columns.map((column, i) => `${quoted(column)} = $${this.#key.length + i + 1}`).join(', ')
+    const text = `UPDATE ONLY ${this.#relation} SET ${changes} WHERE ${this.#where} RETURNING ${this.#texts}`
+    return await this.#write('+', key, text, given)
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#write('-', key, `DELETE FROM ONLY ${this.#relation} WHERE ${this.#where} RETURNING ${this.#texts}`, [])
+  }
+
+  /** Has every row looked at again, those that are missing from the table too. */
+  async noteAll(): Promise<void> {
+    await this.#sql.execute(
+      `INSERT INTO alopex_sync.outbox (table_name, key, operation) SELECT $1, key, 'check' FROM (
+        SELECT ${this.#keyText} FROM ONLY ${this.#relation} UNION SELECT key FROM alopex_sync.rows WHERE table_name = $1
+        EXCEPT SELECT key FROM alopex_sync.outbox WHERE table_name = $1 AND stage = 'new') AS keys (key)`,
+      [this.name],
+    )
+  }
+
+  async #write(sign: '+' | '-', key: string, text: string, values: readonly (string | null)[]): Promise<Values> {
+    await this.#sql.execute("SELECT set_config('alopex_sync.applying', $1, true)", [sign + this.name + key])
+    const row = await this.#row(key, text, [...this.#parts(key), ...values])
+    if (row === undefined) throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
+    return row
+  }
+
+  async #row(key: string, text: string, values: readonly (string | null)[]): Promise<Values | undefined> {
+    const [row] = await this.#sql.query<{ texts: (string | null)[] }>(text, values)
+    return row?.texts[0] === key ? new Map(this.#columns.map((column, i) => [column, row.texts[i + 1]!])) : undefined
+  }
+
+  #own(values: Values): [string[], (string | null)[]] {
+    const columns = this.#columns.filter((column) => values.has(column))
+    return [columns, columns.map((column) => values.get(column)!)]
+  }
+
+  #parts(key: string): string[] {
+    const parts = JSON.parse(key) as string[]
+    if (parts.length !== this.#key.length)
+      throw new SyncError('22000', `the key of table ${this.name} is (${this.#key.join(', ')}) here`)
+    return parts
+  }
+}

@@ -1,0 +1,307 @@
+/** Tables that sync between real databases: how they merge, and what becomes of changes that cannot be applied. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { Database } from '../../server/library/alopex.ts'
+import { random } from '../oracle/differential-queries.ts'
+import { agreed, failure, inSync, type Node, ok, pair, startNode } from './nodes.ts'
+
+const NOTES = `CREATE TABLE notes (id int PRIMARY KEY, title text, body text, likes int DEFAULT 0, tags text[] DEFAULT '{}');
+  ALTER TABLE notes SET (alopex.sync = on, alopex.sync_counters = 'likes', alopex.sync_sets = 'tags')`
+const synced = (...tables: string[]): string =>
+  tables.map((table) => `CREATE TABLE ${table} WITH (alopex.sync = on)`).join(';')
+const letters = async (node: Node): Promise<string[]> =>
+  (await ok(node.deadLetters())).map(({ table, key, code }) => `${table} ${key} ${code}`)
+const unapplied = async (node: Node): Promise<void> => expect((await node.wait()).error().code).toBe('unapplied')
+/** So that the next write has a later time. */
+const later = () => sleep(10)
+
+test('columns merge as last writer, counter and set; what lost is listed and can be chosen', async () => {
+  const [a, b] = await pair(NOTES)
+  await a.sql(`INSERT INTO notes VALUES (1, 'first', 'text', 10, '{x,"y z"}')`)
+  await inSync(a)
+  await a.sql(`UPDATE notes SET title = 'of a', likes = likes + 2, tags = array_remove(tags, 'x') || '{"a,\\""}'`)
+  await later()
+  await b.sql(`UPDATE notes SET title = 'of b', likes = likes - 5, tags = tags || '{b}'`)
+  await later()
+  await a.sql(`UPDATE notes SET body = 'more'`)
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE notes')).toEqual([[1, 'of b', 'more', 7, ['y z', 'a,"', 'b']]])
+  const listed = 'SELECT table_name, key, column_name, kept, kept_by, lost, lost_by FROM alopex_conflicts'
+  expect(await agreed([a, b], listed)).toEqual([['notes', '["1"]', 'title', 'of b', 'b', 'of a', 'a']])
+
+  await b.sql(`UPDATE notes SET title = 'again'`)
+  await inSync(b)
+  expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([['again', 'of a']])
+  await b.sql(`UPDATE alopex_conflicts SET decision = 'lost'`)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT title FROM notes')).toEqual([['of a']])
+  expect(await agreed([a, b], listed)).toEqual([])
+})
+
+test('a delete that meets an update is a conflict, whichever wins', async () => {
+  const [a, b] = await pair(NOTES)
+  await a.sql(`INSERT INTO notes (id, title) VALUES (1, 'one'), (2, 'two')`)
+  await inSync(a)
+  await a.sql(`UPDATE notes SET body = 'early' WHERE id = 1`)
+  await later()
+  await b.sql('DELETE FROM notes')
+  await later()
+  await a.sql(`UPDATE notes SET body = 'late' WHERE id = 2`)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT title, body FROM notes')).toEqual([['two', 'late']])
+  const [first, second] = await ok(b.conflicts())
+  expect(first).toMatchObject({ table: 'notes', key: ['1'], column: null, kept: null, keptBy: 'b' })
+  expect(JSON.parse(first!.lost!)).toEqual({ title: 'one', body: 'early', likes: '0', tags: '{}' })
+  expect(second).toMatchObject({ key: ['2'], lost: null, lostBy: 'b' })
+  await ok(a.decide(first!.id, 'lost'))
+  await ok(a.decide(second!.id, 'kept'))
+  expect(await failure(a.decide(second!.id, 'kept'))).toBe('not_found: conflict not found')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT body FROM notes ORDER BY id')).toEqual([['early'], ['late']])
+  expect(await ok(b.conflicts())).toEqual([])
+})
+
+test.each([
+  ['keep_local', 'on', 'a'],
+  ['on', 'keep_remote', 'a'],
+  ['keep_local', 'keep_local', 'b'],
+])('with %s against %s the value of %s stays', async (first, second, winner) => {
+  const schema = (policy: string) => `CREATE TABLE t (id int PRIMARY KEY, v text) WITH (alopex.sync = ${policy})`
+  const [a, b] = await pair(schema(first), schema(second))
+  await a.sql(`INSERT INTO t VALUES (1, 'a')`)
+  await later()
+  await b.sql(`INSERT INTO t VALUES (1, 'b')`)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT v FROM t')).toEqual([[winner]])
+})
+
+test('copies of a table that begin to sync do not add up their counters', async () => {
+  const [a, b] =
+    await pair(`CREATE TABLE stock (item text PRIMARY KEY, n numeric(8,2)); INSERT INTO stock VALUES ('tea', 100);
+    ALTER TABLE stock SET (alopex.sync = on, alopex.sync_counters = n); UPDATE stock SET n = n - 0.25`)
+  await a.sql('ALTER TABLE stock SET (alopex.sync = on, alopex.sync_counters = n)')
+  expect((await ok(a.syncState())).outboxSize).toBe(2)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT n, (SELECT count(*) FROM alopex_conflicts) FROM stock')).toEqual([['99.50', '0']])
+})
+
+test('values and keys arrive exactly, whatever the sessions prefer and whatever the names', async () => {
+  const table = `"odd ""name""; --"`
+  const [a, b] = await pair(`CREATE TYPE mood AS ENUM ('ok'); CREATE TYPE two AS (x int, y text);
+    ${synced(`${table} (at timestamptz, "k'2" bytea, n int GENERATED ALWAYS AS IDENTITY, f float8, j jsonb, k jsonb, i interval, m mood,
+      c two, v vector(2), g int[], ch char(3), "__proto__" text, b bool, twice float8 GENERATED ALWAYS AS (f * 2) STORED, PRIMARY KEY (at, "k'2", n))`)}`)
+  await a.sql(`BEGIN; SET LOCAL TimeZone = 'Asia/Tokyo'; SET LOCAL DateStyle = 'SQL, DMY'; SET LOCAL extra_float_digits = -5;
+    SET LOCAL bytea_output = escape; INSERT INTO ${table} VALUES ('2020-01-02 03:04:05.678901', '\\x00ff', DEFAULT, 0.1::float8 + 0.2, 'null', NULL,
+    '-1 day 2 hours', 'ok', (1, 'a"b'), '[0.1,2]', '[0:1]={1,NULL}', 'x', E'''); DROP TABLE x; \\\\ 🦊', true); COMMIT`)
+  await inSync(a)
+  expect(await agreed([a, b], `SELECT t::text FROM ${table} t`)).toHaveLength(1)
+  await b.sql(`UPDATE ${table} SET j = NULL, k = 'null', v = '[3,4]'`)
+  await inSync(a)
+  expect(await agreed([a, b], `SELECT j IS NULL AS j, k IS NULL AS k, v FROM ${table}`)).toEqual([
+    [true, false, [3, 4]],
+  ])
+})
+
+test('however a table is written; triggers run once, where the write was made', async () => {
+  const [a, b] = await pair(`${synced(
+    'parents (id int PRIMARY KEY, name text UNIQUE, children int DEFAULT 0)',
+    'children (id int PRIMARY KEY, parent int REFERENCES parents ON DELETE CASCADE ON UPDATE CASCADE)',
+  )}; ALTER TABLE parents SET (alopex.sync_counters = children);
+    CREATE FUNCTION counted() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE parents SET children = children + 1 WHERE id = NEW.parent; RETURN NULL; END';
+    CREATE TRIGGER a_count AFTER INSERT ON children FOR EACH ROW EXECUTE FUNCTION counted()`)
+  const after = async (text: string) => {
+    await a.sql(text)
+    await inSync(a)
+    return (
+      await agreed([a, b], 'SELECT p::text FROM parents p UNION ALL SELECT c::text FROM children c ORDER BY 1')
+    ).join(' ')
+  }
+  const family = `INSERT INTO parents VALUES (1, 'x'), (2, 'y'); INSERT INTO children VALUES (10, 1), (20, 2)`
+  expect(await after(family)).toBe('(1,x,1) (10,1) (2,y,1) (20,2)')
+  expect(await after('BEGIN; DELETE FROM parents; ROLLBACK')).toBe('(1,x,1) (10,1) (2,y,1) (20,2)')
+  expect(await after('UPDATE parents SET id = 3 WHERE id = 1')).toBe('(10,3) (2,y,1) (20,2) (3,x,1)')
+  expect(await after('DELETE FROM parents WHERE id = 2')).toBe('(10,3) (3,x,1)')
+  const merge = `MERGE INTO parents USING (VALUES (3), (4)) v (n) ON id = n
+    WHEN MATCHED THEN UPDATE SET name = 'm' WHEN NOT MATCHED THEN INSERT VALUES (n)`
+  expect(await after(merge)).toBe('(10,3) (3,m,1) (4,,0)')
+  expect(await after('TRUNCATE parents CASCADE')).toBe('')
+  await a.sql(`CREATE ROLE clerk; GRANT INSERT ON parents TO clerk`)
+  const asClerk = `BEGIN; SET LOCAL ROLE clerk; SET LOCAL alopex_sync.applying = '+parents["5"]'; INSERT INTO parents VALUES (5); COMMIT`
+  expect(await after(asClerk)).toBe('(5,,0)')
+})
+
+test('rows that keep each other out are applied together', async () => {
+  const [a, b] =
+    await pair(`${synced('teams (id int PRIMARY KEY, head int)', 'people (id int PRIMARY KEY, team int REFERENCES teams, desk int UNIQUE)')};
+    ALTER TABLE teams ADD FOREIGN KEY (head) REFERENCES people`)
+  await a.sql('INSERT INTO teams VALUES (1); INSERT INTO people VALUES (1, 1, 1), (2, 1, 2); UPDATE teams SET head = 1')
+  await inSync(a)
+  await a.sql('UPDATE people SET desk = -desk; UPDATE people SET desk = 3 + desk')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT desk, head FROM people p JOIN teams t ON t.id = team ORDER BY p.id')).toEqual([
+    [2, 1],
+    [1, 1],
+  ])
+  await a.sql('UPDATE teams SET head = NULL; DELETE FROM people; DELETE FROM teams')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT id FROM teams UNION SELECT id FROM people')).toEqual([])
+})
+
+test('a unique value that two peers took is a dead letter on both, until one gives way', async () => {
+  const schema = synced('users (id int PRIMARY KEY, mail text UNIQUE)')
+  const [a, b] = await pair(schema, schema, { retryIntervalMs: 0, maxRetries: 2 })
+  await a.sql(`INSERT INTO users VALUES (1, 'same'), (3, 'other')`)
+  await b.sql(`INSERT INTO users VALUES (2, 'same')`)
+  await unapplied(a)
+  expect([await letters(a), await letters(b)]).toEqual([['users 2 23505'], ['users 1 23505']])
+  expect(await b.sql('SELECT id FROM users ORDER BY id')).toEqual([{ id: 2 }, { id: 3 }])
+  for (let i = 0; i < 3; i++) await ok(b.tick())
+  expect(await ok(b.deadLetters())).toMatchObject([{ attempts: 2, hasFailed: true, values: { mail: 'same' } }])
+  expect(await ok(b.syncState())).toMatchObject({ failedCount: 1, totalRetries: 2 })
+  await b.sql(`UPDATE users SET mail = 'new' WHERE id = 2`)
+  await inSync(b)
+  expect(await agreed([a, b], 'SELECT mail FROM users ORDER BY id')).toEqual([['same'], ['new'], ['other']])
+  expect((await ok(b.syncState())).failedCount).toBe(0)
+})
+
+test.each(['CASCADE', 'SET NULL', 'NO ACTION'])("a peer's delete takes no unseen child with it: %s", async (action) => {
+  const [a, b] = await pair(
+    synced('p (id int PRIMARY KEY)', `c (id int PRIMARY KEY, p int REFERENCES p ON DELETE ${action})`),
+  )
+  await a.sql('INSERT INTO p VALUES (1); INSERT INTO c VALUES (1, 1)')
+  await inSync(a)
+  await a.sql('DELETE FROM c; DELETE FROM p')
+  await b.sql('INSERT INTO c VALUES (2, 1)')
+  await unapplied(a)
+  expect([await letters(a), await letters(b)]).toEqual([['c 2 23503'], ['p 1 23503']])
+  await later()
+  await b.sql('UPDATE p SET id = id')
+  await inSync(b)
+  expect(await agreed([a, b], 'TABLE c')).toEqual([[2, 1]])
+})
+
+test('schemas that differ: what fits is applied, the rest when the schema has caught up', async () => {
+  const [a, b] = await pair(
+    `${synced('t (id int PRIMARY KEY, price numeric, extra text, n int)', 'more (id int PRIMARY KEY)')}; ALTER TABLE t SET (alopex.sync_counters = n)`,
+    `${synced('t (id int PRIMARY KEY, price numeric(4,1), n int)')}; CREATE TABLE private (id int PRIMARY KEY)`,
+  )
+  await a.sql(`INSERT INTO t VALUES (1, 1.5, 'x'), (2, 1.25, NULL), (3, 2.5, NULL); INSERT INTO t VALUES (4, 1.5, NULL, 7);
+    INSERT INTO more VALUES (1); ${synced('private (id int PRIMARY KEY)')}; INSERT INTO private VALUES (1)`)
+  await unapplied(a)
+  expect(await letters(b)).toEqual(['more 1 42P01', 'private 1 42P01', 't 1 42703', 't 2 22000', 't 4 42804'])
+  expect(await b.sql('SELECT id FROM t UNION ALL TABLE private ORDER BY 1')).toEqual([{ id: 1 }, { id: 3 }])
+  await b.sql(`UPDATE t SET price = 9.5 WHERE id = 1;
+    ALTER TABLE t ALTER price TYPE numeric, ADD extra text, ADD own int DEFAULT 3, SET (alopex.sync_counters = n, alopex.sync_except = own);
+    ${synced('more (id int PRIMARY KEY)')}; ALTER TABLE private SET (alopex.sync = on)`)
+  await inSync(b)
+  expect((await agreed([a, b], 'SELECT price, extra, n FROM t ORDER BY id')).join(' ')).toBe(
+    '9.5,x, 1.25,, 2.5,, 1.5,,7',
+  )
+  expect(await agreed([a, b], 'TABLE more UNION ALL TABLE private')).toEqual([[1], [1]])
+
+  for (const node of [a, b]) await node.sql('ALTER TABLE more ADD luck float8 DEFAULT random()')
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE more')).toHaveLength(1)
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test('a table that is dropped and made again fills up, and empties no other', async () => {
+  const [a, b] = await pair(NOTES)
+  await a.sql(`INSERT INTO notes VALUES (1, 'one', NULL, 5)`)
+  await inSync(a)
+  await a.sql(`DROP TABLE notes; ${NOTES}; ALTER TABLE notes RENAME TO renamed; CREATE VIEW notes AS TABLE renamed`)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT title, likes FROM notes')).toEqual([['one', 5]])
+})
+
+test('an open transaction of the program holds up its own rows only, and loses nothing', async () => {
+  const [a, b] = await pair(NOTES)
+  await a.sql('INSERT INTO notes (id) VALUES (1), (2)')
+  await inSync(a)
+  await a.sql('UPDATE notes SET likes = likes + 1')
+  await b.database.transaction(async (tx) => {
+    await tx.execute('UPDATE notes SET likes = likes + 10 WHERE id = 1')
+    await ok(a.tick())
+    await expect.poll(() => letters(b)).toEqual(['notes 1 55P03'])
+    expect(await b.sql('SELECT likes FROM notes ORDER BY id')).toEqual([{ likes: 0 }, { likes: 1 }])
+  })
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT likes FROM notes ORDER BY id')).toEqual([[11], [1]])
+})
+
+test('three nodes in a chain that tick by themselves while their programs write', async () => {
+  const nodes: Node[] = []
+  for (const id of ['a', 'b', 'c']) nodes.push(await startNode(id, { syncIntervalMs: 50, batchSize: 3 }, NOTES))
+  for (const end of [nodes[0]!, nodes[2]!]) await ok(end.connect(nodes[1]!.peer))
+  const add = `INSERT INTO notes AS n VALUES ($1, $2, NULL, 1, ARRAY[$2])
+    ON CONFLICT (id) DO UPDATE SET title = $2, likes = n.likes + 1, tags = n.tags || excluded.tags`
+  await Promise.all(
+    nodes.map(async (node, i) => {
+      const next = random(i)
+      for (let n = 0; n < 20; n++) {
+        await node.sql(add, [Math.floor(next() * 5), `${i}-${n}`])
+        await sleep(next() * 20)
+      }
+    }),
+  )
+  await inSync(nodes[1]!)
+  await agreed(nodes, 'SELECT * FROM notes ORDER BY id')
+  await agreed(nodes, 'SELECT * FROM alopex_conflicts ORDER BY id')
+  expect(await agreed(nodes, 'SELECT sum(likes) AS likes, sum(cardinality(tags)) FROM notes')).toEqual([['60', '60']])
+})
+
+test('the options refuse what cannot work, and a database without them has nothing of sync', async () => {
+  const db = await Database.open(':memory:')
+  onTestFinished(() => db.close())
+  await db.execute(`CREATE TABLE t (id int PRIMARY KEY, v text, n int); CREATE TABLE bare (id int); CREATE VIEW v AS SELECT 1;
+    CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY HASH (id); CREATE TABLE j (id jsonb PRIMARY KEY); CREATE ROLE clerk;
+    CREATE TABLE own (id int PRIMARY KEY); ALTER TABLE own OWNER TO clerk`)
+  const refused = async (cases: Record<string, string>) => {
+    for (const [text, code] of Object.entries(cases))
+      await expect(db.execute(text), text).rejects.toMatchObject({ code })
+  }
+  await refused({
+    'ALTER TABLE bare SET (alopex.sync = on)': '55000',
+    'ALTER VIEW v SET (alopex.sync = on)': '42809',
+    'ALTER TABLE parts SET (alopex.sync = on)': '0A000',
+    'ALTER TABLE j SET (alopex.sync = on)': '0A000',
+    'CREATE TEMP TABLE x (id int PRIMARY KEY) WITH (alopex.sync = on)': '0A000',
+    'ALTER TABLE t SET (alopex.sync = maybe)': '22023',
+    'ALTER TABLE t SET (alopex.synch = on)': '22023',
+    'ALTER TABLE t SET (alopex.sync_counters = n)': '22023',
+    "ALTER TABLE t SET (alopex.sync, alopex.sync_counters = 'n v')": '22023',
+    'ALTER TABLE t SET (alopex.sync, alopex.sync_counters = id)': '22023',
+    'ALTER TABLE t SET (alopex.sync, alopex.sync_counters = v)': '42804',
+    'ALTER TABLE t SET (alopex.sync, alopex.sync_sets = v)': '42804',
+    'ALTER TABLE t SET (alopex.sync, alopex.sync_sets = nowhere)': '42703',
+    'SET LOCAL ROLE clerk; ALTER TABLE own SET (alopex.sync = on)': '42501',
+  })
+  await db.execute('ALTER TABLE t RESET (alopex.sync); BEGIN; ALTER TABLE t SET (alopex.sync = on); ROLLBACK')
+  const traces = `SELECT nspname FROM pg_namespace WHERE nspname LIKE 'alopex%' UNION ALL SELECT tgname FROM pg_trigger WHERE tgname LIKE 'alopex%'`
+  expect(await db.query(traces)).toEqual([])
+
+  await db.execute(
+    'ALTER TABLE t SET (alopex.sync = on, fillfactor = 70, alopex.sync_counters = n); ALTER TABLE t ALTER id TYPE bigint',
+  )
+  expect(await db.query(`SELECT reloptions FROM pg_class WHERE relname = 't'`)).toEqual([
+    { reloptions: ['fillfactor=70'] },
+  ])
+  await refused({
+    'ALTER TABLE t DROP CONSTRAINT t_pkey': '0A000',
+    'ALTER TABLE t DROP id': '0A000',
+    'ALTER TABLE t RENAME id TO k': '0A000',
+    'ALTER TABLE t RENAME n TO k': '0A000',
+    'ALTER TABLE t ALTER id TYPE text': '0A000',
+    'ALTER TABLE alopex_sync.store RESET (alopex.sync)': '42501',
+    'ALTER TABLE t RENAME TO u; CREATE TABLE t (id int PRIMARY KEY) WITH (alopex.sync = on)': '42710',
+  })
+  await db.execute('INSERT INTO t VALUES (1); ALTER TABLE t RESET (alopex.sync); INSERT INTO t VALUES (2)')
+  expect(await db.query('SELECT outbox FROM alopex_sync.status')).toEqual([{ outbox: '1' }])
+
+  const session = await db.pool.connect()
+  const warnings: unknown[] = []
+  session.on('notice', ({ message }) => warnings.push(message))
+  await session.query(synced('s (id serial PRIMARY KEY)', 'i (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY)'))
+  session.release()
+  expect(warnings).toEqual(['s', 'i'].map((name) => `peers will give the same "id" to different rows of "${name}"`))
+})
