@@ -4,8 +4,9 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { cpus } from 'node:os'
+import { cpus, loadavg } from 'node:os'
 import { DiscardClient } from '../support/discard-client.ts'
 import { doorOf, sql } from '../support/doors.ts'
 import { grpcClient } from '../support/grpc.ts'
@@ -16,9 +17,24 @@ const CONNECTIONS = 32
 const KEYS = 10_000
 const VALUE = 'a value of some length, as a program would keep it'
 
-/** Requests a second. `answered`: what every right answer has; each comes in one piece. */
-async function rate(port: number, seconds: number, requests: readonly Buffer[], answered: string): Promise<number> {
-  let count = 0
+/** How much was done, and in what time. */
+interface Done {
+  readonly count: number
+  readonly ms: number
+}
+
+/** Of these processes and their children. Other work on the machine changes it less than the rates. */
+function processorMs(pids: readonly number[]): number {
+  const of = (pid: number | string): number => {
+    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean)
+    return [...fields.slice(11, 15).map((ticks) => 10 * Number(ticks)), ...children.map(of)].reduce((a, b) => a + b)
+  }
+  return pids.map(of).reduce((a, b) => a + b)
+}
+
+/** `total` requests. `answered`: what every right answer has; each comes in one piece. */
+async function rate(port: number, total: number, requests: readonly Buffer[], answered: string): Promise<Done> {
   let next = 0
   const began = performance.now()
   const ask = (): Promise<void> =>
@@ -29,13 +45,13 @@ async function rate(port: number, seconds: number, requests: readonly Buffer[], 
       const send = () => socket.write(requests[next++ % requests.length]!)
       socket.on('data', (answer: Buffer) => {
         if (!answer.includes(answered)) socket.destroy(new Error(`a wrong answer: ${answer}`))
-        else if (++count > 0 && performance.now() - began < seconds * 1000) send()
+        else if (next < total) send()
         else socket.destroy()
       })
       send()
     })
   await Promise.all(Array.from({ length: CONNECTIONS }, ask))
-  return count / ((performance.now() - began) / 1000)
+  return { count: next, ms: performance.now() - began }
 }
 
 const forKeys = (request: (key: number) => string): Buffer[] =>
@@ -55,7 +71,7 @@ async function saying(child: ChildProcess, pattern: RegExp): Promise<string> {
 
 export async function benchDoors(words: readonly string[]): Promise<void> {
   const isQuick = words.includes('quick')
-  const [seconds, rounds, rows] = isQuick ? [1.5, 1, 200_000] : [2, 3, 1_000_000]
+  const [total, rounds, rows] = isQuick ? [10_000, 1, 200_000] : [50_000, 3, 1_000_000]
   const servers: TestServer[] = []
   const children: ChildProcess[] = []
   try {
@@ -86,14 +102,14 @@ export async function benchDoors(words: readonly string[]): Promise<void> {
     const redisGets = forKeys((key) => `*2\r\n$3\r\nGET\r\n$${`key${key}`.length}\r\nkey${key}\r\n`)
     const copier = await DiscardClient.connect(alopex)
     const db = grpcClient(alopex)
-    const stream = async (): Promise<number> => {
+    const stream = async (): Promise<Done> => {
       const began = performance.now()
       const { path, requestSerialize } = db.Query
       const call = db.makeServerStreamRequest(path, requestSerialize, (bytes: Buffer) => bytes.length, {
         sql: 'select * from many',
       })
       await once(call.resume(), 'end')
-      return rows / ((performance.now() - began) / 1000)
+      return { count: rows, ms: performance.now() - began }
     }
     const work = [
       {
@@ -102,43 +118,62 @@ export async function benchDoors(words: readonly string[]): Promise<void> {
           'fastify and pg before PostgreSQL 15',
         ],
         bounds: [1.5, 3],
-        other: () => rate(peerPort, seconds, selects, '"note":"note '),
-        own: () => rate(httpPort, seconds, selects, '"note":"note '),
+        pids: [children[0]!.pid!, postgres.pid],
+        other: () => rate(peerPort, total, selects, '"note":"note '),
+        own: () => rate(httpPort, total, selects, '"note":"note '),
       },
       {
         cells: [`\`GET /kv\`, ${CONNECTIONS} connections, requests/s`, "Redis' GET"],
         bounds: [0.15, 0.3],
-        other: () => rate(redisPort, seconds, redisGets, VALUE),
-        own: () => rate(httpPort, seconds, gets, VALUE),
+        pids: [children[1]!.pid!],
+        other: () => rate(redisPort, total, redisGets, VALUE),
+        own: () => rate(httpPort, total, gets, VALUE),
       },
       {
         cells: [`gRPC \`Query\` of ${rows.toLocaleString('en')} rows, rows/s`, 'COPY out of the same server'],
         bounds: [0.3, 0.6],
-        other: async () => rows / ((await copier.query('copy many to stdout')).ms / 1000),
+        pids: [alopex.pid],
+        other: async () => ({ count: rows, ms: (await copier.query('copy many to stdout')).ms }),
         own: stream,
       },
     ]
     const lines: string[] = []
-    for (const { cells, bounds, other, own } of work) {
-      const figures: [number[], number[]] = [[], []]
-      // The first round warms up.
+    const measured = async (run: () => Promise<Done>, pids: readonly number[]) => {
+      const before = processorMs(pids)
+      const { count, ms } = await run()
+      return { rate: (1000 * count) / ms, micros: (1000 * (processorMs(pids) - before)) / count }
+    }
+    for (const { cells, bounds, pids, other, own } of work) {
+      const pairs: Awaited<ReturnType<typeof measured>>[][] = []
       for (let round = 0; round <= rounds; round++)
-        for (const [i, run] of [other, own].entries()) figures[i]!.push(await run())
-      const [theirs, ours] = figures.map((all) => all.slice(1).sort((a, b) => a - b)[rounds >> 1]!) as [number, number]
+        pairs.push([await measured(other, pids), await measured(own, [alopex.pid])])
+      // The first round warms up.
+      const medians = (figure: 'rate' | 'micros') =>
+        [0, 1].map(
+          (side) =>
+            pairs
+              .slice(1)
+              .map((pair) => pair[side]![figure])
+              .sort((a, b) => a - b)[rounds >> 1]!,
+        )
+      const [theirs, ours] = medians('rate') as [number, number]
+      const costs = medians('micros')
+        .map((micros) => micros.toFixed(1))
+        .join(' / ')
       const ratio = ours / theirs
       const verdict = ratio >= bounds[1]! ? 'aim' : ratio >= bounds[0]! ? 'floor' : 'below'
       const shown = [theirs, ours].map((figure) => Math.round(figure).toLocaleString('en'))
       lines.push(
-        `| ${[...cells, ...shown, ratio.toFixed(2), ...bounds.map((bound) => `≥ ${bound}`), verdict].join(' | ')} |`,
+        `| ${[...cells, ...shown, ratio.toFixed(2), ...bounds.map((bound) => `≥ ${bound}`), verdict, costs].join(' | ')} |`,
       )
     }
     db.close()
     copier.close()
     const text = [
-      `${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC, \`npm run bench -- ${words.join(' ')}\`: Node ${process.versions.node}, ${cpus().length} cores (${cpus()[0]?.model.trim()}), which the client shares. Medians of interleaved rounds.`,
+      `${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC, \`npm run bench -- ${words.join(' ')}\`: Node ${process.versions.node}, ${cpus().length} cores (${cpus()[0]?.model.trim()}), which the client shares; load ${loadavg()[0]!.toFixed(1)}. Medians of interleaved rounds.`,
       '',
-      '| work | beside | that | Alopex | ratio | floor | aim | |',
-      '| --- | --- | ---: | ---: | ---: | ---: | ---: | --- |',
+      '| work | beside | that | Alopex | ratio | floor | aim | | processor µs for each: that / Alopex |',
+      '| --- | --- | ---: | ---: | ---: | ---: | ---: | --- | ---: |',
       ...lines,
     ].join('\n')
     console.log(text)
