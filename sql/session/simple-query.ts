@@ -2,7 +2,9 @@
  * The simple protocol: one string with any number of statements. A single statement whose literals can be lifted out shares
  * its plan with every other that differs in them alone; several statements share one implicit transaction.
  */
+
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
+import { SqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import { type Lifted, shapeOf } from './lift.ts'
@@ -84,7 +86,8 @@ export class SimpleQuery {
       }
     } catch (error) {
       // The same error, at the literal's own place; anything else is one of the statement itself.
-      if (!(error instanceof Error) || error.name !== 'SqlError') throw error
+      // Class 57 is an order to stop, which is heard only once.
+      if (!(error instanceof SqlError) || error.code.startsWith('57')) throw error
     }
     if (parameters === undefined) {
       const parsed = parseQuery(sql)
