@@ -71,7 +71,14 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
   const plain = appendPath(ways.map(cheapest), about(oids))
   if (order === undefined || !ways.flat().some((path) => satisfies(path.order, order.order))) return [plain]
   const inputs = ways.map((paths) =>
-    sortPath(r.level, cheapestFor(r.level, paths, order.order, order.rows), order.order, undefined, undefined),
+    sortPath(
+      r.level,
+      cheapestFor(r.level, paths, order.order, order.rows),
+      order.order,
+      undefined,
+      undefined,
+      order.rows !== undefined,
+    ),
   )
   const first = order.order[0]!
   if (!areInKeyOrder(r, row, members, first.expression)) return [plain, mergedPath(r, inputs, about(oids), order.order)]

@@ -95,11 +95,13 @@ export function sortPath(
   order: readonly Order[],
   limit: Expression | undefined,
   offset: Expression | undefined,
+  /** Only the first rows will be read, also where the sort cannot be told how many. */
+  isLimited = limit !== undefined,
 ): Path {
   if (order.length === 0 || satisfies(path.order, order)) return path
   const needed = order.filter((key) => key.expression.kind !== 'const')
   if (needed.length === 0) return path
-  if (tiedRows(level, path, needed, limit !== undefined) !== undefined) {
+  if (tiedRows(level, path, needed, isLimited) !== undefined) {
     const { startupCost, totalCost } = path.plan.estimate
     const plan = sortPlan(path.plan, sortKeys(level, path, needed), limit, offset, 1)
     const estimate = { ...plan.estimate, startupCost, totalCost: totalCost + rowsOf(path) * COST.operator }
@@ -192,17 +194,14 @@ export function distinctPath(c: JoinContext, path: Path, query: Query): Path {
   }
   const on = query.distinct.targets
   const order = distinctOnOrder(query, on)
-  const group = order.slice(0, new Set(on).size).map((key) => key.expression)
-  const firsts = groupTop(c, path, group, order.slice(group.length), 1, false)
+  const group = on.map((target) => query.targets[target]!.expression)
+  const within = order.filter((key) => !group.includes(key.expression))
+  const firsts = groupTop(c, path, group, within, 1, false)
   const sorted = sortPath(level, firsts, order, undefined, undefined)
   return pathOf(
     { kind: 'unique', input: sorted.plan, by: on },
     entries,
-    groupCount(
-      c,
-      on.map((target) => query.targets[target]!.expression),
-      rowsOf(path),
-    ),
+    groupCount(c, group, rowsOf(path)),
     sorted.plan.estimate.startupCost,
     costOf(sorted) + rowsOf(path) * COST.operator,
     path.relations,

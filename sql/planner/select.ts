@@ -265,7 +265,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
       distinctPath(context, targetPath(level, from, compared, query.hasSetReturning), query)
     const ways = grouped || query.windows.length > 0 || query.hasSetReturning ? [] : distinctWays(paths, query)
     path = cheapestFor(level, [path, ...ways].map(distinct), order, count)
-    path = sortPath(level, path, order, ties ? undefined : limit, offset)
+    path = sortPath(level, path, order, ties ? undefined : limit, offset, count !== undefined)
     path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
     if (compared.length > visible.length) path = targetPath(level, path, visible, false)
     level.outputOrder = outputOrder(path, visible)
@@ -276,7 +276,14 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     query.rowLocks.length === 0 &&
     order.some((key) => path.layout.find(key.expression) < 0 && isCostly(level, key.expression))
   if (computed) path = targetPath(level, path, query.targets, false)
-  path = sortPath(level, path, order, ties || query.rowLocks.length > 0 ? undefined : limit, offset)
+  path = sortPath(
+    level,
+    path,
+    order,
+    ties || query.rowLocks.length > 0 ? undefined : limit,
+    offset,
+    count !== undefined,
+  )
   if (query.rowLocks.length > 0) {
     const locks = query.rowLocks.map((lock, i) => {
       const relation = query.relations[lock.relation]!

@@ -120,6 +120,7 @@ select distinct on (v, t) v, t, id from big order by t desc, v nulls first, n de
 select distinct on (ci) id from big order by ci, id desc
 select distinct on (n) id from big order by n, name collate "en-x-icu" desc, id
 select distinct on (v) v from big
+select distinct on (v, t) v, t, id from big order by v, v desc, t, id
 select id, r from (select id, rank() over (partition by t order by u) r from big) x where r <= 20
 select id, r, d from (select id, rank() over w r, dense_rank() over w d from big window w as (partition by u order by v desc)) x where 3 > r
 select id, r from (select id, row_number() over (partition by v, ci order by n, id) r from big) x where r = 2
@@ -153,4 +154,5 @@ begin; update big b set v = m.v from mid m where m.id + 100 = b.id and m.t = 'a'
 begin; update mid m set v = 0 where not exists (select from big b where b.u = m.k) returning id; rollback
 begin; update big set v = 9 where id = (select max(k) from mid) returning id, v; rollback
 begin; select m.id from mid m left join big b on b.u = m.k where b.id is null for update of m; rollback
+begin; select id from big order by k desc, id limit 3 for update skip locked; rollback
 begin; insert into big (id, k) values (9000, 7000), (-5, -5); select min(k), max(k), max(id) from big; rollback
