@@ -21,6 +21,8 @@ import {
   type Step,
   type Steps,
 } from '../operator.ts'
+import { repeatable, stopOf } from '../pace.ts'
+import { mayStop } from '../plan-walk.ts'
 import { RowStore } from '../row-store.ts'
 import { eachRow } from '../spill.ts'
 import { rowJoiner } from './join-row.ts'
@@ -59,6 +61,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     env,
   )
   const { join, params } = plan
+  const asksSubquery = params.some((param) => mayStop(param.expression, env.catalog))
   invariant(
     params.length === 0 || (join !== 'right' && join !== 'full'),
     'a right or full join cannot take its inner rows from its outer row',
@@ -79,7 +82,8 @@ function loops(plan: NestedLoop, env: CompileEnv) {
         continue
       }
       for (const row of step) {
-        const set = valuesOf(row)
+        let set = asksSubquery ? repeatable(x, valuesOf, row) : valuesOf(row)
+        for (; set === undefined; set = repeatable(x, valuesOf, row)) yield stopOf(x)
         for (let i = 0; i < params.length; i++) x.outer[params[i]!.slot] = set[i]!
         let found = false
         for (const innerStep of inner.run(x)) {
