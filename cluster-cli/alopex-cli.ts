@@ -71,8 +71,15 @@ interface SnapshotOptions {
   readonly from?: string
 }
 
+/** The reader of its output has gone, as `head` does: the shell's code for SIGPIPE. */
+const BROKEN_PIPE = 141
+
 export async function main(args: readonly string[]): Promise<void> {
   const program = commands()
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error
+    process.exit(BROKEN_PIPE)
+  })
   try {
     await program.parseAsync(args.length === 0 ? ['--help'] : args, { from: 'user' })
   } catch (error) {

@@ -93,7 +93,7 @@ export function printStatus({ cluster, term, policy, nodes }: Status): string {
     ...nodes.map(({ name, address, role, state, votes, lag_bytes: lag }) => [
       name,
       address,
-      votes || role === 'primary' || role === 'read-replica' ? role : `${role} (no vote yet)`,
+      votes || role === 'primary' || role === 'read-replica' ? role : `${role} (no vote)`,
       state,
       lag === null ? '' : `${lag} bytes`,
     ]),
@@ -170,6 +170,7 @@ export async function promote(
   const at = node === undefined ? connection : { ...connection, ...addressOf(node.address) }
   if (nodes.some(({ role, state }) => role === 'primary' && state === 'leading')) {
     const self = node?.name ?? nodes.find(({ last_contact_ms: silence }) => silence === 0)?.name
+    if (nodes.some((each) => each.name === self && each.role === 'primary')) return `"${self}" is the primary already.`
     await switchOver(connection, self)
     return undefined
   }

@@ -362,7 +362,7 @@ class PgListener implements Listener {
         throw sqlError('28000', why ?? `certificate authentication failed for user "${user}"`)
       }
     }
-    await authenticate(rule.method, {
+    await authenticate(rule.method === 'trust' && role?.mustProve === true ? 'scram-sha-256' : rule.method, {
       user,
       role,
       endPointHash: encrypted ? this.#identity?.endPointHash : undefined,

@@ -97,6 +97,11 @@ export class PumpedSocket {
     return true
   }
 
+  /** What was given to `send` leaves now. */
+  hurry(): void {
+    this.#pump.send()
+  }
+
   /** Gives the socket back to Node, with everything sent. May be called again. */
   detach(): void {
     this.#pump.detach(this)
@@ -144,7 +149,7 @@ class SocketPump {
 
   detach(pumped: PumpedSocket): void {
     if (this.#sockets[pumped.peer] !== pumped) return
-    this.#send()
+    this.send()
     this.#sockets[pumped.peer] = undefined
     this.native.detach(pumped.peer)
   }
@@ -155,7 +160,7 @@ class SocketPump {
     let at = words[OUTBOX_USED]!
     if (entries === 0) this.#outboxes++
     else if (pumped.outbox === this.#outboxes || at + length > OUTBOX_BYTES) {
-      this.#send()
+      this.send()
       if (pumped.socket.writableLength > 0) {
         pumped.socket.write(Buffer.from(bytes.subarray(0, length)))
         return
@@ -173,19 +178,19 @@ class SocketPump {
     words[entry + 2] = length
     words[OUTBOX_USED] = at + length
     words[ENTRIES] = entries + 1
-    if (entries + 1 >= this.#together) this.#send()
+    if (entries + 1 >= this.#together) this.send()
   }
 
   sendNow(pumped: PumpedSocket, bytes: Buffer, length: number): boolean {
     const { socket } = pumped
-    this.#send()
+    this.send()
     const sent = socket.writableLength > 0 ? 0 : this.native.sendBytes(pumped.peer, bytes, length)
     if (sent === length) return true
     socket.write(bytes.subarray(sent, length))
     return socket.writableLength === 0
   }
 
-  #send(): void {
+  send(): void {
     if (this.#words[ENTRIES] === 0) return
     this.native.send()
     if (this.#words[LEFT_OVER]! > 0) this.#onLeftOver()
@@ -217,7 +222,7 @@ class SocketPump {
       this.#take()
       this.#deliver()
     }
-    this.#send()
+    this.send()
   }
 
   #take(): void {

@@ -112,6 +112,7 @@ function nodeOptions(
     openEngine: (folder = path) => openStore(folder, config, log),
     openDatabase: databaseOpener(config, configuration, path, log),
     switchboard,
+    clusterTimeoutMs: () => new SessionSettings(configuration).number('alopex.cluster_timeout'),
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
     replicaReadMs: () => new SessionSettings(configuration).number('alopex.max_replica_read'),
     syncTimeoutMs: () => new SessionSettings(configuration).number('alopex.sync_timeout'),

@@ -15,7 +15,7 @@ import { type Key, key, type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { entryBytes, type LogStore, within } from '../raft/log.ts'
 import { everyone, NO_MEMBERS } from '../raft/members.ts'
-import type { Entry, HardState, Members, Position, Snapshot } from '../raft/message.ts'
+import { type Entry, type HardState, type Members, NO_DATA, type Position, type Snapshot } from '../raft/message.ts'
 import { decodeFrame, encodeFrame } from '../transport/frames.ts'
 
 /** When entries that are applied take more, the oldest go; who lacks them gets a copy of everything. */
@@ -149,6 +149,9 @@ export class EntryStore implements LogStore {
     const learners = new Set(everyone(this.members).filter((node) => node !== self))
     const state: HardState = { term: this.state.term + PROMOTION_TERMS, votedFor: undefined, commit: this.lastIndex() }
     batch.putRaw('raft', STATE, encode(state))
+    // All its entries count from now on; changes of members among them would undo this one.
+    const changes = this.#entries.filter(({ index, change }) => index > this.applied && change !== undefined)
+    for (const { index, term } of changes) batch.putRaw('raft', entryKey(index), encode({ index, term, data: NO_DATA }))
     const members: Members = { ...NO_MEMBERS, voters: new Set([self]), learners }
     EntryStore.putMembers(batch, members, new Map([...this.contacts, [CLUSTER, agreed]]))
   }
@@ -177,6 +180,10 @@ export class EntryStore implements LogStore {
   /** What was applied here and is no part of that history. */
   *missingFrom(other: EntryStore): Iterable<Entry> {
     for (const entry of this.#entries) if (entry.index <= this.applied && !other.#holds(entry)) yield entry
+  }
+  /** More than that is missing there: it is not kept here any more. */
+  hasForgottenMissing(other: EntryStore): boolean {
+    return !other.#holds(this.#start)
   }
   #holds({ index, term }: Position): boolean {
     const { ends = [], ...start } = this.#start

@@ -42,9 +42,9 @@ const BEAT_MS = 100
 const LEASE_BEATS = 2
 /** It stands for election where nobody with rows is elected. */
 const WITNESS_WAITS_MS = 1000
-/** A read asks its leader again after half a second, and gives up after ten. */
+/** A read asks its leader again after half a second, and gives up after ten unless the host says otherwise. */
 const ASK_AGAIN_BEATS = 5
-const READ_BEATS_MAX = 100
+const READ_MS = 10_000
 /** What no commit waits for is put off this long at most; so are commits behind a round that takes longer. */
 const DEFER_MS = 5
 /** After its leader's connection has closed, a member stands for election this often before it leaves that to the timeout. */
@@ -82,6 +82,8 @@ export interface GroupOptions {
   copyNeeded(from: NodeId, snapshot: Snapshot): void
   /** The leader has other entries in place of some that are applied here. */
   replaced(from: NodeId): void
+  /** How long a read waits for a leader's answer. */
+  readMs?(): number
   /** How long a leader that runs ahead may go on without a majority. */
   aloneMs?(): number
   /** It votes and keeps the log for the others, and has no rows: what is agreed is applied nowhere. */
@@ -404,7 +406,7 @@ export class Group {
     for (const [id, read] of this.#reads) {
       // It is catching up, however long that takes.
       if (read.index !== undefined && this.#raft.leader !== undefined) continue
-      if (++read.ticks === READ_BEATS_MAX) {
+      if (++read.ticks * BEAT_MS >= (this.#options.readMs?.() ?? READ_MS)) {
         this.#reads.delete(id)
         read.reject(notLeader(undefined, 'no leader has answered'))
       } else if (read.ticks % ASK_AGAIN_BEATS === 0) this.#raft.read(id)

@@ -106,7 +106,7 @@ export class Mesh {
   /** Milliseconds since that node was last heard of. */
   silence(node: NodeId): number | undefined {
     const heard = this.#heard.get(node)
-    return heard === undefined ? undefined : Date.now() - heard.at
+    return heard === undefined ? undefined : Math.floor(performance.now() - heard.at)
   }
 
   #keep(socket: Socket): void {
@@ -130,7 +130,7 @@ export class Mesh {
     onFrames(socket, reader, (value) => {
       if (from !== undefined) {
         const heard = this.#heard.get(from)
-        if (heard?.socket === socket) heard.at = Date.now()
+        if (heard?.socket === socket) heard.at = performance.now()
         received(value, from)
         return
       }
@@ -143,7 +143,7 @@ export class Mesh {
       from = hello.from
       reader.frameBytesMax = FRAME_BYTES_MAX
       socket.setTimeout(0)
-      this.#heard.set(from, { socket, at: Date.now() })
+      this.#heard.set(from, { socket, at: performance.now() })
       write(socket, { proof: proofOf(secret, hello.nonce), version: VERSION })
       if (versionOf(hello) < 2) return
       const alive = setInterval(() => write(socket, { isAlive: true }), ALIVE_MS)

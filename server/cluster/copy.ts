@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto'
 import { constants, existsSync } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import type { AddressInfo, Socket } from 'node:net'
 import { createServer, connect as openSocket } from 'node:net'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ import type pg from 'pg'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import { NODE_SUBJECT } from '../../replication/transport/certificate.ts'
 import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
-import type { Line } from '../../sql/session/cluster.ts'
+import type { Caller, Line } from '../../sql/session/cluster.ts'
 import { ConfigError } from '../config.ts'
 import type { TlsFiles } from '../listener.ts'
 import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
@@ -29,6 +29,8 @@ export interface Address {
 const PIECE_BYTES = 4 << 20
 /** A node that is frozen accepts connections and says nothing. */
 const CONNECT_MS = 10_000
+/** For one piece of a copy, or for the primary to get its files ready. */
+const PIECE_MS = 60_000
 
 /** What a newcomer says of itself, and what it is told. Nodes of later releases may add to both. */
 export interface Newcomer {
@@ -68,11 +70,11 @@ interface Way {
   readonly database?: string
   /** As libpq's: -c name=value. */
   readonly options?: string
+  /** For each answer. */
+  readonly timeoutMs?: number
 }
 
-export interface Call {
-  readonly user: string
-  readonly database: string
+export interface Call extends Omit<Caller, 'pid'> {
   /** Of the session that calls; undefined for nodes that would not understand it. */
   readonly pid: number | undefined
   readonly role: 'primary' | 'replica'
@@ -86,17 +88,26 @@ export async function callFor(
   { host, port }: Address,
   secret: Buffer,
   isEncrypted: boolean,
-  { user, database, pid, role }: Call,
+  { user, database, pid, role, settings }: Call,
 ): Promise<Line | undefined> {
-  const options = `-c ${CLIENT_USER}=${encodeURIComponent(user)}${pid === undefined ? '' : ` -c ${CLIENT_PID}=${pid}`}`
-  const client = await connect({ host, port }, { login: memberLogin(secret), isEncrypted, database, options })
-  const { rows } = await client.query<{ role: string }>(
-    "select case when pg_is_in_recovery() then 'replica' else 'primary' end as role",
-  )
-  if (rows[0]!.role !== role) {
-    await client.end()
-    return undefined
+  // The client has no say in who it is there.
+  const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex\.client_/i.test(name))
+  const options = [
+    ...own,
+    [CLIENT_USER, encodeURIComponent(user)],
+    ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`]]),
+  ]
+    .map(([name, value]) => `-c ${name}=${value!.replace(/[\s\\]/g, '\\$&')}`)
+    .join(' ')
+  const way = { login: memberLogin(secret), isEncrypted, database, options, timeoutMs: CONNECT_MS }
+  const client = await connect({ host, port }, way)
+  let isWanted = false
+  try {
+    isWanted = (await roleOf(client)) === role
+  } finally {
+    if (!isWanted) await client.end()
   }
+  if (!isWanted) return undefined
   const { stream } = connectionOf(client)
   stream.removeAllListeners('data')
   const { processID, secretKey } = client as unknown as { readonly processID: number; readonly secretKey: number }
@@ -113,11 +124,25 @@ export async function callFor(
 }
 const CANCEL_REQUEST = 80_877_102
 
+async function roleOf(client: pg.Client): Promise<Call['role']> {
+  const { rows } = await client.query<{ is_replica: boolean }>('select pg_catalog.pg_is_in_recovery() as is_replica')
+  return rows[0]!.is_replica ? 'replica' : 'primary'
+}
+
+/** False also when it cannot be asked. */
+export async function isPrimary(node: Address, secret: Buffer, isEncrypted: boolean): Promise<boolean> {
+  const way = { login: memberLogin(secret), isEncrypted, timeoutMs: CONNECT_MS }
+  const client = await connect(node, way).catch(() => undefined)
+  const role = client && (await roleOf(client).catch(() => undefined))
+  await client?.end()
+  return role === 'primary'
+}
+
 /** Loaded when there is another node to talk to: a start is quicker without it. */
 const driver = async (): Promise<typeof pg> => (await import('pg')).default
 
 async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
-  const { login, isEncrypted, keys, database = 'postgres', options } = way
+  const { login, isEncrypted, keys, database = 'postgres', options, timeoutMs = PIECE_MS } = way
   const bindsChannel = isEncrypted && keys === undefined
   const { Client } = await driver()
   const client = new Client({
@@ -127,6 +152,7 @@ async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
     database,
     application_name: 'alopex replica',
     connectionTimeoutMillis: CONNECT_MS,
+    query_timeout: timeoutMs,
     keepAlive: true,
     keepAliveInitialDelayMillis: CONNECT_MS,
     ...(options === undefined ? {} : { options }),
@@ -232,7 +258,7 @@ export async function joinCluster(
   }
 }
 
-/** There while a folder is being copied anew: what is in it is not whole. */
+/** There while a folder is being copied anew: what is in it is not whole. While the old store is being set aside, it says where. */
 const UNFINISHED = 'unfinished-copy'
 /** Before a time: a store whose last commits the others have not. */
 export const ASIDE = 'replaced-'
@@ -252,16 +278,30 @@ export async function copyAnew(
   const client = await connect(primary, { login: memberLogin(secret), isEncrypted })
   try {
     // What a copy that was broken off has left is nobody's.
-    if (asideIn !== undefined && !isUnfinished(folder)) {
-      await mkdir(join(folder, asideIn), { mode: 0o700 })
-      for (const name of await storeFiles(folder)) await rename(join(folder, name), join(folder, asideIn, name))
+    if (!isUnfinished(folder)) await noteUnfinished(folder, asideIn ?? '')
+    const aside = await readFile(join(folder, UNFINISHED), 'utf8')
+    if (aside !== '') {
+      await mkdir(join(folder, aside), { recursive: true, mode: 0o700 })
+      for (const name of await storeFiles(folder)) await rename(join(folder, name), join(folder, aside, name))
+      await syncFolder(join(folder, aside))
+      await noteUnfinished(folder, '')
     }
-    await writeFile(join(folder, UNFINISHED), '', { flush: true })
     await copyStore(client, folder)
     await rm(join(folder, UNFINISHED))
   } finally {
     await client.end()
   }
+}
+
+async function noteUnfinished(folder: string, aside: string): Promise<void> {
+  await writeFile(join(folder, `${UNFINISHED}.new`), aside, { flush: true })
+  await rename(join(folder, `${UNFINISHED}.new`), join(folder, UNFINISHED))
+  await syncFolder(folder)
+}
+
+async function syncFolder(folder: string): Promise<void> {
+  const entries = await open(folder)
+  await entries.sync().finally(() => entries.close())
 }
 
 const storeFiles = async (folder: string): Promise<readonly string[]> =>

@@ -68,7 +68,16 @@ export class Entrance {
     const password = user === MEMBER ? this.#member : invitation?.verifier
     if (password === undefined) return undefined
     const validUntil = invitation === undefined ? undefined : new Date(invitation.until)
-    return { oid: 0, name: user, canLogin: true, superuser: true, password, validUntil, connectionLimit: -1 } as Role
+    return {
+      oid: 0,
+      name: user,
+      canLogin: true,
+      superuser: true,
+      password,
+      validUntil,
+      connectionLimit: -1,
+      mustProve: true,
+    } as Role
   }
 
   /** It has proved itself. A token is spent. */

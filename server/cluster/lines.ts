@@ -9,14 +9,12 @@ import { addressOf } from './contact.ts'
 import { type Call, callFor } from './copy.ts'
 import { type Roster, SILENCE_MS } from './roster.ts'
 
-/** So long a client's write waits on a replica for a primary. */
-const CALL_MS = 10_000
-
 export interface LinesOptions {
   readonly roster: Roster
   readonly secret: Buffer
   readonly log: Log
   syncTimeoutMs(): number
+  clusterTimeoutMs(): number
 }
 
 export class Lines {
@@ -35,11 +33,13 @@ export class Lines {
       const primary = leader && roster.contacts().get(leader)
       if (leader !== undefined && primary !== undefined) {
         const way = this.#wayOf(caller, 'primary')
-        const line = await callFor(addressOf(primary.address), secret, primary.host !== undefined, way).catch(
+        const calling = callFor(addressOf(primary.address), secret, primary.host !== undefined, way).catch(
           (error: Error) => {
             why = error.message
+            return undefined
           },
         )
+        const line = await this.#whileItLeads(leader, calling)
         if (line !== undefined) return this.#watched(line, leader, 'primary')
       }
       const waited = performance.now() - began
@@ -47,13 +47,24 @@ export class Lines {
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {
           hint: 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
         })
-      if (waited >= CALL_MS)
+      if (waited >= this.#options.clusterTimeoutMs())
         throw sqlError('57P03', 'there is no primary that could be asked', {
           hint: 'select * from alopex_nodes',
           ...(why === undefined ? {} : { detail: why }),
         })
       await sleep(100)
     }
+  }
+
+  /** A frozen primary says nothing, and its successor need not wait for that to time out. */
+  async #whileItLeads(node: NodeId, calling: Promise<Line | undefined>): Promise<Line | undefined> {
+    const answer = calling.then((line) => ({ line }))
+    while ((this.#options.roster.group.leader ?? node) === node) {
+      const answered = await Promise.race([answer, sleep(100, undefined, { ref: false })])
+      if (answered !== undefined) return answered.line
+    }
+    void calling.then((late) => late?.socket.destroy())
+    return undefined
   }
 
   /** undefined: none is there that has caught up. */
@@ -74,8 +85,8 @@ export class Lines {
     return undefined
   }
 
-  #wayOf({ user, database, pid }: Caller, role: Call['role']): Call {
-    return { user, database, role, pid: this.#options.roster.version < SESSIONS_VERSION ? undefined : pid }
+  #wayOf(caller: Caller, role: Call['role']): Call {
+    return { ...caller, role, pid: this.#options.roster.version < SESSIONS_VERSION ? undefined : caller.pid }
   }
 
   #watched(line: Line, node: NodeId, role: 'primary' | 'replica'): Line {

@@ -16,10 +16,11 @@ import { EntryStore } from '../../replication/log/entry-store.ts'
 import type { Entry } from '../../replication/raft/message.ts'
 import { type ChangedRow, changedRowReader } from '../../sql/embedded/changed-rows.ts'
 import type { LostChange } from '../../sql/session/cluster.ts'
+import { quoteLiteral } from '../../sql/types/text/quote.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { type Row, rowsOf } from '../../storage/engine/page.ts'
-import { type Key, timestamp } from '../../storage/keys/brand.ts'
+import { type Key, type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
 import { FIRST_KEY, LAST_KEY } from '../../storage/keys/map.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
@@ -59,6 +60,11 @@ export async function reportLost(
       const found = engine.get(key, timestamp(at - 1)) ?? now.get(key, timestamp(at - 1))
       return found && Buffer.from(found.buffer.subarray(found.start, found.end))
     })
+    if (old?.hasForgottenMissing(own) === true) {
+      const first = firstVersionAt(missing, engine) ?? kv.now()
+      await file.write(`${JSON.stringify(earlierChanges(node, first, path))}\n`)
+      count++
+    }
     for (const versions of versionsOf(missing, engine)) {
       // A table's definition is many entries, and told once; equal rows are told each.
       const lines = new Map<string, string>()
@@ -81,6 +87,22 @@ export async function reportLost(
   await rename(`${path}${REPORT}.new`, path + REPORT)
   return count
 }
+
+function firstVersionAt(entries: readonly Entry[], engine: Engine): Timestamp | undefined {
+  for (const [version] of versionsOf(entries, engine)) if (version !== undefined) return version.timestamp
+  return undefined
+}
+
+/** The log keeps only so much. */
+const earlierChanges = (node: string, before: Timestamp, path: string): LostChange => ({
+  node,
+  at: new Date(millisecondsOf(before) - 1).toISOString(),
+  database: 'postgres',
+  relation: '',
+  change: 'unknown',
+  row: null,
+  sql: `RAISE WARNING ${quoteLiteral(`changes before this moment are lost too, and not listed: they are in ${path}`.replaceAll('%', '%%'))};`,
+})
 
 /** What entries wrote, some at a time. A load's rows are not in its entry: the store has them at its timestamp. */
 function* versionsOf(entries: readonly Entry[], engine: Engine): Iterable<readonly Row[]> {

@@ -17,14 +17,12 @@ import { type Contact, contactBytes } from './contact.ts'
 import { type Newcomer, snapshotText, type Welcome } from './copy.ts'
 import type { Entrance } from './entrance.ts'
 import type { Identity } from './identity.ts'
-import { agreementBytes, replicasOf, runsAhead } from './policy.ts'
+import { agreementBytes, awaitedBy, replicasOf, runsAhead } from './policy.ts'
 import type { Roster } from './roster.ts'
 
 /** How often the primary looks after its replicas. */
 export const LOOK_MS = 1000
 const VOTERS_MAX = 7
-const HANDOVER_MS = 5000
-const AGREE_MS = 10_000
 
 export interface MembershipOptions {
   readonly roster: Roster
@@ -35,6 +33,7 @@ export interface MembershipOptions {
   /** The open database takes no writes. */
   isReplica(): boolean
   syncTimeoutMs(): number
+  clusterTimeoutMs(): number
 }
 
 export class Membership {
@@ -53,6 +52,19 @@ export class Membership {
 
   // ── What the primary sees to ───────────────────────────────────────────────────────────────────────────────────
 
+  /** This node has become the primary: every replica has its whole time again. */
+  begin(): void {
+    this.#movedOn.clear()
+  }
+
+  /** By the wall clock: no commit is answered without that replica before then. undefined: commits do not wait for it. */
+  awaitedUntil(node: NodeId): number | undefined {
+    const { agreement, holders, self } = this.#roster
+    const last = this.#movedOn.get(node)
+    if (last === undefined || !awaitedBy(agreement, holders, self).has(node)) return undefined
+    return Math.floor(Date.now() + last.at - performance.now() + this.#options.syncTimeoutMs())
+  }
+
   look(): void {
     this.#lookForLaggards()
     this.#lookForVoters()
@@ -62,7 +74,10 @@ export class Membership {
   #lookForLaggards(): void {
     const agreement = this.#roster.agreement
     // Then a majority of the others takes over, in step or not.
-    if (runsAhead(agreement, this.#roster.group.members)) return
+    if (runsAhead(agreement, this.#roster.group.members)) {
+      this.#movedOn.clear()
+      return
+    }
     const timeoutMs = this.#options.syncTimeoutMs()
     const now = performance.now()
     const inStep = replicasOf(this.#roster.holders, this.#roster.self).filter((node) => {
@@ -72,7 +87,7 @@ export class Membership {
       if (last === undefined || (isHeard && (match > last.match || this.#roster.group.lagBytes(node) === 0)))
         this.#movedOn.set(node, { match, at: now })
       const wasInStep = agreement.inStep.includes(node)
-      return wasInStep ? now - (last?.at ?? now) < timeoutMs : isHeard && this.#roster.hasCaughtUp(node)
+      return wasInStep ? now - this.#movedOn.get(node)!.at < timeoutMs : isHeard && this.#roster.hasCaughtUp(node)
     })
     if (isDeepStrictEqual(inStep, agreement.inStep)) return
     const names = inStep.map((node) => this.#roster.nameOf(node)).join(', ') || 'none'
@@ -167,7 +182,9 @@ export class Membership {
     const witness = [...contacts.values()].find((contact) => contact.isWitness)
     if (isWitness && witness !== undefined)
       throw sqlError('42710', `"${witness.name}" is a witness already`, { hint: 'More votes come with replicas.' })
-    const id = nodeId(Math.max(...everyone(this.#roster.group.members), ...contacts.keys()) + 1)
+    const id = nodeId(
+      Math.max(...everyone(this.#roster.group.members), ...contacts.keys(), this.#roster.agreement.lastRemoved) + 1,
+    )
     const contact = contactBytes({
       name,
       address,
@@ -190,6 +207,12 @@ export class Membership {
     const node = this.#roster.named(name)
     if (node === this.#roster.group.leader)
       throw sqlError('55000', `"${name}" is the primary`, { hint: 'Switch over first.' })
+    // It may come back without knowing, and must not be taken for a later node.
+    await this.#change(
+      [{ kind: 'update', node: CLUSTER }],
+      () => agreementBytes({ ...this.#roster.agreement, lastRemoved: node }),
+      () => this.#roster.agreement.lastRemoved >= node,
+    )
     const steps: MembersStep[] = [{ kind: 'remove', node }]
     // Of two voters each would need the other.
     const left = [...this.#roster.group.members.voters].filter((voter) => voter !== node && voter !== this.#roster.self)
@@ -225,7 +248,8 @@ export class Membership {
         { kind: 'learner', node: this.#roster.self },
       ])
     for (let waited = 0; this.#roster.group.leader === this.#roster.self; waited += 10) {
-      if (waited > HANDOVER_MS) throw sqlError('55000', 'the replica did not take over: this node is the primary still')
+      if (waited > this.#options.clusterTimeoutMs())
+        throw sqlError('55000', 'the replica did not take over: this node is the primary still')
       await sleep(10)
     }
   }
@@ -244,7 +268,7 @@ export class Membership {
         })
       // Another change may be under way: it is asked for again.
       if (waited % 500 === 0) this.#propose(steps, data())
-      if (waited > AGREE_MS) throw sqlError('55000', 'the other nodes did not agree in time')
+      if (waited > this.#options.clusterTimeoutMs()) throw sqlError('55000', 'the other nodes did not agree in time')
       await sleep(10)
     }
   }

@@ -45,7 +45,7 @@ import { memoryLeft } from '../memory.ts'
 import { hasArrivals } from '../socket-pump.ts'
 import { PASSING } from '../writing.ts'
 import { addressOf, type Contact, contactBytes } from './contact.ts'
-import { ASIDE, copyAnew } from './copy.ts'
+import { ASIDE, copyAnew, isPrimary } from './copy.ts'
 import { Entrance } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 import { Lines } from './lines.ts'
@@ -121,15 +121,24 @@ export class Node implements Cluster {
       lost: (node) => this.#group.lost(node),
     })
     this.#mesh = mesh
-    const { log, syncTimeoutMs } = options
+    const { log, syncTimeoutMs, clusterTimeoutMs } = options
     const roster = new Roster(nodeId(identity.id), mesh)
     this.#roster = roster
-    this.#promotions = new Promotions({ roster, mesh, log, syncTimeoutMs })
-    this.#lines = new Lines({ roster, secret: this.#secret, log, syncTimeoutMs })
+    this.#promotions = new Promotions({ roster, mesh, log })
+    this.#lines = new Lines({ roster, secret: this.#secret, log, syncTimeoutMs, clusterTimeoutMs })
     this.#sessions = new Sessions({ roster, mesh, database: () => this.#opened, syncTimeoutMs })
     this.#readers = new ReplicaReaders({ roster, syncTimeoutMs, replicaReadMs: options.replicaReadMs })
     const isReplica = (): boolean => this.isReplica
-    this.#membership = new Membership({ roster, mesh, entrance, identity, log, isReplica, syncTimeoutMs })
+    this.#membership = new Membership({
+      roster,
+      mesh,
+      entrance,
+      identity,
+      log,
+      isReplica,
+      syncTimeoutMs,
+      clusterTimeoutMs,
+    })
   }
 
   /** Resolves when clients can be answered. */
@@ -267,6 +276,7 @@ export class Node implements Cluster {
               ? this.#setAside(from)
               : this.#copyAnew(from),
         replaced: (from) => this.#setAside(from),
+        readMs: () => this.#options.clusterTimeoutMs(),
         aloneMs: () => this.#options.aloneTimeoutMs(),
         mayStand: () => !this.#roster.isAlone || this.#promotions.unheard.length === 0,
         isWitness: this.#identity.isWitness,
@@ -321,6 +331,7 @@ export class Node implements Cluster {
       return
     }
     if (leads) this.#readers.begin()
+    if (leads) this.#membership.begin()
     if (leads) log.info(`this node is the primary (term ${this.#group.term})`)
     else if (leader !== undefined) log.info(`the primary is ${this.#roster.nameOf(leader)}`)
     else log.warn('there is no primary: an election is under way')
@@ -462,7 +473,11 @@ export class Node implements Cluster {
     const kv = tells && this.isReplica ? this.#kv : undefined
     const oldest = kv?.watermark() ?? 0
     const readers = tells && { oldest, isRead: kv === undefined || oldest < kv.now() }
-    this.#mesh.send(message.to, { ...message, ...readers, promotion: this.#promotions.current })
+    const standing = message.kind === 'heartbeat' && {
+      standing: { sentAt: Date.now(), awaitedUntil: this.#membership.awaitedUntil(message.to) },
+      reports: this.#roster.reports,
+    }
+    this.#mesh.send(message.to, { ...message, ...readers, ...standing, promotion: this.#promotions.current })
   }
 
   // ── Promotions by force ────────────────────────────────────────────────────────────────────────────────────────
@@ -479,6 +494,7 @@ export class Node implements Cluster {
       return
     }
     const forGroup = this.#promotions.receive(message, from)
+    if (forGroup?.kind === 'heartbeat' && from === this.#group.leader) this.#roster.reports = message.reports ?? []
     if (forGroup?.kind === 'heartbeat-answer') this.#readers.heard(from, message.oldest, message.isRead === true)
     if (forGroup !== undefined) this.#group.receive(forGroup)
   }
@@ -526,6 +542,8 @@ export class Node implements Cluster {
     this.#isCopying = true
     const { folder, log, openEngine } = this.#options
     log.warn(`this node takes a new copy from ${primary.name}: ${why}`)
+    // Commits that are under way are not to be answered any more.
+    this.#group.close()
     this.#turn = this.#turn
       .then(async () => {
         await this.#closeDatabase()
@@ -563,17 +581,25 @@ export class Node implements Cluster {
       .catch((error: unknown) => log.error({ err: error }, 'could not find out what was lost'))
   }
 
-  /** It may be opening its database in a new role. */
-  async #copyFrom(primary: Contact, folder: string, asideIn: string | undefined): Promise<void> {
-    for (let tries = 1; ; tries++) {
+  /** It may be opening its database in a new role, or be replaced meanwhile. */
+  async #copyFrom(first: Contact, folder: string, asideIn: string | undefined): Promise<void> {
+    for (let tries = 1, primary = first; ; tries++) {
       try {
         await copyAnew(addressOf(primary.address), folder, this.#secret, primary.host !== undefined, asideIn)
         return
       } catch (error) {
         if (!(error instanceof ConfigError) || tries === COPY_TRIES) throw error
         await sleep(LOOK_MS)
+        primary = (await this.#findPrimary()) ?? primary
       }
     }
+  }
+
+  /** Without the group, which is closed. */
+  async #findPrimary(): Promise<Contact | undefined> {
+    const others = [...this.#roster.contacts()].filter(([node]) => node !== this.#self).map(([, contact]) => contact)
+    const answers = others.map(({ address, host }) => isPrimary(addressOf(address), this.#secret, host !== undefined))
+    return others[(await Promise.all(answers)).indexOf(true)]
   }
 
   /** Another node was made the primary by force: what this witness has belongs to a history that has ended. */

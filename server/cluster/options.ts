@@ -38,6 +38,7 @@ export interface NodeOptions {
   /** What clients see. */
   readonly switchboard: Switchboard
   syncTimeoutMs(): number
+  clusterTimeoutMs(): number
   aloneTimeoutMs(): number
   replicaReadMs(): number
 }

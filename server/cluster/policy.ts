@@ -21,9 +21,11 @@ export interface Agreement {
   readonly inStep: readonly number[]
   /** Which promotion by force this history comes from; the later one counts. */
   readonly promotion: number
+  /** The highest number of a node that was taken out: none is given twice. */
+  readonly lastRemoved: number
 }
 
-export const FIRST_AGREEMENT: Agreement = { replication: 'semi-sync', inStep: [], promotion: 0 }
+export const FIRST_AGREEMENT: Agreement = { replication: 'semi-sync', inStep: [], promotion: 0, lastRemoved: 0 }
 
 export const readAgreement = (data: Uint8Array | undefined): Agreement =>
   data === undefined ? FIRST_AGREEMENT : { ...FIRST_AGREEMENT, ...(JSON.parse(Buffer.from(data).toString()) as object) }

@@ -8,21 +8,33 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { GroupMessage } from '../../replication/log/group.ts'
-import { everyone } from '../../replication/raft/members.ts'
 import type { Position } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { sqlError } from '../../sql/types/error.ts'
-import { type NodeId, nodeId, type Timestamp } from '../../storage/keys/brand.ts'
+import type { NodeId, Timestamp } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { replicasOf } from './policy.ts'
-import type { Roster } from './roster.ts'
+import type { Report, Roster } from './roster.ts'
 
 /** So long others are asked what they know and have. */
 const ASK_MS = 2000
 const NODES_MAX = 1024
 
+/** With a primary's heartbeat, by its wall clock: a message may be read long after it was sent. */
+export interface Standing {
+  readonly sentAt: number
+  /** No commit is answered without this replica before then. */
+  readonly awaitedUntil?: number | undefined
+}
+
 /** With each message goes whose history it belongs to; with the answer to a heartbeat, the oldest snapshot there (readers.ts). */
-export type NodeMessage = { readonly promotion?: number; readonly oldest?: Timestamp; readonly isRead?: boolean } & (
+export type NodeMessage = {
+  readonly promotion?: number
+  readonly oldest?: Timestamp
+  readonly isRead?: boolean
+  readonly standing?: Standing
+  readonly reports?: readonly Report[]
+} & (
   | GroupMessage
   | { readonly kind: 'promotion?' }
   | { readonly kind: 'promotion' }
@@ -34,7 +46,6 @@ export interface PromotionsOptions {
   readonly roster: Roster
   readonly mesh: Mesh
   readonly log: Log
-  syncTimeoutMs(): number
 }
 
 export class Promotions {
@@ -45,9 +56,11 @@ export class Promotions {
   current = 0
   /** Who has the same history, as far as is known since the start. */
   readonly #agreeing = new Set<NodeId>()
+  /** These and those of an earlier history: none of them was promoted since. */
+  readonly #heard = new Set<NodeId>()
   readonly #positions = new Map<NodeId, Position>()
-  /** Wall time at which the primary was last heard of. */
-  #heardPrimary: number | undefined
+  /** As the primary has last told it. */
+  #standing: Standing | undefined
   #hasToldOfWaiting = false
 
   constructor(options: PromotionsOptions) {
@@ -59,11 +72,12 @@ export class Promotions {
   /** Gives what is for the group. Messages of a later history are not for this. */
   receive(message: NodeMessage, from: NodeId): GroupMessage | undefined {
     const { promotion = 0 } = message
+    this.#heard.add(from)
     if (promotion < this.current || message.kind === 'promotion?')
       this.#mesh.send(from, { kind: 'promotion', promotion: this.current })
     if (promotion < this.current) return undefined
     this.#agreeing.add(from)
-    if (from === this.#roster.group.leader) this.#heardPrimary = Date.now()
+    if (from === this.#roster.group.leader) this.#standing = message.standing ?? this.#standing
     switch (message.kind) {
       case 'promotion?':
       case 'promotion':
@@ -96,7 +110,7 @@ export class Promotions {
   }
 
   /**
-   * A primary that needs nobody's vote was away. A replica that was in step may have been made the primary by a person, and may have
+   * A primary that needs nobody's vote was away. A replica may have been made the primary by a person, and may have
    * answered: without it nothing is written here.
    */
   leadAlone(): void {
@@ -115,12 +129,9 @@ export class Promotions {
     )
   }
 
-  /** Those who were in step, and have not been heard of since the start. */
+  /** Those who can be promoted, and have not been heard of since the start. */
   get unheard(): readonly NodeId[] {
-    const members = everyone(this.#roster.group.members)
-    return this.#roster.agreement.inStep
-      .map(nodeId)
-      .filter((node) => node !== this.#roster.self && members.includes(node) && !this.#agreeing.has(node))
+    return replicasOf(this.#roster.holders, this.#roster.self).filter((node) => !this.#heard.has(node))
   }
 
   /** Those that are there and have rows, and who of them has more of the log than this node. */
@@ -179,15 +190,14 @@ export class Promotions {
   }
 
   get #possibleLoss(): string {
-    const { replication, inStep } = this.#roster.agreement
     if (this.#roster.isAlone)
       return 'Nothing is lost unless another node was made the primary while this one was away: then what that one answered is.'
-    if (this.#heardPrimary === undefined)
+    if (this.#standing === undefined)
       return 'Commits of the old primary that have not come here are lost; since when it was not heard of is not known.'
-    const isWaitedFor = replication !== 'async' && inStep.includes(this.#roster.self)
-    const until = new Date(this.#heardPrimary + (isWaitedFor ? this.#options.syncTimeoutMs() : 0)).toISOString()
-    return isWaitedFor
+    const { sentAt, awaitedUntil } = this.#standing
+    const until = new Date(awaitedUntil ?? sentAt).toISOString()
+    return awaitedUntil !== undefined
       ? `Nothing is lost that the old primary answered before ${until}; what it answered later is.`
-      : `What the old primary answered after ${until} is lost, and what was on its way then.`
+      : `What the old primary answered after ${until} is lost, and what had not come here by then.`
   }
 }

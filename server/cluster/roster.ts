@@ -10,7 +10,7 @@ import { type ClusterNode, PIDS_PER_NODE } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { type Contact, readContact } from './contact.ts'
-import { type Agreement, awaitedBy, readAgreement } from './policy.ts'
+import { type Agreement, awaitedBy, readAgreement, replicasOf } from './policy.ts'
 
 /** Who was not heard of for so long counts as gone. */
 export const SILENCE_MS = 3000
@@ -20,10 +20,21 @@ const CAUGHT_UP_BYTES = 1 << 20
 /** Process ids have 31 bits. */
 export const firstPidOf = (node: NodeId): number => ((node - 1) % Math.floor(2 ** 31 / PIDS_PER_NODE)) * PIDS_PER_NODE
 
+/** What only the primary knows of a node. Its heartbeats bring it to the others. */
+export interface Report {
+  readonly node: NodeId
+  readonly state: ClusterNode['state']
+  readonly lagBytes: number | undefined
+  readonly lagMs: number | undefined
+  readonly lastContactMs: number | undefined
+}
+
 export class Roster {
   readonly self: NodeId
   /** Another one whenever the store is opened. */
   group!: Group
+  /** On the primary, as of the last look; elsewhere, as it has last told. */
+  reports: readonly Report[] = []
   readonly #mesh: Mesh
   readonly #absentMs = new Map<NodeId, number>()
 
@@ -92,6 +103,8 @@ export class Roster {
       const isExpected = node !== this.self && (role === 'leader' || leader === undefined || leader === node)
       this.#absentMs.set(node, isHeard || !isExpected ? 0 : this.absentMs(node) + intervalMs)
     }
+    if (role === 'leader') this.reports = replicasOf(this.group.members, this.self).map((node) => this.#reportOf(node))
+    else if (leader === undefined) this.reports = []
   }
   absentMs(node: NodeId): number {
     return this.#absentMs.get(node) ?? 0
@@ -109,22 +122,20 @@ export class Roster {
     const awaited = awaitedBy(agreement, this.holders, group.leader ?? self)
     return [...this.contacts()].map(([node, { name, address, isForReads, isWitness }]): ClusterNode => {
       const isPrimary = node === group.leader && isWitness !== true
-      const lagBytes = leads && !isPrimary ? group.lagBytes(node) : undefined
-      const silence = node === self ? 0 : this.#mesh.silence(node)
+      const told = leads || node === group.leader ? undefined : this.reports.find((report) => report.node === node)
+      const { state, lagBytes, lagMs, lastContactMs } = told ?? this.#reportOf(node)
       const votes = group.members.voters.has(node)
       return {
         name,
         address,
         role: isPrimary ? 'primary' : isWitness ? 'witness' : isForReads ? 'read-replica' : 'replica',
         state:
-          node === self && !isPrimary && group.leader !== undefined
-            ? 'streaming'
-            : stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
+          node === self && !isPrimary && group.leader !== undefined && state !== 'catching up' ? 'streaming' : state,
         votes,
         lagBytes,
-        lagMs: lagBytes === undefined ? undefined : group.lagMs(node),
+        lagMs,
         firstPid: firstPidOf(node),
-        lastContactMs: silence,
+        lastContactMs: node === self ? 0 : lastContactMs,
         // What a replica has on disk may not be applied here yet: it is never ahead of its primary.
         position:
           node === self
@@ -135,6 +146,21 @@ export class Roster {
         syncState: awaited.has(node) ? 'sync' : votes && agreement.replication !== 'async' ? 'quorum' : 'async',
       }
     })
+  }
+
+  #reportOf(node: NodeId): Report {
+    const { group } = this
+    const isPrimary = node === group.leader && this.contacts().get(node)?.isWitness !== true
+    const lagBytes = group.logRole.kind === 'leader' && !isPrimary ? group.lagBytes(node) : undefined
+    const silence = node === this.self ? 0 : this.#mesh.silence(node)
+    return {
+      node,
+      state: stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
+      lagBytes,
+      lagMs: lagBytes === undefined ? undefined : group.lagMs(node),
+      // 0 marks the node that is asked.
+      lastContactMs: node === this.self || silence === undefined ? silence : Math.max(silence, 1),
+    }
   }
 }
 

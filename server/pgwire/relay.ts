@@ -20,7 +20,7 @@
 import type { Line } from '../../sql/session/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/leftovers.ts'
 import type { Passage } from '../../sql/session/passage.ts'
-import type { Reach } from '../../sql/session/reach.ts'
+import { ANYWHERE, type Reach } from '../../sql/session/reach.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
@@ -40,6 +40,11 @@ const [BIND, CLOSE, DESCRIBE, PARSE, QUERY, SYNC, TERMINATE] = ['B', 'C', 'D', '
   number,
   number,
 ]
+const FUNCTION_CALL = char('F')
+/** They begin nothing that a Sync would have to end: CopyData, CopyDone, CopyFail, Flush. */
+const BEGIN_NOTHING: ReadonlySet<number> = new Set(['d', 'c', 'f', 'H'].map(char))
+/** Each is answered with a ReadyForQuery. */
+const endsBatch = (type: number): boolean => type === SYNC || type === QUERY || type === FUNCTION_CALL
 const PARSE_COMPLETE = char('1')
 const CLOSE_COMPLETE = char('3')
 const COPY_IN = char('G')
@@ -66,6 +71,9 @@ interface Prepared {
   readonly sql: string
   isHere: boolean
   isThere: boolean
+  /** What had the name when the client sent this: it stays if this fails. */
+  replaces: Prepared | undefined
+  deallocates?: Reach['deallocates']
 }
 
 /** An answer that the client has not asked for, in its batch of messages up to a Sync. */
@@ -73,6 +81,8 @@ interface Unasked {
   readonly type: number
   readonly batch: number
   readonly isForClient: boolean
+  /** Called when it does not come: its message has failed, or was skipped behind an error. */
+  readonly missed: (() => void) | undefined
 }
 
 export interface RelayHost {
@@ -135,7 +145,7 @@ export class Relay {
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
     if (type === TERMINATE) return false
-    const ends = type === SYNC || type === QUERY
+    const ends = endsBatch(type)
     if (!this.#passage.isOpen && this.#prepared.size === 0 && !this.#isPassing) {
       this.#isInBatch = !ends
       return false
@@ -149,7 +159,9 @@ export class Relay {
         return stays instanceof Promise ? stays.then((is) => this.#goOn(frame, is)) : this.#goOn(frame, stays)
       }
       const noted = this.#note(frame)
-      return noted instanceof Promise ? noted.then(() => this.#send(frame)) : this.#send(frame)
+      if (!(noted instanceof Promise)) return this.#send(frame)
+      // The last answer may have come meanwhile.
+      return noted.then(() => (this.#isPassing ? this.#send(frame) : this.#route(frame)))
     }
     const short = type === QUERY && end - start < SHORT_BYTES ? buffer.latin1Slice(start, end) : ''
     if (this.#isUndecided) {
@@ -171,11 +183,14 @@ export class Relay {
       this.#isUndecided = BARE_BEGIN.test(short) && this.#passage.readsHere
       if (this.#isUndecided) return false
     }
-    if (type !== QUERY && type !== PARSE && type !== BIND && type !== DESCRIBE && type !== CLOSE) {
+    if (![QUERY, PARSE, BIND, DESCRIBE, CLOSE, FUNCTION_CALL].includes(type)) {
       this.#isInBatch = !ends
       return false
     }
-    const frame = { type, bytes: Buffer.from(buffer.subarray(start - HEADER, end)) }
+    return this.#route({ type, bytes: Buffer.from(buffer.subarray(start - HEADER, end)) })
+  }
+
+  #route(frame: Frame): MaybePromise<boolean> {
     const asked = this.#asksOther(frame)
     return asked instanceof Promise ? asked.then((is) => this.#decide(frame, is)) : this.#decide(frame, asked)
   }
@@ -205,7 +220,10 @@ export class Relay {
   }
 
   #answerHere(frame: Frame): MaybePromise<boolean> {
-    this.#isInBatch = frame.type !== QUERY
+    this.#isInBatch = !endsBatch(frame.type)
+    // DEALLOCATE wants to find what the client has prepared, wherever that is.
+    for (const [name, { isHere }] of this.#takeDeallocated(frame))
+      if (!isHere) void this.#host.session.parse(name, '', [])
     const name = this.#statementOf(frame)
     const known = name === undefined ? undefined : this.#prepared.get(name)
     if (frame.type === PARSE) known!.isHere = true
@@ -231,7 +249,20 @@ export class Relay {
 
   /** The others belong to a statement or portal that was sent before them. */
   #chooses({ type, bytes }: Frame): boolean {
-    return type === QUERY || type === PARSE || type === BIND || (type === DESCRIBE && bytes[HEADER] === char('S'))
+    return [QUERY, PARSE, BIND, FUNCTION_CALL].includes(type) || (type === DESCRIBE && bytes[HEADER] === char('S'))
+  }
+
+  /** Forgets the statements that a message deallocates, and gives them. The other node drops its own before its next statement. */
+  #takeDeallocated(frame: Frame): readonly (readonly [string, Prepared])[] {
+    const bound = frame.type === BIND ? this.#prepared.get(this.#statementOf(frame)!) : undefined
+    const names = frame.type === QUERY ? this.#deallocates : bound?.deallocates
+    if (names === undefined) return []
+    const gone = [...this.#prepared].filter(([name]) => name !== '' && (names === 'all' || names.includes(name)))
+    for (const [name, { isThere }] of gone) {
+      this.#prepared.delete(name)
+      if (isThere) this.#toClose.add(name)
+    }
+    return gone
   }
 
   /** Keeps what is prepared, and whether the session stays there. */
@@ -246,9 +277,11 @@ export class Relay {
     const body = this.#body.open(bytes, HEADER, bytes.length)
     if (type === PARSE) body.name()
     const sql = body.string()
-    if (type === PARSE) this.#prepared.set(name!, { parse: bytes, sql, isHere: false, isThere: false })
+    const prepared = type === PARSE ? this.#keep(name!, bytes, sql) : undefined
     const noted = (found: Reach): Reach => {
-      const { leavesState, sets } = found
+      const { leavesState, sets, deallocates } = found
+      if (prepared === undefined) this.#deallocates = deallocates
+      else prepared.deallocates = deallocates
       if (!this.#passage.isOfPrimary && (leavesState || (sets && this.#isPassing))) this.#isForGood = true
       return found
     }
@@ -256,11 +289,22 @@ export class Relay {
     return reach instanceof Promise ? reach.then(noted) : noted(reach)
   }
 
+  /** The same message may be looked at twice. */
+  #keep(name: string, parse: Buffer, sql: string): Prepared {
+    const before = this.#prepared.get(name)
+    if (before?.parse === parse) return before
+    if (before !== undefined) before.replaces = undefined
+    const prepared = { parse, sql, isHere: false, isThere: false, replaces: name === '' ? undefined : before }
+    this.#prepared.set(name, prepared)
+    return prepared
+  }
+
   #asksOther(frame: Frame): MaybePromise<boolean> {
     const { session } = this.#host
     // What has begun here ends here.
     const mayLeave = session.transactionStatus === 'I' && !(this.#passage.isOfPrimary && this.#isInBatch)
     const leaves = (reach: Reach): boolean => mayLeave && this.#passage.leaves(reach, this.#isForGood)
+    if (frame.type === FUNCTION_CALL) return leaves({ ...ANYWHERE, isForPrimary: true })
     if (frame.type === CLOSE) {
       const name = this.#statementOf(frame)
       const known = name === undefined ? undefined : this.#prepared.get(name)
@@ -269,7 +313,9 @@ export class Relay {
       return false
     }
     if (frame.type === BIND || frame.type === DESCRIBE) {
-      const known = this.#prepared.get(this.#statementOf(frame) ?? '')
+      // A portal is described where it was bound.
+      const name = this.#statementOf(frame)
+      const known = name === undefined ? undefined : this.#prepared.get(name)
       if (known === undefined) return false
       const reach = this.#passage.reach(known.sql)
       return reach instanceof Promise ? reach.then(leaves) : leaves(reach)
@@ -279,6 +325,8 @@ export class Relay {
   }
   /** Closed by the client, and known on the primary still. */
   readonly #toClose = new Set<string>()
+  /** Of the last simple query. */
+  #deallocates: Reach['deallocates']
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
@@ -296,6 +344,8 @@ export class Relay {
       this.#toClose.clear()
       line.socket.on('data', (chunk: Buffer) => this.#received(chunk))
       line.socket.on('close', () => this.#lost(line))
+      // Throws when the session was ended during the wait: this very node may be the primary now.
+      await this.#host.session.sync(this.#host.sink)
     }
     const { settings, token } = this.#passage
     const asked: string[] = []
@@ -342,27 +392,28 @@ export class Relay {
     const { socket } = this.#line!
     const name = this.#statementOf(frame)
     const known = name === undefined ? undefined : this.#prepared.get(name)
-    const expect = (answer: number, isForClient: boolean): void => {
-      this.#answers.push({ type: answer, batch: this.#batch, isForClient })
-    }
-    if (name !== undefined && type !== CLOSE && this.#toClose.delete(name)) {
-      socket.write(message(CLOSE, Buffer.from(`S${name}\0`)))
-      expect(CLOSE_COMPLETE, false)
-    }
-    if (type === PARSE) {
-      expect(PARSE_COMPLETE, true)
-      known!.isThere = true
-    } else if (type === CLOSE) expect(CLOSE_COMPLETE, true)
-    else if (known?.isThere === false) {
-      socket.write(known.parse)
-      expect(PARSE_COMPLETE, false)
+    if (this.#chooses(frame)) for (const closed of [...this.#toClose]) this.#closeThere(closed)
+    if (type === CLOSE) this.#expect(CLOSE_COMPLETE, true)
+    else if (known !== undefined && (type === PARSE || !known.isThere)) {
+      if (type !== PARSE) socket.write(known.parse)
       known.isThere = true
+      this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
     }
-    this.#isUnsynced = type !== QUERY && type !== SYNC
-    if (!this.#isUnsynced) {
+    for (const [gone, { isHere, isThere }] of this.#takeDeallocated(frame)) {
+      if (isHere) this.#host.session.closeStatement(gone)
+      if (isThere) continue
+      this.#closeThere(gone)
+      socket.write(message(PARSE, Buffer.from(`${gone}\0\0\0\0`)))
+      this.#expect(PARSE_COMPLETE, false)
+    }
+    if (endsBatch(type)) {
+      this.#isUnsynced = false
       this.#owed++
       this.#batch++
       this.#isSimple = type === QUERY
+    } else if (!BEGIN_NOTHING.has(type)) {
+      this.#isUnsynced = true
+      this.#isSimple = false
     }
     if (socket.write(bytes)) return true
     return new Promise((resolve) => {
@@ -374,6 +425,24 @@ export class Relay {
       socket.on('drain', settle)
       socket.on('close', settle)
     })
+  }
+
+  #expect(type: number, isForClient: boolean, missed?: () => void): void {
+    this.#answers.push({ type, batch: this.#batch, isForClient, missed })
+  }
+
+  #closeThere(name: string): void {
+    this.#toClose.delete(name)
+    this.#line!.socket.write(message(CLOSE, Buffer.from(`S${name}\0`)))
+    this.#expect(CLOSE_COMPLETE, false, () => this.#toClose.add(name))
+  }
+
+  /** `isTold`: it was the client's own Parse, so the client knows. */
+  #notPrepared(name: string, prepared: Prepared, isTold: boolean): void {
+    prepared.isThere = false
+    if (!isTold || this.#prepared.get(name) !== prepared) return
+    if (prepared.replaces === undefined) this.#prepared.delete(name)
+    else this.#prepared.set(name, prepared.replaces)
   }
 
   // ── From the other node ────────────────────────────────────────────────────────────────────────────────────────
@@ -430,8 +499,9 @@ export class Relay {
     if (type === READY) {
       this.#committing = undefined
       this.#owed--
-      while (this.#answers.length > 0 && this.#answers[0]!.batch < this.#batch - this.#owed) this.#answers.shift()
-      if (this.#owed === 0 && bytes[end - 1] === IDLE) {
+      while (this.#answers.length > 0 && this.#answers[0]!.batch < this.#batch - this.#owed)
+        this.#answers.shift()!.missed?.()
+      if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
         this.#passage.told()
       }
@@ -445,8 +515,10 @@ export class Relay {
       }
     } else if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#answers.shift()?.isForClient !== false
     // Syncs that come before the data are ignored there.
-    else if (type === COPY_IN) this.#owed = this.#isSimple ? 1 : 0
-    else if (type === PARAMETER_STATUS) {
+    else if (type === COPY_IN) {
+      this.#owed = this.#isSimple ? 1 : 0
+      this.#isUnsynced = !this.#isSimple
+    } else if (type === PARAMETER_STATUS) {
       const [name, value] = bytes.toString('utf8', at + HEADER, end - 1).split('\0')
       if (name === 'client_encoding') this.#host.encodingChanged(value!)
       if (name === LEFTOVERS) this.#isForGood = true

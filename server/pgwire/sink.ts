@@ -185,7 +185,9 @@ export class IdleSink implements Sink {
   }
   parameterStatus(name: string, value: string): void {
     this.#sink.parameterStatus(name, value)
-    this.#flushSoon()
+    // It may name a commit that is about to leave this node: whoever asked must know it, should the process die.
+    this.#output.flush()
+    this.#output.pumped?.hurry()
   }
   #flushSoon(): void {
     if (this.#scheduled) return

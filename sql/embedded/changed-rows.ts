@@ -4,7 +4,7 @@
  *     /table/5/16384/pk/7 ← (7, 'new')     update  {"id":"7","note":"new"}     UPDATE public.t SET note = 'new' WHERE id = '7' AND note = 'old';
  *
  * A statement finds its row only if what it replaces is still there; without a primary key, one of those that hold the same.
- * Of what was created, altered or dropped only the name is told.
+ * Of what was created, altered, emptied or dropped only the name is told.
  */
 import { type Key, type Oid, oid, type Timestamp } from '../../storage/keys/brand.ts'
 import { PRIMARY_INDEX, readVarint, SPACE } from '../../storage/keys/map.ts'

@@ -31,6 +31,8 @@ export interface Caller {
   readonly user: string
   readonly database: string
   readonly pid: number
+  /** Of its start-up packet. */
+  readonly settings: readonly (readonly [name: string, value: string])[]
 }
 
 export interface ClusterNode {

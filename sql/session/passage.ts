@@ -16,7 +16,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { parseQuery } from '../parser/parser.ts'
 import { sqlError } from '../types/error.ts'
 import type { Cluster, Line } from './cluster.ts'
-import { NOWHERE, type Reach, reachOf } from './reach.ts'
+import { ANYWHERE, type Reach, reachOf } from './reach.ts'
 import type { MaybePromise } from './session.ts'
 import type { SessionSettings } from './settings.ts'
 
@@ -37,6 +37,8 @@ interface PassageHost {
 export class Passage {
   readonly #host: PassageHost
   readonly #cluster: Cluster
+  /** This node is the primary: what is passed on are queries, and each leaves nothing behind. A session ends with its node's role. */
+  readonly isOfPrimary: boolean
   /** By text, for one version of the catalog. */
   readonly #known = new Map<string, Reach>()
   #version = 0
@@ -48,12 +50,9 @@ export class Passage {
   constructor(host: PassageHost, cluster: Cluster) {
     this.#host = host
     this.#cluster = cluster
+    this.isOfPrimary = !cluster.isReplica
   }
 
-  /** This node is the primary: what is passed on are queries, and each leaves nothing behind. */
-  get isOfPrimary(): boolean {
-    return !this.#cluster.isReplica
-  }
   get #readsFrom(): string {
     return this.#host.settings.get('alopex.read_from')
   }
@@ -94,9 +93,9 @@ export class Passage {
     }
     try {
       const parsed = parseQuery(sql)
-      return parsed instanceof Promise ? parsed.then(keep, () => NOWHERE) : keep(parsed)
+      return parsed instanceof Promise ? parsed.then(keep, () => ANYWHERE) : keep(parsed)
     } catch {
-      return NOWHERE // the session says what is wrong with it
+      return ANYWHERE // the session says what is wrong with it
     }
   }
 
@@ -116,7 +115,7 @@ export class Passage {
   /** undefined: no replica can be asked, and the primary answers itself. */
   connect(): Promise<Line | undefined> {
     const { user, database } = this.#host.identity.options
-    const caller = { user, database, pid: this.#host.pid }
+    const caller = { user, database, pid: this.#host.pid, settings: [...this.#host.settings.ofStart()] }
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 
@@ -138,17 +137,32 @@ export class Passage {
     if (this.isOfPrimary) return undefined
     const oldest = this.#host.settings.number('alopex.max_staleness')
     const isFresh = !this.isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
-    if (isFresh) return undefined
-    return this.#cluster.catchUp().then(
-      () => {
-        this.isBehind = false
-      },
-      () => {
-        throw sqlError('57P03', 'this node cannot tell whether it has the newest commits', {
-          hint: 'No primary answers. With alopex.max_staleness = -1 new sessions read what is here.',
-        })
-      },
-    )
+    return isFresh ? undefined : this.#catchUp()
+  }
+
+  /** It may take as long as applying a large commit does; a cancel and statement_timeout end it. */
+  async #catchUp(): Promise<void> {
+    const timeoutMs = this.#host.settings.quick.statementTimeoutMs
+    const { cancel } = this
+    let timer: NodeJS.Timeout | undefined
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.cancel = () => reject(sqlError('57014', 'canceling statement due to user request'))
+        if (timeoutMs > 0)
+          timer = setTimeout(() => reject(sqlError('57014', 'canceling statement due to statement timeout')), timeoutMs)
+        this.#cluster.catchUp().then(resolve, () =>
+          reject(
+            sqlError('57P03', 'this node cannot tell whether it has the newest commits', {
+              hint: 'No primary answers. With alopex.max_staleness = -1 new sessions read what is here.',
+            }),
+          ),
+        )
+      })
+      this.isBehind = false
+    } finally {
+      clearTimeout(timer)
+      this.cancel = cancel
+    }
   }
 }
 

@@ -2,7 +2,7 @@
  * How far a statement reaches, told before it is bound: by its text, the functions that it calls and the views that it reads. Names
  * count in whatever schema they stand, since a needless way to the primary costs only time.
  */
-import type { Node } from '@pgsql/types'
+import type { FuncCall, Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 
@@ -14,8 +14,10 @@ export interface Reach {
   readonly sets: boolean
   /** Any node that has the data can answer it. */
   readonly isQuery: boolean
+  /** Prepared statements that are gone afterwards. */
+  readonly deallocates?: 'all' | readonly string[] | undefined
 }
-export const NOWHERE: Reach = { isForPrimary: false, leavesState: false, sets: false, isQuery: false }
+export const ANYWHERE: Reach = { isForPrimary: false, leavesState: false, sets: false, isQuery: false }
 
 /** Statements that a replica runs; of SELECT and the like it depends on what is in them. */
 const HERE: ReadonlySet<string> = new Set([
@@ -39,7 +41,7 @@ const PRIMARY_FUNCTIONS =
 const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
 /** They tell of this server or session, or change it: another node's would be the wrong ones. */
 const OWN_FUNCTIONS =
-  /^(?:alopex_\w+|pg_(?:backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
+  /^(?:alopex_\w+|random|pg_(?:backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
 const OWN_RELATIONS =
   /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
 const FIRST_USER_OID = 16_384
@@ -63,7 +65,19 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog): Reach {
   const { leavesState, sets, isOwn } = found
   const isForPrimary = writes || leavesState
   const isQuery = !isForPrimary && !sets && !isOwn && nodes.length > 0 && nodes.every(reads)
-  return { isForPrimary, leavesState, sets, isQuery }
+  return { isForPrimary, leavesState, sets, isQuery, deallocates: deallocatedBy(nodes) }
+}
+
+function deallocatedBy(nodes: readonly Node[]): Reach['deallocates'] {
+  const names: string[] = []
+  for (const node of nodes) {
+    if ('DiscardStmt' in node && node.DiscardStmt.target === 'DISCARD_ALL') return 'all'
+    if (!('DeallocateStmt' in node)) continue
+    const { name = '' } = node.DeallocateStmt
+    if (name === '') return 'all'
+    names.push(name)
+  }
+  return names.length === 0 ? undefined : names
 }
 
 /** Looks at everything in a tree: at any depth there may be a writing WITH, a locking clause, a function. */
@@ -78,19 +92,24 @@ function search(value: unknown, catalog: Catalog, found: Found): void {
     if (key === 'relpersistence' && inner === 't') found.leavesState = true
     if (key === 'relname' && OWN_RELATIONS.test(String(inner))) found.isOwn = true
     if (key === 'relname' && viewsForPrimary(catalog).has(String(inner))) found.isForPrimary = true
-    if (key === 'FuncCall') called(inner as { readonly funcname?: readonly unknown[] }, catalog, found)
+    if (key === 'FuncCall') called(inner as FuncCall, catalog, found)
     search(inner, catalog, found)
   }
 }
 
-function called({ funcname = [] }: { readonly funcname?: readonly unknown[] }, catalog: Catalog, found: Found): void {
+function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog, found: Found): void {
   const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
   const name = last?.String?.sval ?? ''
   if (name === 'set_config') found.sets = true
+  // It holds to the end of its transaction, in which a write may follow.
+  if (name === 'set_config' && !isFalse(args[2])) found.isForPrimary = true
   if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
   if (OWN_FUNCTIONS.test(name)) found.isOwn = true
   if (mayWrite(name, catalog)) found.isForPrimary = true
 }
+
+const isFalse = (node: Node | undefined): boolean =>
+  node !== undefined && 'A_Const' in node && node.A_Const.boolval !== undefined && node.A_Const.boolval.boolval !== true
 
 const mayWrite = (name: string, catalog: Catalog): boolean =>
   PRIMARY_FUNCTIONS.test(name) ||
@@ -127,6 +146,7 @@ function viewsForPrimary(catalog: Catalog): ReadonlySet<string> {
 function lookAt(node: Node, catalog: Catalog, found: Found): void {
   const [tag, body] = Object.entries(node)[0]!
   if (SETS.has(tag)) found.sets = true
+  if ('VariableSetStmt' in node && node.VariableSetStmt.is_local === true) found.isForPrimary = true
   if (LEAVES_STATE.has(tag)) found.leavesState = true
   if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
   search(body, catalog, found)

@@ -139,6 +139,8 @@ export interface Role {
   readonly connectionLimit: number
   /** What ALTER ROLE … SET has said for all databases, as name=value. */
   readonly settings?: readonly string[] | undefined
+  /** No rule lets it in on trust: it is another node's, which may act as anybody. */
+  readonly mustProve?: boolean
 }
 
 export interface ConnectOptions {

@@ -21,6 +21,13 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
     { unit: 'ms', min: 0, max: 2147483647, context: 'sighup' },
   ),
   ownParameter(
+    'alopex.cluster_timeout',
+    'integer',
+    '10000',
+    'Sets how long a statement waits for a primary, or for the nodes to agree on a change.',
+    { unit: 'ms', min: 1000, max: 2147483647, context: 'sighup' },
+  ),
+  ownParameter(
     'alopex.max_replica_read',
     'integer',
     '3600000',

@@ -697,6 +697,10 @@ export class SessionSettings {
     for (const [name, value] of this.#custom) if (this.#base.get(name)?.value !== value) return false
     return true
   }
+  /** What the client asked for when it connected: RESET goes back to it. */
+  *ofStart(): Iterable<readonly [name: string, value: string]> {
+    for (const [name, { value, place }] of this.#base) if (place.source === 'client') yield [name, value]
+  }
   *customNames(): Iterable<string> {
     yield* this.#custom.keys()
   }

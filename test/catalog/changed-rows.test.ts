@@ -20,7 +20,7 @@ test('a name with line ends stays in its comment', async () => {
   const read = await changedRowReader(kv, () => undefined)
   const key = catalogKey(Number(database), 1259, Number(table))
   expect(read({ key, at: timestamp(1), value: Buffer.from('{}') })?.sql).toBe(
-    '-- public."two lines; --" was created, altered or dropped',
+    '-- public."two lines; --" was created, altered, emptied or dropped',
   )
   await kv.close()
 })

@@ -55,7 +55,7 @@ test(
         'update',
         "UPDATE ONLY public.heard SET word = 'again' WHERE ctid = (SELECT ctid FROM ONLY public.heard WHERE word = 'twice' LIMIT 1);",
       ]),
-      ['definition', '-- public."two lines; --" was created, altered or dropped'],
+      ['definition', '-- public."two lines; --" was created, altered, emptied or dropped'],
     ])
     const script = execFileSync(
       process.execPath,

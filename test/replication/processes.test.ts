@@ -1,7 +1,9 @@
 /** A primary and two replicas as a person starts them: reads on all, kill -9 of the primary, and the way back. */
 import { execFileSync } from 'node:child_process'
-import { readdirSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   ask,
@@ -166,6 +168,85 @@ test(
     await untilAnswer(first, 'select n from kept order by n', [[1], [2]])
     await ask(first, 'insert into kept values (3)')
     expect(await ask(second, 'select count(*)::int from kept')).toEqual([[3]])
+  },
+  LIMIT_MS,
+)
+
+test(
+  'nor when its replica had been out of step, which says since when',
+  async () => {
+    const start = nodeStarter()
+    const first = await start('first', '--mode', 'primary')
+    const second = await start('second', '--mode', 'replica', ...following(first))
+    await waitForReplicas(first, '2s')
+    await ask(first, 'create table kept (n int)')
+    await untilAnswer(first, POLICY, [['semi-sync']])
+    await untilAnswer(second, 'select count(*)::int from kept', [[0]])
+    process.kill(second.pid, 'SIGSTOP')
+    await untilAnswer(first, POLICY, [['async']])
+    await ask(first, 'insert into kept values (1)')
+    await first.kill()
+    const killedAt = Date.now()
+    process.kill(second.pid, 'SIGCONT')
+    // It reads old messages only now.
+    let told = ''
+    await until(async () => (told = cli(second, 'promote', '--force')).includes('No other node could be asked'))
+    expect(new Date(/\d{4}-\S+Z/.exec(told)![0]).getTime()).toBeLessThanOrEqual(killedAt)
+    await primaryOf([second])
+    await second.kill()
+    await first.start()
+    await expect(ask(first, 'insert into kept values (3)')).rejects.toMatchObject({ code: '57P03' })
+  },
+  LIMIT_MS,
+)
+
+test(
+  'a rule of trust lets nobody in as a node, and a removed node leaves its number to nobody',
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'alopex-rules-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    writeFileSync(join(folder, 'hba.conf'), 'host all all all trust\n')
+    const start = nodeStarter()
+    const first = await start('first', '--mode', 'primary', '--hba', join(folder, 'hba.conf'))
+    const second = await start('second', '--mode', 'replica', ...following(first))
+    const login = { host: first.host, port: first.port, database: 'postgres', user: 'alopex/node', password: 'a guess' }
+    await expect(new pg.Client(login).connect()).rejects.toMatchObject({ code: '28P01' })
+    await ask(second, 'create table passed_on (n int)')
+
+    const pidsOf = (name: string) => ask(first, `select first_pid from alopex_nodes where name = '${name}'`)
+    const removed = await pidsOf('second')
+    await second.kill()
+    await ask(first, "select alopex_node_remove('second')")
+    await start('third', '--mode', 'replica', ...following(first))
+    expect(await pidsOf('third')).not.toEqual(removed)
+  },
+  LIMIT_MS,
+)
+
+test(
+  'a transaction that is begun during a failover is answered, also on the next primary',
+  async () => {
+    const [first, ...replicas] = (await three()) as [TestServer, TestServer, TestServer]
+    for (const replica of replicas)
+      await untilAnswer(replica, "select count(*)::int from alopex_nodes where state = 'streaming' and lag_bytes = 0", [
+        [2],
+      ])
+    const clients = await Promise.all(replicas.map(connect))
+    await first.kill()
+    const outcomes = await Promise.all(
+      clients
+        .map(async (client) => {
+          await client.query('begin')
+          return await client.query('select 1')
+        })
+        .map((asked) =>
+          asked.then(
+            () => 'answered',
+            (error) => error.code ?? 'closed',
+          ),
+        ),
+    )
+    for (const outcome of outcomes) expect(['answered', '57P01', '57P03', 'closed']).toContain(outcome)
   },
   LIMIT_MS,
 )

@@ -34,3 +34,15 @@ discard all;
 execute p;
 show work_mem;
 select * from a;
+-- Settings of one's own go back too: a pooler's next client must not inherit a tenant.
+set app.tenant = '7';
+discard all;
+select current_setting('app.tenant');
+set app.tenant = '8';
+begin;
+reset all;
+select current_setting('app.tenant');
+rollback;
+select current_setting('app.tenant');
+reset all;
+select current_setting('app.tenant');
