@@ -115,10 +115,21 @@ async function dropLabels(ddl: Ddl, rows: readonly Row[]): Promise<void> {
 
 async function requireUnheld(ddl: Ddl, type: Oid, label: string): Promise<void> {
   const { array } = ddl.editor.typeRow(type)!
+  const isEnum = (other: Oid): boolean => other === type || other === array
+  const holder = [...ddl.editor.ownAll('type')].find(({ baseType, subtype, relation }) => {
+    const composite = ddl.editor.relation(relation)
+    return (
+      isEnum(baseType) ||
+      isEnum(subtype) ||
+      (composite?.kind === 'c' && composite.columns.some((each) => isEnum(each.type)))
+    )
+  })
+  if (holder !== undefined)
+    throw sqlError('2BP01', `enum label "${label}" may be held by values of type "${holder.name}"`)
   for (const table of [...ddl.editor.ownAll('relation')]) {
-    if (table.kind !== 'r' || table.foreign !== undefined || (table.session ?? ddl.session.pid) !== ddl.session.pid)
-      continue
-    for (const column of table.columns.filter((each) => each.type === type || each.type === array)) {
+    const isStored = table.kind === 'r' ? table.foreign === undefined : table.kind === 'm' && table.populated !== false
+    if (!isStored || (table.session ?? ddl.session.pid) !== ddl.session.pid) continue
+    for (const column of table.columns.filter((each) => isEnum(each.type))) {
       await lockRelation(ddl, table.oid, 'share')
       const held = column.type === type ? `(${quoted(column.name)}::text)` : `ANY (${quoted(column.name)}::text[])`
       const sql = `SELECT FROM ONLY ${fullName(ddl, table)} WHERE ${quoteLiteral(label)} OPERATOR(pg_catalog.=) ${held}`

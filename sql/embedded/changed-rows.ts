@@ -78,7 +78,7 @@ function definitionOf(catalog: CatalogView, at: Timestamp, classOid: Oid, object
   const row = kind === 'relation' ? catalog.relation(object) : undefined
   const relation = row === undefined ? `${kind} ${object}` : nameOf(catalog, row)
   // A name may hold line ends, which end a comment.
-  const sql = `-- ${relation.replace(/[\r\n]+/g, ' ')} was created, altered or dropped`
+  const sql = `-- ${relation.replace(/[\r\n]+/g, ' ')} was created, altered, emptied or dropped`
   return { at, database: catalog.databaseName, relation, change: 'definition', row: undefined, sql }
 }
 

@@ -14,7 +14,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { mapChildren, sameExpression, some } from '../plan/walk.ts'
 import type { Row, Value } from '../types/value.ts'
-import { goesRowByRow } from './effects.ts'
+import { goesRowByRow, hasEffects } from './effects.ts'
 import type { CompileEnv } from './env.ts'
 import { compilePredicate } from './expression/compile.ts'
 import { CodeWriter } from './expression/generate.ts'
@@ -160,6 +160,8 @@ function chainOf(plan: Plan, env: CompileEnv): { readonly bottom: Plan; readonly
   const stages: (Join | Filter)[] = []
   let bottom = plan
   while (isStage(bottom, stages.length === 0) && expressionsOf(bottom).every((e) => fitsLoop(e, env))) {
+    // Inner sides are read first, also where no outer row would have asked for them.
+    if (bottom.kind === 'nested-loop' && hasEffects(bottom.inner, env.catalog)) break
     stages.unshift(bottom)
     bottom = bottom.kind === 'filter' ? bottom.input : bottom.outer
   }

@@ -1,5 +1,6 @@
 /** Walking and rewriting expression trees: the one list of which node has which children. */
 import { passNode } from '../types/deadline.ts'
+import { OID } from '../types/oids.ts'
 import type { Expression, SortKey, SubqueryLink } from './expression.ts'
 
 /** The same node with every direct child replaced. Queries inside are left alone; of a subquery's link only the left side is a child. */
@@ -260,3 +261,7 @@ export function withoutImplicit(e: Expression): Expression {
     return withoutImplicit(e.arg)
   return e
 }
+
+/** A varchar compares as the text that it is taken for; as a char(n) or a citext it does not. */
+export const withoutTextLabel = (e: Expression): Expression =>
+  e.kind === 'relabel' && e.type === OID.text && e.arg.type === OID.varchar ? e.arg : e

@@ -7,7 +7,7 @@
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
-import { sameExpression } from '../plan/walk.ts'
+import { sameExpression, withoutTextLabel } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import { cheapest, filtered, type JoinContext } from './join-pair.ts'
 import { costOf, type Path, pathOf, rowsOf } from './path.ts'
@@ -51,9 +51,8 @@ export function extremeRows(
 function firstRow(c: JoinContext, path: Path, arg: Expression, descending: boolean): Path[] {
   const { plan } = path
   if (plan.kind !== 'index-scan' && plan.kind !== 'seq-scan') return []
-  // varchar has text's order; other types that can be relabelled may have their own.
-  const value =
-    arg.kind === 'relabel' && arg.arg.type === OID.varchar && arg.collation === arg.arg.collation ? arg.arg : arg
+  const column = withoutTextLabel(arg)
+  const value = column.collation === arg.collation ? column : arg
   const at = path.order.findIndex((key) => !key.isFixed)
   const key = path.order[at]
   if (key?.descending !== descending || !sameExpression(key.expression, value)) return []

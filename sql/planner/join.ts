@@ -231,7 +231,8 @@ function asksUnmatched(c: JoinContext, e: Expression, inner: FromItem, on: reado
     return false
   if (!applies('null-test-to-antijoin') || !isRepeatable(catalog, on)) return false
   const table = catalog.relation(relation.oid)
-  const isStored = table?.kind === 'r' && !table.virtual && catalog.children(relation.oid).length === 0
+  const isStored =
+    table?.kind === 'r' && !table.virtual && table.foreign === undefined && catalog.children(relation.oid).length === 0
   return (
     (isStored && table.columns[arg.column - 1]?.notNull === true) ||
     on.some((each) =>

@@ -8,7 +8,7 @@ import { hasByteEquality } from '../catalog/collations.ts'
 import { commonCollation } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { FromItem } from '../plan/query.ts'
-import { OID } from '../types/oids.ts'
+import { withoutTextLabel } from '../plan/walk.ts'
 import { relationsIn } from './conditions.ts'
 import { COST } from './estimate.ts'
 import { groupCount } from './grouping.ts'
@@ -108,7 +108,7 @@ function withSemis(c: JoinContext, member: Member, semis: readonly SemiInner[]):
 function ledBy(c: JoinContext, { join, member: inner, between }: SemiInner, member: Member): Path[] {
   const keys = hashKeys(c, between, member.relations, inner.relations)
   if (join !== 'semi' || !member.base || keys.rest.length > 0) return []
-  const columns = keys.inner.map((key) => (key.kind === 'relabel' && key.arg.type === OID.varchar ? key.arg : key))
+  const columns = keys.inner.map(withoutTextLabel)
   // Keys must differ for the join just when they do for their own columns.
   const isPlain = (column: Expression, at: number): boolean =>
     column.kind === 'var' &&

@@ -156,3 +156,7 @@ begin; update big set v = 9 where id = (select max(k) from mid) returning id, v;
 begin; select m.id from mid m left join big b on b.u = m.k where b.id is null for update of m; rollback
 begin; select id from big order by k desc, id limit 3 for update skip locked; rollback
 begin; insert into big (id, k) values (9000, 7000), (-5, -5); select min(k), max(k), max(id) from big; rollback
+
+-- A varchar that is taken for a type with another equality or order.
+select count(*) from padded where c in (select v from spaced)
+select lower(min(name::citext)), lower(max(name::citext)) from big

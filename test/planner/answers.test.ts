@@ -19,6 +19,10 @@ const table = (name: string, rows: number, keys: number) => `
 const TABLES = `
   create collation folded (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
   create sequence counter;
+  create extension citext;
+  create table padded as select i::char(8) as c from generate_series(1, 6000) i;
+  alter table padded add primary key (c);
+  create table spaced as select unnest(array['1', '1 '])::varchar as v;
   ${table('big', 7000, 401)} ${table('mid', 400, 601)} ${table('small', 20, 17)}
   create index on big (k, v);
   create index on big (name);
