@@ -115,12 +115,12 @@ async function dropLabels(ddl: Ddl, rows: readonly Row[]): Promise<void> {
 
 async function requireUnheld(ddl: Ddl, type: Oid, label: string): Promise<void> {
   const { array } = ddl.editor.typeRow(type)!
-  const isEnum = (other: Oid): boolean => other === type || other === array
-  const holder = [...ddl.editor.ownAll('type')].find(({ baseType, subtype, relation }) => {
+  const isEnum = (other: Oid | undefined): boolean => other === type || other === array
+  const holder = [...ddl.editor.ownAll('type')].find(({ baseType, range, relation }) => {
     const composite = ddl.editor.relation(relation)
     return (
       isEnum(baseType) ||
-      isEnum(subtype) ||
+      isEnum(range?.subtype) ||
       (composite?.kind === 'c' && composite.columns.some((each) => isEnum(each.type)))
     )
   })
