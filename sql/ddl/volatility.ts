@@ -12,6 +12,7 @@ import { allows, securable } from '../catalog/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../plan/query.ts'
 import { some } from '../plan/walk.ts'
+import { LANGUAGE } from '../routines/languages.ts'
 import { bodyStatements, routineContext } from '../routines/sql-language.ts'
 import { OID } from '../types/oids.ts'
 import type { Ddl } from './context.ts'
@@ -58,7 +59,8 @@ function callVolatility(ddl: Ddl, e: Call, within: readonly Oid[]): Volatility {
 
 /** The expression that a function in SQL stands for; undefined for one that has to be called. */
 function writtenOut(ddl: Ddl, row: FunctionRow, call: Call, within: readonly Oid[]): Expression | undefined {
-  if (row.oid < 16384 || row.body === undefined || row.kind !== 'f' || within.includes(row.oid)) return undefined
+  if (row.oid < 16384 || row.language !== LANGUAGE.sql || row.body === undefined) return undefined
+  if (row.kind !== 'f' || within.includes(row.oid)) return undefined
   if (row.securityDefiner || row.returnsSet || row.returnType === OID.record || row.config !== undefined)
     return undefined
   const { session } = ddl
