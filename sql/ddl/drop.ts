@@ -39,7 +39,7 @@ import { dependencyGraph, type Graph, whole } from './dependency-graph.ts'
 import { hasOwnLock, lockToDrop } from './dependency-locks.ts'
 import { absent } from './drop-absent.ts'
 import { eventTriggerNamed } from './event-triggers.ts'
-import { requireNotInUse } from './in-use.ts'
+import { requireNotInUse, requireNotWritten } from './in-use.ts'
 import { findNamed, NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
 import { findOperator, forgetOperator } from './operators.ts'
 import { tableOfPolicy, withoutPolicy } from './policies.ts'
@@ -269,6 +269,7 @@ function removeRelation(ddl: Ddl, row: RelationRow, rewritten: Map<Oid, Relation
   if (row.index !== undefined) {
     const table = editor.relation(row.index.table)
     if (table !== undefined) {
+      requireNotWritten(ddl, table.oid, 'DROP INDEX', row)
       // Without its clustered index a table's rows are numbered: they are written anew.
       if (row.index.clustered && !rewritten.has(table.oid)) rewritten.set(table.oid, table)
       update(ddl, { ...table, indexes: table.indexes.filter((each) => each !== row.oid) })

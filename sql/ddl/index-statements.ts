@@ -30,7 +30,7 @@ import {
   warning,
 } from './context.ts'
 import { committedCatalog, lockDependencies } from './dependency-locks.ts'
-import { requireNotInUse } from './in-use.ts'
+import { requireNotInUse, requireNotWritten } from './in-use.ts'
 import { buildConcurrently, holdingTable, reindexConcurrently, untilLetGo } from './index-concurrently.ts'
 import { bindPredicate, includeColumns, keyOfElement, putIndex } from './index-make.ts'
 import { checkScalar, isVectorMethod } from './index-vector.ts'
@@ -145,7 +145,12 @@ async function reindexOne(ddl: Ddl, { oid, index }: RelationRow, concurrently: b
   await lockRelation(ddl, index!.table, 'share')
   await lockRelation(ddl, oid, 'access-exclusive')
   const now = ddl.editor.relation(oid)
-  if (now !== undefined) await refillIndex(ddl, now)
+  if (now !== undefined) await rebuild(ddl, now)
+}
+
+async function rebuild(ddl: Ddl, row: RelationRow): Promise<void> {
+  requireNotWritten(ddl, row.index!.table, 'REINDEX INDEX', row)
+  await refillIndex(ddl, row)
 }
 
 /** A table that somebody drops while it waits for its turn is passed over. */
@@ -153,7 +158,7 @@ async function reindexTable(ddl: Ddl, table: RelationRow, concurrently: boolean)
   if (concurrently) return reindexBeside(ddl, table.oid, table.indexes)
   await inTurn(ddl, table.oid)
   await lockRelation(ddl, table.oid, 'share')
-  for (const index of ddl.editor.relation(table.oid)?.indexes ?? []) await refillIndex(ddl, current(ddl, index))
+  for (const index of ddl.editor.relation(table.oid)?.indexes ?? []) await rebuild(ddl, current(ddl, index))
 }
 
 /** One index after the other, in transactions of their own; those that are gone by then are passed over. */

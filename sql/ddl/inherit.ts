@@ -12,6 +12,7 @@ import { sqlError } from '../types/error.ts'
 import type { ColumnDraft } from './columns.ts'
 import { append } from './constraint-rows.ts'
 import { binder, current, type Ddl, notice, requireOpen, requireRelationOwner, update } from './context.ts'
+import { requireNotWritten } from './in-use.ts'
 
 /** Locks them. `isPartition`: the one parent is a partitioned table. Throws 42809 for what cannot have children. */
 export async function openParents(
@@ -28,6 +29,7 @@ export async function openParents(
       throw sqlError('42809', `inherited relation "${parent.name}" is not a table or foreign table`)
     if (!isPartition) requireParent(parent)
     else if (parent.partitioning === undefined) throw sqlError('42P17', `"${parent.name}" is not partitioned`)
+    else requireNotWritten(ddl, parent.oid, 'CREATE TABLE .. PARTITION OF', parent)
     if (parent.persistence === 't' && persistence !== 't')
       throw sqlError(
         '42809',

@@ -71,7 +71,7 @@ export function* callTrigger(
   if (row.language !== LANGUAGE.plpgsql) throw notSupported(`the trigger function ${row.name}`)
   const steps = inStretches(session, row, new PlpgsqlTrigger(session, row, event))
   const { context } = session
-  const release = session.tablesInUse.begin({ reads: [], writes: [event.on.table] })
+  const release = session.tablesInUse.begin({ reads: [event.on.table], writes: [] })
   session.triggerDepth++
   try {
     const caller = { context: event.within, steps }

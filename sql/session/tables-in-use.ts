@@ -24,6 +24,10 @@ export class TablesInUse {
     return this.#uses.some(({ reads, writes }) => reads.includes(table) || writes.includes(table))
   }
 
+  isWritten(table: Oid): boolean {
+    return this.#uses.some(({ writes }) => writes.includes(table))
+  }
+
   get mark(): number {
     return this.#uses.length
   }

@@ -450,6 +450,7 @@ async function copyFrom(
     3: target.count,
     4: rowsRead - target.count,
   }))
+  const release = session.tablesInUse.begin({ reads: [], writes: [table, ...partitions].map(({ oid }) => oid) })
   try {
     await reporting(session, progress, load)
   } catch (error) {
@@ -460,6 +461,8 @@ async function copyFrom(
         hint: 'The data begins as UTF-16 does. Convert it to UTF-8 before it is copied.',
       }
     throw error
+  } finally {
+    release()
   }
   return `COPY ${target.count}`
 }
