@@ -12,12 +12,12 @@ import { sqlError } from '../types/error.ts'
 import { withColumn } from './alter-target.ts'
 import { type Adding, append, constraintNamed } from './constraint-rows.ts'
 import { addConstraint } from './constraints.ts'
-import { binder, current, type Ddl, lockRelation, notice } from './context.ts'
+import { binder, current, type Ddl, lockRelation, notice, update } from './context.ts'
 import { requireNotInUse } from './in-use.ts'
 import { findColumn } from './index-make.ts'
 import { inChild, replaceConstraint, withParent } from './inherit.ts'
 import { copyForeignKey, shareIndex } from './partitions.ts'
-import { validateCheck } from './validate.ts'
+import { validateCheck, validateNotNull } from './validate.ts'
 
 type Subtype = NonNullable<AlterTableCmd['subtype']>
 
@@ -155,8 +155,22 @@ export async function addConstraintToAll(
       `cannot use ONLY for foreign key on partitioned table "${table.name}" referencing relation "${node.pktable!.relname}"`,
     )
   const row = await addConstraint(ddl, table.oid, node, adding)
+  if (row.type === 'p' && !only && table.partitioning === undefined) await shareNotNull(ddl, table.oid, row.columns)
   // One that was merged with an inherited one is below already.
   if (row.inheritance === undefined) await shareConstraint(ddl, table.oid, row, only)
+}
+
+/** Children inherit no primary key, but that its columns hold no NULLs. */
+async function shareNotNull(ddl: Ddl, oid: RelationRow['oid'], key: readonly number[]): Promise<void> {
+  const parent = current(ddl, oid)
+  for (const member of await lockFamily(ddl, parent))
+    for (const number of key) {
+      const table = current(ddl, member)
+      const column = findColumn(table, parent.columns[number - 1]!.name)!
+      if (column.notNull) continue
+      await validateNotNull(ddl, table, column)
+      update(ddl, withColumn(table, { ...column, notNull: true }))
+    }
 }
 
 async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: ConstraintRow, only: boolean): Promise<void> {
