@@ -206,6 +206,15 @@ function forbidOtherPersistence(parent: RelationRow, child: RelationRow): void {
 /** The child has to have the parent's columns and checks. */
 function adopt(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
   const isPartition = parent.partitioning !== undefined
+  const trigger = child.triggers?.find((each) => each.level === 'row' && (each.oldTable ?? each.newTable) !== undefined)
+  if (trigger !== undefined)
+    throw sqlError(
+      '0A000',
+      `trigger "${trigger.name}" prevents table "${child.name}" from becoming ${isPartition ? 'a partition' : 'an inheritance child'}`,
+      {
+        detail: `ROW triggers with transition tables are not supported ${isPartition ? 'on partitions' : 'in inheritance hierarchies'}.`,
+      },
+    )
   const merged = new Map<string, ColumnRow>()
   for (const column of parent.columns) {
     if (column.dropped) continue

@@ -163,6 +163,11 @@ function transitionNames(
       throw sqlError('0A000', `"${table.name}" is a partitioned table`, {
         detail: 'ROW triggers with transition tables are not supported on partitioned tables.',
       })
+    if (table.parents !== undefined && node.row === true)
+      throw sqlError(
+        '0A000',
+        `ROW triggers with transition tables are not supported on ${table.bound === undefined ? 'inheritance children' : 'partitions'}`,
+      )
     if (timing !== 'after') throw refuse('transition table name can only be specified for an AFTER trigger')
     if (has(node, TRUNCATE)) throw sqlError('0A000', 'TRUNCATE triggers with transition tables are not supported')
     if (EVENTS.filter(([bit]) => has(node, bit)).length > 1)
