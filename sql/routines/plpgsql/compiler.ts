@@ -47,6 +47,7 @@ export class Compiler implements Surroundings {
   returns: Returns
   readonly source: string
   readonly conflict: Surroundings['conflict']
+  readonly printsParameters: Body['printsParameters']
   readonly instructions: Instruction[] = []
   readonly places: Place[] = []
   readonly variables: Variable[] = []
@@ -71,6 +72,7 @@ export class Compiler implements Surroundings {
     this.returns = returns
     this.source = body.source
     this.conflict = body.conflict
+    this.printsParameters = body.printsParameters
     this.scope = scope
   }
 

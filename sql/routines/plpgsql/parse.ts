@@ -26,18 +26,20 @@ import {
 export function parseBody(source: string): Body {
   const r = new Reader(source)
   let conflict: Body['conflict']
+  let printsParameters: boolean | undefined
   while (r.accept('#')) {
     const option = r.identifier()
     const value = r.identifier()
     if (option === 'variable_conflict' && /^(error|use_variable|use_column)$/.test(value))
       conflict = value as Body['conflict']
-    else if (option !== 'print_strict_params') throw r.unexpected()
+    else if (option === 'print_strict_params') printsParameters = value === 'on'
+    else throw r.unexpected()
   }
   const label = readLabel(r)
   const block = readBlock(r, label)
   r.accept(';')
   if (r.peek().kind !== 'end') throw r.unexpected()
-  return { block, conflict, source }
+  return { block, conflict, printsParameters, source }
 }
 
 function readLabel(r: Reader): string | undefined {

@@ -34,7 +34,7 @@ import { keepingScope } from '../rights.ts'
 import { silentSink } from '../silent-sink.ts'
 import { type Generation, generationOf } from './generation.ts'
 import { type Frame, waitFor } from './machine.ts'
-import { isAsBefore, parameterTypes, type Scope, type Watched } from './scope.ts'
+import { isAsBefore, type Mention, parameterTypes, type Scope, type Watched } from './scope.ts'
 import { contextIn, contextOf, inQuery, type Surroundings } from './texts.ts'
 import type { Fragment } from './tree.ts'
 
@@ -48,6 +48,8 @@ export interface Planned<F extends Asking = Frame> {
   readonly again: (frame: F) => Planned<F>
   /** Of EXECUTE's list, for a query that was prepared by name. */
   readonly parameters?: readonly Value[]
+  /** The variables that it names; a text that was put together has none. */
+  readonly mentions?: readonly Mention[]
 }
 
 /** A statement that is no query. */
@@ -102,7 +104,7 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
       const prepared = planQuery(frame.session, b, bind(b, made.node), runs >= OFTEN)
       watched = variables.watched
       generation = frame.generation
-      ready = { prepared, fragment, again: make as (frame: Frame) => Planned }
+      ready = { prepared, fragment, mentions: variables.mentions, again: make as (frame: Frame) => Planned }
       return ready
     } catch (error) {
       throw inQuery(error, fragment)

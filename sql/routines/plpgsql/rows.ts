@@ -1,4 +1,5 @@
 /** SQL statements, PERFORM and EXECUTE, where their rows go, and RETURN NEXT and QUERY (PostgreSQL 15 manual, 43.5 and 43.6.1). */
+import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Pause } from '../../executor/operator.ts'
 import { RowStore } from '../../executor/row-store.ts'
@@ -14,6 +15,7 @@ import type { Frame, Task } from './machine.ts'
 import { dynamic, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
 import { attributesOf, notAssigned, type Variable } from './scope.ts'
 import { asCursor, openSource } from './source.ts'
+import { notOneRow } from './strict.ts'
 import { contextOf } from './texts.ts'
 import { compileTransactionEnd } from './transactions.ts'
 import type { Fragment, Into, Statement } from './tree.ts'
@@ -74,10 +76,15 @@ export function compileSql(c: Compiler, statement: Sql): void {
 
 interface Destination {
   readonly strict: boolean
+  readonly printsParameters: boolean | undefined
   readonly targets: readonly Target[]
 }
 const destination = (c: Compiler, into: Into | undefined): Destination | undefined =>
-  into && { strict: into.strict, targets: into.targets.map((name) => c.target(name)) }
+  into && {
+    strict: into.strict,
+    printsParameters: c.printsParameters,
+    targets: into.targets.map((name) => c.target(name)),
+  }
 
 function compileStatement(c: Compiler, { line, query, into }: StatementOf<'sql'>): void {
   c.place(line, 'at SQL statement')
@@ -89,7 +96,7 @@ function compileStatement(c: Compiler, { line, query, into }: StatementOf<'sql'>
     if ('utility' in statement) return utility(frame, statement, to, next)
     const row = to === undefined ? 'more' : quickRow(frame, statement, frame.values)
     if (row === 'more') return execute(frame, statement, frame.values, to, slot, next)
-    if (row === undefined && to!.strict) throw sqlError('P0002', 'query returned no rows')
+    if (row === undefined && to!.strict) throw notOneRow(frame, statement, frame.values, 0, to!.printsParameters)
     assignRow(frame, to!.targets, row, columnsOf(statement.prepared))
     frame.rowCount = row === undefined ? 0 : 1
     frame.values[slot] = row !== undefined
@@ -131,12 +138,9 @@ function* execute(
       ...(command === 'select' ? { hint: 'If you want to discard the results of a SELECT, use PERFORM instead.' } : {}),
     })
   if (to !== undefined) {
-    if (to.strict && count === 0) throw sqlError('P0002', 'query returned no rows')
     // A text that is put together may change several rows and give one.
-    if (count > 1 && (to.strict || (command !== 'select' && found !== undefined)))
-      throw sqlError('P0003', 'query returned more than one row', {
-        hint: 'Make sure the query returns a single row, or use LIMIT 1.',
-      })
+    if (to.strict ? count !== 1 : count > 1 && command !== 'select' && found !== undefined)
+      throw notOneRow(frame, planned, parameters, count, to.printsParameters)
     assignRow(frame, to.targets, first, columnsOf(planned.prepared))
     if (wanted === 1) count = Math.min(count, 1)
   }
@@ -152,12 +156,13 @@ function* utility(
   next: number,
   values: readonly Value[] = frame.values.slice(),
 ): Task {
-  const { rows } = yield* utilityRows(frame, statement, values)
+  const { rows, tag } = yield* utilityRows(frame, statement, values)
   if (to !== undefined) {
     if (rows.length === 0) throw sqlError('42601', 'INTO used with a command that cannot return data')
     assignRow(frame, to.targets, rows[0], textColumns(rows[0]!))
   }
-  frame.rowCount = 0
+  // CREATE TABLE AS, CREATE MATERIALIZED VIEW and COPY tell their rows in the tag.
+  frame.rowCount = Number(/ (\d+)$/.exec(tag)?.[1] ?? rows.length)
   return next
 }
 /** EXPLAIN, SHOW: texts. */
@@ -223,12 +228,19 @@ function compileExecute(c: Compiler, { line, text: fragment, into, using: fragme
 
 function* executeText(frame: Frame, text: string, using: Using, to: Destination | undefined, next: number): Task {
   for (const ready of dynamic(frame, text, using.types, using.values)) {
+    if ('utility' in ready && isSelectInto(ready.utility.node))
+      throw sqlError('0A000', 'EXECUTE of SELECT ... INTO is not implemented', {
+        hint: 'You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS instead.',
+      })
     if ('utility' in ready) yield* utility(frame, ready, to, next, using.values)
     else if (to !== undefined) yield* execute(frame, ready, using.values, to, undefined, next)
     else frame.rowCount = yield* counted(frame, ready, using.values)
   }
   return next
 }
+const isSelectInto = (node: Node): boolean =>
+  'CreateTableAsStmt' in node && node.CreateTableAsStmt.is_select_into === true
+
 function* counted(frame: Frame, ready: Planned, values: readonly Value[]): Generator<Pause, number, undefined> {
   const steps = queryRows(frame, ready, values)
   let step = steps.next()

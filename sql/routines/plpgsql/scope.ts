@@ -124,10 +124,19 @@ export interface Watched {
   readonly names: readonly string[] | undefined
 }
 
+/** A variable that a text names, or with `field` the field of one. */
+export interface Mention {
+  readonly name: string
+  readonly type: Oid
+  readonly slot: number
+  readonly field?: number
+}
+
 /** The variables in sight as the binder asks for them: variable n is parameter n + 1. */
 export class VariablesInSight implements Variables {
   readonly conflict: Variables['conflict']
   readonly watched: Watched[] = []
+  readonly mentions: Mention[] = []
   readonly #scope: Scope
   readonly #catalog: Catalog
   readonly #values: readonly Value[]
@@ -159,6 +168,7 @@ export class VariablesInSight implements Variables {
     }
     if (rest.length === 0) {
       if (variable.shape === 'record') this.#watch(variable)
+      this.#mention(variable)
       return e
     }
     const [name, ...more] = rest as [string, ...string[]]
@@ -173,6 +183,7 @@ export class VariablesInSight implements Variables {
       return undefined
     }
     const { type, typmod } = fields[index]!
+    this.#mention({ name, type, slot: variable.slot, field: index })
     e = { kind: 'field', arg: e, index, name, type, typmod, ...ownCollation(fields[index]!) }
     return e
   }
@@ -182,6 +193,11 @@ export class VariablesInSight implements Variables {
     if (variable === undefined || variable.shape === 'scalar') return undefined
     if (variable.shape === 'record') this.#watch(variable)
     return fieldsOf(this.#catalog, variable, this.#values[variable.slot]!)
+  }
+
+  #mention(mention: Mention): void {
+    if (!this.mentions.some(({ slot, field }) => slot === mention.slot && field === mention.field))
+      this.mentions.push(mention)
   }
 
   #watch({ slot }: Variable): void {

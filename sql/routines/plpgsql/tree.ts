@@ -220,5 +220,7 @@ export interface Body {
   readonly block: Block
   /** #variable_conflict: what a name means that a variable and a column have. */
   readonly conflict: 'error' | 'use_variable' | 'use_column' | undefined
+  /** #print_strict_params: whether the errors of INTO STRICT tell the query's parameters. */
+  readonly printsParameters: boolean | undefined
   readonly source: string
 }
