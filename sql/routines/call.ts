@@ -16,6 +16,13 @@ export type Answering = Generator<Pause, unknown, undefined>
 /** A pause for work that the caller has begun itself: to run it again would begin it again. */
 export class OwnWork extends Pause {}
 
+const cannotWait = () =>
+  notSupported('calling a function that runs DDL, LOCK or another utility statement from this part of a statement', {
+    detail:
+      'Such a function cannot be called in RETURNING, beside a set-returning function, in an aggregate with ORDER BY, or in an expression that ALTER TABLE, CREATE INDEX or COPY computes for each row.',
+    hint: 'Call the function in a statement of its own, or in the select list of a WITH query that is MATERIALIZED.',
+  })
+
 /** The answer of `start`, now or when the evaluation is repeated. */
 export function answered(session: Backend, start: () => Answering): unknown {
   const { context } = session
@@ -43,7 +50,7 @@ export function answered(session: Backend, start: () => Answering): unknown {
       }
       const { promise } = value as Pause
       if (calls === undefined) {
-        if (value instanceof OwnWork) throw notSupported('a function that waits for a statement of its own here')
+        if (value instanceof OwnWork) throw cannotWait()
         if (promise !== undefined) throw new Suspend(promise, 'Lock')
         lookUp()
         continue

@@ -1,0 +1,34 @@
+/** What functions are refused where PostgreSQL goes on, so that no answer of its can be recorded (docs/sql-support.md). */
+import { expect, test } from 'vitest'
+import { openMemory, runScript } from '../ddl/run.ts'
+
+async function answers(script: string): Promise<string> {
+  const server = await openMemory()
+  const session = await server.connect()
+  const text = await runScript(session, script)
+  await session.close()
+  await server.close()
+  return text
+}
+
+test('a row on its way into the default partition keeps new partitions out', async () => {
+  const text = await answers(`create table whole (k int) partition by list (k);
+create table rest partition of whole default;
+create function split() returns trigger language plpgsql as $$ begin create table one partition of whole for values in (1); return new; end $$;
+create trigger early before insert on rest for each row execute function split();
+insert into rest values (1);
+select count(*) from whole;
+`)
+  expect(text).toContain('ERROR:  55006: cannot CREATE TABLE .. PARTITION OF "whole"')
+  expect(text).toContain('count\n0\n')
+})
+
+test('DDL from RETURNING is refused by its cause, and the hint shows a way', async () => {
+  const text = await answers(`create table t (a int);
+create function make(a int) returns int language plpgsql as $$ begin create table made (); return a; end $$;
+insert into t values (1) returning make(a);
+with added as (insert into t values (2) returning a), called as materialized (select make(a) from added) select * from called;
+`)
+  expect(text).toContain('ERROR:  0A000: calling a function that runs DDL, LOCK')
+  expect(text).toContain('make\n2\n')
+})
