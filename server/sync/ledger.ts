@@ -12,7 +12,7 @@ import type { Database } from '../library/alopex.ts'
 import type { Runner } from '../library/runner.ts'
 import { MEMORY } from './options.ts'
 import { SyncError } from './result.ts'
-import { readTables, type Table } from './table.ts'
+import { KEEP_PROGRAMS_PATH, OWN_PATH, readTables, type Table } from './table.ts'
 
 /** In the role replica the program's triggers rest: what they did where a change was made comes as changes too. */
 const SETTINGS = [
@@ -23,7 +23,9 @@ const SETTINGS = [
   ['statement_timeout', '0'],
   ['lock_timeout', '0'],
 ].map(([name, value]) => `SET LOCAL ${name} = '${value}';`)
+/** The lock comes before the first SELECT, which takes the snapshot. */
 const BEGIN = `${SETTINGS.join(' ')} LOCK TABLE alopex_sync.node IN EXCLUSIVE MODE;
+  ${KEEP_PROGRAMS_PATH}; ${OWN_PATH};
   SET LOCAL lock_timeout = '100ms'; SET CONSTRAINTS ALL IMMEDIATE`
 
 export const MARK = 'sync-mark'
@@ -112,6 +114,7 @@ export class Ledger {
    */
   async identify(path: string, wanted: string | undefined): Promise<Identity> {
     await this.database.transaction(async (sql) => {
+      await sql.execute(OWN_PATH)
       await sql.execute("SELECT pg_advisory_xact_lock(hashtext('alopex_sync'), 0)")
       if (!(await hasSchema(sql))) await sql.execute(syncSchema())
     })

@@ -11,6 +11,16 @@ import { SyncError } from './result.ts'
 const RANKS = { keep_local: 1, last_write_wins: 0, keep_remote: -1 } as const
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
+/**
+ * Sync works as a superuser, so its statements must not find what another role has put on the search path. Only while a row is written
+ * does the program's path hold, for its defaults, checks and triggers; those statements name the schema of all that they call.
+ */
+export const OWN_PATH = 'SET LOCAL search_path = pg_catalog, pg_temp'
+export const KEEP_PROGRAMS_PATH =
+  "SELECT pg_catalog.set_config('alopex_sync.path', pg_catalog.current_setting('search_path'), true)"
+const BEFORE_WRITING = `SELECT pg_catalog.set_config('alopex_sync.applying', $1, true),
+  pg_catalog.set_config('search_path', pg_catalog.current_setting('alopex_sync.path'), true)`
+
 interface Described {
   readonly relation: string
   readonly trigger: number
@@ -18,12 +28,17 @@ interface Described {
   readonly columns: string[]
   readonly types: string[]
   readonly referenced: string[]
+  /** For each column, the schema of its type's "=". */
+  readonly schemas: string[]
 }
 
 const TABLES = `
   SELECT format('%I.%I', n.nspname, c.relname) AS relation, t.oid AS trigger, t.tgargs AS args,
     array_agg(a.attname::text ORDER BY a.attnum) AS columns,
     array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
+    array_agg(coalesce((SELECT min(s.nspname::text) FROM pg_catalog.pg_type y
+      JOIN pg_catalog.pg_opclass o ON o.opcintype IN (y.oid, y.typbasetype) AND o.opcdefault
+      JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND a.atttypid >= 16384), 'pg_catalog') ORDER BY a.attnum) AS schemas,
     coalesce(array_agg(a.attname::text) FILTER (WHERE EXISTS (
       SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND a.attnum = ANY (f.confkey))), '{}') AS referenced
   FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
@@ -58,7 +73,7 @@ export class Table {
   readonly #texts: string
   readonly #where: string
 
-  constructor(sql: Runner, { relation, trigger, args, columns, types, referenced }: Described) {
+  constructor(sql: Runner, { relation, trigger, args, columns, types, referenced, schemas }: Described) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
     const ruleOf = (column: string): Rule =>
@@ -73,9 +88,11 @@ export class Table {
     this.except = except
     this.referenced = referenced
     this.shape = JSON.stringify([trigger, json, columns, types])
-    this.#keyText = `to_jsonb(ARRAY[${key.map((column) => `to_jsonb(${quoted(column)}) #>> '{}'`).join(', ')}])::text`
-    this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map((column) => `${quoted(column)}::text`)].join(', ')}] AS texts`
-    this.#where = key.map((column, i) => `${quoted(column)} = $${i + 1}`).join(' AND ')
+    const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`)
+    const equals = (column: string): string => `OPERATOR(${quoted(schemas[columns.indexOf(column)] ?? 'pg_catalog')}.=)`
+    this.#keyText = `pg_catalog.to_jsonb(ARRAY[${parts.join(', ')}])::pg_catalog.text`
+    this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map((column) => `${quoted(column)}::pg_catalog.text`)].join(', ')}] AS texts`
+    this.#where = key.map((column, i) => `${quoted(column)} ${equals(column)} $${i + 1}`).join(' AND ')
   }
 
   /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one. */
@@ -121,8 +138,11 @@ export class Table {
   }
 
   async #write(sign: '+' | '-', key: string, text: string, values: readonly (string | null)[]): Promise<Values> {
-    await this.#sql.execute("SELECT set_config('alopex_sync.applying', $1, true)", [sign + this.name + key])
-    const row = await this.#row(key, text, [...this.#parts(key), ...values])
+    const parameters = [...this.#parts(key), ...values]
+    await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
+    const row = await this.#row(key, text, parameters)
+    // After an error of the database, the rollback does it.
+    await this.#sql.execute(OWN_PATH)
     if (row === undefined) throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
     return row
   }

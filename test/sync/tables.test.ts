@@ -305,3 +305,19 @@ test('the options refuse what cannot work, and a database without them has nothi
   session.release()
   expect(warnings).toEqual(['s', 'i'].map((name) => `peers will give the same "id" to different rows of "${name}"`))
 })
+
+test("sync calls nothing that it finds on the search path; the program's defaults and checks do", async () => {
+  const trap = (signature: string, gives: string): string =>
+    `CREATE FUNCTION public.${signature} RETURNS ${gives} LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END';`
+  const [a, b] = await pair(`CREATE EXTENSION citext;
+    CREATE FUNCTION least_size() RETURNS int LANGUAGE sql AS 'SELECT 1';
+    CREATE FUNCTION fits(size int) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RETURN size >= least_size(); END';
+    ${synced('shoes (name varchar, maker citext, size int CHECK (fits(size)), PRIMARY KEY (name, maker))')};
+    ${trap('format(text, name, name)', 'text')} ${trap('to_jsonb(varchar)', 'jsonb')} ${trap('same(varchar, varchar)', 'boolean')}
+    CREATE OPERATOR public.= (LEFTARG = varchar, RIGHTARG = varchar, FUNCTION = same)`)
+  for (const change of [`INSERT INTO shoes VALUES ('red', 'Ann', 1)`, 'UPDATE shoes SET size = 2']) {
+    await a.sql(change)
+    await inSync(a)
+  }
+  expect(await agreed([a, b], 'TABLE shoes')).toEqual([['red', 'Ann', 2]])
+})
