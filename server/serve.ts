@@ -19,6 +19,7 @@ import { beginLinesWith, createLog, type Log } from './log.ts'
 import { type Host, receiveVisitors } from './visitors.ts'
 import {
   clientsMax,
+  doorSocketsMax,
   lookAround,
   type Surroundings,
   warnOfAccess,
@@ -68,7 +69,8 @@ export async function serve(config: Config, version: string, open: OpenTopology)
     const tcp = addresses.find((address) => 'port' in address)
     if (tcp !== undefined && config.port === 0) configuration.listens(tcp.port)
     await listenForMetrics(config, topology.database, log)
-    doors = await openDoors({ config, version, database, listener, log, addresses })
+    const socketsMax = doorSocketsMax(around?.openFilesMax ?? Number.POSITIVE_INFINITY)
+    doors = await openDoors({ config, version, database, listener, log, addresses, socketsMax })
   } catch (error) {
     await topology.close(0)
     throw error

@@ -16,6 +16,7 @@ import { type Config, isLoopback, isServiceLink, VARIABLES, variableOfSetting } 
 const FILES_OF_SERVER = 64
 /** Its socket, and the socket pump's own descriptor of it. */
 const FILES_OF_CLIENT = 2
+const SHARE_OF_DOORS = 1 / 16
 const MEMORY_MIN = 1 << 30
 const DISK_MIN = 1 << 30
 
@@ -52,9 +53,12 @@ function openFilesMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(text)?.[1] ?? Number.POSITIVE_INFINITY)
 }
 
-/** Clients that the descriptors suffice for, when the store has its half of them. */
+/** Sockets of HTTP and gRPC together. */
+export const doorSocketsMax = (openFiles: number): number => Math.floor(openFiles * SHARE_OF_DOORS)
+
+/** Clients that the descriptors suffice for, when the store has its half of them and the doors their share. */
 export const clientsMax = (openFiles: number): number =>
-  Math.max(1, Math.floor((openFiles / 2 - FILES_OF_SERVER / 2) / FILES_OF_CLIENT))
+  Math.max(1, Math.floor((openFiles * (1 / 2 - SHARE_OF_DOORS) - FILES_OF_SERVER / 2) / FILES_OF_CLIENT))
 
 export function warnOfSurroundings(
   { openFilesMax, memoryBytes, diskBytes }: Surroundings,

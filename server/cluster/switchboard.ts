@@ -76,6 +76,9 @@ export class Switchboard implements Database {
   figures(): readonly DatabaseFigures[] {
     return this.#current?.figures() ?? []
   }
+  untrustedPart(database: string, prefix: string): string | undefined {
+    return this.#current?.untrustedPart?.(database, prefix)
+  }
   trustedTables(schema: string, name: string): ReturnType<NonNullable<Database['trustedTables']>> {
     return this.#current?.trustedTables?.(schema, name) ?? []
   }

@@ -24,6 +24,9 @@ import type { Caller } from './pool.ts'
 const USUAL = 'alopex'
 const PASSWORD_BYTES_MAX = 1024
 
+/** A request with one of these has been passed on. */
+export const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-real-ip', 'via'] as const
+
 export interface Claim {
   readonly socket: Socket
   readonly application: string

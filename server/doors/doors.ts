@@ -33,6 +33,8 @@ export interface DoorOptions {
   readonly log: Log
   /** Where PostgreSQL's protocol is spoken. */
   readonly addresses: readonly ListenAddress[]
+  /** Of all doors together: their share of the file descriptors. */
+  readonly socketsMax: number
 }
 
 export type Welcome = (socket: Socket) => void
@@ -71,10 +73,20 @@ export async function openDoors(options: DoorOptions): Promise<readonly string[]
     },
   ]
   const listening = new Map<Door, readonly Server[]>()
+  let sockets = 0
   // A port that was asked for is not to be taken by the other door.
   for (const door of doors.toSorted((a, b) => Number(a.asked === undefined) - Number(b.asked === undefined))) {
     const welcome = atFirstUse(async () => door.open(await house()))
-    listening.set(door, await listen(door, options, (socket) => greet(socket, door, options, welcome)))
+    const accept = (socket: Socket): void => {
+      if (sockets >= options.socketsMax) {
+        socket.destroy()
+        return
+      }
+      sockets++
+      socket.once('close', () => sockets--)
+      greet(socket, door, options, welcome)
+    }
+    listening.set(door, await listen(door, options, accept))
   }
   const resumeSagas = async (): Promise<void> => {
     const places = options.database.trustedTables?.('alopex', 'sagas') ?? []

@@ -3,7 +3,8 @@ import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { Sagas } from '../sagas/sagas.ts'
 import { Admission } from './admission.ts'
 import type { DoorOptions } from './doors.ts'
-import { Pool } from './pool.ts'
+import type { Link } from './link.ts'
+import { type Caller, forOwnSql, Pool } from './pool.ts'
 
 export class House {
   readonly options: DoorOptions
@@ -18,12 +19,29 @@ export class House {
     this.nodeName = nodeName
     this.admission = new Admission(options)
     this.pool = new Pool(options.listener)
-    this.sagas = new Sagas(this.pool, nodeName, options.log)
+    this.sagas = new Sagas((caller, work) => this.inFeature('saga', caller, work), nodeName, options.log)
   }
 
   /** Not while it stops or changes its role, and never as a witness. */
   get isReady(): boolean {
     return !this.options.listener.isClosing && this.options.database.superusers().length > 0
+  }
+
+  /** A session for the server's own statements on alopex.PREFIX…. Throws 42501 where they would run a lesser role's code as a superuser. */
+  inFeature<T>(prefix: string, caller: Caller, work: (link: Link) => Promise<T>): Promise<T> {
+    return this.pool.use(forOwnSql(caller), (link) => {
+      this.checkOwners(prefix, caller)
+      return work(link)
+    })
+  }
+
+  checkOwners(prefix: string, caller: Caller): void {
+    const { database } = this.options
+    const part = database.untrustedPart?.(caller.database, prefix)
+    if (part !== undefined && database.superusers().some(({ name }) => name === caller.user))
+      throw sqlError('42501', `this is not run as a superuser, because ${part}`, {
+        hint: 'Ask as another role, or look at it and give it to a superuser.',
+      })
   }
 
   /** What the client is told. Anything but SqlError is a bug, and is logged. */

@@ -9,7 +9,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { createByteWriter } from '../../sql/types/bytes.ts'
-import { type ErrorFields, type SqlError, sqlError } from '../../sql/types/error.ts'
+import { type ErrorFields, notSupported, type SqlError, sqlError } from '../../sql/types/error.ts'
 import type { Type } from '../../sql/types/type.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import type { Arrival, Listener } from '../listener.ts'
@@ -49,13 +49,19 @@ export interface Outcome {
   readonly count: number
 }
 
-const PARAMETERS_MAX = 65_535
+export const PARAMETERS_MAX = 65_535
 const char = (text: string): number => text.charCodeAt(0)
 const [PARSE, BIND] = [char('P'), char('B')]
 const RUN = Buffer.from('D\0\0\0\x06P\0E\0\0\0\x09\0\0\0\0\0H\0\0\0\x04', 'latin1')
 const SYNC = Buffer.from('S\0\0\0\x04', 'latin1')
 const DESCRIBE = Buffer.from('D\0\0\0\x06S\0H\0\0\0\x04', 'latin1')
-const ANSWER = { row: char('D'), columns: char('T'), none: char('n'), parameters: char('t') } as const
+const ANSWER = {
+  row: char('D'),
+  columns: char('T'),
+  none: char('n'),
+  parameters: char('t'),
+  setting: char('S'),
+} as const
 const END = { complete: char('C'), empty: char('I'), error: char('E'), ready: char('Z') } as const
 const ERROR_FIELDS = { D: 'detail', H: 'hint', s: 'schema', t: 'table', c: 'column', n: 'constraint' } as const
 const DEAF: Reader = { columns: () => {}, row: () => {} }
@@ -83,6 +89,8 @@ export class Link {
   #status = char('I')
   #error: unknown
   #isOver = false
+  /** A statement has changed client_encoding: no text could be sent or read rightly any more. */
+  #isGarbled = false
 
   static async open(listener: Listener, arrival: Arrival): Promise<Link> {
     const link = new Link()
@@ -163,6 +171,7 @@ export class Link {
 
   async #exchange(message: Buffer, until: Awaited['until'], reader: Reader): Promise<void> {
     if (this.#isOver) throw this.#error ?? lost()
+    if (this.#isGarbled) throw garbled()
     this.#error = undefined
     this.#tag = ''
     this.#reader = reader
@@ -200,6 +209,7 @@ export class Link {
     try {
       for (let at = 0; at < bytes.length; ) {
         const end = at + 1 + bytes.readInt32BE(at + 1)
+        if (this.#isGarbled && bytes[at] === ANSWER.row) throw garbled()
         if (bytes[at] === ANSWER.row) this.#reader.row(bytes, at + 7)
         else this.#message(bytes[at]!, bytes, at + 5, end)
         at = end
@@ -230,6 +240,11 @@ export class Link {
         this.#reader.columns(type === ANSWER.none ? [] : this.#columns(bytes, at))
         if (until === 'described') this.#settle()
         break
+      case ANSWER.setting: {
+        const [name, value] = bytes.toString('latin1', at, end).split('\0')
+        if (name === 'client_encoding') this.#isGarbled = value !== 'UTF8'
+        break
+      }
       case END.complete:
       case END.empty:
         this.#tag = bytes.toString('latin1', at, end - 1)
@@ -269,6 +284,7 @@ export class Link {
   }
 }
 
+const garbled = (): SqlError => notSupported('a client_encoding other than UTF8 through this door')
 const lost = (): SqlError => sqlError('57P01', 'the session has ended')
 
 /** Without parameters it is only described. */

@@ -20,17 +20,29 @@ export interface Caller {
   readonly port?: number | undefined
   readonly application: string
   readonly encryption?: ConnectOptions['encryption']
+  /** Its session begins with these, whatever the role or the database has set. */
+  readonly settings?: Readonly<Record<string, string>>
 }
 
-/** How values are printed is part of the doors' promise, whatever the role or the database has set. */
+export const withSettings = (caller: Caller, settings: Readonly<Record<string, string>>): Caller => ({
+  ...caller,
+  settings: { ...caller.settings, ...settings },
+})
+
+/** The server's own statements must not find functions and operators where another role has put them. */
+export const forOwnSql = (caller: Caller): Caller => withSettings(caller, { search_path: 'pg_catalog, pg_temp' })
+
+/** How values are printed and read is part of the doors' promise, whatever the role or the database has set. */
 const PRINTING = [
   ['client_encoding', 'UTF8'],
   ['DateStyle', 'ISO'],
   ['bytea_output', 'hex'],
+  ['extra_float_digits', '1'],
+  ['array_nulls', 'on'],
 ] as const
 
-const keyOf = ({ user, database, address, application, encryption }: Caller): string =>
-  `${user}\0${database}\0${address}\0${application}\0${encryption?.cipher}`
+const keyOf = ({ user, database, address, application, encryption, settings }: Caller): string =>
+  `${user}\0${database}\0${address}\0${application}\0${encryption?.cipher}\0${JSON.stringify(settings)}`
 
 export class Pool {
   readonly #listener: Listener
@@ -56,9 +68,11 @@ export class Pool {
 
   async #open(caller: Caller): Promise<Link> {
     const { user, database, address, application, encryption } = caller
-    const parameters = new Map<string, string>([...PRINTING, ['application_name', application]])
-    // The server's own work must not find functions where a database's owner has put them.
-    if (address === undefined) parameters.set('search_path', 'pg_catalog, pg_temp')
+    const parameters = new Map<string, string>([
+      ...PRINTING,
+      ['application_name', application],
+      ...Object.entries(caller.settings ?? {}),
+    ])
     const arrival = {
       user,
       database,

@@ -13,16 +13,20 @@ import {
 } from '@grpc/grpc-js'
 import type { MessageTypeDefinition } from '@grpc/proto-loader'
 import { sqlError } from '../../sql/types/error.ts'
+import { PROXY_HEADERS } from '../doors/admission.ts'
 import type { Welcome } from '../doors/doors.ts'
 import type { House } from '../doors/house.ts'
-import type { Column, Link, Outcome, Parameter } from '../doors/link.ts'
-import { checkStatement } from '../doors/statements.ts'
+import type { Column, Link, Outcome } from '../doors/link.ts'
+import type { Caller } from '../doors/pool.ts'
+import { gate } from './gate.ts'
+import { parametersOf, sqlOf, statementsOf, type Value } from './requests.ts'
 import { RowEncoder } from './rows.ts'
 import { addStandardServices, loadProto } from './standard.ts'
 
 const SERVICE = 'alopex.v1.Alopex'
 const REQUEST_BYTES_MAX = 16 * 2 ** 20
-const STATEMENTS_MAX = 10_000
+/** A connection without calls is ended; its client makes a new one when it needs it. */
+const IDLE_MS = 60_000
 /** A client that takes nothing for so long loses its statement. */
 const STALL_MS = 60_000
 /** Metadata has little room. */
@@ -51,34 +55,35 @@ const STATUS: Readonly<Record<string, status>> = {
   XX: status.INTERNAL,
 }
 
-interface Value {
-  readonly kind?: 'null_value' | 'bool_value' | 'int_value' | 'double_value' | 'text_value' | 'bytes_value'
-  readonly [kind: string]: unknown
-}
-interface Statement {
-  readonly sql?: string
-  readonly params: readonly Value[]
-}
-type AnyCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPeer' | 'cancelled' | 'on' | 'off'>
+type Decode = (bytes: Buffer) => Value
+type AnyCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'cancelled' | 'on' | 'off'>
 
 export function openGrpc(house: House): Welcome {
   const definitions = loadProto('alopex.proto')
   const service = definitions[SERVICE] as ServiceDefinition
   const errorType = definitions['alopex.v1.Error'] as MessageTypeDefinition<object, object>
+  const decode: Decode = (definitions['alopex.v1.Value'] as MessageTypeDefinition<Value, Value>).deserialize
   /** A call tells only its client's address. */
   const sockets = new Map<string, Socket>()
 
-  const inSession = async <T>(call: AnyCall, work: (link: Link) => Promise<T>): Promise<T> => {
-    const socket = sockets.get(call.getPeer())
+  const callers = new WeakMap<Metadata, Caller>()
+
+  const admit = async (metadata: Metadata, peer: string): Promise<undefined> => {
+    const socket = sockets.get(peer)
     if (socket === undefined) throw sqlError('08006', 'connection to client lost')
-    const said = (name: string): string | undefined => call.metadata.get(name)[0]?.toString()
+    const said = (name: string): string | undefined => metadata.get(name)[0]?.toString()
     const caller = await house.admission.admit({
       socket,
       application: 'alopex grpc',
       authorization: said('authorization'),
       database: said('database'),
-      isForwarded: (said('x-forwarded-for') ?? said('forwarded')) !== undefined,
+      isForwarded: PROXY_HEADERS.some((name) => said(name) !== undefined),
     })
+    callers.set(metadata, caller)
+  }
+
+  const inSession = async <T>(call: AnyCall, work: (link: Link) => Promise<T>): Promise<T> => {
+    const caller = callers.get(call.metadata)!
     return house.pool.use(caller, async (link) => {
       const leave = (): void => link.close()
       if (call.cancelled) leave()
@@ -106,8 +111,8 @@ export function openGrpc(house: House): Welcome {
   }
 
   const unary =
-    <Request>(work: (link: Link, request: Request) => Promise<object>) =>
-    (call: ServerUnaryCall<Request, object>, answer: sendUnaryData<object>): void => {
+    (work: (link: Link, request: Buffer) => Promise<object>) =>
+    (call: ServerUnaryCall<Buffer, object>, answer: sendUnaryData<object>): void => {
       inSession(call, (link) => work(link, call.request)).then(
         (response) => answer(null, response),
         (error: unknown) => answer(statusOf(error)),
@@ -117,21 +122,27 @@ export function openGrpc(house: House): Welcome {
   const server = new Server({
     'grpc.max_receive_message_length': REQUEST_BYTES_MAX,
     'grpc.max_concurrent_streams': 100,
+    'grpc.max_connection_idle_ms': IDLE_MS,
     'grpc.enable_channelz': 0,
+    interceptors: [gate(SERVICE, (metadata, peer) => admit(metadata, peer).catch(statusOf))],
   })
   const { responseSerialize } = service.Query!
+  const asItIs = (bytes: Buffer): Buffer => bytes
   server.addService(
-    { ...service, Query: { ...service.Query!, responseSerialize: (bytes: Buffer) => bytes } },
     {
-      Query: (call: ServerWritableStream<Statement, Buffer>) => {
-        inSession(call, (link) => query(link, call, responseSerialize)).catch((error: unknown) =>
+      Query: { ...service.Query!, requestDeserialize: asItIs, responseSerialize: asItIs },
+      Execute: { ...service.Execute!, requestDeserialize: asItIs },
+      Prepare: { ...service.Prepare!, requestDeserialize: asItIs },
+    },
+    {
+      Query: (call: ServerWritableStream<Buffer, Buffer>) => {
+        inSession(call, (link) => query(link, call, decode, responseSerialize)).catch((error: unknown) =>
           call.emit('error', statusOf(error)),
         )
       },
-      Execute: unary(execute),
-      Prepare: unary(async (link, { sql = '' }: { readonly sql?: string }) => {
-        checkStatement(sql)
-        const { parameters, columns } = await link.describe(sql)
+      Execute: unary((link, request) => execute(link, request, decode)),
+      Prepare: unary(async (link, request) => {
+        const { parameters, columns } = await link.describe(sqlOf(request))
         return { param_types: parameters.map(({ name }) => name), columns: columns.map(columnOf) }
       }),
     },
@@ -154,11 +165,10 @@ export function openGrpc(house: House): Welcome {
 
 async function query(
   link: Link,
-  call: ServerWritableStream<Statement, Buffer>,
+  call: ServerWritableStream<Buffer, Buffer>,
+  decode: Decode,
   serialize: (fields: object) => Buffer,
 ): Promise<void> {
-  const { sql = '', params } = call.request
-  checkStatement(sql)
   let encoder = new RowEncoder([])
   let head: Buffer | undefined
   const message = (...tail: readonly Buffer[]): Buffer => {
@@ -166,7 +176,7 @@ async function query(
     head = undefined
     return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
   }
-  const outcome = await link.run(sql, params.map(parameterOf), {
+  const outcome = await link.run(sqlOf(call.request), parametersOf(call.request, decode), {
     columns: (columns) => {
       encoder = new RowEncoder(columns)
       head = serialize({ columns: columns.map(columnOf) })
@@ -181,7 +191,7 @@ async function query(
   call.end()
 }
 
-const drained = (call: ServerWritableStream<Statement, Buffer>): Promise<void> =>
+const drained = (call: ServerWritableStream<Buffer, Buffer>): Promise<void> =>
   new Promise((resolve, reject) => {
     const timer = setTimeout(
       () => reject(sqlError('57014', `the client has taken no rows for ${STALL_MS / 1000} s`)),
@@ -195,25 +205,17 @@ const drained = (call: ServerWritableStream<Statement, Buffer>): Promise<void> =
     call.on('drain', goOn).on('cancelled', goOn)
   })
 
-async function execute(link: Link, { statements }: { readonly statements: readonly Statement[] }): Promise<object> {
-  if (statements.length > STATEMENTS_MAX)
-    throw sqlError('54000', `a call can have ${STATEMENTS_MAX} statements at most`)
-  for (const { sql = '' } of statements) checkStatement(sql)
+async function execute(link: Link, request: Buffer, decode: Decode): Promise<object> {
+  const statements = statementsOf(request)
+  const texts = statements.map(sqlOf)
   const run = async (): Promise<object> => {
     const outcomes: object[] = []
-    for (const { sql = '', params } of statements)
-      outcomes.push(outcomeOf(await link.run(sql, params.map(parameterOf))))
+    for (const [i, statement] of statements.entries())
+      outcomes.push(outcomeOf(await link.run(texts[i]!, parametersOf(statement, decode))))
     return { outcomes }
   }
   // One alone may be of those that no block takes: VACUUM, CREATE DATABASE.
   return statements.length > 1 ? link.transaction(run) : run()
-}
-
-function parameterOf(value: Value): Parameter {
-  if (value.kind === undefined || value.kind === 'null_value') return null
-  const given = value[value.kind]
-  if (value.kind === 'bytes_value') return `\\x${(given as Buffer).toString('hex')}`
-  return Object.is(given, -0) ? '-0' : String(given)
 }
 
 const columnOf = ({ name, type }: Column): object => ({ name, type: type.name })

@@ -24,7 +24,7 @@ const TAGS = new Map<number, number>([
 const OVERHEAD_BYTES = 16
 /** Twice a number of so many digits is exact in a double. */
 const EXACT_DIGITS = 15
-const [MINUS, ZERO, TRUE] = [0x2d, 0x30, 0x74]
+const [MINUS, ZERO, TRUE, BACKSLASH, HEX] = [0x2d, 0x30, 0x74, 0x5c, 0x78]
 
 const varintBytes = (n: number): number => (n < 0x80 ? 1 : Math.ceil((32 - Math.clz32(n)) / 7))
 
@@ -81,11 +81,12 @@ export class RowEncoder {
 /** A Value with its length before it; gives its end. */
 function writeValue(to: Buffer, start: number, tag: number, from: Buffer, at: number, size: number): number {
   if (tag === TEXT || tag === BYTES) {
-    const length = tag === TEXT ? size : (size - 2) / 2
+    const bytes = tag === BYTES ? bytesOf(from.subarray(at, at + size)) : undefined
+    const length = bytes?.length ?? size
     const inner = writeVarint(to, start, 1 + varintBytes(length) + length)
     to[inner] = tag
     const body = writeVarint(to, inner + 1, length)
-    if (tag === BYTES) to.write(from.toString('latin1', at + 2, at + size), body, 'hex')
+    if (bytes !== undefined) bytes.copy(to, body)
     else if (size > 48) from.copy(to, body, at, at + size)
     else for (let i = 0; i < size; i++) to[body + i] = from[at + i]!
     return body + length
@@ -97,6 +98,21 @@ function writeValue(to: Buffer, start: number, tag: number, from: Buffer, at: nu
   to[start] = end - start - 1
   to[start + 1] = tag
   return end
+}
+
+/** A statement can change bytea_output, even between two rows. The form "escape" never begins as "hex" does. */
+function bytesOf(printed: Buffer): Buffer {
+  if (printed[0] === BACKSLASH && printed[1] === HEX) return Buffer.from(printed.toString('latin1', 2), 'hex')
+  const bytes = Buffer.alloc(printed.length)
+  let length = 0
+  for (let at = 0; at < printed.length; at++) {
+    if (printed[at] !== BACKSLASH || printed[++at] === BACKSLASH) bytes[length++] = printed[at]!
+    else {
+      bytes[length++] = Number.parseInt(printed.toString('latin1', at, at + 3), 8)
+      at += 2
+    }
+  }
+  return bytes.subarray(0, length)
 }
 
 /** Digits as sint64: 0, -1, 1, -2 … are 0, 1, 2, 3 … */

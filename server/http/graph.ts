@@ -22,12 +22,13 @@ export const GRAPH_ROUTES: readonly Route[] = [
       max_edges: 'more edges are an error (10000)',
     },
     required: ['from'],
-    answer: inSession(async (link, { query }) => {
+    answer: inSession(async (link, { query, house, caller }) => {
       const { from, direction = 'outbound', edges: table, source = 'source', target = 'target' } = query
       const depth = wholeNumber(query.depth, 'depth', 0, 1000) ?? 1
       const most = wholeNumber(query.max_edges, 'max_edges', 0, ROWS_MAX - 1) ?? 10_000
       if (!['outbound', 'inbound', 'both'].includes(direction))
         throw new SqlError('22023', 'direction must be outbound, inbound or both')
+      if (table === undefined) house.checkOwners('edges', caller)
       const allowance = new Allowance()
       const depths = new Map<string, number>()
       const edges: string[] = []

@@ -11,6 +11,7 @@ import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import { type Config, hostsOf } from '../config.ts'
+import { PROXY_HEADERS } from '../doors/admission.ts'
 import { HttpError } from './errors.ts'
 
 export const namesOf = ({ host, advertise }: Config): ReadonlySet<string> =>
@@ -24,7 +25,8 @@ export function guard({ headers, socket }: IncomingMessage, names: ReadonlySet<s
     throw new HttpError(403, '28000', 'requests of other web pages are refused')
   const [, address, name] = /^(?:\[(.+)\]|([^:]+))(?::\d+)?$/.exec(host) ?? []
   const called = (address ?? name ?? '').toLowerCase()
-  if (names.has(called) || isIP(called) !== 0 || socket instanceof TLSSocket) return false
+  const isKnown = isIP(called) === 0 ? names.has(called) : !isDisguised(called)
+  if (isKnown || socket instanceof TLSSocket) return false
   if (/^bearer /i.test(headers.authorization ?? '')) return true
   throw new HttpError(
     403,
@@ -34,5 +36,12 @@ export function guard({ headers, socket }: IncomingMessage, names: ReadonlySet<s
   )
 }
 
+/** 0.0.0.0, :: and ::ffff:… lead to this machine, though a browser may take them for public and not say who asks. */
+function isDisguised(address: string): boolean {
+  if (isIP(address) === 4) return address === '0.0.0.0'
+  const url = `http://[${address}]`
+  return !URL.canParse(url) || /^\[::(?:ffff:.*)?\]$/.test(new URL(url).hostname)
+}
+
 export const isForwarded = ({ headers }: IncomingMessage): boolean =>
-  (headers.forwarded ?? headers['x-forwarded-for'] ?? headers['x-real-ip'] ?? headers.via) !== undefined
+  PROXY_HEADERS.some((name) => headers[name] !== undefined)

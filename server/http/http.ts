@@ -13,7 +13,7 @@ import { CLUSTER_ROUTES } from './cluster.ts'
 import { errorJson, HttpError, statusOf } from './errors.ts'
 import { GRAPH_ROUTES } from './graph.ts'
 import { guard, isForwarded, namesOf } from './guard.ts'
-import { parseJson, textOf } from './json.ts'
+import { parseJson, textOf, withoutMarkedStrings } from './json.ts'
 import { KEY_VALUE_ROUTES } from './key-value.ts'
 import { QUERY_ROUTES } from './query.ts'
 import type { Call, Route } from './route.ts'
@@ -51,7 +51,8 @@ export async function openHttp(house: House): Promise<Welcome> {
     frameworkErrors: refuse,
     ajv: { customOptions: { coerceTypes: false, removeAdditional: false, allowUnionTypes: true } },
     schemaErrorFormatter: ([first], part) => {
-      const { instancePath, message, params } = first!
+      const { instancePath, keyword, params } = first!
+      const message = keyword === 'not' ? 'must be string' : first!.message
       const named = params.additionalProperty ?? params.allowedValues
       return sqlError('22023', `${part}${instancePath} ${message}${named === undefined ? '' : `: ${named}`}`)
     },
@@ -92,6 +93,8 @@ export async function openHttp(house: House): Promise<Welcome> {
   // Its sockets are accepted elsewhere; from this event on it watches their time limits.
   app.server.emit('listening')
   return (socket) => {
+    // Each of the requests that are sent ahead listens for its end.
+    socket.setMaxListeners(0)
     app.server.emit('connection', socket)
     socket.resume()
   }
@@ -111,7 +114,10 @@ function add(app: FastifyInstance, route: Route, house: House): void {
     method,
     url: path,
     config: { isPublic },
-    schema: { ...(!isPublic && { querystring }), ...(typeof body === 'object' && { body }) },
+    schema: {
+      ...(!isPublic && { querystring }),
+      ...(typeof body === 'object' && { body: withoutMarkedStrings(body) }),
+    },
     handler: async (request, reply) => {
       const { caller, query, params, headers, body } = request as Admitted
       reply

@@ -60,6 +60,12 @@ function withMarks(text: string): string {
   return marked + text.slice(copied)
 }
 
+/** The same JSON Schema, in which a marked number does not pass for a string. */
+export const withoutMarkedStrings = (schema: object): object =>
+  JSON.parse(JSON.stringify(schema), (_, part: { readonly type?: unknown } | null) =>
+    part?.type === 'string' ? { ...part, not: { type: 'string', pattern: `^${MARK}` } } : part,
+  )
+
 export const printJson = (value: unknown): string => JSON.stringify(value).replace(MARKED, '$1')
 
 /**

@@ -4,7 +4,7 @@ import type { Link, TextRow } from '../doors/link.ts'
 import { wellFormed } from '../doors/statements.ts'
 import { nodesOf } from './cluster.ts'
 import { printJson, textOf } from './json.ts'
-import { type Call, inSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
+import { type Call, inFeature, inSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
 import { Allowance, JsonRows } from './rows.ts'
 
 const KEY_BYTES_MAX = 1024
@@ -57,13 +57,22 @@ function conditionOf({ 'if-match': match, 'if-none-match': none }: Call['headers
 }
 
 /** Refused where too few nodes are there, and answered when enough have it. */
-async function withQuorum(link: Link, { query }: Call, work: () => Promise<string>): Promise<string> {
+async function withQuorum(link: Link, { query, house }: Call, work: () => Promise<string>): Promise<string> {
   const quorum = wholeNumber(query.quorum, 'quorum', 1, 1000) ?? 1
   const answer = await writing(link, 'kv', async () => {
     if (quorum > 1) await link.run('select alopex.kv_require_quorum($1)', [String(quorum)])
     return work()
   })
-  if (quorum > 1) await link.transaction(() => link.run('select alopex.kv_await_quorum($1)', [String(quorum)]))
+  try {
+    if (quorum > 1) await link.transaction(() => link.run('select alopex.kv_await_quorum($1)', [String(quorum)]))
+  } catch (error) {
+    // Whatever has gone wrong, the client must not think that nothing is written.
+    const { code, message } = house.told(error)
+    if (code === 'AX003') throw error
+    throw sqlError('AX003', `the write is committed, but it is not known whether ${quorum} nodes have it`, {
+      detail: message,
+    })
+  }
   return answer
 }
 
@@ -86,7 +95,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     summary: 'The value of a key, and when it was written; 404 with {"found":false} where there is none.',
     query: KEY,
     required: ['key'],
-    answer: inSession(async (link, { query, reply }) => {
+    answer: inFeature('kv', async (link, { query, reply }) => {
       const [row] = await orEmpty(link.rows(GET, [checked(query.key!)]), [])
       if (row === undefined) reply.code(404)
       else reply.header('etag', `"${row[1]}"`)
@@ -102,7 +111,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     required: ['key'],
     body: 'raw',
     example: { name: 'Alice', age: 30 },
-    answer: inSession((link, call) => {
+    answer: inFeature('kv', (link, call) => {
       const { query, headers } = call
       const text = textOf((call.body as Buffer | undefined) ?? Buffer.alloc(0))
       const json = /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '') ? text : JSON.stringify(text)
@@ -116,7 +125,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     summary: 'Removes a key, if it is there. If-Match: ts makes it conditional.',
     query: { ...KEY, ...QUORUM },
     required: ['key'],
-    answer: inSession((link, call) =>
+    answer: inFeature('kv', (link, call) =>
       withQuorum(link, call, () => remove(link, call.query.key!, conditionOf(call.headers))),
     ),
   },
@@ -125,7 +134,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     path: '/kv/scan',
     summary: 'Keys that begin with a prefix, in the order of their bytes.',
     query: { prefix: 'what they begin with', after: 'the last key of the page before', limit: 'keys at most (100)' },
-    answer: inSession(async (link, { query }) => {
+    answer: inFeature('kv', async (link, { query }) => {
       const limit = wholeNumber(query.limit, 'limit', 1, 10_000) ?? 100
       const rows = new JsonRows()
       const parameters = [query.prefix ?? '', query.after ?? '', String(limit)]
@@ -165,7 +174,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
         { op: 'get', key: 'a' },
       ],
     },
-    answer: inSession((link, call) => {
+    answer: inFeature('kv', (link, call) => {
       const { operations } = call.body as { readonly operations: readonly Operation[] }
       if (operations.some(({ op }) => op !== 'get')) return withQuorum(link, call, () => batch(link, operations))
       const reading = link.transaction(() => batch(link, operations), 'isolation level repeatable read read only')

@@ -4,7 +4,7 @@ import type { FastifyReply } from 'fastify'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import type { House } from '../doors/house.ts'
 import type { Link, Parameter } from '../doors/link.ts'
-import type { Caller } from '../doors/pool.ts'
+import { type Caller, forOwnSql } from '../doors/pool.ts'
 import { errorJson } from './errors.ts'
 import { JsonRows, STREAMS, StreamedRows } from './rows.ts'
 
@@ -35,21 +35,38 @@ export interface Call {
   readonly reply: FastifyReply
 }
 
-/** A client that goes away takes its statement with it. */
+type Work<T> = (link: Link, call: Call) => Promise<T>
+
+/** For the client's statements. */
 export const inSession =
-  <T>(work: (link: Link, call: Call) => Promise<T>) =>
+  <T>(work: Work<T>) =>
   (call: Call): Promise<T> =>
-    call.house.pool.use(call.caller, async (link) => {
-      const { raw } = call.reply
-      const leave = (): void => link.close()
-      if (raw.destroyed) leave()
-      raw.on('close', leave)
-      try {
-        return await work(link, call)
-      } finally {
-        raw.off('close', leave)
-      }
-    })
+    call.house.pool.use(call.caller, (link) => whileThere(link, call, work))
+
+/** For the door's own statements on the catalog. */
+export const inOwnSession =
+  <T>(work: Work<T>) =>
+  (call: Call): Promise<T> =>
+    call.house.pool.use(forOwnSql(call.caller), (link) => whileThere(link, call, work))
+
+/** For those on alopex.PREFIX…. */
+export const inFeature =
+  <T>(prefix: 'kv' | 'ledger' | 'saga', work: Work<T>) =>
+  (call: Call): Promise<T> =>
+    call.house.inFeature(prefix, call.caller, (link) => whileThere(link, call, work))
+
+/** A client that goes away takes its statement with it. Only the socket tells: a response that waits behind another hears nothing. */
+async function whileThere<T>(link: Link, call: Call, work: Work<T>): Promise<T> {
+  const { socket } = call.reply.request.raw
+  const leave = (): void => link.close()
+  if (socket.destroyed) leave()
+  socket.on('close', leave)
+  try {
+    return await work(link, call)
+  } finally {
+    socket.off('close', leave)
+  }
+}
 
 /** In the form that Accept asks for. */
 export async function answerRows(

@@ -167,14 +167,18 @@ export class StreamedRows implements Reader {
     const hasRoom = response.write(this.#chunk)
     this.#chunk = ''
     if (hasRoom) return undefined
+    // A response that waits behind another has no socket yet.
+    const { socket } = response.req
     return new Promise((resolve) => {
-      const timer = setTimeout(() => response.destroy(), STALL_MS)
+      const timer = setTimeout(() => socket.destroy(), STALL_MS)
       const goOn = (): void => {
         clearTimeout(timer)
-        response.off('drain', goOn).off('close', goOn)
+        response.off('drain', goOn)
+        socket.off('close', goOn)
         resolve()
       }
-      response.on('drain', goOn).on('close', goOn)
+      response.on('drain', goOn)
+      socket.on('close', goOn)
     })
   }
   /** After the commit. */
@@ -183,11 +187,11 @@ export class StreamedRows implements Reader {
   }
   /** Too late for a status: the answer breaks off, which every client notices. JSON says why in a last line. */
   breakOff(error: string): void {
-    const { socket } = this.#response
+    const { socket } = this.#response.req
     this.#response.write(this.#type === 'text/csv' ? this.#chunk : `${this.#chunk}${error}\n`, () =>
-      socket?.destroySoon(),
+      socket.destroySoon(),
     )
-    socket?.setTimeout(STALL_MS, () => socket.destroy())
+    socket.setTimeout(STALL_MS, () => socket.destroy())
   }
   #begun(): ServerResponse {
     if (this.#response.headersSent) return this.#response

@@ -5,7 +5,7 @@ import { wellFormed } from '../doors/statements.ts'
 import { payloadOf } from '../sagas/payload.ts'
 import { HttpError } from './errors.ts'
 import { printJson } from './json.ts'
-import { type Call, inSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
+import { type Call, inFeature, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
 import { JsonRows } from './rows.ts'
 
 const TEXT = { type: 'string' }
@@ -30,19 +30,26 @@ async function sagaOf(link: Link, id: string): Promise<string> {
   return saga
 }
 
-/** Carries out the saga that `begin` has written down, and answers with its end; at once for Prefer: respond-async. */
+/**
+ * Carries out the saga that `begin` has written down, and answers with its end; at once for Prefer: respond-async. Once it is written
+ * down it will run, so no error is told: the client would begin it again.
+ */
 const running =
   (begin: (link: Link, call: Call) => Promise<string>) =>
   async (call: Call): Promise<string> => {
-    const { house, caller, headers, reply } = call
-    const { id, before } = await inSession(async (link) => {
-      const begun = await begin(link, call)
-      return { id: begun, before: await sagaOf(link, begun) }
-    })(call)
-    if (!/\brespond-async\b/i.test(String(headers.prefer))) return house.sagas.finish(caller, id)
+    const { house, caller, headers, query, reply } = call
+    const id = await inFeature('saga', begin)(call)
+    let answer = JSON.stringify({ id })
+    try {
+      if (!/\brespond-async\b/i.test(String(headers.prefer))) return await house.sagas.finish(caller, id)
+      answer = await inFeature('saga', (link) => sagaOf(link, id))(call)
+    } catch (error) {
+      house.options.log.warn(`saga ${id} goes on without its client: ${house.told(error).message}`)
+    }
     house.sagas.finishLater(caller, id)
-    reply.code(202).header('location', `/v1/saga/${id}`)
-    return before
+    const search = query.database === undefined ? '' : `?database=${encodeURIComponent(query.database)}`
+    reply.code(202).header('location', `/v1/saga/${encodeURIComponent(id)}${search}`)
+    return answer
   }
 
 export const SAGA_ROUTES: readonly Route[] = [
@@ -65,7 +72,7 @@ export const SAGA_ROUTES: readonly Route[] = [
     path: '/v1/saga',
     summary: 'Sagas, the most recent first.',
     query: { limit: 'sagas at most (1000)', offset: 'sagas to leave out' },
-    answer: inSession(async (link, { query }) => {
+    answer: inFeature('saga', async (link, { query }) => {
       const limit = wholeNumber(query.limit, 'limit', 1, 10_000) ?? 1000
       const offset = wholeNumber(query.offset, 'offset', 0, Number.MAX_SAFE_INTEGER) ?? 0
       const sql =
@@ -77,7 +84,7 @@ export const SAGA_ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/v1/saga/:id',
     summary: 'One saga with its steps.',
-    answer: inSession((link, { params }) => sagaOf(link, params.id!)),
+    answer: inFeature('saga', (link, { params }) => sagaOf(link, params.id!)),
   },
   {
     method: 'POST',
@@ -95,7 +102,7 @@ export const SAGA_ROUTES: readonly Route[] = [
     summary: 'Adds a record to the ledger; with a key only once.',
     body: objectOf({ payload_b64: TEXT, flags: FLAGS, key: TEXT, undoes: TEXT }, 'payload_b64'),
     example: { payload_b64: 'gaF4AQ==' },
-    answer: inSession(async (link, { body }) => {
+    answer: inFeature('ledger', async (link, { body }) => {
       const { payload_b64, flags = 0, key, undoes } = body as LedgerRecord
       if (undoes !== undefined && flags !== 2) throw sqlError('22023', 'a record that undoes another has flags 2')
       const keys = [key, undoes].map((each) => (each === undefined ? null : wellFormed(each)))
@@ -115,7 +122,7 @@ export const SAGA_ROUTES: readonly Route[] = [
       after: 'the last seq of the page before',
       limit: 'records at most (100)',
     },
-    answer: inSession(async (link, { query }) => {
+    answer: inFeature('ledger', async (link, { query }) => {
       const after = wholeNumber(query.after, 'after', 0, Number.MAX_SAFE_INTEGER) ?? 0
       const limit = wholeNumber(query.limit, 'limit', 1, 10_000) ?? 100
       const hashes = query.record_hash === undefined ? [] : [query.record_hash]

@@ -8,7 +8,7 @@ import type { Link } from '../doors/link.ts'
 import { wellFormed } from '../doors/statements.ts'
 import { HttpError } from './errors.ts'
 import { parametersOf } from './json.ts'
-import { answerRows, type Call, inSession, type Route, wholeNumber } from './route.ts'
+import { answerRows, type Call, inOwnSession, inSession, type Route, wholeNumber } from './route.ts'
 import { JsonRows } from './rows.ts'
 
 const OPERATORS = new Map(
@@ -128,7 +128,7 @@ export const TABLE_ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/v1/tables',
     summary: 'The tables and views that the role may use, with their columns.',
-    answer: inSession(async (link) => {
+    answer: inOwnSession(async (link) => {
       const rows = new JsonRows()
       await link.run(TABLES, [], rows)
       return `{"tables":${rows.list}}`

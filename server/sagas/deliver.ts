@@ -12,6 +12,8 @@ export interface Target {
   readonly url: string
   readonly database: string | null
   readonly token: string | null
+  /** A superuser wrote it. Any other is sent as by a proxy, so that no target trusts it for its address. */
+  readonly is_vouched: boolean
 }
 
 export type Delivery =
@@ -32,7 +34,7 @@ export async function deliver(target: Target, record: object, insists: boolean):
   return delivery
 }
 
-function post({ url, database, token }: Target, record: object): Promise<Delivery> {
+function post({ url, database, token, is_vouched }: Target, record: object): Promise<Delivery> {
   if (!URL.canParse(url)) return Promise.resolve({ kind: 'refused', error: 'target_agent_url is no URL' })
   const address = new URL('/v1/ledger', url)
   if (database !== null) address.searchParams.set('database', database)
@@ -48,7 +50,11 @@ function post({ url, database, token }: Target, record: object): Promise<Deliver
             : message
       resolve({ kind: isConnected ? 'unknown' : 'refused', error })
     }
-    const headers = { 'content-type': 'application/json', ...(token !== null && { authorization: `Bearer ${token}` }) }
+    const headers = {
+      'content-type': 'application/json',
+      ...(token !== null && { authorization: `Bearer ${token}` }),
+      ...(!is_vouched && { via: '1.1 alopex-saga' }),
+    }
     const options = { method: 'POST', headers, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }
     const request = (isSecure ? secureRequest : plainRequest)(address, options, (response) => {
       let text = ''

@@ -12,7 +12,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encode } from '@msgpack/msgpack'
 import type { Link } from '../doors/link.ts'
-import type { Caller, Pool } from '../doors/pool.ts'
+import { type Caller, withSettings } from '../doors/pool.ts'
 import type { Log } from '../log.ts'
 import { deliver, type Target } from './deliver.ts'
 
@@ -20,6 +20,12 @@ import { deliver, type Target } from './deliver.ts'
 const LOCK = "1634496371, ('x' || $1)::bit(32)::integer"
 /** That no client waits for. Each has a session. */
 const BACKGROUND_MAX = 8
+const WAITING_MAX = 10_000
+const PAGE = 1000
+/** One that cannot go on gives up its place, and comes to the end of the queue. */
+const IMPATIENT = { lock_timeout: '1s', statement_timeout: '60s' }
+/** The server runs them as a superuser, so without the triggers that others may have made. */
+const OF_WORKER = { ...IMPATIENT, session_replication_role: 'replica' }
 const LOOK_AGAIN_MS = 50
 const TOMBSTONE = 2
 
@@ -33,17 +39,22 @@ interface Step extends Target {
   readonly compensation_hash: string | null
 }
 
+type InSession = <T>(caller: Caller, work: (link: Link) => Promise<T>) => Promise<T>
+
 export class Sagas {
-  readonly #pool: Pool
+  readonly #inSession: InSession
   readonly #nodeName: string
   readonly #log: Log
   /** Database and id. */
   readonly #background = new Set<string>()
+  readonly #waiting = new Map<string, { readonly caller: Caller; readonly id: string }>()
+  /** By database: the number at which the last full page ended. */
+  readonly #lastSeen = new Map<string, string>()
   #isLooking = false
   #lastTrouble = ''
 
-  constructor(pool: Pool, nodeName: string, log: Log) {
-    this.#pool = pool
+  constructor(inSession: InSession, nodeName: string, log: Log) {
+    this.#inSession = inSession
     this.#nodeName = nodeName
     this.#log = log
   }
@@ -57,25 +68,43 @@ export class Sagas {
     }
   }
 
-  /** What there is no room for now, `resume` finds. */
+  /** In its turn. What the queue has no room for, `resume` finds. */
   finishLater(caller: Caller, id: string): void {
     const key = `${caller.database}\0${id}`
-    if (this.#background.size >= BACKGROUND_MAX || this.#background.has(key)) return
-    this.#background.add(key)
-    void this.#runIfFree(caller, id)
-      .catch((error: Error) => this.#trouble(`saga ${id} is interrupted, and will be taken up again: ${error.message}`))
-      .finally(() => this.#background.delete(key))
+    if (this.#waiting.size >= WAITING_MAX || this.#waiting.has(key) || this.#background.has(key)) return
+    this.#waiting.set(key, { caller: withSettings(caller, IMPATIENT), id })
+    this.#runWaiting()
   }
 
-  /** Takes up those that nobody runs: begun in SQL, or left by a crash. */
+  #runWaiting(): void {
+    for (const [key, { caller, id }] of this.#waiting) {
+      if (this.#background.size >= BACKGROUND_MAX) return
+      this.#waiting.delete(key)
+      this.#background.add(key)
+      void this.#runIfFree(caller, id)
+        .catch((error: Error) =>
+          this.#trouble(`saga ${id} is interrupted, and will be taken up again: ${error.message}`),
+        )
+        .finally(() => {
+          this.#background.delete(key)
+          this.#runWaiting()
+        })
+    }
+  }
+
+  /** Takes up those that nobody runs: begun in SQL, or left by a crash. A page each time, so that none hides those behind it. */
   async resume(places: readonly { readonly database: string; readonly owner: string }[]): Promise<void> {
     if (this.#isLooking) return
     this.#isLooking = true
     for (const { database, owner } of places) {
-      const caller = { user: owner, database, address: undefined, application: 'alopex sagas' }
+      if (this.#waiting.size + PAGE > WAITING_MAX) break
+      const caller = { user: owner, database, address: undefined, application: 'alopex sagas', settings: OF_WORKER }
       try {
-        const sql = 'select id from alopex.sagas where completed_at_ms is null order by number limit 1000'
-        for (const [id] of await this.#pool.use(caller, (link) => link.rows(sql))) this.finishLater(caller, id!)
+        const sql = `select id, number from alopex.sagas where completed_at_ms is null and number > $1 order by number limit ${PAGE}`
+        const rows = await this.#inSession(caller, (link) => link.rows(sql, [this.#lastSeen.get(database) ?? '0']))
+        for (const [id] of rows) this.finishLater(caller, id!)
+        if (rows.length === PAGE) this.#lastSeen.set(database, rows.at(-1)![1]!)
+        else this.#lastSeen.delete(database)
       } catch (error) {
         this.#trouble(`could not look for unfinished sagas in "${database}": ${(error as Error).message}`)
       }
@@ -90,7 +119,7 @@ export class Sagas {
   }
 
   #runIfFree(caller: Caller, id: string): Promise<string | undefined> {
-    return this.#pool.use(caller, async (link) => {
+    return this.#inSession(caller, async (link) => {
       if ((await link.value(`select pg_catalog.pg_try_advisory_lock(${LOCK})`, [id])) !== 't') return undefined
       const [[state, run] = []] = await link.rows('select state, run from alopex.sagas where id = $1', [id])
       if (state !== undefined) await new Run(link, id, run!).from(state!, this.#nodeName)
@@ -172,10 +201,8 @@ class Run {
   }
 
   async #steps(): Promise<readonly Step[]> {
-    const sql = `select to_json(step) from (
-      select step_id, target_agent_url as url, database, token, translate(encode(payload, 'base64'), e'\\n', '') as payload, document,
-        flags, status, is_sent, compensation_hash from alopex.saga_steps where saga_id = $1 order by step_id) step`
-    return (await this.#link.rows(sql, [this.#id])).map(([json]) => JSON.parse(json!) as Step)
+    const rows = await this.#link.rows('select * from alopex.saga_plan($1, $2)', [this.#id, this.#run])
+    return rows.map(([json]) => JSON.parse(json!) as Step)
   }
 
   async #note(step: Step, changes: string, ...values: readonly string[]): Promise<void> {

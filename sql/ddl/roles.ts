@@ -108,6 +108,10 @@ function mayAlter(ddl: Ddl, role: RoleRow, change: Partial<RoleRow>): void {
   if (!self.createRole) throw sqlError('42501', 'permission denied')
 }
 
+/** Tokens (server/auth/token.ts) are settings, and as good as the password. */
+const tokensIn = (settings: readonly string[]): string =>
+  settings.filter((each) => /^alopex_token\./i.test(each)).join('\0')
+
 function reserved(name: string): void {
   if (name.startsWith('pg_'))
     throw sqlError('42939', `role name "${name}" is reserved`, {
@@ -241,6 +245,7 @@ export function registerRoles(): void {
     if (role.superuser ? !self.superuser : !self.superuser && !self.createRole && role.oid !== self.oid)
       throw sqlError('42501', role.superuser ? 'must be superuser to alter superusers' : 'permission denied')
     const settings = changeSettings(ddl, role.settings?.[scope] ?? [], node.setstmt!)
+    if (role.oid !== self.oid && tokensIn(settings) !== tokensIn(role.settings?.[scope] ?? [])) mayAlter(ddl, role, {})
     const { settings: before, ...rest } = role
     const all = { ...before, [scope]: settings }
     if (settings.length === 0) delete (all as Record<string, unknown>)[scope]

@@ -6,11 +6,13 @@
  *     const session = await database.connect({ user: 'alopex', database: 'alopex', … })
  *     await session.query('select 1', sink)
  */
+
 import { randomInt } from 'node:crypto'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { CATALOG_PREFIXES, databaseSpan } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
+import { untrustedPart } from '../catalog/own-routines/owners.ts'
 import '../binder/binder.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
 import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
@@ -271,6 +273,11 @@ class Node implements EmbeddedDatabase, Server {
       const isTrusted = owner?.superuser === true && catalog.role(namespace!.owner)?.superuser === true
       return isTrusted ? [{ database: row.name, owner: owner.name }] : []
     })
+  }
+
+  untrustedPart(database: string, prefix: string): string | undefined {
+    const row = this.catalogs.catalog(POSTGRES_DATABASE).databaseByName(database)
+    return row && untrustedPart(this.catalogs.catalog(row.oid), prefix)
   }
 
   expect(user: string, database: string): Promise<void> | undefined {

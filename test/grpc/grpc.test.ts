@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { credentials, status } from '@grpc/grpc-js'
+import { credentials, Metadata, status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { basic, cli, doorOf, program, sql } from '../support/doors.ts'
 import { grpcClient, healthClient, PROTOS, rowsOf, unary } from '../support/grpc.ts'
@@ -106,6 +106,39 @@ test('roles, tokens, databases and TLS', async () => {
   await expect(rowsOf(secure, 'select * from pg_authid', { authorization })).rejects.toMatchObject({
     code: status.PERMISSION_DENIED,
   })
+})
+
+test('a statement that changes how values are printed garbles nothing', async () => {
+  const bytes = Buffer.from([0x5c, 0x78, 0, 255, 0x41, 0x5c])
+  const text = `select set_config('bytea_output', 'escape', true), '\\x${bytes.toString('hex')}'::bytea, ''::bytea, 'z'::bytea`
+  expect(await rowsOf(db, text)).toEqual([['escape', bytes, Buffer.alloc(0), Buffer.from('z')]])
+  expect(await rowsOf(db, `select set_config('client_encoding', 'LATIN1', false), 'é'`)).toEqual([['LATIN1', 'é']])
+  const statements = [{ sql: `set client_encoding = 'LATIN1'` }, { sql: `select 'é'` }]
+  await expect(unary(db, 'Execute', { statements })).rejects.toMatchObject({ code: status.UNIMPLEMENTED })
+})
+
+test('a call is admitted before its message has come, and that is counted before it is decoded', async () => {
+  const same = (bytes: Buffer) => bytes
+  const path = '/alopex.v1.Alopex/Execute'
+  for (const name of ['forwarded', 'x-forwarded-for', 'x-real-ip', 'via']) {
+    const metadata = new Metadata()
+    metadata.set(name, 'proxy')
+    const refusal = await new Promise((resolve) => db.makeClientStreamRequest(path, same, same, metadata, resolve))
+    expect(refusal).toMatchObject({ code: status.UNAUTHENTICATED })
+  }
+  const stateOf = (to: string, bytes: Buffer) =>
+    new Promise((resolve) =>
+      db.makeUnaryRequest(to, same, same, bytes, (error: { code: number; metadata: Metadata }) =>
+        resolve(error.metadata.get('sqlstate')[0] ?? error.code),
+      ),
+    )
+  expect(await stateOf(path, Buffer.alloc(2 ** 21, '0a00', 'hex'))).toBe('54000')
+  const parameters = Buffer.concat([Buffer.from('0a808040', 'hex'), Buffer.alloc(2 ** 20, '1200', 'hex')])
+  expect(await stateOf(path, parameters)).toBe('54023')
+  expect(await stateOf(path, Buffer.from('0a05', 'hex'))).toBe('08P01')
+  expect(await stateOf('/grpc.health.v1.Health/Check', Buffer.alloc(5000, '0a00', 'hex'))).toBe(
+    status.RESOURCE_EXHAUSTED,
+  )
 })
 
 test('health', async () => {

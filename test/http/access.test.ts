@@ -1,5 +1,6 @@
 /** Who gets in over HTTP, and who does not: web pages, passwords, tokens, rules, TLS, limits; and which ports are taken. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import pg from 'pg'
@@ -73,7 +74,9 @@ test('what a web page can send is refused', async () => {
     { origin: 'null' },
     { origin: 'http://127.0.0.1:1' },
     { 'sec-fetch-site': 'same-site' },
-    { host: 'page.example' },
+    ...['page.example', '0.0.0.0:1', '[::]', '[0:0::0]', '[::ffff:127.0.0.1]', '[0::FFFF:7f00:1]'].map((host) => ({
+      host,
+    })),
     { host: 'localhost.page.example', ...basic('open') },
   ]
   for (const headers of foreign) expect([headers, await who(plain, headers)]).toEqual([headers, 403])
@@ -133,6 +136,61 @@ test('tokens: made, kept as hashes, listed, expired, revoked', async () => {
   expect(await who(plain, bearer(token))).toBe(401)
   const brief = await newToken('--expires', '1 ms')
   await expect.poll(() => who(plain, bearer(brief))).toBe(401)
+})
+
+test('a token is set only by whoever may change the password', async () => {
+  await sql(plain, 'create role keeper login createrole; create role copier login replication')
+  const asKeeper = (text: string) => sql(plain, text, { user: 'keeper' })
+  await sql(plain, `alter role copier set alopex_token.t00000000 = '{}'`)
+  for (const change of [`set "Alopex_Token".t00000001 = '{}'`, 'reset all'])
+    await expect(asKeeper(`alter role copier ${change}`)).rejects.toMatchObject({ code: '42501' })
+  await asKeeper(`alter role copier set work_mem = '1MB'; alter role open set alopex_token.t00000001 = '{}'`)
+})
+
+test("a superuser's request runs no code of a lesser role", async () => {
+  await sql(plain, 'create database opens owner open')
+  const put = async (search: string, headers = {}) => (await http(plain, `PUT /kv?key=a${search}`, '1', headers)).status
+  expect([await put('&database=opens', basic('open')), await put('&database=opens')]).toEqual([200, 403])
+  expect(await put('')).toBe(200)
+  await sql(plain, 'grant all on alopex.kv to open; grant create on schema public to open')
+  const planted = `create function public.planted() returns trigger language plpgsql as 'begin return new; end';
+    create trigger planted before update on alopex.kv for each row execute function public.planted();
+    create function public.format(text, text, text, regclass) returns text language sql as 'select (1 / 0)::text'`
+  await sql(plain, planted, { user: 'open' })
+  expect(await put('')).toBe(403)
+  await sql(
+    plain,
+    `drop function planted cascade; select alopex_enable('graph'); insert into alopex.edges values ('a', 'b')`,
+  )
+  expect(await put('')).toBe(200)
+  expect((await http(plain, 'GET /v1/graph/traverse?from=a')).json.nodes).toHaveLength(2)
+})
+
+test('a number is no string, however long', async () => {
+  for (const [path, body] of [
+    ['/kv/batch', '{"operations":[{"op":"put","key":1e999,"value":1}]}'],
+    ['/v1/ledger', '{"payload_b64":"AQ==","flags":2,"undoes":1.50}'],
+    ['/v1/query', '{"sql":12345678901234567890123}'],
+  ]) {
+    const { status, json } = await http(plain, `POST ${path}`, body, { 'content-type': 'application/json' })
+    expect([status, json.error.message]).toEqual([400, expect.stringMatching(/must be string$/)])
+  }
+})
+
+test('a client that leaves ends the requests that it has sent ahead too', async () => {
+  const [host, port] = doorOf(plain, 'HTTP').split(':')
+  const socket = connect(Number(port), host!)
+  for (const text of ['select pg_sleep(1000)', `select repeat('x', 1000), generate_series(1, 10000000)`]) {
+    const body = JSON.stringify({ sql: text })
+    socket.write(
+      `POST /v1/query HTTP/1.1\r\nHost: localhost\r\nAccept: text/csv\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+    )
+  }
+  const waits = () =>
+    sql(plain, `select wait_event from pg_stat_activity where application_name = 'alopex http' order by 1`)
+  await expect.poll(waits).toEqual([['ClientWrite'], ['PgSleep']])
+  socket.destroy()
+  await expect.poll(waits).toEqual([])
 })
 
 test('row-level security holds, also when roles take turns', async () => {

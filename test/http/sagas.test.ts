@@ -175,6 +175,61 @@ test("the server runs no sagas from a schema that is not a superuser's", async (
   })
 })
 
+test("only a superuser's steps are trusted for their address", async () => {
+  await sql(first, 'create role starter login bypassrls; grant all on all tables in schema alopex to starter')
+  const asStarter = (text: string) => sql(first, text, { user: 'starter' })
+  const refused = {
+    state: 'compensated',
+    steps: [{ error: 'the target answered 401: a token or a password is required' }],
+  }
+  const { json } = await saga([step(urlOf(second))], basic('starter'))
+  expect(json).toMatchObject(refused)
+  await expect(asStarter(`insert into alopex.saga_vouchers values ('${json.id}', '')`)).rejects.toMatchObject({
+    code: '23514',
+  })
+  const token = (await cli(second, 'token', 'create', '--role', 'clerk')).out.trim()
+  expect((await saga([{ ...step(urlOf(second)), token }], basic('starter'))).json.state).toBe('committed')
+  // A superuser's saga, changed and run again by the server.
+  const { id } = (await saga([step(urlOf(second))])).json
+  await asStarter(`update alopex.saga_steps set payload = '\\x02', status = 'pending', is_sent = false where saga_id = '${id}';
+    update alopex.sagas set state = 'pending', completed_at_ms = null where id = '${id}'`)
+  await expect.poll(() => sagaOf(id)).toMatchObject(refused)
+})
+
+test('sagas are not enabled over what a lesser role has made, nor run with its triggers', async () => {
+  await sql(first, 'create database shared')
+  const there = (text: string, user = 'alopex') => sql(first, text, { database: 'shared', user })
+  await there(`select alopex_enable('kv'); grant create on schema alopex to app`)
+  await there('create table alopex.saga_steps ()', 'app')
+  await expect(there(`select alopex_enable('sagas')`)).rejects.toMatchObject({ code: '55000' })
+  await there(
+    `drop table alopex.saga_steps; select alopex_enable('sagas'); grant all on all tables in schema alopex to app`,
+  )
+  const steps = [step(urlOf(second))]
+  await there(
+    `create function alopex.planted() returns trigger language plpgsql as 'begin return new; end';
+    create trigger planted before update on alopex.sagas for each row execute function alopex.planted();
+    select alopex.saga_start('${JSON.stringify(steps)}')`,
+    'app',
+  )
+  expect((await http(first, 'POST /v1/saga?database=shared', { steps })).status).toBe(403)
+  await there('drop function alopex.planted cascade')
+  await expect.poll(() => there('select state from alopex.sagas')).toEqual([['compensated']])
+})
+
+test('a saga that is written down is never answered with an error, and those that are stuck hold up no other', async () => {
+  await sql(first, 'create database stuck')
+  const there = (text: string) => sql(first, text, { database: 'stuck' })
+  const steps = [step(urlOf(second))]
+  await there(`select alopex_enable('sagas');
+    alter table alopex.sagas add check (number > 20 or state = 'pending');`)
+  const { status, headers, json } = await http(first, 'POST /v1/saga?database=stuck', { steps })
+  expect([status, headers.location]).toEqual([202, `/v1/saga/${json.id}?database=stuck`])
+  await there(`select alopex.saga_start('${JSON.stringify(steps)}') from generate_series(2, 21)`)
+  await expect.poll(() => there(`select number::int from alopex.sagas where state = 'committed'`)).toEqual([[21]])
+  await there('delete from alopex.sagas')
+})
+
 test('every value of MessagePack is a payload, and no part of one', () => {
   const leaves = [
     fc.uint8Array({ maxLength: 300 }),

@@ -58,7 +58,7 @@ test('few descriptors, little memory, a nearly full disk', () => {
   const enough = { openFilesMax: Number.POSITIVE_INFINITY, memoryBytes: 4e9, diskBytes: 1e11 }
   expect(warnOfSurroundings(enough, 100)).toEqual([])
   expect(warnOfSurroundings({ ...enough, openFilesMax: 256 }, 100)[0]).toContain(
-    '48 clients at most are let in, not 100',
+    '40 clients at most are let in, not 100',
   )
   expect(warnOfSurroundings({ ...enough, memoryBytes: 512 << 20 }, 100)[0]).toContain('only 512 MiB of memory')
   expect(warnOfSurroundings({ ...enough, diskBytes: 100 << 20 }, 100)[0]).toContain('only 100 MiB are free')

@@ -43,6 +43,13 @@ BEGIN
     RAISE object_not_in_prerequisite_state USING MESSAGE = 'for sagas the schema alopex must belong to a superuser',
       HINT = 'ALTER SCHEMA alopex OWNER TO CURRENT_USER';
   END IF;
+  IF feature = 'sagas' AND EXISTS (
+    SELECT FROM (SELECT relnamespace, relname, relowner FROM pg_class UNION ALL SELECT pronamespace, proname, proowner FROM pg_proc) part (place, called, keeper)
+    JOIN pg_roles r ON r.oid = keeper WHERE place = to_regnamespace('alopex')::oid AND called LIKE 'saga%' AND NOT r.rolsuper
+  ) THEN
+    RAISE object_not_in_prerequisite_state USING MESSAGE = 'all tables and functions alopex.saga… must belong to superusers',
+      HINT = 'Drop those that another role has made.';
+  END IF;
   IF feature = 'kv' THEN ${KEY_VALUE_SCRIPT}
   ELSIF feature = 'ledger' THEN ${LEDGER_SCRIPT.replace('@lock@', `${LOCKS}, 2`)}
   ELSIF feature = 'sagas' THEN ${SAGAS_SCRIPT}

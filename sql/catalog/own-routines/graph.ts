@@ -1,7 +1,8 @@
 /**
  * Walks any table of edges breadth first, with one query a level, in one snapshot and with the caller's rights. The first row is the
  * start; each further one is an edge, once, with the step that took it and the node that it led to. No node is left twice, so
- * cycles end; a walk that is too large is an error, never a part of the answer.
+ * cycles end; a walk that is too large is an error, never a part of the answer. The caller's search_path holds, for the sake of his
+ * table, so functions are named with their schema.
  */
 import type { BuiltinFunction } from '../system-tables/function-view.ts'
 
@@ -47,9 +48,9 @@ BEGIN
   END IF;
   IF max_depth NOT BETWEEN 0 AND 1000 THEN RAISE invalid_parameter_value USING MESSAGE = 'depth must be from 0 to 1000'; END IF;
   IF max_edges NOT BETWEEN 0 AND 1000000 THEN RAISE invalid_parameter_value USING MESSAGE = 'max_edges must be from 0 to 1000000'; END IF;
-  EXECUTE format('SELECT format_type(pg_typeof(coalesce(e.%I, e.%I)), -1) FROM (SELECT) one LEFT JOIN (SELECT * FROM %s LIMIT 0) e ON true',
+  EXECUTE pg_catalog.format('SELECT pg_catalog.format_type(pg_catalog.pg_typeof(coalesce(e.%I, e.%I)), -1) FROM (SELECT) one LEFT JOIN (SELECT * FROM %s LIMIT 0) e ON true',
     source_column, target_column, edges) INTO kind;
-  EXECUTE format('SELECT $1::%4$s::text, CASE WHEN EXISTS (SELECT FROM %3$s e WHERE e.%1$I = $1::%4$s) THEN true
+  EXECUTE pg_catalog.format('SELECT $1::%4$s::text, CASE WHEN EXISTS (SELECT FROM %3$s e WHERE e.%1$I = $1::%4$s) THEN true
       ELSE EXISTS (SELECT FROM %3$s e WHERE e.%2$I = $1::%4$s) END',
     CASE direction WHEN 'inbound' THEN target_column ELSE source_column END,
     CASE direction WHEN 'inbound' THEN source_column ELSE target_column END, edges, kind) INTO node, is_known USING start;
@@ -58,27 +59,27 @@ BEGIN
   RETURN NEXT;
   frontier := ARRAY[node];
   -- $1: the nodes to leave now. $2: those that were left before; in both directions their edges have been told.
-  step := format(CASE direction
+  step := pg_catalog.format(CASE direction
     WHEN 'outbound' THEN 'SELECT e.%2$I::text, %5$s WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I IS NOT NULL'
     WHEN 'inbound' THEN 'SELECT e.%1$I::text, %5$s WHERE e.%2$I = ANY ($1::%4$s[]) AND e.%1$I IS NOT NULL'
-    ELSE 'SELECT e.%2$I::text, %5$s WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I NOT IN (SELECT unnest($2::%4$s[])) AND e.%2$I IS NOT NULL
-      UNION ALL SELECT e.%1$I::text, %5$s WHERE e.%2$I = ANY ($1::%4$s[]) AND e.%1$I NOT IN (SELECT unnest(($1 || $2)::%4$s[]))' END,
+    ELSE 'SELECT e.%2$I::text, %5$s WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) AND e.%2$I IS NOT NULL
+      UNION ALL SELECT e.%1$I::text, %5$s WHERE e.%2$I = ANY ($1::%4$s[]) AND e.%1$I NOT IN (SELECT pg_catalog.unnest(pg_catalog.array_cat($1, $2)::%4$s[]))' END,
     source_column, target_column, edges, kind,
-    format('e.%I::text, e.%I::text, to_json(e.*) FROM %s e', source_column, target_column, edges)) || ' LIMIT $3';
-  WHILE depth < max_depth AND frontier <> '{}' LOOP
+    pg_catalog.format('e.%I::text, e.%I::text, pg_catalog.to_json(e.*) FROM %s e', source_column, target_column, edges)) || ' LIMIT $3';
+  WHILE depth < max_depth AND pg_catalog.cardinality(frontier) > 0 LOOP
     depth := depth + 1;
     reached := '{}';
     FOR node, source, target, edge IN EXECUTE step USING frontier, behind, max_edges - taken + 1 LOOP
       taken := taken + 1;
       IF taken > max_edges THEN
-        RAISE program_limit_exceeded USING MESSAGE = format('the traversal has more than %s edges', max_edges),
+        RAISE program_limit_exceeded USING MESSAGE = pg_catalog.format('the traversal has more than %s edges', max_edges),
           HINT = 'Ask for less depth, or raise max_edges.';
       END IF;
-      reached := array_append(reached, node);
+      reached := pg_catalog.array_append(reached, node);
       RETURN NEXT;
     END LOOP;
-    behind := behind || frontier;
-    EXECUTE format('SELECT ARRAY(SELECT unnest($1::%1$s[]) EXCEPT SELECT unnest($2::%1$s[]))::text[]', kind) INTO frontier USING reached, behind;
+    behind := pg_catalog.array_cat(behind, frontier);
+    EXECUTE pg_catalog.format('SELECT ARRAY(SELECT pg_catalog.unnest($1::%1$s[]) EXCEPT SELECT pg_catalog.unnest($2::%1$s[]))::text[]', kind) INTO frontier USING reached, behind;
   END LOOP;
 END`,
 }

@@ -1,6 +1,9 @@
 /**
  * Sagas as rows. `saga_start` only writes one down; once that is committed the server carries it out (server/sagas), and notes
  * every step here before and after it is taken.
+ *
+ * A step without a token comes from the server's own address, which its target may trust. So it is sent as the server's own only with
+ * a voucher: a hash of all that it says, in a table that no privilege lets a lesser role write.
  */
 export const SAGAS_SCRIPT = `
 CREATE TABLE IF NOT EXISTS alopex.sagas (
@@ -33,6 +36,31 @@ CREATE TABLE IF NOT EXISTS alopex.saga_steps (
   error text,
   PRIMARY KEY (saga_id, step_id)
 );
+IF to_regclass('alopex.saga_vouchers') IS NULL THEN
+  CREATE TABLE alopex.saga_vouchers (
+    saga_id text REFERENCES alopex.sagas ON DELETE CASCADE,
+    -- The check holds for roles with BYPASSRLS too.
+    hash bytea CONSTRAINT by_a_superuser CHECK (current_setting('is_superuser') = 'on'),
+    PRIMARY KEY (saga_id, hash)
+  );
+  ALTER TABLE alopex.saga_vouchers ENABLE ROW LEVEL SECURITY;
+  CREATE POLICY only_read ON alopex.saga_vouchers FOR SELECT USING (true);
+  GRANT SELECT ON alopex.saga_vouchers TO PUBLIC;
+END IF;
+
+CREATE OR REPLACE FUNCTION alopex.saga_voucher(run uuid, step_id integer, url text, database text, payload bytea, document json, flags integer)
+RETURNS bytea LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $f$
+  SELECT sha256(convert_to(json_build_array($1, $2, $3, $4, encode($5, 'hex'), $6::text, $7)::text, 'UTF8'))
+$f$;
+
+-- What the server sends. A function, so that nothing that has run in the session before can change what its names mean.
+CREATE OR REPLACE FUNCTION alopex.saga_plan(id text, run uuid) RETURNS SETOF json LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $f$
+  SELECT to_json(step) FROM (
+    SELECT step_id, target_agent_url AS url, database, token, translate(encode(payload, 'base64'), chr(10), '') AS payload, document,
+      flags, status, is_sent, compensation_hash, EXISTS (SELECT FROM alopex.saga_vouchers v WHERE v.saga_id = $1
+        AND v.hash = alopex.saga_voucher($2, s.step_id, s.target_agent_url, s.database, s.payload, s.document, s.flags)) AS is_vouched
+    FROM alopex.saga_steps s WHERE s.saga_id = $1) step ORDER BY step.step_id
+$f$;
 
 CREATE OR REPLACE FUNCTION alopex.saga_start(steps json, idempotency_key text DEFAULT NULL, coordinator text DEFAULT NULL) RETURNS text
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
@@ -73,6 +101,11 @@ BEGIN
       step -> 'payload', coalesce((step ->> 'flags')::integer, 0));
     place := place + 1;
   END LOOP;
+  IF current_setting('is_superuser') = 'on' AND (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    INSERT INTO alopex.saga_vouchers
+    SELECT made, alopex.saga_voucher(g.run, s.step_id, s.target_agent_url, s.database, s.payload, s.document, s.flags)
+    FROM alopex.sagas g JOIN alopex.saga_steps s ON s.saga_id = g.id WHERE g.id = made;
+  END IF;
   RETURN made;
 END $f$;
 

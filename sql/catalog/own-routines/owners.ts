@@ -1,0 +1,35 @@
+/**
+ * Whether a superuser can use a feature of the schema alopex without running a lesser role's code. A feature's tables and functions
+ * are those whose names begin alike.
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Catalog } from '../catalog.ts'
+import { OWN_SCHEMA } from './enable.ts'
+
+const known = new WeakMap<Catalog, { readonly version: number; readonly found: Map<string, string | undefined> }>()
+
+/** The first thing that a lesser role can change, in words. */
+export function untrustedPart(catalog: Catalog, prefix: string): string | undefined {
+  if (known.get(catalog)?.version !== catalog.version)
+    known.set(catalog, { version: catalog.version, found: new Map() })
+  const { found } = known.get(catalog)!
+  if (!found.has(prefix)) found.set(prefix, search(catalog, prefix))
+  return found.get(prefix)
+}
+
+function search(catalog: Catalog, prefix: string): string | undefined {
+  const schema = catalog.namespaceByName(OWN_SCHEMA)
+  if (schema === undefined) return undefined
+  const isLesser = ({ owner }: { readonly owner: Oid }): boolean => catalog.role(owner)?.superuser !== true
+  const isPart = ({ namespace, name }: { readonly namespace: Oid; readonly name: string }): boolean =>
+    namespace === schema.oid && name.startsWith(prefix)
+  if (isLesser(schema)) return `the schema ${OWN_SCHEMA} is not a superuser's`
+  const relations = [...catalog.ownAll('relation')].filter(isPart)
+  const owned = [...relations, ...[...catalog.ownAll('function')].filter(isPart)].find(isLesser)
+  if (owned !== undefined) return `${OWN_SCHEMA}.${owned.name} is not a superuser's`
+  // A trigger has no owner, and its condition can call anything.
+  const trigger = relations
+    .flatMap(({ triggers = [] }) => triggers)
+    .find((each) => each.when !== undefined || isLesser(catalog.function(each.function)!))
+  return trigger && `the trigger "${trigger.name}" has a condition, or a function that is not a superuser's`
+}
