@@ -58,7 +58,7 @@ test('writers go on and the index has what the table has', async () => {
   going = false
   await Promise.all(writers)
   for (const way of ['seqscan', 'hashjoin', 'mergejoin']) await db.ask(`set enable_${way} = off`)
-  const byIndex = `select count(*), sum(s.id) from generate_series(0, 60) g, lateral (select id from t where v = g) s`
+  const byIndex = `select count(*), sum(s.id) from generate_series(0, 60) g, lateral (select id from t where v = g offset 0) s`
   expect(await db.ask(`explain (costs off) ${byIndex}`)).toContain('t_v')
   expect(await db.ask(byIndex)).toBe(await db.ask('select count(*), sum(id) from t where v + 0 >= 0'))
   for (const v of [12, 30, 50]) {
