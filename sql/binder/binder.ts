@@ -19,6 +19,7 @@ import { bindExpression } from './expression.ts'
 import { columnsOf } from './from.ts'
 import { bindMerge } from './merge.ts'
 import { assignTo, bindDelete, bindInsert, bindPart, bindUpdate } from './modify.ts'
+import type { OwnQuery } from './rule-context.ts'
 import { type Assign, withRules } from './rules.ts'
 import { type Clause, createScope, itemOf, type Scope } from './scope.ts'
 import { bindQuery, provideQueryBinders } from './select.ts'
@@ -59,11 +60,11 @@ function bindModify(b: BindContext, parent: Scope | undefined, node: Node): Quer
 }
 
 function bindChange(b: BindContext, parent: Scope | undefined, node: Node): Query {
-  const ruled = withRules(b, node, assignDefault, ({ node: rewritten, replaces }) => {
-    const query = bindQuery(b, parent, rewritten)
-    return replaces === undefined || query.command === replaces ? query : { ...query, replaces }
-  })
-  if (ruled !== undefined) return ruled
+  if ('OwnQuery' in node) return (node.OwnQuery as OwnQuery).bind(parent)
+  return withRules(b, parent, node, { assign: assignDefault, plain: bindPlain }) ?? bindPlain(b, parent, node)
+}
+
+function bindPlain(b: BindContext, parent: Scope | undefined, node: Node): Query {
   if ('InsertStmt' in node) return bindInsert(b, parent, node.InsertStmt)
   if ('UpdateStmt' in node) return bindUpdate(b, parent, node.UpdateStmt, bindView)
   if ('DeleteStmt' in node) return bindDelete(b, parent, node.DeleteStmt, bindView)

@@ -31,6 +31,10 @@ export interface BindContext {
   readonly accesses: Map<Oid, string>
   /** Privileges wanted on what the views that it names are made of. */
   readonly viewAccesses: ViewAccess[]
+  /** In a rule's action: whose privileges and policies count in place of those of whoever runs the statement. */
+  readonly owner?: Oid
+  /** The statement's `viewAccesses`, where this context's own are not asked (rule-context.ts). */
+  readonly checked?: ViewAccess[]
   /** The statement stands in this function's body: a name that is no column may be one of its parameters. */
   readonly routine?: { readonly name: string; readonly parameters: readonly (string | undefined)[] }
   /** PL/pgSQL's variables, where the statement stands among some. */
@@ -215,3 +219,7 @@ export function wantAccess(b: BindContext, relation: Oid, letter: 'r' | 'a' | 'w
   const known = b.accesses.get(relation) ?? ''
   if (!known.includes(letter)) b.accesses.set(relation, known + letter)
 }
+
+/** What a table's entry in a query says of whose policies hold. */
+export const ownersPolicies = ({ owner }: BindContext): { readonly policiesOf?: Oid } =>
+  owner === undefined ? {} : { policiesOf: owner }

@@ -66,7 +66,7 @@ import {
 import { placeAggregate, refuseSetReturning, refuseSubquery } from './placement.ts'
 import { bindBinary, bindPrefix, type OperatorName } from './resolve.ts'
 import { expandRow, type StarColumn } from './row.ts'
-import type { OwnExpression } from './rules.ts'
+import type { OwnExpression } from './rule-context.ts'
 import { findItem, missingItem, raise, type Scope } from './scope.ts'
 import { namesOf, resolveTypeName, warnOfPrecision } from './typename.ts'
 import { bindXml, bindXmlSerialize } from './xml.ts'

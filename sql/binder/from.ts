@@ -22,7 +22,7 @@ import type { ColumnInfo, FromItem, FunctionSource, JoinType, Query, Relation } 
 import { notSupported } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { canCoerce, coerceTo, coerceToBoolean, coerceToCommon, commonTypeOf, settleUnknown } from './coerce.ts'
-import { type BindContext, errorAt, findRelation, placeOf, typeName, wantAccess } from './context.ts'
+import { type BindContext, errorAt, findRelation, ownersPolicies, placeOf, typeName, wantAccess } from './context.ts'
 import { bindExpression, findCollation } from './expression.ts'
 import { hybridSearch } from './hybrid-search.ts'
 import { bindBinary, findFunction } from './resolve.ts'
@@ -271,7 +271,16 @@ function bindRelation(
     case 't':
       return single(
         scope,
-        { kind: 'table', oid: row.oid, only, alias: name, aliased: alias !== undefined, columns, lateral: false },
+        {
+          kind: 'table',
+          oid: row.oid,
+          only,
+          alias: name,
+          aliased: alias !== undefined,
+          columns,
+          lateral: false,
+          ...ownersPolicies(b),
+        },
         (index) => itemOf(index, scope.relations[index]!, extra),
       )
     case 'S':

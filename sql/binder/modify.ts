@@ -18,7 +18,16 @@ import { sameExpression, some } from '../plan/walk.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { canCoerce, coerceTo, coerceToBoolean } from './coerce.ts'
-import { type BindContext, baseType, errorAt, located, placeOf, typeName, wantAccess } from './context.ts'
+import {
+  type BindContext,
+  baseType,
+  errorAt,
+  located,
+  ownersPolicies,
+  placeOf,
+  typeName,
+  wantAccess,
+} from './context.ts'
 import { bindExpression, bindSubscript, bindWithStars, locationOf, starOf } from './expression.ts'
 import { bindFrom, columnsOf, type FromBinders, outputColumns, requireRelation } from './from.ts'
 import { rowFields } from './row.ts'
@@ -65,7 +74,13 @@ export function targetRelation(
   const alias = node.relation!.alias?.aliasname
   const own = { alias: alias ?? row.name, aliased: alias !== undefined, columns: columnsOf(row), lateral: false }
   if (row.kind !== 'v') {
-    scope.relations.push({ kind: 'table', oid: row.oid, only: node.relation!.inh !== true, ...own })
+    scope.relations.push({
+      kind: 'table',
+      oid: row.oid,
+      only: node.relation!.inh !== true,
+      ...own,
+      ...ownersPolicies(b),
+    })
     return row
   }
   const query = viewQuery(b, row)

@@ -8,18 +8,25 @@
  *                             from (select t.a as "old.a", 2 as "new.a" from t where id = 5) e where e."new.a" > 1)
  *         update t set a = 2 where id = 5
  *
- * So all of it sees the tables as they were before the statement, and what a value is computed from is computed for each action, as
- * in PostgreSQL (manual, chapter 41).
+ * They run one after the other (executor/with.ts), and what a value is computed from is computed for each action that names it, as in
+ * PostgreSQL (manual, chapter 41).
  */
 import type { DeleteStmt, InsertStmt, Node, RangeVar, ResTarget, SelectStmt, UpdateStmt } from '@pgsql/types'
 import type { ColumnRow, RelationRow, RuleRow } from '../catalog/catalog.ts'
 import { triggerCondition } from '../catalog/print/trigger-text.ts'
 import { parse } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
+import type { Query } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import { type BindContext, errorAt, findRelation } from './context.ts'
+import { bindExpression, bindWithStars } from './expression.ts'
+import { checkedApart, itself, ownersContext, ownQuery, unchecked } from './rule-context.ts'
+import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withItems } from './rules-beneath.ts'
 import type { Scope } from './scope.ts'
+import { bindQuery } from './select.ts'
+import { stringOf } from './typename.ts'
+import { rulesOf } from './updatable.ts'
 import type { RuleAction } from './with.ts'
 
 type Event = RuleRow['event']
@@ -27,11 +34,18 @@ type Change = { readonly event: Event; readonly body: InsertStmt | UpdateStmt | 
 /** How a value is put into a column, or the column's default: `assignTo`. */
 export type Assign = (b: BindContext, scope: Scope, column: ColumnRow, value: Node | undefined) => Expression
 
-/** A statement in place of another one; without `node` nothing is left to do but what `actions` say. */
-export interface Rewritten {
+export interface RuleBinders {
+  readonly assign: Assign
+  /** Binds a statement as if there were no rules. */
+  readonly plain: (b: BindContext, parent: Scope | undefined, node: Node) => Query
+}
+
+/** An action, with the statement's rows in it. */
+interface Made {
   readonly node: Node
-  /** The command whose tag and count are shown, where `node` is another one. */
-  readonly replaces: Event | undefined
+  readonly context: BindContext
+  readonly instead: boolean
+  readonly returning: readonly Node[]
 }
 
 const EVENT = '*event*'
@@ -49,103 +63,121 @@ function changeOf(node: Node): Change | undefined {
   return 'DeleteStmt' in node ? { event: 'delete', body: node.DeleteStmt } : undefined
 }
 
-/** Calls `then` with the statement as its rules make it; undefined: it has none. */
-export function withRules<T>(
+/** The statement as rules make it; undefined: it meets none. */
+export function withRules(
   b: BindContext,
+  parent: Scope | undefined,
   node: Node,
-  assign: Assign,
-  then: (rewritten: Rewritten) => T,
-): T | undefined {
+  { assign, plain }: RuleBinders,
+): Query | undefined {
   const change = changeOf(node)
-  if (change === undefined || written.has(change.body)) return undefined
-  const named = change.body.relation!
-  const table = findRelation(b, named.schemaname, named.relname!)
-  const rules = table?.rules?.filter((rule) => rule.event === change.event && 'OA'.includes(rule.enabled)) ?? []
-  if (table === undefined || rules.length === 0) return undefined
-  const key = `${table.oid} ${change.event}`
+  if (change === undefined) return undefined
+  const { event, body } = change
+  const table = findRelation(b, body.relation!.schemaname, body.relation!.relname!)
+  if (table === undefined) return undefined
+  const rules = written.has(body) ? [] : rulesOf(table, event)
+  if (rules.length === 0 && !hasRulesBeneath(b, table, event)) return undefined
+  if (rules.length > 0 && (body as InsertStmt).onConflictClause !== undefined)
+    throw sqlError('0A000', 'INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules')
+  const wanted = b.viewAccesses.length
+  const asWritten = checkedApart(b, (own) => plain(own, parent, node))
+  const free = unchecked(b)
+  // Where nothing is left to do, no privilege is asked for.
+  const settled = (query: Query): Query => {
+    if (query.command === 'select' && query.ctes.length === 0) b.viewAccesses.length = wanted
+    return (query.replaces ?? query.command) === event ? query : { ...query, replaces: event }
+  }
+  if (rules.length === 0)
+    return settled(bindQuery(free, parent, tagged(event, movedBeneath(free, table, event, body, asWritten))))
+  const key = `${table.oid} ${event}`
   if (active.includes(key)) throw sqlError('42P17', `infinite recursion detected in rules for relation "${table.name}"`)
   active.push(key)
   try {
-    return then(rewrite(b, table, change, rules, assign))
+    return settled(rewrite(free, parent, table, change, rules, assign))
   } finally {
     active.pop()
   }
 }
 
+const bindAction = (context: BindContext, parent: Scope | undefined, node: Node): Query =>
+  checkedApart(context, (own) => bindQuery(own, parent, node))
+
 function rewrite(
   b: BindContext,
+  parent: Scope | undefined,
   table: RelationRow,
   change: Change,
   rules: readonly RuleRow[],
   assign: Assign,
-): Rewritten {
+): Query {
   const { event, body } = change
-  if (event === 'insert' && (body as InsertStmt).onConflictClause !== undefined)
-    throw sqlError('0A000', 'INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules')
   const happening = new Happening(b, table, change, assign)
-  const made: { readonly node: Node; readonly instead: boolean; readonly returning: readonly Node[] }[] = []
+  const made: Made[] = []
   const unless: Node[] = []
   let isReplaced = false
   for (const rule of rules) {
+    const context = ownersContext(b, table, rule)
     const condition = conditionOf(b, table, rule)
     const when = condition && happening.put(condition)
     if (rule.instead && when === undefined) isReplaced = true
     if (rule.instead && when !== undefined) unless.push(when)
-    for (const text of rule.actions) {
-      const action = happening.action(statementOf(text), when)
-      made.push({ ...action, instead: rule.instead })
-    }
+    for (const text of rule.actions)
+      made.push({ ...happening.action(statementOf(text), when), context, instead: rule.instead })
   }
   const returning = body.returningClause?.exprs ?? []
-  // The statement's own tag and rows are those of the last action of its kind that stands in its place.
-  const main = isReplaced
-    ? made.findLast(
-        (each) =>
-          each.instead && changeOf(each.node)?.event === event && (returning.length === 0 || each.returning.length > 0),
-      )
-    : undefined
-  if (isReplaced && returning.length > 0 && main === undefined)
+  const standing = isReplaced ? made.filter((each) => each.instead) : []
+  const giver = returning.length === 0 ? undefined : standing.findLast((each) => each.returning.length > 0)
+  if (isReplaced && returning.length > 0 && giver === undefined)
     throw sqlError('0A000', `cannot perform ${event.toUpperCase()} RETURNING on relation "${table.name}"`, {
       hint: `You need an unconditional ON ${event.toUpperCase()} DO INSTEAD rule with a RETURNING clause.`,
     })
+  // The statement's own count is that of the last action of its kind that stands in its place.
+  const main = (giver === undefined ? standing : [giver]).findLast((each) => changeOf(each.node)?.event === event)
+  const finished = (action: Made, before: readonly Node[] = []): Node => {
+    const inner = changeOf(action.node)!
+    const { returningClause: _, ...rest } = inner.body
+    const shown =
+      action === giver ? { returningClause: { exprs: happening.returned(returning, action.returning) } } : {}
+    const ctes = [...before, ...(rest.withClause?.ctes ?? [])]
+    const isRecursive =
+      rest.withClause?.recursive === true || (before.length > 0 && body.withClause?.recursive === true)
+    return tagged(inner.event, { ...rest, ...shown, ...withOf(ctes, isRecursive) })
+  }
   // In the order in which PostgreSQL runs them: an INSERT comes before what else it does, UPDATE and DELETE after it.
-  const place = main === undefined ? (event === 'insert' ? 0 : made.length) : made.indexOf(main)
-  const ctes = made.flatMap(({ node }, i): Node[] => {
+  const place = main !== undefined ? made.indexOf(main) : event === 'insert' && !isReplaced ? 0 : made.length
+  const nameOf = (action: Made): string => `*rule ${active.length}.${made.indexOf(action) + 1}*`
+  const actions = made.flatMap((each, i): Node[] => {
     const action: RuleAction = {
-      ctename: `*rule ${active.length}.${i + 1}*`,
-      ctequery: node,
+      ctename: nameOf(each),
+      ctequery: ownQuery((scope) => bindAction(each.context, scope, finished(each))),
       ctematerialized: 'CTEMaterializeDefault',
       isFirst: i < place,
     }
-    return made[i] === main ? [] : [{ CommonTableExpr: action }]
+    return each === main ? [] : [{ CommonTableExpr: action }]
   })
-  const { withClause } = body
-  const all = [...(withClause?.ctes ?? []), ...ctes]
-  const clause = all.length === 0 ? {} : { withClause: { ...withClause, ctes: all } }
-  if (main !== undefined) {
-    const [tag, inner] = Object.entries(main.node)[0] as [string, InsertStmt]
-    const shown = returning.length === 0 ? [] : happening.returned(returning, main.returning)
-    const { returningClause: _, ...rest } = inner
-    const node = { ...rest, ...clause, ...(shown.length === 0 ? {} : { returningClause: { exprs: shown } }) }
-    return { node: { [tag]: node } as unknown as Node, replaces: event }
+  const own = (body.withClause?.ctes ?? []).map((each): Node => {
+    const cte: RuleAction = { context: b, ...('CommonTableExpr' in each ? each.CommonTableExpr : {}) }
+    return { CommonTableExpr: cte }
+  })
+  if (main !== undefined) return bindAction(main.context, parent, finished(main, [...own, ...actions]))
+  const clause = withOf([...own, ...actions], body.withClause?.recursive === true)
+  if (isReplaced) {
+    const rows: SelectStmt =
+      giver === undefined
+        ? { targetList: [], whereClause: { A_Const: { boolval: { boolval: false } } } }
+        : {
+            targetList: [target(star(nameOf(giver)))],
+            fromClause: [{ RangeVar: { relname: nameOf(giver), inh: true } }],
+          }
+    return bindQuery(b, parent, { SelectStmt: { ...plainSelect, ...clause, ...rows } })
   }
-  if (isReplaced)
-    return {
-      node: {
-        SelectStmt: {
-          ...plainSelect,
-          ...clause,
-          targetList: [],
-          whereClause: { A_Const: { boolval: { boolval: false } } },
-        },
-      },
-      replaces: event,
-    }
-  const own = happening.own(unless)
-  const kept = { ...own, ...clause }
+  const kept = { ...happening.own(unless), ...clause }
   written.add(kept)
-  return { node: { [TAGS[event]]: kept } as unknown as Node, replaces: undefined }
+  return bindQuery(b, parent, tagged(event, kept))
 }
+
+const withOf = (ctes: Node[], recursive: boolean) => (ctes.length === 0 ? {} : { withClause: { ctes, recursive } })
+const tagged = (event: Event, body: Change['body']): Node => ({ [TAGS[event]]: body }) as unknown as Node
 
 const TAGS = { insert: 'InsertStmt', update: 'UpdateStmt', delete: 'DeleteStmt' } as const
 const plainSelect = { limitOption: 'LIMIT_OPTION_DEFAULT', op: 'SETOP_NONE' } as const satisfies SelectStmt
@@ -185,18 +217,23 @@ const both = (conditions: readonly (Node | undefined)[]): { whereClause?: Node }
   return { whereClause: { BoolExpr: { boolop: 'AND_EXPR', args } } }
 }
 const isNotTrue = (arg: Node): Node => ({ BooleanTest: { arg, booltesttype: 'IS_NOT_TRUE' } })
-const subselect = (aliasname: string, select: SelectStmt, colnames?: readonly string[], lateral = false): Node => ({
+const subselect = (aliasname: string, select: SelectStmt, lateral = false): Node => ({
   RangeSubselect: {
     subquery: { SelectStmt: { ...plainSelect, ...select } },
-    alias: { aliasname, ...(colnames === undefined ? {} : { colnames: colnames.map(string) }) },
+    alias: { aliasname },
     lateral,
   },
 })
-/** An expression that is bound by a function of its own. */
-export interface OwnExpression {
-  readonly bind: (b: BindContext, scope: Scope) => Expression
+
+/** The columns of the rows that a tree names: `new.a`, `old.a`. */
+function namedIn(tree: unknown, found = new Set<string>()): Set<string> {
+  if (typeof tree !== 'object' || tree === null) return found
+  const [first, second] = 'ColumnRef' in tree ? ((tree.ColumnRef as { fields?: Node[] }).fields ?? []) : []
+  if (stringOf(first) === EVENT) found.add(stringOf(second))
+  for (const value of Object.values(tree)) namedIn(value, found)
+  return found
 }
-const itself = (bind: OwnExpression['bind']): Node => ({ OwnExpression: { bind } }) as unknown as Node
+const NOTHING: Node = { A_Const: { isnull: true } }
 
 /** One statement as its rules see it: rows with what was there (OLD) and what comes (NEW). */
 class Happening {
@@ -219,13 +256,17 @@ class Happening {
     return itself((b, scope) => this.#assign(b, scope, to, isDefault ? undefined : value))
   }
 
-  /** The rows, as an item of FROM. */
-  #rows(): Node {
+  /** The rows, as an item of FROM. What `reader` does not name is not computed: a default may draw from a sequence. */
+  #rows(reader: unknown): Node {
     const { event, body } = this.#change
-    return event === 'insert' ? this.#inserted(body as InsertStmt) : subselect(EVENT, this.#changed(true))
+    const named = namedIn(reader)
+    const select = event === 'insert' ? this.#inserted(body as InsertStmt, named) : this.#changed(true, named)
+    const subquery = ownQuery((parent) => bindQuery(this.#b, parent, { SelectStmt: { ...plainSelect, ...select } }))
+    const names = event === 'insert' ? { colnames: this.#columns.map(({ name }) => string(`new.${name}`)) } : {}
+    return { RangeSubselect: { subquery, alias: { aliasname: EVENT, ...names } } }
   }
 
-  #inserted({ cols = [], selectStmt }: InsertStmt): Node {
+  #inserted({ cols = [], selectStmt }: InsertStmt, named: ReadonlySet<string>): SelectStmt {
     const names = this.#columns.map(({ name }) => `new.${name}`)
     const listed = cols.map((each) => {
       const res: ResTarget = 'ResTarget' in each ? each.ResTarget : {}
@@ -246,10 +287,15 @@ class Happening {
     const lists =
       select === undefined ? [[]] : select.valuesLists?.map((each) => ('List' in each ? (each.List.items ?? []) : []))
     if (lists !== undefined && lists.length > 0) {
+      const valueIn = (list: readonly Node[], each: ColumnRow, i: number): Node => {
+        const given = list[placeOf(i)]
+        // PostgreSQL computes all that is written in a list of several rows.
+        return named.has(names[i]!) || (lists.length > 1 && given !== undefined) ? this.#assigned(each, given) : NOTHING
+      }
       const items = lists.map(
-        (list): Node => ({ List: { items: this.#columns.map((each, i) => this.#assigned(each, list[placeOf(i)])) } }),
+        (list): Node => ({ List: { items: this.#columns.map((each, i) => valueIn(list, each, i)) } }),
       )
-      return subselect(EVENT, { valuesLists: items }, names)
+      return { valuesLists: items }
     }
     const source = subselect(GIVEN, select!)
     const targetList = this.#columns.map((each, i) => {
@@ -257,13 +303,13 @@ class Happening {
         const e = givenColumn(scope, placeOf(i))
         return this.#assign(b, scope, each, e && itself(() => e))
       })
-      return target(value, names[i])
+      return target(named.has(names[i]!) ? value : NOTHING, names[i])
     })
-    return subselect(EVENT, { targetList, fromClause: [source] })
+    return { targetList, fromClause: [source] }
   }
 
   /** The rows that UPDATE and DELETE meet; without FROM, the one that is being looked at. */
-  #changed(withFrom: boolean): SelectStmt {
+  #changed(withFrom: boolean, named: ReadonlySet<string>): SelectStmt {
     const { event, body } = this.#change
     const relation = body.relation!
     const alias = relation.alias?.aliasname ?? relation.relname!
@@ -281,10 +327,12 @@ class Happening {
         throw notSupported('an UPDATE of parts of columns, or of several together, in a table with rules')
       values.set(res.name!, res.val)
     }
-    const after = this.#columns.map((each) => {
-      const { name } = each
-      return target(values.has(name) ? this.#assigned(each, values.get(name)) : column(alias, name), `new.${name}`)
-    })
+    const after = this.#columns
+      .filter(({ name }) => named.has(`new.${name}`))
+      .map((each) => {
+        const { name } = each
+        return target(values.has(name) ? this.#assigned(each, values.get(name)) : column(alias, name), `new.${name}`)
+      })
     return { targetList: [...before, ...after], ...from }
   }
 
@@ -330,12 +378,12 @@ class Happening {
     if ('InsertStmt' in action) return { node: { InsertStmt: this.#insert(action.InsertStmt, when) }, returning }
     if ('UpdateStmt' in action) {
       const { fromClause = [], whereClause, ...rest } = action.UpdateStmt
-      const node = { ...rest, fromClause: [this.#rows(), ...fromClause], ...both([whereClause, when]) }
+      const node = { ...rest, fromClause: [this.#rows([action, when]), ...fromClause], ...both([whereClause, when]) }
       return { node: { UpdateStmt: node }, returning: this.#ofTarget(returning, rest.relation!, fromClause) }
     }
     if ('DeleteStmt' in action) {
       const { usingClause = [], whereClause, ...rest } = action.DeleteStmt
-      const node = { ...rest, usingClause: [this.#rows(), ...usingClause], ...both([whereClause, when]) }
+      const node = { ...rest, usingClause: [this.#rows([action, when]), ...usingClause], ...both([whereClause, when]) }
       return { node: { DeleteStmt: node }, returning: this.#ofTarget(returning, rest.relation!, usingClause) }
     }
     throw notSupported('an action of a rule other than INSERT, UPDATE and DELETE')
@@ -357,11 +405,11 @@ class Happening {
     const lists = select?.valuesLists ?? []
     const only = lists.length === 1 && 'List' in lists[0]! ? (lists[0].List.items ?? []) : undefined
     const source = (targetList: Node[], ...others: Node[]): InsertStmt['selectStmt'] => ({
-      SelectStmt: { ...plainSelect, targetList, fromClause: [this.#rows(), ...others], ...both([when]) },
+      SelectStmt: { ...plainSelect, targetList, fromClause: [this.#rows([node, when]), ...others], ...both([when]) },
     })
     if (select === undefined) return { ...node, selectStmt: source([])! }
     if (only === undefined)
-      return { ...node, selectStmt: source([target(star(ACTION))], subselect(ACTION, select, undefined, true))! }
+      return { ...node, selectStmt: source([target(star(ACTION))], subselect(ACTION, select, true))! }
     // DEFAULT is no value that a SELECT could give: its column is not listed.
     const isGiven = only.map((each) => !('SetToDefault' in each))
     const cols = isGiven.includes(false) ? { cols: this.#listed(node).filter((_, i) => isGiven[i]) } : {}
@@ -379,13 +427,14 @@ class Happening {
     if (unless.length === 0) return { ...body }
     if (event !== 'insert') {
       const tests = unless.map((when): Node => {
-        const row = subselect(EVENT, this.#changed(false))
+        const row = subselect(EVENT, this.#changed(false, namedIn(when)))
         const subquery: SelectStmt = { ...plainSelect, targetList: [target(when)], fromClause: [row] }
         return isNotTrue({ SubLink: { subLinkType: 'EXPR_SUBLINK', subselect: { SelectStmt: subquery } } })
       })
       return { ...body, ...both([(body as UpdateStmt).whereClause, ...tests]) }
     }
     const stored = this.#columns.filter((each) => each.generated === undefined)
+    const targetList = stored.map(({ name }) => target(column(EVENT, `new.${name}`)))
     return {
       ...body,
       override: 'OVERRIDING_SYSTEM_VALUE',
@@ -393,8 +442,8 @@ class Happening {
       selectStmt: {
         SelectStmt: {
           ...plainSelect,
-          targetList: stored.map(({ name }) => target(column(EVENT, `new.${name}`))),
-          fromClause: [this.#rows()],
+          targetList,
+          fromClause: [this.#rows([targetList, unless])],
           ...both(unless.map(isNotTrue)),
         },
       },
@@ -404,38 +453,24 @@ class Happening {
   /** The statement's RETURNING, whose columns are what the rule's RETURNING gives. */
   returned(wanted: readonly Node[], given: readonly Node[]): Node[] {
     const { relation } = this.#change.body
-    const aliases = new Set([relation!.alias?.aliasname ?? relation!.relname!])
+    const alias = relation!.alias?.aliasname ?? relation!.relname!
     const expressions = given.map((each) => ('ResTarget' in each ? each.ResTarget.val! : each))
-    const spread = expressions.flatMap((each) => this.#starred(each) ?? [each])
-    const nameOf = (node: unknown): string | undefined => {
-      if (typeof node !== 'object' || node === null || !('ColumnRef' in node)) return undefined
-      const fields = (node.ColumnRef as { fields?: Node[] }).fields ?? []
-      const names = fields.map((each) => ('String' in each ? each.String.sval! : '*'))
-      return names.length === 1 || (names.length === 2 && aliases.has(names[0]!)) ? names.at(-1) : undefined
-    }
-    const replaced = (tree: unknown): unknown => {
-      if (Array.isArray(tree)) return tree.map(replaced)
-      if (typeof tree !== 'object' || tree === null) return tree
-      const name = nameOf(tree)
-      const at = this.#columns.findIndex((each) => each.name === name)
-      if (at >= 0) return spread[at]
-      return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, replaced(value)]))
-    }
-    return wanted.flatMap((each) => {
-      const val = 'ResTarget' in each ? each.ResTarget.val : undefined
-      if (nameOf(val) === '*') return this.#columns.map(({ name }, i) => target(spread[i]!, name))
-      const name = ('ResTarget' in each ? each.ResTarget.name : undefined) ?? nameOf(val)
-      return [target(replaced(val) as Node, name)]
-    })
-  }
-  /** `t.*` of a table as its columns. */
-  #starred(node: Node): Node[] | undefined {
-    const fields = 'ColumnRef' in node ? (node.ColumnRef.fields ?? []) : []
-    const last = fields.at(-1)
-    if (last === undefined || !('A_Star' in last)) return undefined
-    const [first] = fields
-    if (first === undefined || !('String' in first)) return this.#columns.map(({ name }) => column(name))
-    return this.#columns.map(({ name }) => column(first.String.sval!, name))
+    return returnedBy(wanted, alias, this.#table, (val) =>
+      itself((b, scope) => {
+        const values = bindWithStars(b, scope, expressions)
+        if (values.length < this.#columns.length) throw sqlError('42P17', 'RETURNING list has too few entries')
+        const typed = this.#columns.map((each, i) =>
+          this.#assign(
+            b,
+            scope,
+            each,
+            itself(() => values[i]!),
+          ),
+        )
+        // Nothing else of what the action changes is for the statement to see.
+        return withItems(scope, [standIn(alias, this.#table, typed)], () => bindExpression(this.#b, scope, val))
+      }),
+    )
   }
 }
 

@@ -5,7 +5,7 @@
  *     view v = select id, upper(s) as u from t where id > 0
  *     update v set id = 5 where u = 'X'    →    update t set id = 5 where id > 0 and upper(s) = 'X'
  */
-import type { RelationRow } from '../catalog/catalog.ts'
+import type { RelationRow, RuleRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Modify, OnConflict, Query, Relation, Target } from '../plan/query.ts'
 import { replaceVars } from '../plan/walk.ts'
@@ -38,7 +38,7 @@ export function notUpdatable(query: Query): string | undefined {
 }
 
 /** The one table or view that a view's FROM names. */
-function baseOf(query: Query): { readonly at: number; readonly relation: Relation } | undefined {
+export function baseOf(query: Query): { readonly at: number; readonly relation: Relation } | undefined {
   const item = query.from.length === 1 ? query.from[0]! : undefined
   if (item?.kind !== 'relation') return undefined
   const relation = query.relations[item.relation]!
@@ -49,7 +49,7 @@ function baseOf(query: Query): { readonly at: number; readonly relation: Relatio
 const visible = (query: Query): readonly Target[] => query.targets.filter((target) => !target.junk)
 
 /** The base relation's column that a view's column is; a text says why it is none. */
-function baseColumn(query: Query, column: number): number | string {
+export function baseColumn(query: Query, column: number): number | string {
   const base = baseOf(query)
   const e = visible(query)[column - 1]?.expression
   if (e?.kind !== 'var' || e.level !== 0 || e.relation !== base?.at) {
@@ -69,7 +69,7 @@ export function withBaseColumns(
   query: Query,
   command: Query['command'],
 ): RelationRow {
-  if (hasInstead(row, command)) return row
+  if (hasInstead(row, command) || isReplaced(row, command)) return row
   const base = baseOf(query)
   const oid =
     base?.relation.kind === 'table'
@@ -107,7 +107,14 @@ export const hasInstead = (view: RelationRow, command: Query['command']): boolea
     ({ timing, operations }) => timing === 'instead' && operations.some((operation) => operation === command),
   ) === true
 
-/** The change moved to the table under the view it names; as it is when it names a table, or a view with triggers of its own. */
+export const rulesOf = (row: RelationRow, command: Query['command']): readonly RuleRow[] =>
+  row.rules?.filter((rule) => rule.event === command && 'OA'.includes(rule.enabled)) ?? []
+
+/** Whether a rule does something else in place of every such change. */
+const isReplaced = (view: RelationRow, command: Query['command']): boolean =>
+  rulesOf(view, command).some((rule) => rule.instead && rule.when === undefined)
+
+/** The change moved to the table under the view it names; as it is when it names a table, or a view with triggers or rules of its own. */
 export function throughViews(b: BindContext, query: Query): Query {
   let current = query
   let cascaded = false
@@ -116,13 +123,14 @@ export function throughViews(b: BindContext, query: Query): Query {
   const letters = (named.kind === 'subquery' && b.accesses.get(named.viewOid!)) || ''
   if (named.kind === 'subquery') {
     b.accesses.delete(named.viewOid!)
-    b.viewAccesses.push({ role: undefined, relation: named.viewOid!, letters, query })
+    b.viewAccesses.push({ role: b.owner, relation: named.viewOid!, letters, query })
   }
   for (;;) {
     const modify = current.modify!
     const target = current.relations[modify.relation]!
     if (target.kind !== 'subquery') return current
     const view = b.catalog.relation(target.viewOid!)!
+    if (isReplaced(view, current.command)) return current
     if (hasInstead(view, current.command)) {
       const relations = current.relations.map((each) =>
         each === target ? { ...target, query: readThrough(b, view, target.query) } : each,
@@ -150,7 +158,7 @@ function wantBelow(b: BindContext, view: RelationRow, source: Query, letters: st
   wantInside(b, view, source, base)
 }
 
-const checkOption = (view: RelationRow): 'local' | 'cascaded' | undefined => {
+export const checkOption = (view: RelationRow): 'local' | 'cascaded' | undefined => {
   const set = view.options?.find((option) => option.startsWith('check_option='))?.slice('check_option='.length)
   return set === 'local' || set === 'cascaded' ? set : undefined
 }

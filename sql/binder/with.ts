@@ -16,6 +16,8 @@ import { namesOf } from './typename.ts'
 export interface RuleAction extends CommonTableExpr {
   /** Comes before the statement itself. */
   readonly isFirst?: boolean
+  /** A query of the statement's own WITH that has come to stand before an action: the statement's context. */
+  readonly context?: BindContext
 }
 const isRuleAction = (node: RuleAction): boolean => node.isFirst !== undefined
 
@@ -58,7 +60,7 @@ export function bindWith(
     for (const node of ordered) if (mentions(node.ctequery, node.ctename!)) checkRecursion(b, node)
   scope.futureCtes = clause.recursive === true ? [] : nodes.map((node) => node.ctename!)
   for (const node of ordered) {
-    bindOne(b, scope, node, clause.recursive === true, binders)
+    bindOne((node as RuleAction).context ?? b, scope, node, clause.recursive === true, binders)
     scope.futureCtes = scope.futureCtes.filter((name) => name !== node.ctename)
   }
   return scope.ctes
@@ -111,7 +113,7 @@ function bindOne(b: BindContext, scope: Scope, node: CommonTableExpr, mayRecur: 
     materialized,
     recursive: cte.recursive,
     references: recursive ? references : 0,
-    ...((node as RuleAction).isFirst === true ? { isFirst: true } : {}),
+    ...(isRuleAction(node) ? { isFirst: (node as RuleAction).isFirst === true } : {}),
     ...(written === undefined ? {} : { written }),
   }
 }

@@ -3,10 +3,11 @@
  * every table is named with its schema.
  * https://www.postgresql.org/docs/15/sql-createrule.html
  */
-import type { AlterTableCmd, Node, RenameStmt, RuleStmt } from '@pgsql/types'
+import type { AlterTableCmd, InsertStmt, Node, RenameStmt, RuleStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bind, bindTriggerCondition } from '../binder/binder.ts'
 import type { RelationRow, RuleRow } from '../catalog/catalog.ts'
+import { CLASS } from '../catalog/classes.ts'
 import { quoteIdentifier } from '../catalog/names.ts'
 import { references } from '../catalog/system-tables/virtual-depend.ts'
 import { parse } from '../parser/parser.ts'
@@ -14,6 +15,7 @@ import { tokensOf } from '../parser/tokens.js'
 import type { Query } from '../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import {
+  binder,
   bindLocked,
   type Ddl,
   defineDdl,
@@ -65,7 +67,8 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   }
   const others = (table.rules ?? []).filter((each) => each.oid !== rule.oid)
   // Bound once for a statement that it would follow: what is wrong with it is said now, and what it names is known.
-  update(ddl, { ...table, rules: [rule] })
+  const path = binder(ddl).searchPath.map((object) => ({ classOid: CLASS.namespace, object, sub: 0 }))
+  update(ddl, { ...table, rules: [{ ...rule, uses: path }] })
   const query = await bindSample(ddl, sample(table, event, node))
   const uses = references(ddl.editor, query, undefined).filter((each) => each.object !== table.oid)
   const rules = [...others, { ...rule, uses }].sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -85,16 +88,21 @@ async function bindSample(ddl: Ddl, statement: Node): Promise<Query | undefined>
 /** Some statement that the rule is for. */
 function sample(table: RelationRow, event: RuleRow['event'], node: RuleStmt): Node {
   const relation = node.relation!
-  if (event === 'insert') return { InsertStmt: { relation, override: 'OVERRIDING_NOT_SET' } }
-  if (event === 'delete') return { DeleteStmt: { relation } }
+  const returns = node.instead === true && node.whereClause === undefined && node.actions?.some(hasReturning) === true
+  const all: Node = { ResTarget: { val: { ColumnRef: { fields: [{ A_Star: {} }] } } } }
+  const returning = returns ? { returningClause: { exprs: [all] } } : {}
+  if (event === 'insert') return { InsertStmt: { relation, override: 'OVERRIDING_NOT_SET', ...returning } }
+  if (event === 'delete') return { DeleteStmt: { relation, ...returning } }
   const column = table.columns.find(
     (each) => !each.dropped && each.generated === undefined && each.identity === undefined,
   )
   if (column === undefined) throw notSupported('a rule ON UPDATE of a table without columns')
   const val: Node = { ColumnRef: { fields: [{ String: { sval: table.name } }, { String: { sval: column.name } }] } }
   const { alias: _, ...named } = relation
-  return { UpdateStmt: { relation: named, targetList: [{ ResTarget: { name: column.name, val } }] } }
+  return { UpdateStmt: { relation: named, targetList: [{ ResTarget: { name: column.name, val } }], ...returning } }
 }
+const hasReturning = (action: Node): boolean =>
+  (Object.values(action)[0] as InsertStmt | undefined)?.returningClause !== undefined
 
 // ── Its actions as texts ───────────────────────────────────────────────────────────────────────────────────────
 

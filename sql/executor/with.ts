@@ -25,16 +25,29 @@ const workKey = (slot: number) => -1 - slot
 export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
   const ctes = plan.ctes.map((cte) => ({ ...cte, operator: env.compilePlan(cte.plan, env) }))
   const body = env.compilePlan(plan.body, env)
+  const hasActions = ctes.some((cte) => cte.isFirst !== undefined)
   return {
     *run(x) {
       const replays = ctes.map(
         (cte) => new Replay(x, () => (cte.modifies ? uncounted(cte.operator.run(x), x) : cte.operator.run(x))),
       )
       ctes.forEach((cte, i) => x.kept.set(cte.slot, replays[i]))
+      // A rule's actions and their statement run one after the other: each sees what those before it have changed.
+      const { txn } = x
+      const outer = hasActions ? (txn.hideFrom(txn.written) ?? txn.written) : undefined
       try {
-        for (let i = 0; i < ctes.length; i++) if (ctes[i]!.isFirst) yield* replays[i]!.finish()
+        for (let i = 0; i < ctes.length; i++) {
+          if (ctes[i]!.isFirst !== true) continue
+          yield* replays[i]!.finish()
+          txn.hideFrom(txn.written)
+        }
         yield* body.run(x)
-        for (let i = 0; i < ctes.length; i++) if (ctes[i]!.modifies && !ctes[i]!.isFirst) yield* replays[i]!.finish()
+        for (let i = 0; i < ctes.length; i++) {
+          if (!ctes[i]!.modifies || ctes[i]!.isFirst === true) continue
+          if (ctes[i]!.isFirst === false) txn.hideFrom(txn.written)
+          yield* replays[i]!.finish()
+        }
+        if (hasActions) txn.hideFrom(outer)
       } finally {
         for (const replay of replays) replay.close()
       }

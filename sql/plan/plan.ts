@@ -261,8 +261,8 @@ export type PlanNode =
         readonly name: string
         readonly plan: Plan
         readonly modifies: boolean
-        /** Runs before the body, whoever reads it. */
-        readonly isFirst?: true
+        /** A rule's action: runs before the body or after it, whoever reads it. */
+        readonly isFirst?: boolean
       }[]
       readonly body: Plan
     }

@@ -177,8 +177,8 @@ export interface Cte {
       readonly path: string
     }
   }
-  /** A rule's action that comes before the statement it stands beside. */
-  readonly isFirst?: true
+  /** A rule's action: whether it comes before the statement it stands beside. */
+  readonly isFirst?: boolean
   /** Counted by the binder. */
   readonly references: number
 }

@@ -15,14 +15,15 @@ export interface PlannedCte {
   readonly name: string
   readonly plan: Plan
   readonly modifies: boolean
-  readonly isFirst?: true
+  readonly isFirst?: boolean
 }
 
 export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): PlannedCte[] {
   const planned: PlannedCte[] = []
   for (const cte of query.ctes) {
-    if (cte.query.command === 'select' && cte.references === 0 && !cte.recursive) continue
-    if (mayInline(level, cte.query, cte.references, cte.materialized, cte.recursive)) {
+    const modifies = (cte.query.replaces ?? cte.query.command) !== 'select'
+    if (!modifies && cte.references === 0 && !cte.recursive) continue
+    if (!modifies && mayInline(level, cte.query, cte.references, cte.materialized, cte.recursive)) {
       level.ctes.set(cte.name, { kind: 'inline', query: renamed(cte) })
       continue
     }
@@ -36,8 +37,8 @@ export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): P
         slot,
         name: cte.name,
         plan,
-        modifies: (cte.query.replaces ?? cte.query.command) !== 'select',
-        ...(cte.isFirst ? { isFirst: true } : {}),
+        modifies,
+        ...(cte.isFirst === undefined ? {} : { isFirst: cte.isFirst }),
       })
     }
     level.ctes.set(cte.name, { kind: 'slot', slot, rows: planned.at(-1)!.plan.estimate.rows })

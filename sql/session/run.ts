@@ -500,7 +500,9 @@ export class Runner implements Runs {
   #tag(portal: Portal, before: number): string {
     if (this.#session.transaction.block === 'block') portal.execution!.txn.checkSerializable()
     const { command } = portal.prepared!.planned
-    const count = portal.fields === undefined ? portal.execution!.affected : portal.sent - before
+    // Rows that a rule gives by a command of another kind are not counted.
+    const isUncounted = portal.fields === undefined || portal.prepared!.query.replaces !== undefined
+    const count = isUncounted ? portal.execution!.affected : portal.sent - before
     return command === 'insert' ? `INSERT 0 ${count}` : `${command.toUpperCase()} ${count}`
   }
 
