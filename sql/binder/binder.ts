@@ -29,7 +29,7 @@ provideContainers({ subquery: (b, scope, node) => bindQuery(b, scope, node), cal
 provideQueryBinders({ modify: bindModify, view: bindView })
 
 export { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './coerce.ts'
-export type { BindContext, Variables, ViewAccess } from './context.ts'
+export type { BindContext, Mention, Variables, ViewAccess } from './context.ts'
 export { baseType, errorAt, findRelation, typeName } from './context.ts'
 export { findCollation } from './expression.ts'
 export { outputColumns, requireRelation } from './from.ts'
@@ -96,7 +96,10 @@ function bindView(b: BindContext, view: RelationRow): Query {
       relationsUsed: new Set(),
       accesses: new Map(),
       viewAccesses: [],
+      mentions: undefined,
     }
+    // The tree is kept for everybody.
+    Reflect.deleteProperty(context, 'owner')
     known = { query: bind(context, parsed[0]!.node), used: context.relationsUsed }
     systemViews.set(view.oid, known)
   }
@@ -149,8 +152,8 @@ export const bindTableCondition = (
   construct: string,
 ): Expression => coerceToBoolean(b, bindTableExpression(b, table, node, clause), construct)
 
-/** A trigger's WHEN: OLD is relation 0, NEW relation 1. `only`: the one row that a rule's event has. */
-export function bindTriggerCondition(b: BindContext, table: RelationRow, node: Node, only?: 'old' | 'new'): Expression {
+/** OLD is relation 0, NEW relation 1. `only`: the one row that a rule's event has. */
+function rowsScope(table: RelationRow, only?: 'old' | 'new'): Scope {
   const scope = createScope(undefined, 'trigger when')
   for (const alias of ['old', 'new'])
     scope.relations.push({
@@ -165,7 +168,22 @@ export function bindTriggerCondition(b: BindContext, table: RelationRow, node: N
   scope.items = scope.relations
     .map((relation, i) => itemOf(i, relation, { rowType: table.rowType }))
     .filter((_, i) => only === undefined || scope.relations[i]!.alias === only)
-  return coerceToBoolean(b, bindExpression(b, scope, node), 'WHEN')
+  return scope
+}
+
+/** A trigger's WHEN, a rule's WHERE. */
+export const bindTriggerCondition = (
+  b: BindContext,
+  table: RelationRow,
+  node: Node,
+  only?: 'old' | 'new',
+): Expression => coerceToBoolean(b, bindExpression(b, rowsScope(table, only), node), 'WHEN')
+
+/** A rule's action by itself, to learn what it names. */
+export function bindRuleAction(b: BindContext, table: RelationRow, node: Node): Query {
+  const scope = rowsScope(table)
+  for (const item of scope.items) item.unqualified = false
+  return bindQuery(b, scope, node)
 }
 
 /** An expression without any columns: SET values, EXECUTE arguments, CALL arguments. */

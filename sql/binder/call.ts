@@ -20,7 +20,7 @@ import {
   findPathway,
   settleUnknown,
 } from './coerce.ts'
-import { type BindContext, baseType, elementType, errorAt, placeOf, typeName } from './context.ts'
+import { type BindContext, baseType, elementType, errorAt, mention, placeOf, typeName } from './context.ts'
 import { bindExpression, bindList } from './expression.ts'
 import { LATERAL_HINT, placeAggregate, placeSetReturning, placeWindow, requireNoVariables } from './placement.ts'
 import { displayOf, type FunctionCandidate, findFunction, functionArguments, functionMissing } from './resolve.ts'
@@ -96,6 +96,7 @@ export function bindCall(b: BindContext, scope: Scope, node: FuncCall, bound?: r
   }
 
   const { row } = match
+  mention(b, 'function', row.oid, location)
   if (row.kind === 'a' && withinGroup)
     checkDirectArguments(b, row.oid, schema, name, types, args.length, order.length, location)
   if (node.func_variadic && row.variadic === OID.any && args.length > 0) {

@@ -21,6 +21,7 @@ import {
   elementType,
   errorAt,
   located,
+  mention,
   placeOf,
   typeName,
 } from './context.ts'
@@ -162,12 +163,12 @@ export function coerceType(
   if (e.type === OID.unknown) {
     if (e.kind === 'const') {
       const place = location ?? placeOf(e)
-      return located(
-        isDomain(b, target)
-          ? intoDomain(b, e, target, context, display, place)
-          : readLiteral(b, e.value as string | null, target, typmod, place),
-        place,
-      )
+      const read = isDomain(b, target)
+        ? intoDomain(b, e, target, context, display, place)
+        : readLiteral(b, e.value as string | null, target, typmod, place)
+      if (target === OID.regclass && read.kind === 'const' && typeof read.value === 'number')
+        mention(b, 'regclass', read.value as Oid, placeOf(e))
+      return located(read, place)
     }
     if (e.kind === 'param') {
       const known = b.parameters[e.index - 1] ?? 0

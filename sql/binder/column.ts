@@ -7,15 +7,30 @@ import { isVersionColumn, SYSTEM_COLUMNS } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import { SqlError } from '../types/error.ts'
 import { containers } from './containers.ts'
-import { type BindContext, errorAt, located, routineParameter } from './context.ts'
+import { type BindContext, errorAt, located, mention, routineParameter } from './context.ts'
 import { bindField, noteShape, rowFields } from './row.ts'
 import { findColumn, findItem, missingColumn, missingItem, raise, type Scope, wholeRow } from './scope.ts'
 import { namesOf } from './typename.ts'
+import { relationOf } from './view-options.ts'
 
 export function bindColumn(b: BindContext, scope: Scope, node: ColumnRef): Expression {
   const e = located({ ...findReference(b, scope, node) }, node.location)
   noteShape(b, scope, e)
+  if (b.mentions !== undefined) mentionColumn(b, scope, node, e)
   return e
+}
+
+function mentionColumn(b: BindContext, scope: Scope, { fields, location }: ColumnRef, e: Expression): void {
+  const names = namesOf(fields)
+  if (e.kind === 'param' && names.length === 2 && b.routine?.oid !== undefined && names[0] === b.routine.name)
+    mention(b, 'routine', b.routine.oid, location)
+  if (e.kind !== 'var') return
+  let holder = scope
+  for (let i = 0; i < e.level; i++) holder = holder.parent!
+  const entry = holder.relations[holder.relations[e.relation]?.kind === 'excluded' ? 0 : e.relation]
+  const relation = entry && relationOf(entry)
+  if (relation !== undefined && b.catalog.relation(relation)?.columns[e.column - 1]?.name === names.at(-1))
+    mention(b, 'column', relation, location, { column: e.column, isLast: true })
 }
 
 function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expression {

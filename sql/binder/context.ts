@@ -35,13 +35,35 @@ export interface BindContext {
   readonly owner?: Oid
   /** The statement's `viewAccesses`, where this context's own are not asked (rule-context.ts). */
   readonly checked?: ViewAccess[]
+  /** Asks where the text names what. It is then bound as it is written: without rules, and not moved beneath views. */
+  readonly mentions?: Mention[] | undefined
   /** The statement stands in this function's body: a name that is no column may be one of its parameters. */
-  readonly routine?: { readonly name: string; readonly parameters: readonly (string | undefined)[] }
+  readonly routine?: { readonly oid?: Oid; readonly name: string; readonly parameters: readonly (string | undefined)[] }
   /** PL/pgSQL's variables, where the statement stands among some. */
   readonly variables?: Variables
   /** The columns of what REFERENCING names, where the statement stands in a trigger's function. */
   readonly transitions?: ReadonlyMap<string, readonly ColumnInfo[]> | undefined
   notice(severity: 'NOTICE' | 'WARNING', code: string, message: string): void
+}
+
+/** A place in the text that names something of the catalog. `routine`: a function's name before one of its parameters. */
+export interface Mention {
+  readonly kind: 'relation' | 'column' | 'regclass' | 'function' | 'routine' | 'type' | 'operator'
+  readonly object: Oid
+  readonly location: number
+  readonly column?: number
+  /** A column is the last of the dotted names there; otherwise the first word from there on that is its name. */
+  readonly isLast?: true
+  readonly isAliased?: boolean
+}
+export function mention(
+  b: BindContext,
+  kind: Mention['kind'],
+  object: Oid,
+  location: number | undefined,
+  more?: Pick<Mention, 'column' | 'isLast' | 'isAliased'>,
+): void {
+  if (location !== undefined && location >= 0) b.mentions?.push({ kind, object, location, ...more })
 }
 
 /** Names that are no columns: each a parameter, or a field of one. */

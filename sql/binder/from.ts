@@ -22,7 +22,16 @@ import type { ColumnInfo, FromItem, FunctionSource, JoinType, Query, Relation } 
 import { notSupported } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { canCoerce, coerceTo, coerceToBoolean, coerceToCommon, commonTypeOf, settleUnknown } from './coerce.ts'
-import { type BindContext, errorAt, findRelation, ownersPolicies, placeOf, typeName, wantAccess } from './context.ts'
+import {
+  type BindContext,
+  errorAt,
+  findRelation,
+  mention,
+  ownersPolicies,
+  placeOf,
+  typeName,
+  wantAccess,
+} from './context.ts'
 import { bindExpression, findCollation } from './expression.ts'
 import { hybridSearch } from './hybrid-search.ts'
 import { bindBinary, findFunction } from './resolve.ts'
@@ -137,6 +146,7 @@ export function requireRelation(b: BindContext, node: RangeVar): RelationRow {
     throw errorAt(b, '42P01', `relation "${shown}" does not exist`, node.location)
   }
   b.relationsUsed.add(row.oid)
+  mention(b, 'relation', row.oid, node.location, { isAliased: node.alias !== undefined })
   return row
 }
 

@@ -23,6 +23,7 @@ import {
   baseType,
   errorAt,
   located,
+  mention,
   ownersPolicies,
   placeOf,
   typeName,
@@ -98,6 +99,7 @@ function findTargetColumn(b: BindContext, row: RelationRow, name: string, locati
   const column = row.columns.find((each) => !each.dropped && each.name === name)
   if (column === undefined)
     throw errorAt(b, '42703', `column "${name}" of relation "${row.name}" does not exist`, location)
+  mention(b, 'column', row.oid, location, { column: column.number })
   return column
 }
 
@@ -615,6 +617,7 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
 function findTargetColumn2(b: BindContext, row: RelationRow, name: string, location?: number): ColumnRow {
   const column = row.columns.find((each) => !each.dropped && each.name === name)
   if (column === undefined) throw errorAt(b, '42703', `column "${name}" does not exist`, location)
+  mention(b, 'column', row.oid, location, { column: column.number })
   return column
 }
 

@@ -14,6 +14,7 @@ import {
   baseType,
   elementType,
   errorAt,
+  mention,
   pathRank,
   requireNamespace,
   typeName,
@@ -197,6 +198,7 @@ export function operatorCall(
   args: readonly Expression[],
   location?: number,
 ): Expression {
+  mention(b, 'operator', row.oid, location)
   const declared = row.kind === 'b' ? [row.left, row.right] : [row.right]
   const { args: types, result } = settle(b, args, declared, row.result)
   const fn = b.catalog.function(row.function)

@@ -71,7 +71,7 @@ export function withRules(
   { assign, plain }: RuleBinders,
 ): Query | undefined {
   const change = changeOf(node)
-  if (change === undefined) return undefined
+  if (change === undefined || b.mentions !== undefined) return undefined
   const { event, body } = change
   const table = findRelation(b, body.relation!.schemaname, body.relation!.relname!)
   if (table === undefined) return undefined

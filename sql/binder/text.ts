@@ -14,6 +14,10 @@ export function bindText(b: BindContext, text: string, type: Oid): Expression {
   const node = parsed[0]!.node
   const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
   if (target === undefined || !('ResTarget' in target)) throw sqlError('42601', `cannot read the expression ${text}`)
-  const e = bindExpression({ ...b, source: text }, createScope(undefined, 'default'), target.ResTarget.val!)
+  const e = bindExpression(
+    { ...b, source: text, mentions: undefined },
+    createScope(undefined, 'default'),
+    target.ResTarget.val!,
+  )
   return coerceTo(b, e, type, -1, 'assignment', 'implicit')
 }

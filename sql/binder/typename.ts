@@ -5,7 +5,16 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { TypeRow } from '../catalog/catalog.ts'
 import { namespaceNamed } from '../catalog/names.ts'
 import { OID } from '../types/oids.ts'
-import { arrayTypeOf, at, type BindContext, errorAt, findRelation, requireNamespace, typeName } from './context.ts'
+import {
+  arrayTypeOf,
+  at,
+  type BindContext,
+  errorAt,
+  findRelation,
+  mention,
+  requireNamespace,
+  typeName,
+} from './context.ts'
 
 export interface ResolvedType {
   readonly type: Oid
@@ -46,6 +55,7 @@ export function resolveTypeName(b: BindContext, node: TypeName): ResolvedType {
     )
   }
   if (row.isShell === true) throw errorAt(b, '42704', `type "${names.join('.')}" is only a shell`, node.location)
+  mention(b, 'type', row.oid, node.location)
   const typmod = typmodOf(b, row, node)
   if ((node.arrayBounds?.length ?? 0) > 0) {
     const array = arrayTypeOf(b, row.oid)

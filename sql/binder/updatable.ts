@@ -69,7 +69,7 @@ export function withBaseColumns(
   query: Query,
   command: Query['command'],
 ): RelationRow {
-  if (hasInstead(row, command) || isReplaced(row, command)) return row
+  if (b.mentions !== undefined || hasInstead(row, command) || isReplaced(row, command)) return row
   const base = baseOf(query)
   const oid =
     base?.relation.kind === 'table'
@@ -116,6 +116,7 @@ const isReplaced = (view: RelationRow, command: Query['command']): boolean =>
 
 /** The change moved to the table under the view it names; as it is when it names a table, or a view with triggers or rules of its own. */
 export function throughViews(b: BindContext, query: Query): Query {
+  if (b.mentions !== undefined) return query
   let current = query
   let cascaded = false
   // What is wanted of the view named is wanted of everything below it; its columns are known here only.

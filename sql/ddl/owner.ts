@@ -32,6 +32,7 @@ import { requireUnused } from './databases.ts'
 import { renameDomainConstraint } from './domains.ts'
 import { requireEventTrigger } from './event-triggers.ts'
 import { moveExtension } from './extensions.ts'
+import { followedInTexts } from './kept-texts.ts'
 import { changeLargeObject, lockLargeObject, objectNumber, requireObjectOwner } from './large-objects.ts'
 import { NAMED_TYPES, ownNamed, partsOf, placeNamed } from './named-objects.ts'
 import { moveOperator, ownOperator } from './operators.ts'
@@ -119,12 +120,12 @@ export function registerOwners(): void {
     'AlterObjectSchemaStmt',
     (node) => `ALTER ${word(node.objectType)}`,
     async (ddl, node) => {
-      await alterSchema(ddl, node)
+      await followedInTexts(ddl, () => alterSchema(ddl, node))
       return `ALTER ${word(node.objectType)}`
     },
   )
   defineDdl('RenameStmt', renameTag, async (ddl, node) => {
-    await rename(ddl, node)
+    await followedInTexts(ddl, () => rename(ddl, node))
     return renameTag(node)
   })
 }

@@ -1,6 +1,6 @@
 /**
  * CREATE RULE: what INSERT, UPDATE and DELETE do besides, or instead (binder/rules.ts). A rule's actions are kept as texts in which
- * every table is named with its schema.
+ * things are named with their schemas (kept-texts.ts).
  * https://www.postgresql.org/docs/15/sql-createrule.html
  */
 import type { AlterTableCmd, InsertStmt, Node, RenameStmt, RuleStmt } from '@pgsql/types'
@@ -8,22 +8,13 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { bind, bindTriggerCondition } from '../binder/binder.ts'
 import type { RelationRow, RuleRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
-import { quoteIdentifier } from '../catalog/names.ts'
 import { references } from '../catalog/system-tables/virtual-depend.ts'
 import { parse } from '../parser/parser.ts'
 import { tokensOf } from '../parser/tokens.js'
 import type { Query } from '../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
-import {
-  binder,
-  bindLocked,
-  type Ddl,
-  defineDdl,
-  lookUpRelation,
-  requireOpen,
-  requireRelationOwner,
-  update,
-} from './context.ts'
+import { binder, bindLocked, type Ddl, defineDdl, requireOpen, requireRelationOwner, update } from './context.ts'
+import { actionWithSchemas } from './kept-texts.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -50,7 +41,7 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const existing = table.rules?.find((each) => each.name === name)
   if (existing !== undefined && node.replace !== true)
     throw sqlError('42710', `rule "${name}" for relation "${table.name}" already exists`)
-  const actions = await actionsOf(ddl, node)
+  const actions = await actionsOf(ddl, table, node)
   const when =
     node.whereClause === undefined
       ? undefined
@@ -106,12 +97,12 @@ const hasReturning = (action: Node): boolean =>
 
 // ── Its actions as texts ───────────────────────────────────────────────────────────────────────────────────────
 
-async function actionsOf(ddl: Ddl, node: RuleStmt): Promise<string[]> {
+async function actionsOf(ddl: Ddl, table: RelationRow, node: RuleStmt): Promise<string[]> {
   if ((node.actions?.length ?? 0) === 0) return []
   const texts: string[] = []
   for (const text of writtenActions(ddl.statement.text)) {
     const [statement] = await parse(text)
-    if (statement !== undefined) texts.push(withSchemas(ddl, text, statement.node))
+    if (statement !== undefined) texts.push(actionWithSchemas(ddl, table, text))
   }
   return texts
 }
@@ -143,31 +134,6 @@ function writtenActions(sql: string): string[] {
   }
   texts.push(sql.slice(from))
   return texts.map((text) => text.trim()).filter((text) => text !== '')
-}
-
-/** The same text, its tables named with their schemas. */
-function withSchemas(ddl: Ddl, text: string, node: Node): string {
-  const places: { readonly at: number; readonly schema: string }[] = []
-  const ctes = new Set<string>()
-  const visit = (tree: unknown): void => {
-    if (typeof tree !== 'object' || tree === null) return
-    const record = tree as Record<string, unknown>
-    const { ctename, relname, schemaname, location } = record
-    if (typeof ctename === 'string') ctes.add(ctename)
-    if (typeof relname === 'string' && schemaname === undefined && !ctes.has(relname)) {
-      const row = lookUpRelation(ddl, { relname })
-      const schema = row && ddl.editor.namespace(row.namespace)?.name
-      if (schema !== undefined) places.push({ at: typeof location === 'number' ? location : 0, schema })
-    }
-    // WITH comes before what uses its names.
-    visit(record['withClause'])
-    for (const [key, value] of Object.entries(record)) if (key !== 'withClause') visit(value)
-  }
-  visit(node)
-  let bytes = Buffer.from(text)
-  for (const { at, schema } of places.sort((a, b) => b.at - a.at))
-    bytes = Buffer.concat([bytes.subarray(0, at), Buffer.from(`${quoteIdentifier(schema)}.`), bytes.subarray(at)])
-  return bytes.toString()
 }
 
 // ── ALTER and DROP ─────────────────────────────────────────────────────────────────────────────────────────────
