@@ -91,6 +91,7 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
   const source = viewQuery(b, view)
   const { at, relation } = baseOf(source)!
   const alias = body.relation!.alias?.aliasname ?? body.relation!.relname!
+  const schema = body.relation!.alias === undefined ? b.catalog.namespace(view.namespace)?.name : undefined
 
   const over = (item: Item, e: Expression): Expression =>
     replaceVars(e, (each, column) => {
@@ -103,7 +104,7 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
     itself((context, scope) => {
       const { holder, item } = findBase(scope)
       const values = source.targets.filter(({ junk }) => !junk).map(({ expression }) => over(item, expression))
-      const items = holder.items.map((each) => (each === item ? standIn(alias, view, values) : each))
+      const items = holder.items.map((each) => (each === item ? { ...standIn(alias, view, values), schema } : each))
       return withItems(holder, items, () => bindExpression(context, scope, node))
     })
   const baseName = (name: string | undefined): string => {

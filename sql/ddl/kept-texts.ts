@@ -7,7 +7,9 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRuleAction, type Mention } from '../binder/binder.ts'
+import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { Catalog, FunctionRow, RelationRow } from '../catalog/catalog.ts'
+import { CLASS } from '../catalog/classes.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { isStandard } from '../catalog/print/routine-text.ts'
 import { parse } from '../parser/parser.ts'
@@ -147,8 +149,21 @@ const qualified = (ddl: Ddl, text: string, mentions: readonly Named[]): string =
 
 export const actionWithSchemas = (ddl: Ddl, table: RelationRow, text: string): string =>
   qualified(ddl, text, inAction(ddl, table, text))
-export const bodyWithSchemas = (ddl: Ddl, row: FunctionRow): string =>
-  qualified(ddl, row.body!, inBody(ddl, row, row.body!))
+
+/** `uses`: what its bound statements use, which have tables in the place of the views that they change. */
+export function keptBody(
+  ddl: Ddl,
+  row: FunctionRow,
+  uses: NonNullable<FunctionRow['uses']>,
+): Required<Pick<FunctionRow, 'body' | 'uses'>> {
+  const mentions = inBody(ddl, row, row.body!)
+  const named = new Set(mentions.filter(({ kind }) => kind === 'relation').map(({ object }) => object))
+  const missing = [...named]
+    .filter((object) => object >= FIRST_USER_OID)
+    .filter((object) => !uses.some((use) => use.classOid === CLASS.relation && use.object === object))
+    .map((object) => ({ classOid: CLASS.relation, object, sub: 0 }))
+  return { body: qualified(ddl, row.body!, mentions), uses: [...uses, ...missing] }
+}
 
 // ── Renaming ───────────────────────────────────────────────────────────────────────────────────────────────────
 

@@ -54,7 +54,7 @@ import {
   roleOf,
   stringNode,
 } from './context.ts'
-import { bodyWithSchemas } from './kept-texts.ts'
+import { keptBody } from './kept-texts.ts'
 import { isNative, nativeBody } from './native-functions.ts'
 import { changeSettings } from './roles.ts'
 import { requireRoutine } from './routine-names.ts'
@@ -160,9 +160,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
       const select = queries.every((query) => query.command === 'select')
       editor.put('function', {
         ...row,
-        ...(select
-          ? { statements: queries }
-          : { body: bodyWithSchemas(ddl, row), uses: references(editor, queries, undefined) }),
+        ...(select ? { statements: queries } : keptBody(ddl, row, references(editor, queries, undefined))),
       })
     }
   } else editor.put('function', row)
