@@ -1,9 +1,10 @@
 // Biome formats and finds the syntactic slips; these are the rules that need types.
 import tseslint from 'typescript-eslint'
 
-export default tseslint.config({
+const BUILT = { ignores: ['server/built/', 'viewer/built/'] }
+
+export default tseslint.config(BUILT, {
   files: ['**/*.ts'],
-  ignores: ['server/built/**', 'viewer/built/**'],
   extends: [tseslint.configs.base],
   languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
   rules: {

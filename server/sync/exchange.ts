@@ -75,9 +75,9 @@ export class Exchange {
     return call
   }
 
-  /** All that have an address, or those of them whose time has come. */
-  async reachKnown(isForced: boolean): Promise<Promise<void>[]> {
-    if (!this.#options.enableTransport) return []
+  /** All that have an address, or those of them whose time has come. Resolves when the calls have begun. */
+  async reachKnown(isForced: boolean): Promise<{ readonly calls: readonly Promise<void>[] }> {
+    if (!this.#options.enableTransport) return { calls: [] }
     const known = await this.#ledger.database.query<Peer>(
       'SELECT id, host, port FROM alopex_sync.peers WHERE host IS NOT NULL',
     )
@@ -85,7 +85,7 @@ export class Exchange {
       const { count, at } = this.#missed.get(id) ?? { count: 0, at: 0 }
       return isForced || performance.now() >= at + backoffMs(count, this.#options)
     }
-    return known.filter(isDue).map(({ id, host, port }) => this.reach(new Peer(id, host, port)))
+    return { calls: known.filter(isDue).map(({ id, host, port }) => this.reach(new Peer(id, host, port))) }
   }
 
   async #call(peer: Peer): Promise<void> {
@@ -207,7 +207,7 @@ export class Exchange {
 
   /** For a process that ends afterwards: it waits for its calls first, and then for the answers and a batch of each peer. */
   async onlyTick(prunes: boolean): Promise<TickResult> {
-    await Promise.all(await this.reachKnown(true))
+    await Promise.all((await this.reachKnown(true)).calls)
     const result = await this.tick(prunes)
     const answered = async ({ node, line }: Connection): Promise<void> => {
       const timer = setTimeout(() => line.cut(new SyncError('ETIMEDOUT', 'no answer')), this.#options.ackTimeoutMs)
