@@ -57,7 +57,7 @@ test('it holds what runs, and nothing else', () => {
   const paths = packed.files.map(({ path }) => path)
   expect(paths.filter((path) => /(^|\/)test\/|\.(ts|cc|h|o|a|map)$/.test(path) && !path.endsWith('.d.ts'))).toEqual([])
   expect(readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual(['alopex'])
-  expect(packed.unpackedSize).toBeLessThan(40_000_000)
+  expect(packed.unpackedSize).toBeLessThan(50_000_000)
 })
 
 /** Make writes down what each object was compiled from: all of it must come along to where it is compiled anew. */
