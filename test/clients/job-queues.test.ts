@@ -3,7 +3,6 @@
  * functions and triggers by their own migrations, take jobs with SKIP LOCKED and wake each other with NOTIFY.
  */
 import { Logger, makeWorkerUtils, run } from 'graphile-worker'
-import { Client } from 'pg'
 import PgBoss from 'pg-boss'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TestServer } from '../support/server.ts'
@@ -83,14 +82,13 @@ describe('job queues', () => {
     await utils.addJob('send', { n: -1 }, { jobKey: 'late', runAt: new Date(Date.now() + 1e8) })
     await utils.addJob('send', { n: -2 }, { jobKey: 'late' })
     await finished
+    // A worker removes a job without waiting for that, and gives it up when it is stopped.
+    const left = () => utils.withPgClient((client) => client.query('select from graphile_worker.jobs'))
+    await expect.poll(async () => (await left()).rowCount).toBe(0)
     for (const runner of runners) await runner.stop()
     await utils.release()
     expect(done.toSorted((a, b) => a - b)).toEqual([-2, ...Array.from({ length: JOBS + 10 }, (_, n) => n)])
     expect(ordered).toEqual(Array.from({ length: 10 }, (_, n) => JOBS + n))
     expect(said).toEqual([])
-    const client = new Client({ connectionString: url })
-    await client.connect()
-    expect((await client.query('select count(*)::int as left from graphile_worker.jobs')).rows).toEqual([{ left: 0 }])
-    await client.end()
   })
 })
