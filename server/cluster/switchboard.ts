@@ -76,9 +76,6 @@ export class Switchboard implements Database {
   figures(): readonly DatabaseFigures[] {
     return this.#current?.figures() ?? []
   }
-  untrustedPart(database: string, prefix: string): string | undefined {
-    return this.#current?.untrustedPart?.(database, prefix)
-  }
   trustedTables(schema: string, name: string): ReturnType<NonNullable<Database['trustedTables']>> {
     return this.#current?.trustedTables?.(schema, name) ?? []
   }

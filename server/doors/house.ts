@@ -4,7 +4,7 @@ import { Sagas } from '../sagas/sagas.ts'
 import { Admission } from './admission.ts'
 import type { DoorOptions } from './doors.ts'
 import type { Link } from './link.ts'
-import { type Caller, forOwnSql, Pool } from './pool.ts'
+import { type Caller, forFeature, forOwnSql, Pool } from './pool.ts'
 
 export class House {
   readonly options: DoorOptions
@@ -29,19 +29,7 @@ export class House {
 
   /** A session for the server's own statements on alopex.PREFIX…. Throws 42501 where they would run a lesser role's code as a superuser. */
   inFeature<T>(prefix: string, caller: Caller, work: (link: Link) => Promise<T>): Promise<T> {
-    return this.pool.use(forOwnSql(caller), (link) => {
-      this.checkOwners(prefix, caller)
-      return work(link)
-    })
-  }
-
-  checkOwners(prefix: string, caller: Caller): void {
-    const { database } = this.options
-    const part = database.untrustedPart?.(caller.database, prefix)
-    if (part !== undefined && database.superusers().some(({ name }) => name === caller.user))
-      throw sqlError('42501', `this is not run as a superuser, because ${part}`, {
-        hint: 'Ask as another role, or look at it and give it to a superuser.',
-      })
+    return this.pool.use(forFeature(forOwnSql(caller), prefix), work)
   }
 
   /** What the client is told. Anything but SqlError is a bug, and is logged. */

@@ -72,19 +72,42 @@ interface Awaited {
   resolve(error: unknown): void
 }
 
+/** What a connection writes to. A stream would take a turn of the event loop for each answer; only a reader that is behind needs one. */
+class Inlet extends Duplex {
+  readonly #take: (bytes: Buffer) => Promise<void> | undefined
+  #slow: Promise<void> | undefined
+
+  constructor(take: (bytes: Buffer) => Promise<void> | undefined) {
+    super()
+    this.#take = take
+  }
+  override write(bytes: Buffer): boolean {
+    if (this.writableLength > 0) return super.write(bytes)
+    this.#slow = this.#take(bytes)
+    // They are taken already, and count as unsent until the reader has caught up.
+    return this.#slow === undefined || super.write(bytes)
+  }
+  override _write(bytes: Buffer, _: string, done: () => void): void {
+    const slow = this.#slow ?? this.#take(bytes)
+    this.#slow = undefined
+    if (slow === undefined) done()
+    else void slow.then(done)
+  }
+  override _read(): void {}
+  override _final(done: () => void): void {
+    done()
+    this.destroy()
+  }
+}
+
 export class Link {
-  readonly #socket = new Duplex({
-    read: () => {},
-    write: (chunk: Buffer, _, done) => this.#received(chunk, done),
-    final: (done) => {
-      done()
-      this.#socket.destroy()
-    },
-  })
+  readonly #socket: Duplex = new Inlet((bytes) => this.#received(bytes))
   #connection!: Connection
   #reader = DEAF
   #awaited: Awaited | undefined
   #parameters: readonly TypeName[] = []
+  /** The last RowDescription, and what it says: the next request is often the same statement. */
+  #described: { readonly bytes: Buffer; readonly columns: readonly Column[] } | undefined
   #tag = ''
   #status = char('I')
   #error: unknown
@@ -204,8 +227,8 @@ export class Link {
     this.#settle()
   }
 
-  /** Whole messages. Until `done` is called the connection's output queues up, and then its statement waits. */
-  #received(bytes: Buffer, done: () => void): void {
+  /** Whole messages. Until the promise is kept the connection's output queues up, and then its statement waits. */
+  #received(bytes: Buffer): Promise<void> | undefined {
     try {
       for (let at = 0; at < bytes.length; ) {
         const end = at + 1 + bytes.readInt32BE(at + 1)
@@ -214,11 +237,10 @@ export class Link {
         else this.#message(bytes[at]!, bytes, at + 5, end)
         at = end
       }
-      const slow = this.#reader.flow?.()
-      if (slow === undefined) done()
-      else slow.then(done, (error: unknown) => this.#refuse(error))
+      return this.#reader.flow?.()?.catch((error: unknown) => this.#refuse(error))
     } catch (error) {
       this.#refuse(error)
+      return undefined
     }
   }
 
@@ -237,7 +259,7 @@ export class Link {
         break
       case ANSWER.columns:
       case ANSWER.none:
-        this.#reader.columns(type === ANSWER.none ? [] : this.#columns(bytes, at))
+        this.#reader.columns(type === ANSWER.none ? [] : this.#columns(bytes, at, end))
         if (until === 'described') this.#settle()
         break
       case ANSWER.setting: {
@@ -262,7 +284,14 @@ export class Link {
     }
   }
 
-  #columns(bytes: Buffer, start: number): readonly Column[] {
+  #columns(bytes: Buffer, start: number, end: number): readonly Column[] {
+    // Only a change of the catalog renames a type. It ends the session with its request, but not before.
+    if (this.#status !== char('I') || this.#described?.bytes.compare(bytes, start, end) !== 0)
+      this.#described = { bytes: Buffer.from(bytes.subarray(start, end)), columns: this.#readColumns(bytes, start) }
+    return this.#described.columns
+  }
+
+  #readColumns(bytes: Buffer, start: number): readonly Column[] {
     const columns: Column[] = []
     for (let left = bytes.readUInt16BE(start), at = start + 2; left > 0; left--) {
       const end = bytes.indexOf(0, at)

@@ -3,6 +3,7 @@
  * and address only if nothing was left behind in it (`Session.renew`), and otherwise ends. It waits only a moment for that one,
  * because meanwhile it counts against the connection limits and keeps its database from being dropped.
  */
+import { FEATURE } from '../../sql/catalog/own-routines/owners.ts'
 import type { ConnectOptions } from '../../sql/session/session.ts'
 import { SqlError } from '../../sql/types/error.ts'
 import type { Listener } from '../listener.ts'
@@ -29,8 +30,22 @@ export const withSettings = (caller: Caller, settings: Readonly<Record<string, s
   settings: { ...caller.settings, ...settings },
 })
 
+/** A socket's requests have one Caller, so what follows from it is made once. */
+function onceEach<T>(make: (caller: Caller) => T): (caller: Caller) => T {
+  const made = new WeakMap<Caller, T>()
+  return (caller) => made.get(caller) ?? made.set(caller, make(caller)).get(caller)!
+}
+
 /** The server's own statements must not find functions and operators where another role has put them. */
-export const forOwnSql = (caller: Caller): Caller => withSettings(caller, { search_path: 'pg_catalog, pg_temp' })
+export const forOwnSql = onceEach((caller) => withSettings(caller, { search_path: 'pg_catalog, pg_temp' }))
+
+const featuresOf = onceEach(() => new Map<string, Caller>())
+
+/** A superuser's session of this kind ends (42501) before it would run a lesser role's code in alopex.PREFIX…. */
+export function forFeature(caller: Caller, prefix: string): Caller {
+  const known = featuresOf(caller)
+  return known.get(prefix) ?? known.set(prefix, withSettings(caller, { [FEATURE]: prefix })).get(prefix)!
+}
 
 /** How values are printed and read is part of the doors' promise, whatever the role or the database has set. */
 const PRINTING = [
@@ -41,8 +56,10 @@ const PRINTING = [
   ['array_nulls', 'on'],
 ] as const
 
-const keyOf = ({ user, database, address, application, encryption, settings }: Caller): string =>
-  `${user}\0${database}\0${address}\0${application}\0${encryption?.cipher}\0${JSON.stringify(settings)}`
+const keyOf = onceEach(
+  ({ user, database, address, application, encryption, settings }) =>
+    `${user}\0${database}\0${address}\0${application}\0${encryption?.cipher}\0${JSON.stringify(settings)}`,
+)
 
 export class Pool {
   readonly #listener: Listener

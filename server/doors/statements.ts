@@ -21,7 +21,7 @@ export function checkStatement(sql: string): void {
 
 /** UTF-8 has no way to write it, and would put another character in its place. */
 export function wellFormed(text: string): string {
-  if (!/\p{Surrogate}/u.test(text)) return text
+  if (!/[\ud800-\udfff]/.test(text) || !/\p{Surrogate}/u.test(text)) return text
   throw sqlError('22021', 'a text has half of a Unicode surrogate pair')
 }
 

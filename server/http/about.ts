@@ -25,7 +25,7 @@ export function aboutRoutes(others: readonly Route[]): readonly Route[] {
         // Whoever may have a session may see them.
         await inSession(async () => {})(call)
         const registry = registryOf(call.house.options.database)
-        call.reply.type(registry.contentType)
+        call.reply.header('content-type', registry.contentType)
         return registry.metrics()
       },
     },
@@ -40,7 +40,7 @@ export function aboutRoutes(others: readonly Route[]): readonly Route[] {
       path: '/docs',
       summary: 'A page to try them.',
       answer: ({ reply }) => {
-        reply.type('text/html; charset=utf-8').header('content-security-policy', PAGE_POLICY)
+        reply.header('content-type', 'text/html; charset=utf-8').header('content-security-policy', PAGE_POLICY)
         return PAGE
       },
     },

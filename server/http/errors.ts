@@ -41,6 +41,10 @@ export class HttpError extends SqlError {
 export const statusOf = (error: SqlError): number =>
   error instanceof HttpError ? error.status : (STATUS[error.code] ?? STATUS[error.code.slice(0, 2)] ?? 400)
 
+/** Not Basic: a browser would ask for a password, and then send it by itself. */
+export const headersOf = (status: number): Readonly<Record<string, string>> =>
+  status === 401 ? { 'www-authenticate': 'Bearer' } : status === 503 ? { 'retry-after': '1' } : {}
+
 /** `more`: where in the request it was. */
 export function errorJson({ code, message, fields }: SqlError, more: object = {}): string {
   const { detail, hint, position, schema, table, column, constraint } = fields

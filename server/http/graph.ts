@@ -1,11 +1,16 @@
 /** A walk over a table of edges, by alopex_graph_traverse (sql/catalog/own-routines/graph.ts). */
 import { SqlError } from '../../sql/types/error.ts'
-import { textsOf } from '../doors/link.ts'
-import { inSession, type Route, wholeNumber } from './route.ts'
+import { type Link, textsOf } from '../doors/link.ts'
+import { forFeature } from '../doors/pool.ts'
+import { type Call, inSession, type Route, wholeNumber } from './route.ts'
 import { Allowance, ROWS_MAX } from './rows.ts'
 import { notFound, tableName } from './tables.ts'
 
 const USUAL_EDGES = 'alopex.edges'
+
+/** Nobody has named the usual table, so it must be one that the role can trust. */
+const overEdges = (work: (link: Link, call: Call) => Promise<string>) => (call: Call) =>
+  inSession(work)(call.query.edges === undefined ? { ...call, caller: forFeature(call.caller, 'edges') } : call)
 
 export const GRAPH_ROUTES: readonly Route[] = [
   {
@@ -22,13 +27,12 @@ export const GRAPH_ROUTES: readonly Route[] = [
       max_edges: 'more edges are an error (10000)',
     },
     required: ['from'],
-    answer: inSession(async (link, { query, house, caller }) => {
+    answer: overEdges(async (link, { query }) => {
       const { from, direction = 'outbound', edges: table, source = 'source', target = 'target' } = query
       const depth = wholeNumber(query.depth, 'depth', 0, 1000) ?? 1
       const most = wholeNumber(query.max_edges, 'max_edges', 0, ROWS_MAX - 1) ?? 10_000
       if (!['outbound', 'inbound', 'both'].includes(direction))
         throw new SqlError('22023', 'direction must be outbound, inbound or both')
-      if (table === undefined) house.checkOwners('edges', caller)
       const allowance = new Allowance()
       const depths = new Map<string, number>()
       const edges: string[] = []

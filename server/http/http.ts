@@ -1,29 +1,33 @@
 /**
  * The HTTP door: fastify over the table of routes. A request is guarded and admitted before its body is read.
  *
- *     guard.ts → doors/admission.ts → the body, by the route's schema → its `answer` → doors/link.ts
+ *     front.ts → guard.ts → doors/admission.ts → the body, by the route's schema → its `answer` → doors/link.ts
  */
+import type { IncomingMessage } from 'node:http'
+import { TLSSocket } from 'node:tls'
 import { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
+import type { Claim } from '../doors/admission.ts'
 import type { Welcome } from '../doors/doors.ts'
 import type { House } from '../doors/house.ts'
 import type { Caller } from '../doors/pool.ts'
 import { aboutRoutes } from './about.ts'
 import { CLUSTER_ROUTES } from './cluster.ts'
-import { errorJson, HttpError, statusOf } from './errors.ts'
+import { errorJson, HttpError, headersOf, statusOf } from './errors.ts'
+import { Front } from './front.ts'
 import { GRAPH_ROUTES } from './graph.ts'
 import { guard, isForwarded, namesOf } from './guard.ts'
 import { parseJson, textOf, withoutMarkedStrings } from './json.ts'
 import { KEY_VALUE_ROUTES } from './key-value.ts'
 import { QUERY_ROUTES } from './query.ts'
-import type { Call, Route } from './route.ts'
+import { KEEP_ALIVE_MS, repeatOf } from './repeats.ts'
+import { type Call, JSON_HEADERS, type Route } from './route.ts'
 import { SAGA_ROUTES } from './sagas.ts'
 import { TABLE_ROUTES } from './tables.ts'
 
 const BODY_BYTES_MAX = 16 * 2 ** 20
 /** For a whole request to arrive. */
 const REQUEST_MS = 120_000
-const JSON_TYPE = 'application/json; charset=utf-8'
 
 const WORKING = [
   ...QUERY_ROUTES,
@@ -39,14 +43,12 @@ export async function openHttp(house: House): Promise<Welcome> {
   const refuse = (thrown: unknown, _: FastifyRequest, reply: FastifyReply): void => {
     const error = ofFastify(thrown as FastifyError) ?? house.told(thrown)
     const status = statusOf(error)
-    // Not Basic: a browser would ask for a password, and then send it by itself.
-    if (status === 401) reply.header('www-authenticate', 'Bearer')
-    if (status === 503) reply.header('retry-after', '1')
-    void reply.code(status).type(JSON_TYPE).send(errorJson(error))
+    void reply.code(status).headers(headersOf(status)).type(JSON_HEADERS['content-type']).send(errorJson(error))
   }
   const app = fastify({
     bodyLimit: BODY_BYTES_MAX,
     requestTimeout: REQUEST_MS,
+    keepAliveTimeout: KEEP_ALIVE_MS,
     routerOptions: { maxParamLength: 1000 },
     frameworkErrors: refuse,
     ajv: { customOptions: { coerceTypes: false, removeAdditional: false, allowUnionTypes: true } },
@@ -59,6 +61,7 @@ export async function openHttp(house: House): Promise<Welcome> {
   })
   const names = namesOf(house.options.config)
   app.decorateRequest('caller', null)
+  app.decorateRequest('claim', null)
   app.setErrorHandler(refuse)
   app.addHook('onRequest', async (request, reply) => {
     const { raw } = request
@@ -77,6 +80,15 @@ export async function openHttp(house: House): Promise<Welcome> {
       isForwarded: isForwarded(raw),
     }
     ;(request as Admitted).caller = await house.admission.admit(claim)
+    ;(request as Admitted).claim = claim
+  })
+  app.server.on('request', (request, response) => {
+    const { socket } = request
+    if (socket instanceof Front)
+      response.once('finish', () => {
+        const head = socket.answered(request, response)
+        if (head !== undefined) learners.get(request)?.(head, socket)
+      })
   })
   app.removeAllContentTypeParsers()
   app.register(async (ofJson) => {
@@ -93,14 +105,18 @@ export async function openHttp(house: House): Promise<Welcome> {
   // Its sockets are accepted elsewhere; from this event on it watches their time limits.
   app.server.emit('listening')
   return (socket) => {
+    const client = socket instanceof TLSSocket ? socket : new Front(socket)
     // Each of the requests that are sent ahead listens for its end.
-    socket.setMaxListeners(0)
-    app.server.emit('connection', socket)
-    socket.resume()
+    client.setMaxListeners(0)
+    app.server.emit('connection', client)
+    client.resume()
   }
 }
 
-type Admitted = FastifyRequest & { caller: Caller }
+type Admitted = FastifyRequest & { caller: Caller; claim: Claim }
+
+/** Of requests that have passed every check, and may be repeated. */
+const learners = new WeakMap<IncomingMessage, (head: string, front: Front) => void>()
 
 function add(app: FastifyInstance, route: Route, house: House): void {
   const { method, path, query = {}, required = [], body, isPublic } = route
@@ -119,12 +135,14 @@ function add(app: FastifyInstance, route: Route, house: House): void {
       ...(typeof body === 'object' && { body: withoutMarkedStrings(body) }),
     },
     handler: async (request, reply) => {
-      const { caller, query, params, headers, body } = request as Admitted
-      reply
-        .header('content-type', JSON_TYPE)
-        .header('cache-control', 'no-store')
-        .header('x-content-type-options', 'nosniff')
-      return route.answer({ house, caller, query, params, headers, body, reply } as Call)
+      const { caller, claim, query, params, headers, body, raw } = request as Admitted
+      if (route.repeats !== undefined)
+        learners.set(raw, (head, front) => {
+          const repeat = repeatOf(head, request, claim, route, house)
+          if (repeat !== undefined) front.expect(route, repeat)
+        })
+      reply.headers(JSON_HEADERS)
+      return route.answer({ house, caller, query, params, headers, body, socket: raw.socket, reply } as Call)
     },
   })
 }

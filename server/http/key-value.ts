@@ -95,6 +95,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     summary: 'The value of a key, and when it was written; 404 with {"found":false} where there is none.',
     query: KEY,
     required: ['key'],
+    repeats: 'key',
     answer: inFeature('kv', async (link, { query, reply }) => {
       const [row] = await orEmpty(link.rows(GET, [checked(query.key!)]), [])
       if (row === undefined) reply.code(404)

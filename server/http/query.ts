@@ -24,6 +24,7 @@ export const QUERY_ROUTES: readonly Route[] = [
     path: '/v1/query',
     summary: 'Runs one statement. With Accept: application/x-ndjson or text/csv its rows are streamed.',
     body: STATEMENT,
+    repeats: 'body',
     example: { sql: 'select $1::int + 1 as answer', params: [41] },
     answer: inSession(async (link, call) => {
       const { sql, params = [] } = call.body as Statement

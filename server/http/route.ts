@@ -1,6 +1,6 @@
 /** A route is a row of data: fastify checks requests by it, and /openapi.json is written from it. */
-import type { IncomingHttpHeaders } from 'node:http'
-import type { FastifyReply } from 'fastify'
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
+import type { Duplex } from 'node:stream'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import type { House } from '../doors/house.ts'
 import type { Link, Parameter } from '../doors/link.ts'
@@ -21,6 +21,8 @@ export interface Route {
   readonly example?: unknown
   /** Nobody is asked who he is. */
   readonly isPublic?: true
+  /** In what a program's requests differ, where they are worth a shorter way (repeats.ts). */
+  readonly repeats?: 'key' | 'body'
   /** The answer's text, JSON unless the reply was given another type; undefined: it has been sent. */
   answer(call: Call): Promise<string | undefined> | string
 }
@@ -32,8 +34,23 @@ export interface Call {
   readonly params: Readonly<Record<string, string>>
   readonly headers: IncomingHttpHeaders
   readonly body: unknown
-  readonly reply: FastifyReply
+  readonly socket: Duplex
+  readonly reply: Reply
 }
+
+export interface Reply {
+  code(status: number): Reply
+  header(name: string, value: string): Reply
+  /** For a stream; `hijack` says that it has been sent. */
+  readonly raw: ServerResponse
+  hijack(): void
+}
+
+export const JSON_HEADERS = {
+  'content-type': 'application/json; charset=utf-8',
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+} as const
 
 type Work<T> = (link: Link, call: Call) => Promise<T>
 
@@ -57,7 +74,7 @@ export const inFeature =
 
 /** A client that goes away takes its statement with it. Only the socket tells: a response that waits behind another hears nothing. */
 async function whileThere<T>(link: Link, call: Call, work: Work<T>): Promise<T> {
-  const { socket } = call.reply.request.raw
+  const { socket } = call
   const leave = (): void => link.close()
   if (socket.destroyed) leave()
   socket.on('close', leave)
@@ -94,7 +111,7 @@ export async function answerRows(
 }
 
 /** The first that is named of those that there are; JSON where none is. */
-function streamOf(accept: string | undefined): (typeof STREAMS)[number] | undefined {
+export function streamOf(accept: string | undefined): (typeof STREAMS)[number] | undefined {
   const first = accept?.match(/application\/(?:x-nd)?json|text\/csv/i)?.[0].toLowerCase()
   return STREAMS.find((type) => type === first)
 }

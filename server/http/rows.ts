@@ -98,6 +98,9 @@ export class Allowance {
   }
 }
 
+/** A session gives the same list for the same columns. */
+const shapes = new WeakMap<readonly Column[], { readonly json: string; readonly print: (row: TextRow) => string }>()
+
 export class JsonRows implements Reader {
   readonly #allowance: Allowance
   #columns = ''
@@ -109,10 +112,15 @@ export class JsonRows implements Reader {
     this.#allowance = allowance
   }
   columns(columns: readonly Column[]): void {
-    const names = distinctNames(columns)
-    this.#columns = columns.map(({ type }, i) => `{"name":${quoted(names[i]!)},"type":${quoted(type.name)}}`).join(',')
+    let shape = shapes.get(columns)
+    if (shape === undefined) {
+      const names = distinctNames(columns)
+      const json = columns.map(({ type }, i) => `{"name":${quoted(names[i]!)},"type":${quoted(type.name)}}`).join(',')
+      shapes.set(columns, (shape = { json, print: objectPrinter(columns, names) }))
+    }
+    this.#columns = shape.json
     this.#count = columns.length
-    this.#print = objectPrinter(columns, names)
+    this.#print = shape.print
   }
   row(bytes: Buffer, at: number): void {
     const json = this.#print(textsOf(bytes, at, this.#count))

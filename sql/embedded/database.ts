@@ -12,7 +12,6 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { CATALOG_PREFIXES, databaseSpan } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
-import { untrustedPart } from '../catalog/own-routines/owners.ts'
 import '../binder/binder.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
 import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
@@ -273,11 +272,6 @@ class Node implements EmbeddedDatabase, Server {
       const isTrusted = owner?.superuser === true && catalog.role(namespace!.owner)?.superuser === true
       return isTrusted ? [{ database: row.name, owner: owner.name }] : []
     })
-  }
-
-  untrustedPart(database: string, prefix: string): string | undefined {
-    const row = this.catalogs.catalog(POSTGRES_DATABASE).databaseByName(database)
-    return row && untrustedPart(this.catalogs.catalog(row.oid), prefix)
   }
 
   expect(user: string, database: string): Promise<void> | undefined {

@@ -13,6 +13,7 @@ import { rowSpan } from '../access/keys.ts'
 import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
+import { FEATURE, untrustedPart } from '../catalog/own-routines/owners.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
@@ -297,6 +298,8 @@ export abstract class Backend implements ContextHost {
   sink: Sink | undefined
   #interrupt: SqlError | undefined
   #terminated: SqlError | undefined
+  readonly #feature: string | undefined
+  #ownersVersion: number | undefined
   #statementTimer: NodeJS.Timeout | undefined
   #idleTimer: NodeJS.Timeout | undefined
   #running = false
@@ -312,6 +315,7 @@ export abstract class Backend implements ContextHost {
   constructor(server: Server, identity: Identity, settings: SessionSettings) {
     this.server = server
     this.identity = identity
+    this.#feature = identity.options.parameters.get(FEATURE)
     this.pid = identity.pid
     this.secret = identity.secret
     this.databaseOid = identity.databaseOid
@@ -545,7 +549,21 @@ export abstract class Backend implements ContextHost {
     return this.#interrupt !== undefined || this.#terminated !== undefined
   }
   readonly #checkInterrupts = (): void => this.checkInterrupts()
+  /** Others may have changed the catalog since this session last had the thread. Ends it where it would now run their code. */
+  checkOwners(): void {
+    if (this.#feature === undefined) return
+    const catalog = this.server.catalogs.catalog(this.databaseOid)
+    if (catalog.version === this.#ownersVersion) return
+    const part = untrustedPart(catalog, this.#feature)
+    if (part !== undefined && catalog.role(this.identity.authenticatedUser.oid)?.superuser === true)
+      throw (this.#terminated ??= sqlError('42501', `this is not run as a superuser, because ${part}`, {
+        severity: 'FATAL',
+        hint: 'Ask as another role, or look at it and give it to a superuser.',
+      }))
+    this.#ownersVersion = catalog.version
+  }
   checkInterrupts(): void {
+    this.checkOwners()
     if (this.#terminated !== undefined) throw this.#terminated
     if (this.#interrupt !== undefined) {
       const error = this.#interrupt
@@ -731,6 +749,7 @@ export abstract class Backend implements ContextHost {
   /** Errors put the transaction in order; the session is idle again when the work is done. */
   guard<T>(work: () => MaybePromise<T>): MaybePromise<T> {
     if (this.#terminated !== undefined) throw this.#terminated
+    this.checkOwners()
     this.takeTurn()
     let result: MaybePromise<T>
     try {

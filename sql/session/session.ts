@@ -196,8 +196,6 @@ export interface Database {
   figures(): readonly DatabaseFigures[]
   /** Where this node may write: the databases that have such a table, which like its schema is a superuser's. */
   trustedTables?(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[]
-  /** Of the tables and functions alopex.PREFIX…: what a role that is no superuser can change, in words. */
-  untrustedPart?(database: string, prefix: string): string | undefined
   /** Value of a server-level setting (max_connections, authentication_timeout, …) as SHOW prints it. */
   setting(name: string): string
   /** Stops new statements, waits at most `graceMs` for running ones, then terminates the rest. */

@@ -17,6 +17,7 @@ interface WaitHost {
   /** Others have run since: what the process has once is this session's again. */
   takeTurn(): void
   checkInterrupts(): void
+  checkOwners(): void
 }
 
 /** A function's call that has stopped for a pause. */
@@ -125,7 +126,12 @@ export class Waits {
         (value) => {
           end()
           startSlice()
-          resolve(value)
+          try {
+            this.#host.checkOwners()
+            resolve(value)
+          } catch (error) {
+            reject(error as Error)
+          }
         },
         (error: unknown) => {
           end()

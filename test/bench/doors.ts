@@ -14,6 +14,7 @@ import { freePort, startAlopex, startPostgres, type TestServer } from '../suppor
 import { writeResults } from './results.ts'
 
 const CONNECTIONS = 32
+const WARMING_MS = 3000
 const KEYS = 10_000
 const VALUE = 'a value of some length, as a program would keep it'
 
@@ -33,8 +34,8 @@ function processorMs(pids: readonly number[]): number {
   return pids.map(of).reduce((a, b) => a + b)
 }
 
-/** `total` requests. `answered`: what every right answer has; each comes in one piece. */
-async function rate(port: number, total: number, requests: readonly Buffer[], answered: string): Promise<Done> {
+/** Requests for `ms`. `answered`: what every right answer has; each comes in one piece. */
+async function rate(port: number, ms: number, requests: readonly Buffer[], answered: string): Promise<Done> {
   let next = 0
   const began = performance.now()
   const ask = (): Promise<void> =>
@@ -45,7 +46,7 @@ async function rate(port: number, total: number, requests: readonly Buffer[], an
       const send = () => socket.write(requests[next++ % requests.length]!)
       socket.on('data', (answer: Buffer) => {
         if (!answer.includes(answered)) socket.destroy(new Error(`a wrong answer: ${answer}`))
-        else if (next < total) send()
+        else if (performance.now() - began < ms) send()
         else socket.destroy()
       })
       send()
@@ -71,7 +72,7 @@ async function saying(child: ChildProcess, pattern: RegExp): Promise<string> {
 
 export async function benchDoors(words: readonly string[]): Promise<void> {
   const isQuick = words.includes('quick')
-  const [total, rounds, rows] = isQuick ? [10_000, 1, 200_000] : [50_000, 3, 1_000_000]
+  const [roundMs, rounds, rows] = isQuick ? [1000, 1, 200_000] : [1000, 3, 1_000_000]
   const servers: TestServer[] = []
   const children: ChildProcess[] = []
   try {
@@ -119,15 +120,15 @@ export async function benchDoors(words: readonly string[]): Promise<void> {
         ],
         bounds: [1.5, 3],
         pids: [children[0]!.pid!, postgres.pid],
-        other: () => rate(peerPort, total, selects, '"note":"note '),
-        own: () => rate(httpPort, total, selects, '"note":"note '),
+        other: (ms: number) => rate(peerPort, ms, selects, '"note":"note '),
+        own: (ms: number) => rate(httpPort, ms, selects, '"note":"note '),
       },
       {
         cells: [`\`GET /kv\`, ${CONNECTIONS} connections, requests/s`, "Redis' GET"],
         bounds: [0.15, 0.3],
         pids: [children[1]!.pid!],
-        other: () => rate(redisPort, total, redisGets, VALUE),
-        own: () => rate(httpPort, total, gets, VALUE),
+        other: (ms: number) => rate(redisPort, ms, redisGets, VALUE),
+        own: (ms: number) => rate(httpPort, ms, gets, VALUE),
       },
       {
         cells: [`gRPC \`Query\` of ${rows.toLocaleString('en')} rows, rows/s`, 'COPY out of the same server'],
@@ -138,16 +139,18 @@ export async function benchDoors(words: readonly string[]): Promise<void> {
       },
     ]
     const lines: string[] = []
-    const measured = async (run: () => Promise<Done>, pids: readonly number[]) => {
+    const measured = async (run: (ms: number) => Promise<Done>, pids: readonly number[], forMs: number) => {
       const before = processorMs(pids)
-      const { count, ms } = await run()
+      const { count, ms } = await run(forMs)
       return { rate: (1000 * count) / ms, micros: (1000 * (processorMs(pids) - before)) / count }
     }
     for (const { cells, bounds, pids, other, own } of work) {
       const pairs: Awaited<ReturnType<typeof measured>>[][] = []
-      for (let round = 0; round <= rounds; round++)
-        pairs.push([await measured(other, pids), await measured(own, [alopex.pid])])
-      // The first round warms up.
+      for (let round = 0; round <= rounds; round++) {
+        // The first round warms up.
+        const ms = round === 0 ? WARMING_MS : roundMs
+        pairs.push([await measured(other, pids, ms), await measured(own, [alopex.pid], ms)])
+      }
       const medians = (figure: 'rate' | 'micros') =>
         [0, 1].map(
           (side) =>

@@ -166,6 +166,24 @@ test("a superuser's request runs no code of a lesser role", async () => {
   expect((await http(plain, 'GET /v1/graph/traverse?from=a')).json.nodes).toHaveLength(2)
 })
 
+test("nor does one that waits while a lesser role's trigger is made", async () => {
+  await sql(plain, 'create database raced')
+  const there = (text: string) => sql(plain, text, { database: 'raced' })
+  await there(`select alopex_enable('kv'); grant all on alopex.kv to open; grant create on schema public to open;
+    create sequence ran`)
+  const lesser = new pg.Client({ host: plain.host, port: plain.port, user: 'open', database: 'raced' })
+  await lesser.connect()
+  await lesser.query(`begin;
+    create function planted() returns trigger language plpgsql as 'begin perform nextval(''public.ran''); return new; end';
+    create trigger planted before insert on alopex.kv for each row execute function planted()`)
+  const answer = http(plain, 'PUT /kv?key=a&database=raced', '1')
+  await expect.poll(() => there('select from pg_locks where not granted')).toHaveLength(1)
+  await lesser.query('commit')
+  await lesser.end()
+  expect([(await answer).status, (await answer).json.error.code]).toEqual([403, '42501'])
+  expect(await there('select is_called, (select count(*)::int from alopex.kv) from ran')).toEqual([[false, 0]])
+})
+
 test('a number is no string, however long', async () => {
   for (const [path, body] of [
     ['/kv/batch', '{"operations":[{"op":"put","key":1e999,"value":1}]}'],

@@ -6,6 +6,9 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog.ts'
 import { OWN_SCHEMA } from './enable.ts'
 
+/** In a start-up packet: the session is a door's, for the feature whose names begin with the value. */
+export const FEATURE = 'alopex_door.feature'
+
 const known = new WeakMap<Catalog, { readonly version: number; readonly found: Map<string, string | undefined> }>()
 
 /** The first thing that a lesser role can change, in words. */
