@@ -88,7 +88,7 @@ const OPTIONS = [
     name: 'threads',
     kind: 'count',
     argument: 'number',
-    help: `threads that run queries, ${THREADS_MAX} at most; auto: one a core, ${AUTO_THREADS_MAX} at most (1)`,
+    help: `threads that run queries, ${THREADS_MAX} at most; auto: one a core, ${AUTO_THREADS_MAX} at most (auto)`,
   },
   {
     name: 'mode',
@@ -297,7 +297,7 @@ export function readWhatIsRight(
     ...(tls ?? { tlsCert, tlsKey, tlsCa }),
     hba: textOf('hba'),
     metricsPort: numberOf('metrics-port', 0, 65_535),
-    threads: attempt(() => threads(said('threads'))) ?? 1,
+    threads: attempt(() => threads(said('threads'))) ?? autoThreads(),
     httpPort: doorPortOf('http-port'),
     grpcPort: doorPortOf('grpc-port'),
     mode: attempt(() => mode(said('mode'), said('primary'))),

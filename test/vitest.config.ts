@@ -8,6 +8,8 @@ export default defineConfig({
   test: {
     setupFiles: ['test/support/parser.ts', 'test/support/properties.ts'],
     include: ['test/**/*.test.ts'],
+    // Whatever cores the machine has; tests of more threads ask for them.
+    env: { ALOPEX_THREADS: '1' },
     pool: 'forks',
     maxWorkers: 2,
     testTimeout: 120_000,

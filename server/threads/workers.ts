@@ -32,11 +32,17 @@ const HEAP_MB_MIN = 256
 const YOUNG_MB = 12
 /** Of a thread's heap, what the work_mem of its statements may add up to: one of them may take several times its own. */
 const WORK_MEM_SHARE = 1 / 4
+const IDLE_MS = 10_000
 
 /** Together their heaps may grow as large as this thread's. */
 export function workerThreads(count: number, place: ThreadPlace): ThreadOptions {
   const heapMb = Math.max(HEAP_MB_MIN, Math.floor(getHeapStatistics().heap_size_limit / MB / count))
-  return { count, workMemBytes: heapMb * MB * WORK_MEM_SHARE, start: (events) => start(place, heapMb, events) }
+  return {
+    count,
+    workMemBytes: heapMb * MB * WORK_MEM_SHARE,
+    idleMs: IDLE_MS,
+    start: (events) => start(place, heapMb, events),
+  }
 }
 
 function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {

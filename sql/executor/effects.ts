@@ -5,10 +5,11 @@
  */
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
+import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
 import type { CompileEnv } from './env.ts'
-import { expressionsOf, inputsOf, mayStop } from './plan-walk.ts'
+import { expressionsOf, mayStop } from './plan-walk.ts'
 
 /** Volatile functions for which a few calls too many do no harm. */
 const HARMLESS = /^(random|clock_timestamp|timeofday|gen_random_\w+|uuid_generate_\w+)$/

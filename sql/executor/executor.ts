@@ -9,6 +9,7 @@
  */
 
 import type { Catalog } from '../catalog/catalog.ts'
+import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
 import { compileAggregate } from './aggregate/aggregate.ts'
@@ -22,7 +23,7 @@ import { compileMergeJoin } from './join/merge-join.ts'
 import { compileNestedLoop } from './join/nested-loop.ts'
 import { compileLimit, compileUnique } from './limit.ts'
 import { type Execution, type Instruments, type Operator, Pause, type Steps, usedSince } from './operator.ts'
-import { expressionsOf, inputsOf } from './plan-walk.ts'
+import { expressionsOf } from './plan-walk.ts'
 import { otherCompilers } from './registry.ts'
 import { compileFusedJoin } from './row-loop.ts'
 import { compileAppend } from './scan/append.ts'

@@ -1,47 +1,11 @@
-/** What a plan's nodes hold: their inputs, their expressions, and which outer slots a whole plan reads but does not set. */
+/** What a plan's nodes hold: their expressions, and which outer slots a whole plan reads but does not set. */
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { valuesIn } from '../catalog/prune.ts'
 import type { Expression, SortKey } from '../plan/expression.ts'
+import { inputsOf } from '../plan/inputs.ts'
 import type { BitmapSource, IndexBounds, IndexQuestion, Plan, PlanSortKey } from '../plan/plan.ts'
 import type { FrameBound } from '../plan/query.ts'
 import { forEachChild, some } from '../plan/walk.ts'
-
-export function inputsOf(plan: Plan): readonly Plan[] {
-  switch (plan.kind) {
-    case 'filter':
-    case 'sample':
-    case 'project':
-    case 'project-set':
-    case 'sort':
-    case 'limit':
-    case 'unique':
-    case 'group-top':
-    case 'aggregate':
-    case 'window':
-    case 'materialize':
-    case 'gather':
-    case 'lock-rows':
-    case 'insert':
-    case 'update':
-    case 'delete':
-    case 'merge':
-      return [plan.input]
-    case 'nested-loop':
-    case 'hash-join':
-    case 'merge-join':
-      return [plan.outer, plan.inner]
-    case 'append':
-      return plan.inputs
-    case 'set-op':
-      return [plan.left, plan.right]
-    case 'recursive-union':
-      return [plan.base, plan.step]
-    case 'with':
-      return [...plan.ctes.map((cte) => cte.plan), plan.body]
-    default:
-      return []
-  }
-}
 
 const keys = (list: readonly (PlanSortKey | SortKey)[]) => list.map((key) => key.expression)
 const frame = (bound: FrameBound) => ('offset' in bound ? [bound.offset] : [])

@@ -117,12 +117,21 @@ function* topRows(
   yield* inBatches(top.sorted(), () => x.sliceOver())
 }
 
-/** The best rows so far. */
+/** A row, and how many were offered before it. */
+interface Offered {
+  row: MutableRow
+  number: number
+}
+type OfferedOrder = (a: Offered, b: Offered) => number
+
+/** The best rows so far. Of equal ones the earlier is the better, as in a whole sort: so it does not matter in what pieces they come. */
 class Top {
   readonly #keys: SortColumns
   readonly #order: RowOrder
   readonly #wanted: number
-  readonly #heap: MutableRow[] = []
+  readonly #heap: Offered[] = []
+  readonly #placed: OfferedOrder
+  #offered = 0
   /**
    * No row whose first key lies beyond it is wanted, nor one with this very key when there is no other: what that key, a
    * number, is compared with. NaN, which no comparison holds with, while every row is.
@@ -133,28 +142,31 @@ class Top {
     this.#keys = keys
     this.#order = order
     this.#wanted = wanted
+    this.#placed = (a, b) => order(a.row, b.row) || a.number - b.number
   }
 
   /** Takes the row if it is among the best; answers the new bound. */
   offer(row: MutableRow): Value {
     const heap = this.#heap
     if (heap.length < this.#wanted) {
-      heap.push(row)
+      heap.push({ row, number: this.#offered++ })
       if (heap.length < this.#wanted) return this.bound
-      for (let i = (heap.length >> 1) - 1; i >= 0; i--) sink(heap, i, this.#order)
+      for (let i = (heap.length >> 1) - 1; i >= 0; i--) sink(heap, i, this.#placed)
     } else {
-      if (this.#order(row, heap[0]!) >= 0) return this.bound
-      heap[0] = row
-      sink(heap, 0, this.#order)
+      const last = heap[0]!
+      if (this.#order(row, last.row) >= 0) return this.bound
+      last.row = row
+      last.number = this.#offered++
+      sink(heap, 0, this.#placed)
     }
-    this.bound = heap[0]![this.#keys.columns[0]!.column] ?? Number.NaN
+    this.bound = heap[0]!.row[this.#keys.columns[0]!.column] ?? Number.NaN
     return this.bound
   }
 
   sorted(): MutableRow[] {
-    this.#heap.sort(this.#order)
-    cut(this.#heap, this.#keys.width)
-    return this.#heap
+    const rows = this.#heap.sort(this.#placed).map(({ row }) => row)
+    cut(rows, this.#keys.width)
+    return rows
   }
 }
 
@@ -186,7 +198,7 @@ function* scanned(loop: ScanLoop<Top>, keys: SortColumns, order: RowOrder, wante
   yield* inBatches(top.sorted(), () => x.sliceOver())
 }
 
-function sink(heap: MutableRow[], from: number, order: RowOrder): void {
+function sink(heap: Offered[], from: number, order: OfferedOrder): void {
   const row = heap[from]!
   let at = from
   for (;;) {

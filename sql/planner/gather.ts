@@ -11,9 +11,11 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
+import { mapInputs } from '../plan/inputs.ts'
 import type { Plan, Split } from '../plan/plan.ts'
+import { DISABLED } from './estimate.ts'
 import { inTwoSteps } from './partial-aggregate.ts'
-import { everyPart, isPlan, isPortable } from './portable.ts'
+import { everyPart, isPlan, isPortable, runsElsewhere } from './portable.ts'
 
 export interface GatherOptions {
   /** Other threads for one Gather, at most. */
@@ -38,8 +40,12 @@ const REPEATED_SHARE = 1 / 20
 /** Rows that a LIMIT with a parameter is taken to keep. */
 const LIMIT_GUESS = 1000
 
-/** The same plan when no Gather pays. */
-export function withGathers(plan: Plan, catalog: Catalog, options: GatherOptions): Plan {
+/** The same plan when no Gather pays. `isSplit`: some part of it runs in pieces. */
+export function withGathers(
+  plan: Plan,
+  catalog: Catalog,
+  options: GatherOptions,
+): { readonly plan: Plan; readonly isSplit: boolean } {
   let splitCost = 0
   const inPieces = replaced(plan, (part) => {
     const split = splitOf(part, catalog, options)
@@ -47,15 +53,17 @@ export function withGathers(plan: Plan, catalog: Catalog, options: GatherOptions
     splitCost += costOf(part)
     return gather(part, options.workers, split)
   })
-  if (inPieces !== plan && splitCost >= costOf(plan) / 2) return inPieces
+  if (inPieces !== plan && splitCost >= costOf(plan) / 2) return { plan: inPieces, isSplit: true }
   const whole = (part: Plan): Plan | undefined => {
     const isWorth = costOf(part) > options.setupCost + options.rowCost * part.estimate.rows
     return (isWorth || options.isForced) && isPortable(part, catalog) ? gather(part, 1, undefined) : undefined
   }
-  return whole(plan) ?? (inPieces === plan ? replaced(plan, whole) : inPieces)
+  const made = whole(plan) ?? (inPieces === plan ? replaced(plan, whole) : inPieces)
+  return { plan: made, isSplit: made === inPieces && made !== plan }
 }
 
-const costOf = (plan: Plan): number => plan.estimate.totalCost
+/** Without what ways that are switched off add to it: they make no table larger. */
+export const costOf = (plan: Plan): number => plan.estimate.totalCost % DISABLED
 
 const gather = (input: Plan, workers: number, split: Split | undefined): Plan => ({
   kind: 'gather',
@@ -66,42 +74,24 @@ const gather = (input: Plan, workers: number, split: Split | undefined): Plan =>
   estimate: input.estimate,
 })
 
-/** The topmost parts that `by` has something for, among those that run once and can wait: not in subqueries, WITH queries or loops. */
+/** The topmost parts that `by` has something for. */
 function replaced(plan: Plan, by: (part: Plan) => Plan | undefined): Plan {
-  const found = by(plan)
-  if (found !== undefined) return found
-  const within = <P extends Plan>(node: P, ...names: (keyof P)[]): Plan => {
-    const made = { ...node }
-    for (const name of names) made[name] = replaced(node[name] as Plan, by) as P[keyof P]
-    return names.every((name) => made[name] === node[name]) ? node : made
-  }
-  switch (plan.kind) {
-    case 'filter':
-    case 'project':
-    case 'project-set':
-    case 'sort':
-    case 'limit':
-    case 'unique':
-    case 'group-top':
-    case 'aggregate':
-    case 'window':
-      return within(plan, 'input')
+  return by(plan) ?? mapInputs(plan, (input) => (runsOnce(input, plan) ? replaced(input, by) : input))
+}
+
+/** And can wait: not in WITH queries or loops, nor under what locks rows or looks at where they lie. */
+function runsOnce(input: Plan, of: Plan): boolean {
+  switch (of.kind) {
     case 'nested-loop':
-      return within(plan, 'outer')
+      return input === of.outer
     case 'hash-join':
     case 'merge-join':
       // An outer side that reads the range of the inner keys stays with its join.
-      return plan.range === undefined ? within(plan, 'outer', 'inner') : within(plan, 'inner')
-    case 'set-op':
-      return within(plan, 'left', 'right')
+      return input === of.inner || of.range === undefined
     case 'with':
-      return within(plan, 'body')
-    case 'append': {
-      const inputs = plan.inputs.map((input) => replaced(input, by))
-      return inputs.every((input, i) => input === plan.inputs[i]) ? plan : { ...plan, inputs }
-    }
+      return input === of.body
     default:
-      return plan
+      return runsElsewhere(of) && of.kind !== 'materialize' && of.kind !== 'recursive-union'
   }
 }
 

@@ -49,9 +49,12 @@ export function isPortable(plan: Plan, catalog: Catalog): boolean {
     if (part.kind === 'seq-scan' && part.currentOf !== undefined) return false
     if ('wanted' in part && part.wanted.some((column) => column === CTID || isVersionColumn(column))) return false
     if ('table' in part && catalog.relation(part.table)?.persistence === 't') return false
-    return KINDS.has(part.kind)
+    return runsElsewhere(part)
   })
 }
+
+/** Whether other threads have operators of its kind. */
+export const runsElsewhere = (node: Plan): boolean => KINDS.has(node.kind)
 
 export const isPlan = (part: object): part is Plan => 'estimate' in part && 'columns' in part
 

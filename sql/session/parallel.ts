@@ -10,7 +10,7 @@ import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import type { Operator } from '../executor/operator.ts'
 import { registerCompiler } from '../executor/registry.ts'
 import type { Plan, PlannedStatement } from '../plan/plan.ts'
-import { type GatherOptions, withGathers } from '../planner/gather.ts'
+import { costOf, type GatherOptions, withGathers } from '../planner/gather.ts'
 import type { Backend } from './backend.ts'
 import { isBusy } from './scheduler.ts'
 import type { PreparedQuery } from './statement.ts'
@@ -19,6 +19,8 @@ registerCompiler(['gather', 'gathered'], compileGather)
 
 /** A plan that was over so soon the last time stays here, whatever it is estimated to cost: handing it over would slow it down. */
 const SHORT_MS = 2
+/** A thread takes long to start and much memory: on a quiet server it is for plans that cost so many times parallel_setup_cost. */
+const LONG_SETUPS = 10
 
 /** What runs instead of the statement's own operator; undefined: that does. */
 export function overThreads(session: Backend, prepared: PreparedQuery): Operator | undefined {
@@ -29,10 +31,11 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
   const operator = (gathering.operator ??= compilePlan(plan, compileEnv(session.catalog, chooseMode(plan, false))))
   return {
     *run(x) {
-      const isShort = gathering.lastMs < SHORT_MS && !session.settings.quick.forcesGather && x.instruments === undefined
+      const isShort = gathering.lastMs < SHORT_MS && !session.settings.quick.forcesGather
+      const staysHere = x.instruments === undefined ? isShort : !gathering.isShown
       const began = performance.now()
-      x.kept.set(EXCHANGE, exchangeOf(session, threads))
-      yield* (isShort ? prepared.operator : operator).run(x)
+      x.kept.set(EXCHANGE, exchangeOf(session, threads, plan))
+      yield* (staysHere ? prepared.operator : operator).run(x)
       gathering.lastMs = performance.now() - began
     },
   }
@@ -41,14 +44,16 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
 /** For EXPLAIN: as it would run now. Under force_parallel_mode = regress, as without threads. */
 export function shownPlan(session: Backend, prepared: PreparedQuery): PlannedStatement {
   const isHidden = session.settings.get('force_parallel_mode') === 'regress'
-  const plan = isHidden ? undefined : gatheringOf(session, prepared)?.plan
-  return plan === undefined ? prepared.planned : { ...prepared.planned, plan }
+  const gathering = isHidden ? undefined : gatheringOf(session, prepared)
+  return gathering?.isShown === true ? { ...prepared.planned, plan: gathering.plan } : prepared.planned
 }
 
 interface Gathering {
   /** The options that it was made with. */
   readonly options: string
   readonly plan: Plan
+  /** Which thread runs a whole plan is no part of it: as in PostgreSQL, EXPLAIN shows that only where it is forced. */
+  readonly isShown: boolean
   operator?: Operator
   /** How long its last run took. */
   lastMs: number
@@ -65,15 +70,11 @@ function gatheringOf(session: Backend, prepared: PreparedQuery): Gathering | und
   if (options.workers === 0) return undefined
   const text = Object.values(options).join()
   let gathering = gatherings.get(plan)
-  if (gathering?.options !== text)
-    gatherings.set(
-      plan,
-      (gathering = {
-        options: text,
-        plan: withGathers(plan, session.catalog, options),
-        lastMs: Number.POSITIVE_INFINITY,
-      }),
-    )
+  if (gathering?.options !== text) {
+    const made = withGathers(plan, session.catalog, options)
+    const isShown = made.isSplit || options.isForced
+    gatherings.set(plan, (gathering = { options: text, plan: made.plan, isShown, lastMs: Number.POSITIVE_INFINITY }))
+  }
   return gathering.plan === plan ? undefined : gathering
 }
 
@@ -105,7 +106,7 @@ function optionsOf({ settings }: Backend, threads: Threads): GatherOptions {
   }
 }
 
-function exchangeOf(session: Backend, threads: Threads): Exchange {
+function exchangeOf(session: Backend, threads: Threads, plan: Plan): Exchange {
   const { settings } = session
   return {
     threads,
@@ -113,6 +114,7 @@ function exchangeOf(session: Backend, threads: Threads): Exchange {
     pid: session.pid,
     catalog: session.transaction.catalog,
     isForced: settings.quick.forcesGather,
+    isLong: costOf(plan) >= LONG_SETUPS * settings.quick.gatherCost,
     helps: settings.bool('parallel_leader_participation'),
     isBusy,
     notice: (notice) => session.notice(notice),

@@ -89,7 +89,11 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
   const servers: TestServer[] = []
   let megabytes: number
   try {
-    servers.push(await startPostgres(), await startAlopex(), await startAlopex({ args: ['--threads', `${threads}`] }))
+    servers.push(
+      await startPostgres(),
+      await startAlopex({ args: ['--threads', '1'] }),
+      await startAlopex({ args: ['--threads', `${threads}`] }),
+    )
     for (const server of servers) {
       const ran = await pgbench(server, ['-i', '-q', '-s', '10'], 600_000)
       if (ran.code !== 0) throw new Error(ran.err)

@@ -8,9 +8,9 @@
  *     schema.txt     schema changes that race with writers and with each other; recorded the same way
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { lineDiff } from '../support/line-diff.ts'
-import type { TestServer } from '../support/server.ts'
+import { type TestServer, THREADINGS } from '../support/server.ts'
 import { isPostgres, startTarget } from '../support/target.ts'
 import { TextClient } from '../support/text-client.ts'
 import { readPrograms, writePrograms } from './program.ts'
@@ -24,40 +24,45 @@ const TEST_MS_MAX = 1_800_000
 
 const RECORD = process.env.RECORD === '1' && isPostgres
 
-let server: TestServer
+/** A sample is each of so many programs. */
+const SAMPLED_EVERY = 12
 
-beforeAll(async () => {
-  server = await startTarget()
+describe.each(THREADINGS)('$name', ({ args, isSample }) => {
+  let server: TestServer
+
+  beforeAll(async () => {
+    server = await startTarget(args)
+  })
+  afterAll(() => server.dispose())
+
+  for (const name of RECORD ? ['found', 'schema'] : ['found', 'schema', 'programs']) {
+    const file = new URL(`${name}.txt`, import.meta.url)
+    const programs = readPrograms(readFileSync(file, 'utf8')).filter((_, i) => !isSample || i % SAMPLED_EVERY === 0)
+    test(
+      `${name}: ${programs.length} interleaved programs end as on PostgreSQL`,
+      async () => {
+        const answers: string[] = []
+        // Neighbours share a schema, which is then kept.
+        const share = Math.ceil(programs.length / STAGES)
+        const plays = Array.from({ length: STAGES }, async (_, i) => {
+          const database = `${name}_${i}`
+          const client = await TextClient.connect(server, 'postgres')
+          await client.ask(`create database ${database}`)
+          client.close()
+          const stage = await Stage.open(server, database)
+          for (let at = i * share; at < Math.min((i + 1) * share, programs.length); at++) {
+            const { program } = programs[at]!
+            answers[at] = await stage.play(program)
+            expect(stage.isGone, `the server ended in program ${program.name}`).toBe(false)
+          }
+          stage.close()
+        })
+        await Promise.all(plays)
+        if (RECORD) writeFileSync(file, writePrograms(answers))
+        const differing = programs.flatMap(({ text }, i) => (text === answers[i] ? [] : [lineDiff(text, answers[i]!)]))
+        if (!RECORD) expect(differing.join('\n\n')).toBe('')
+      },
+      TEST_MS_MAX,
+    )
+  }
 })
-afterAll(() => server.dispose())
-
-for (const name of RECORD ? ['found', 'schema'] : ['found', 'schema', 'programs']) {
-  const file = new URL(`${name}.txt`, import.meta.url)
-  const programs = readPrograms(readFileSync(file, 'utf8'))
-  test(
-    `${name}: ${programs.length} interleaved programs end as on PostgreSQL`,
-    async () => {
-      const answers: string[] = []
-      // Neighbours share a schema, which is then kept.
-      const share = Math.ceil(programs.length / STAGES)
-      const plays = Array.from({ length: STAGES }, async (_, i) => {
-        const database = `${name}_${i}`
-        const client = await TextClient.connect(server, 'postgres')
-        await client.ask(`create database ${database}`)
-        client.close()
-        const stage = await Stage.open(server, database)
-        for (let at = i * share; at < Math.min((i + 1) * share, programs.length); at++) {
-          const { program } = programs[at]!
-          answers[at] = await stage.play(program)
-          expect(stage.isGone, `the server ended in program ${program.name}`).toBe(false)
-        }
-        stage.close()
-      })
-      await Promise.all(plays)
-      if (RECORD) writeFileSync(file, writePrograms(answers))
-      const differing = programs.flatMap(({ text }, i) => (text === answers[i] ? [] : [lineDiff(text, answers[i]!)]))
-      if (!RECORD) expect(differing.join('\n\n')).toBe('')
-    },
-    TEST_MS_MAX,
-  )
-}

@@ -10,7 +10,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { TestServer } from '../support/server.ts'
+import { type TestServer, THREADINGS } from '../support/server.ts'
 import { isPostgres, startTarget } from '../support/target.ts'
 
 const IS_BLOCKED = 'select 1 where cardinality(pg_blocking_pids($1)) > 0'
@@ -280,39 +280,41 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ]
 
-let server: TestServer
-let clients: pg.Client[] = []
-beforeAll(async () => {
-  server = await startTarget()
-  clients = Array.from(
-    { length: 4 },
-    () => new pg.Client({ host: server.host, port: server.port, user: 'postgres', database: 'alopex' }),
-  )
-  for (const client of clients) await client.connect()
-  await clients[3]!.query('create table test (id int primary key, value int)')
-})
-afterAll(async () => {
-  for (const client of clients) await client.end()
-  await server?.dispose()
-})
+describe.each(THREADINGS)('$name', ({ args }) => {
+  let server: TestServer
+  let clients: pg.Client[] = []
+  beforeAll(async () => {
+    server = await startTarget(args)
+    clients = Array.from(
+      { length: 4 },
+      () => new pg.Client({ host: server.host, port: server.port, user: 'postgres', database: 'alopex' }),
+    )
+    for (const client of clients) await client.connect()
+    await clients[3]!.query('create table test (id int primary key, value int)')
+  })
+  afterAll(async () => {
+    for (const client of clients) await client.end()
+    await server?.dispose()
+  })
 
-describe.each(LEVELS)('%s', (level) => {
-  test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('%s', async (_, scenario) => {
-    const observer = clients[3]!
-    await observer.query('delete from test')
-    await observer.query('insert into test (id, value) values (1, 10), (2, 20)')
-    // The third transaction begins when it is first needed: a snapshot is taken by the first statement.
-    for (const client of clients.slice(0, 3)) await client.query(`begin isolation level ${level}`)
-    const [t1, t2, t3] = clients.slice(0, 3).map((client) => new Transaction(client, observer))
-    const final = async () => (await observer.query({ text: ALL, rowMode: 'array' })).rows as unknown as Rows
-    let isSeen: boolean
-    try {
-      isSeen = await scenario.run({ t1: t1!, t2: t2!, t3: t3!, final })
-    } finally {
-      for (const client of clients.slice(0, 3)) await client.query('rollback')
-    }
-    const mustPrevent = LEVELS.indexOf(level) >= LEVELS.indexOf(scenario.preventedFrom)
-    if (mustPrevent) expect(isSeen).toBe(false)
-    else if (isPostgres) expect(isSeen).toBe(true)
+  describe.each(LEVELS)('%s', (level) => {
+    test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('%s', async (_, scenario) => {
+      const observer = clients[3]!
+      await observer.query('delete from test')
+      await observer.query('insert into test (id, value) values (1, 10), (2, 20)')
+      // The third transaction begins when it is first needed: a snapshot is taken by the first statement.
+      for (const client of clients.slice(0, 3)) await client.query(`begin isolation level ${level}`)
+      const [t1, t2, t3] = clients.slice(0, 3).map((client) => new Transaction(client, observer))
+      const final = async () => (await observer.query({ text: ALL, rowMode: 'array' })).rows as unknown as Rows
+      let isSeen: boolean
+      try {
+        isSeen = await scenario.run({ t1: t1!, t2: t2!, t3: t3!, final })
+      } finally {
+        for (const client of clients.slice(0, 3)) await client.query('rollback')
+      }
+      const mustPrevent = LEVELS.indexOf(level) >= LEVELS.indexOf(scenario.preventedFrom)
+      if (mustPrevent) expect(isSeen).toBe(false)
+      else if (isPostgres) expect(isSeen).toBe(true)
+    })
   })
 })

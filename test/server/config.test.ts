@@ -68,7 +68,7 @@ describe('precedence', () => {
     expect(() => read(['-c', 'ssl=on'])).toThrow('-c ssl wants a certificate: --tls-cert and --tls-key')
   })
   test('threads are counted, or follow the cores', () => {
-    expect(read([]).threads).toBe(1)
+    expect(read([]).threads).toBe(read(['--threads', 'auto']).threads)
     expect(read([], { ALOPEX_THREADS: '3' }).threads).toBe(3)
     expect(read(['--config', file('threads = 4')]).threads).toBe(4)
     expect(read(['--threads', 'auto']).threads).toBeLessThanOrEqual(availableParallelism())

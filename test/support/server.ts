@@ -49,14 +49,23 @@ const STOP_MS_MAX = 120_000
 const SERVER = new URL('../../server/bin/alopex-server.js', import.meta.url).pathname
 
 /** Settings under which every query that can is handed to other threads, in pieces where it has some. */
-export const FORCED_THREADS = [
+const FORCED = [
   'force_parallel_mode=regress',
   'parallel_setup_cost=0',
   'parallel_tuple_cost=0',
   'min_parallel_table_scan_size=0',
 ].flatMap((setting) => ['-c', setting])
+export const forcedThreads = (count: number): string[] => ['--threads', String(count), ...FORCED]
 /** TEST_THREADS=3: all servers run so. */
-const THREADS = process.env.TEST_THREADS === undefined ? [] : ['--threads', process.env.TEST_THREADS, ...FORCED_THREADS]
+const THREADS = process.env.TEST_THREADS === undefined ? [] : forcedThreads(Number(process.env.TEST_THREADS))
+/** For suites that run again, or a sample of them, with three threads: in what ways a server is started. */
+export const THREADINGS: readonly { readonly name: string; readonly args: string[]; readonly isSample: boolean }[] =
+  process.env.TEST_THREADS === undefined && process.env.TEST_TARGET !== 'postgres'
+    ? [
+        { name: 'one thread', args: [], isSample: false },
+        { name: 'three threads', args: forcedThreads(3), isSample: true },
+      ]
+    : [{ name: 'as asked for', args: [], isSample: false }]
 
 export async function startAlopex(options: StartOptions = {}): Promise<TestServer> {
   const server = new Alopex(options)

@@ -9,7 +9,9 @@ import { postgresBin, startAlopex, startPostgres, type TestServer } from './serv
 
 export const isPostgres = process.env.TEST_TARGET === 'postgres'
 
-export const startTarget = (): Promise<TestServer> => (isPostgres ? startPostgres() : startAlopex())
+/** `args` are for Alopex. */
+export const startTarget = (args: readonly string[] = []): Promise<TestServer> =>
+  isPostgres ? startPostgres() : startAlopex({ args })
 
 /** Alopex has vectors; PostgreSQL where pgvector is installed beside it. */
 export const hasVectors = !isPostgres || isPgvectorInstalled(postgresBin()!)

@@ -116,3 +116,25 @@ test('a query whose work_mem no thread has room for starts none', async () => {
   expect(await (await connect())(SUM)).toBe('5050')
   expect(starts).toBe(0)
 })
+
+test('a thread that is long idle ends, and the next query has a new one', async () => {
+  let [starts, ends] = [0, 0]
+  const { connect, warnings } = await open((real) => ({
+    ...real,
+    idleMs: 1,
+    start(events) {
+      starts++
+      const ended = (why: string) => {
+        ends++
+        events.ended(why)
+      }
+      return real.start({ ...events, ended })
+    },
+  }))
+  const ask = await connect()
+  for (const round of [1, 2]) {
+    expect(await ask(SUM)).toBe('5050')
+    await expect.poll(() => [starts, ends]).toEqual([round, round])
+  }
+  expect(warnings).toEqual([])
+})

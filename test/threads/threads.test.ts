@@ -1,7 +1,7 @@
 /** A server with three threads, which is made to use them for everything: its answers are those of one thread, row for row. */
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { FORCED_THREADS, startAlopex, type TestServer } from '../support/server.ts'
+import { forcedThreads, startAlopex, type TestServer } from '../support/server.ts'
 
 let server: TestServer
 const clients: pg.Client[] = []
@@ -31,7 +31,7 @@ const workersOf = (pid: string): Promise<string[]> =>
   rows(one!, `select pid from pg_stat_activity where backend_type = 'parallel worker' and leader_pid = ${pid}`)
 
 beforeAll(async () => {
-  server = await startAlopex({ args: ['--threads', '3', ...FORCED_THREADS] })
+  server = await startAlopex({ args: forcedThreads(3) })
   ;[many, one] = [await connect(), await connect('-c max_parallel_workers_per_gather=0')]
   await one.query(`
     create type mood as enum ('sad', 'fine', 'glad');
@@ -73,6 +73,8 @@ const IN_PIECES = [
   'select count(*) from orders o where not exists (select from customers c where c.id = o.customer + 0)',
   'select id, amount from orders order by amount desc nulls last, id limit 7 offset 3',
   'select id from orders order by customer % 2, note limit 9',
+  'select id from orders order by customer + 0 desc limit 400 offset 300',
+  'select id from orders order by left(note, 1) limit 50',
   'select sum(weight), stddev(amount), string_agg(left(note, 1), $$$$), count(distinct customer) from orders',
   'select hits, count(*), min(url) from links group by 1',
   'select what, count(*), sum(day) from events group by 1',
@@ -105,6 +107,10 @@ describe('answers', () => {
   test.each(WHOLE)('whole: %s', async (query) => {
     expect(await planOf(many!, query)).toContain('Single Copy')
     expect(await rows(many!, query)).toEqual(await rows(one!, query))
+  })
+  test('a limit keeps the tied rows that a whole sort has first', async () => {
+    const query = 'select id from orders order by customer % 5'
+    expect(await rows(many!, `${query} limit 30 offset 3990`)).toEqual((await rows(one!, query)).slice(3990, 4020))
   })
   test('a table that is read twice is seen whole', async () => {
     const query = 'select count(*) from links a join links b on a.hits = b.hits + 90'
@@ -174,6 +180,14 @@ describe('plans', () => {
   test('small queries stay by default', async () => {
     const client = await connect('-c force_parallel_mode=off -c parallel_setup_cost=1000')
     expect(await planOf(client, 'select count(*) from customers')).not.toContain('Gather')
+    await client.query('set enable_seqscan = off')
+    expect(await planOf(client, 'select max(name) from customers')).not.toContain('Gather')
+  })
+  test('a plan that is handed over whole looks as with one thread, unless that is forced', async () => {
+    const client = await connect('-c force_parallel_mode=off')
+    expect(await planOf(client, WHOLE[1]!)).toBe(await planOf(one!, WHOLE[1]!))
+    const analyzed = `explain (analyze, costs off, timing off, summary off) ${WHOLE[1]}`
+    expect(await rows(client, analyzed)).toEqual(await rows(one!, analyzed))
   })
 })
 

@@ -52,6 +52,8 @@ export interface Exchange {
   readonly catalog: CatalogView
   /** force_parallel_mode: threads are waited for, however many jobs they have. */
   readonly isForced: boolean
+  /** Whether pieces of its plan are worth starting a thread for. */
+  readonly isLong: boolean
   /** parallel_leader_participation */
   readonly helps: boolean
   facts(): SessionFacts
@@ -75,7 +77,7 @@ export function compileGather(plan: Plan, env: CompileEnv): Operator {
   return {
     *run(x) {
       const exchange = x.kept.get(EXCHANGE) as Exchange
-      const idle = exchange.threads.idle(x.workMemBytes).slice(0, plan.workers)
+      const idle = exchange.threads.idle(x.workMemBytes, exchange.isLong || isPressed(exchange)).slice(0, plan.workers)
       const launched = (count: number): void => {
         if (x.instruments !== undefined)
           instrumentOf(x.instruments, split?.gathered ?? plan).extra['Workers Launched'] = count
@@ -96,10 +98,13 @@ export function compileGather(plan: Plan, env: CompileEnv): Operator {
   }
 }
 
+/** Whether this thread is better rid of work. */
+const isPressed = (exchange: Exchange): boolean => exchange.isForced || exchange.threads.own > 0 || exchange.isBusy()
+
 function threadFor(x: Execution, exchange: Exchange): Thread | undefined {
   const { threads, isForced } = exchange
   const load = threads.own + (exchange.isBusy() ? 1 : 0)
-  return threads.leastLoaded(x.workMemBytes, isForced ? Number.POSITIVE_INFINITY : load)
+  return threads.leastLoaded(x.workMemBytes, isForced ? Number.POSITIVE_INFINITY : load, isPressed(exchange))
 }
 
 /** Gives the rows of `input`, made in pieces; undefined: there are no two threads for them, or no two pieces. */

@@ -1,7 +1,7 @@
 /**
  * The other threads, as the sessions' thread sees them: which jobs each has, and where the next one goes. A thread is started
- * when it is first needed, takes turns among its jobs, and is started anew after it has ended. How threads are made is the host's
- * business (`ThreadOptions`).
+ * when it is needed, takes turns among its jobs, and ends when it has long had none. How threads are made is the host's business
+ * (`ThreadOptions`).
  */
 import type { Question } from '../../catalog/mirror.ts'
 import { type Order, type PieceEvent, type Report, type SessionCall, type Task, WINDOW_BYTES } from './messages.ts'
@@ -11,6 +11,8 @@ export interface ThreadOptions {
   readonly count: number
   /** What the work_mem of one thread's jobs may add up to. */
   readonly workMemBytes: number
+  /** A thread ends when it has had nothing to do for so long. */
+  readonly idleMs: number
   start(events: LinkEvents): Link
 }
 export interface Link {
@@ -54,15 +56,15 @@ export class Threads {
     return this.#threads.length
   }
 
-  /** Those without work; the running ones first. */
-  idle(workMemBytes: number): readonly Thread[] {
-    const idle = this.#threads.filter((thread) => thread.load === 0 && thread.takes(workMemBytes))
+  /** Those without work; the running ones first. `mayStart`: also others. */
+  idle(workMemBytes: number, mayStart: boolean): readonly Thread[] {
+    const idle = this.#threads.filter((thread) => thread.load === 0 && thread.takes(workMemBytes, mayStart))
     return [...idle.filter((thread) => thread.isReady), ...idle.filter((thread) => !thread.isReady)]
   }
 
   /** The one with the fewest jobs, if these are no more than `loadMax`. */
-  leastLoaded(workMemBytes: number, loadMax: number): Thread | undefined {
-    const able = this.#threads.filter((thread) => thread.load <= loadMax && thread.takes(workMemBytes))
+  leastLoaded(workMemBytes: number, loadMax: number, mayStart: boolean): Thread | undefined {
+    const able = this.#threads.filter((thread) => thread.load <= loadMax && thread.takes(workMemBytes, mayStart))
     return able.sort((a, b) => a.load - b.load || Number(b.isReady) - Number(a.isReady))[0]
   }
 
@@ -90,6 +92,9 @@ export class Thread {
   #link: Link | undefined
   /** By performance.now(); Infinity once it is closed. */
   #startsFrom = 0
+  #idleTimer: NodeJS.Timeout | undefined
+  /** Of those that were ended for being idle. */
+  #retiring: Promise<unknown> = Promise.resolve()
 
   constructor(number: number, options: ThreadOptions, warn: (message: string) => void) {
     this.number = number
@@ -104,7 +109,8 @@ export class Thread {
     return load
   }
 
-  takes(workMemBytes: number): boolean {
+  takes(workMemBytes: number, mayStart: boolean): boolean {
+    if (this.#link === undefined && !mayStart) return false
     let bytes = workMemBytes
     for (const job of this.jobs.values()) bytes += job.workMemBytes
     return bytes <= this.#options.workMemBytes && performance.now() >= this.#startsFrom
@@ -113,7 +119,7 @@ export class Thread {
   /** undefined: the system gives no thread. */
   start(task: Task, leader: Leader): Job | undefined {
     try {
-      this.#link ??= this.#options.start({ report: (report) => this.#hear(report), ended: (why) => this.#ended(why) })
+      this.#link ??= this.#open()
     } catch (error) {
       this.#ended((error as Error).message)
       return undefined
@@ -123,6 +129,22 @@ export class Thread {
     this.#link.order({ kind: 'start', job: job.id, task })
     this.jobs.set(job.id, job)
     return job
+  }
+
+  #open(): Link {
+    // One that was retired may have a successor before it has ended.
+    const link: Link = this.#options.start({
+      report: (report) => link === this.#link && this.#hear(report),
+      ended: (why) => link === this.#link && this.#ended(why),
+    })
+    return link
+  }
+
+  #retire(): void {
+    if (this.jobs.size > 0) return
+    this.#retiring = Promise.all([this.#retiring, this.#link?.close()]).then(() => undefined)
+    this.#link = undefined
+    this.isReady = false
   }
 
   #hear(report: Report): void {
@@ -140,6 +162,9 @@ export class Thread {
     this.jobs.delete(job.id)
     job.isOver = true
     job.leader.ended(job, failure)
+    if (this.jobs.size > 0) return
+    clearTimeout(this.#idleTimer)
+    this.#idleTimer = setTimeout(() => this.#retire(), this.#options.idleMs).unref()
   }
 
   #ended(why: string): void {
@@ -154,7 +179,8 @@ export class Thread {
 
   async close(): Promise<void> {
     this.#startsFrom = Number.POSITIVE_INFINITY
-    await this.#link?.close()
+    await Promise.all([this.#retiring, this.#link?.close()])
+    clearTimeout(this.#idleTimer)
   }
 }
 
