@@ -7,6 +7,7 @@ const FLOORS = [
   ['storage/engine'],
   ['storage/mvcc'],
   ['storage/range'],
+  ['storage/router'],
   ['storage/kv'],
   ['sql/types', 'replication'],
   ['sql/plan'],

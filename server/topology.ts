@@ -46,8 +46,12 @@ type OpenDatabase = (kv: Kv, cluster?: Cluster, foundCluster?: () => Promise<Clu
 
 function databaseOpener(config: Config, configuration: ServerConfiguration, path: string, log: Log): OpenDatabase {
   const spillFolder = config.tempDir === undefined ? path : resolve(config.tempDir)
-  return (kv, cluster, foundCluster) =>
-    openDatabase(kv, {
+  return async (kv, cluster, foundCluster) => {
+    // For the project's tests alone: every table is cut as it is written.
+    const rangeRows = Number(process.env.ALOPEX_TEST_RANGE_ROWS ?? 0)
+    if (rangeRows > 0 && cluster === undefined)
+      (await import('../storage/kv/tiny-ranges.ts')).cutAsWritten(kv, rangeRows)
+    return await openDatabase(kv, {
       osUser: systemUser(),
       settings: cluster?.isReplica === true ? ofReplica(configuration) : configuration,
       configuration,
@@ -65,6 +69,7 @@ function databaseOpener(config: Config, configuration: ServerConfiguration, path
         settings: systemFileOf(path),
       },
     })
+  }
 }
 
 const ofReplica = (configuration: ServerConfiguration): Iterable<Layer> => ({

@@ -6,7 +6,7 @@ import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
   test: {
-    setupFiles: ['test/support/parser.ts', 'test/support/properties.ts'],
+    setupFiles: ['test/support/parser.ts', 'test/support/properties.ts', 'test/support/tiny-ranges.ts'],
     include: ['test/**/*.test.ts'],
     // Whatever cores the machine has; tests of more threads ask for them.
     env: { ALOPEX_THREADS: '1' },

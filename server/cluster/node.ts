@@ -29,6 +29,7 @@ import type {
   ReplicationPolicy,
   Signal,
 } from '../../sql/session/cluster.ts'
+import { cutStore } from '../../sql/session/cluster.ts'
 import { toSqlError } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { type Batch, type Engine, EngineError } from '../../storage/engine/engine.ts'
@@ -685,6 +686,7 @@ export class Node implements Cluster {
     return lostChanges(this.#options.folder)
   }
   async join(newcomer: string): Promise<string> {
+    if (this.#kv?.cuts.isCut === true) throw cutStore()
     this.#joining++
     try {
       await this.#fitLog()

@@ -7,6 +7,11 @@ import { type SqlError, sqlError } from '../types/error.ts'
 export const alone = (): SqlError =>
   sqlError('55000', 'this server is on its own', { hint: 'alopex-cli replication enable gives it replicas.' })
 
+export const cutStore = (): SqlError =>
+  sqlError('0A000', 'replicas of a store that is cut into ranges are not supported', {
+    hint: "alopex_merge('table') takes a table's cuts away.",
+  })
+
 /** Each node has so many process ids to itself. */
 export const PIDS_PER_NODE = 10_000_000
 

@@ -10,7 +10,7 @@ import { LRUCache } from 'lru-cache'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
+import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import { constantError, constantFold, givenConstants, givenError } from '../executor/expression/evaluate.ts'
 import { isRunBySession } from '../executor/expression/functions.ts'
@@ -421,6 +421,7 @@ const WAITING: ReadonlySet<number> = new Set([
   ...[2022, 2096, 2171],
   ...Object.values(BACKUP_FUNCTION_OIDS),
   ...Object.values(CLUSTER_FUNCTION_OIDS),
+  ...Object.values(RANGE_FUNCTION_OIDS),
 ])
 
 /** Whether only the select list waits, which can stop at a row and go on there: the statement never has to begin anew. */

@@ -10,6 +10,7 @@
  *     06   /removal/<name>                             yes   a span that goes once no snapshot sees it
  *     07   /prepared/<name>/<part>                    yes   a transaction that was prepared: its locks and writes
  *     08   /table/<db>/<storage>/<index>/<columns…>    yes   rows (index 0, 'pk') and index entries
+ *     09   /range/<name>                               no    of a store that is cut: its directory, prepared writes, records
  *
  * <db>, <storage> and the like are ordered varints: 0…240 in one byte, greater ones as f0 + length, then that many bytes.
  * A table's storage id changes when it is truncated or rewritten; its oid does not.
@@ -31,6 +32,7 @@ export const SPACE = {
   removal: 0x06,
   prepared: 0x07,
   table: 0x08,
+  range: 0x09,
 } as const
 
 /** The index id under which a table's rows lie in the order of its primary key (or of a hidden row number). */
@@ -149,6 +151,17 @@ export function preparedKey(name: string, part: number): Key {
 }
 export const PREPARED: KeySpan = prefixSpan(space(SPACE.prepared) as Key)
 
+/** Where rows and index entries lie. */
+export const TABLES: KeySpan = prefixSpan(space(SPACE.table) as Key)
+
+/** What a store has because it is cut (storage/router). Names as those of `systemKey`. */
+export function rangeKey(name: string): Key {
+  return `${space(SPACE.range)}${name}\0` as Key
+}
+export function rangeSpan(beginning: string): KeySpan {
+  return prefixSpan((space(SPACE.range) + beginning) as Key)
+}
+
 export function localKey(name: string): Key {
   return `${space(SPACE.local)}${name}\0` as Key
 }
@@ -156,6 +169,11 @@ export function localKey(name: string): Key {
 /** All keys that begin with `prefix`. */
 export function prefixSpan(prefix: Key): KeySpan {
   return { from: prefix, to: successor(prefix) }
+}
+
+/** The keys that lie in both. */
+export function overlap(a: KeySpan, b: KeySpan): KeySpan {
+  return { from: [a.from, b.from].sort()[1]!, to: [a.to, b.to].sort()[0]! }
 }
 
 /**
@@ -177,7 +195,7 @@ export const VERSIONED_SPANS: readonly KeySpan[] = [
   prefixSpan(space(SPACE.statistics) as Key),
   REMOVALS,
   PREPARED,
-  prefixSpan(space(SPACE.table) as Key),
+  TABLES,
 ]
 
 /** How many characters of a table key name its index: two keys that share them are neighbours in one index. */

@@ -18,6 +18,7 @@ const SPACES: Readonly<
   [SPACE.removal]: { name: 'removal', ids: undefined, columns: false },
   [SPACE.prepared]: { name: 'prepared', ids: undefined, columns: false },
   [SPACE.table]: { name: 'table', ids: 3, columns: true },
+  [SPACE.range]: { name: 'range', ids: undefined, columns: false },
 }
 
 export function printKey(key: Key): string {

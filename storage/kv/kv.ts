@@ -17,6 +17,7 @@ import type { CommitMark, KvError } from '../range/errors.ts'
 import type { Follower } from '../range/feed.ts'
 import type { OpenLog } from '../range/log.ts'
 import type { ChangeReader } from './changes.ts'
+import type { Cuts } from './cuts.ts'
 import type { PreparedTxn } from './prepared.ts'
 
 export type { Found, Page, Scanner } from '../engine/engine.ts'
@@ -31,6 +32,7 @@ export { isOwnRow, OWN_WRITE } from '../mvcc/own-writes.ts'
 export type { WritesMark } from '../mvcc/write-buffer.ts'
 export type { Changes, Follower, KeptChanges } from '../range/feed.ts'
 export type { ChangeReader } from './changes.ts'
+export type { RangeState } from './cuts.ts'
 export type { PreparedTxn } from './prepared.ts'
 
 export interface Span {
@@ -153,6 +155,8 @@ export interface Kv {
   /** Blocks of data files that this thread has found in memory, and those it has read. */
   blocks(): BlockCounts
   checkpoint(path: string): Promise<void>
+  /** The store's ranges; splits and merges. */
+  readonly cuts: Cuts
   /** Commits go through another log from now on; transactions go on. */
   changeLog(openLog: OpenLog): Promise<void>
   close(): Promise<void>

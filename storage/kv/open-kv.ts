@@ -1,5 +1,5 @@
 /**
- * Opens the kv over an engine: one range that holds the whole key space, its locks, snapshots and background work. The
+ * Opens the kv over an engine: the range that orders all commits, the cuts, locks, snapshots and background work. The
  * engine stays its opener's to close.
  */
 import type { BlockCounts, Engine, Found } from '../engine/engine.ts'
@@ -21,6 +21,7 @@ import type { Follower } from '../range/feed.ts'
 import type { OpenLog } from '../range/log.ts'
 import { kvError, openRange, type Range } from '../range/range.ts'
 import { ChangeReader, Holds } from './changes.ts'
+import { hasDirectory, LocalCuts } from './cuts.ts'
 import type { BeginOptions, Kv, LockRow, LockTarget, Span, TableLockMode, Txn, TxnOutcome, WaitPolicy } from './kv.ts'
 import { Locks } from './lock-waits.ts'
 import { keepRemovalAlone, type PreparedTxn, readRecords, writeRecord } from './prepared.ts'
@@ -43,9 +44,12 @@ export interface KvOptions {
 }
 
 export async function openKv(engine: Engine, options: KvOptions): Promise<Kv> {
-  const { clock, openLog } = options
+  const { clock, readOnly = false } = options
+  const cuts = new LocalCuts(engine, clock, options.openLog)
+  const openLog = !readOnly && hasDirectory(engine) ? cuts.openRouted : options.openLog
   const range = await openRange({ id: rangeId(1), engine, clock, openLog })
-  return new LocalKv(engine, range, options)
+  cuts.attach(range)
+  return new LocalKv(engine, range, cuts, options)
 }
 
 const unlimited = (): number => Number.POSITIVE_INFINITY
@@ -60,6 +64,7 @@ const STATE_DELAY_MS = 20
 export class LocalKv implements Kv {
   readonly engine: Engine
   readonly range: Range
+  readonly cuts: LocalCuts
   readonly lockTables: Locks
   readonly snapshots = new Snapshots()
   readonly dependencies = new Dependencies(() => this.range.visible)
@@ -78,10 +83,11 @@ export class LocalKv implements Kv {
   oldestElsewhere = unlimited
   #flushScheduled = false
 
-  constructor(engine: Engine, range: Range, options: KvOptions) {
+  constructor(engine: Engine, range: Range, cuts: LocalCuts, options: KvOptions) {
     const { clock, txnBytesMax = TXN_BYTES_MAX, backgroundFailed = rethrow, memoryLeft = unlimited } = options
     this.engine = engine
     this.range = range
+    this.cuts = cuts
     this.txnBytesMax = txnBytesMax
     this.memoryLeft = memoryLeft
     this.#outcomes = new Outcomes(range.lastTxnId + 1)
@@ -377,14 +383,16 @@ export class LocalKv implements Kv {
     return this.engine.blocks()
   }
 
-  checkpoint(path: string): Promise<void> {
-    return this.engine.checkpoint(path).catch((error: Error) => {
+  async checkpoint(path: string): Promise<void> {
+    await this.engine.checkpoint(path).catch((error: Error) => {
       throw kvError(error)
     })
+    // It may hold commits that are not applied in all their ranges yet: `now` is to be no older than they are.
+    if (this.cuts.isCut) await this.range.untilVisible()
   }
 
   async changeLog(openLog: OpenLog): Promise<void> {
-    await this.range.changeLog(openLog)
+    await this.cuts.changeLog(openLog)
     if (!this.range.isReplicated) await this.vacuum.markAll()
     // What a rewriting removes is in no log: a replica that was copied before its end would keep it for ever.
     await this.vacuum.rewritten()
@@ -393,6 +401,7 @@ export class LocalKv implements Kv {
   async close(): Promise<void> {
     this.vacuum.close()
     this.#flushState()
+    await this.cuts.close()
     await this.range.close()
   }
 }

@@ -37,6 +37,8 @@ export interface RangeLog {
   ): void
   /** After this, a read here sees every write that was acknowledged before the call. undefined: it already does (the log of one). */
   readBarrier(): Promise<void> | undefined
+  /** Who keeps it, if it is replicated: the logs of new ranges begin with the same. */
+  members?(): { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] }
   changeReplicas(change: { readonly add?: NodeId; readonly remove?: NodeId }): Promise<void>
   close(): Promise<void>
 }

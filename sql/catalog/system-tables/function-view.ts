@@ -24,6 +24,8 @@ const TYPES = {
   float8: { oid: 701, length: 8, byValue: true, align: 'd', storage: 'p', collation: 0 },
   numeric: { oid: 1700, length: -1, byValue: false, align: 'i', storage: 'm', collation: 0 },
   timestamptz: { oid: 1184, length: 8, byValue: true, align: 'd', storage: 'p', collation: 0 },
+  'text[]': { oid: 1009, length: -1, byValue: false, align: 'i', storage: 'x', collation: 100 },
+  any: { oid: 2276, length: 4, byValue: true, align: 'i', storage: 'p', collation: 0 },
 } as const
 
 export type ViewColumn = readonly [name: string, type: keyof typeof TYPES]
@@ -53,6 +55,8 @@ export interface BuiltinFunction {
   readonly oid: number
   readonly name: string
   readonly arguments?: readonly (readonly [name: string, type: keyof typeof TYPES])[]
+  /** The last argument, of type `any`, may be given several times. */
+  readonly isVariadic?: boolean
   /** Columns of the rows it gives; undefined: it gives one value of type `result`, nothing without one. */
   readonly output?: readonly ViewColumn[]
   readonly result?: number
@@ -74,6 +78,8 @@ const RECORD = 2249
 export function functionRow({ oid: own, name, output, result, calledOnNull, acl, ...rest }: BuiltinFunction): object {
   const input = rest.arguments ?? []
   const both = [...input, ...(output ?? [])]
+  const modeOf = (place: number): string =>
+    place >= input.length ? 'o' : rest.isVariadic === true && place === input.length - 1 ? 'v' : 'i'
   return {
     oid: own,
     proname: name,
@@ -82,7 +88,7 @@ export function functionRow({ oid: own, name, output, result, calledOnNull, acl,
     prolang: rest.plpgsql === undefined ? 12 : PLPGSQL_LANGUAGE,
     procost: 1,
     prorows: output === undefined ? 0 : 10,
-    provariadic: 0,
+    provariadic: rest.isVariadic === true ? TYPES.any.oid : 0,
     prokind: 'f',
     proisstrict: calledOnNull !== true,
     proretset: output !== undefined,
@@ -101,7 +107,7 @@ export function functionRow({ oid: own, name, output, result, calledOnNull, acl,
     ...(both.length > 0
       ? {
           proallargtypes: both.map(([, type]) => TYPES[type].oid),
-          proargmodes: `{${both.map((_, i) => (i < input.length ? 'i' : 'o')).join(',')}}`,
+          proargmodes: `{${both.map((_, i) => modeOf(i)).join(',')}}`,
           proargnames: `{${both.map(([each]) => each).join(',')}}`,
         }
       : {}),

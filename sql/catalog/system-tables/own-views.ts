@@ -154,6 +154,7 @@ const statementsInfo = plainView(15_950, 'pg_stat_statements_info', 'alopex_stat
   ['stats_reset', 'timestamptz'],
 ])
 
+const BOOL = 16
 const BYTEA = 17
 const TEXT = 25
 const PG_PROC = 1255
@@ -166,6 +167,17 @@ export const CLUSTER_FUNCTION_OIDS = {
   switchover: 15_932,
   invite: 15_933,
   promote: 15_934,
+} as const
+
+export const RANGE_FUNCTION_OIDS = { split: 15_955, merge: 15_956, mergeAll: 15_957, list: 15_958 } as const
+const AT_KEY = {
+  arguments: [
+    ['relation', 'regclass'],
+    ['key', 'any'],
+  ],
+  isVariadic: true,
+  calledOnNull: true,
+  result: BOOL,
 } as const
 
 const FUNCTIONS: readonly BuiltinFunction[] = [
@@ -218,6 +230,24 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     ],
     result: BYTEA,
     calledOnNull: true,
+  },
+  { oid: RANGE_FUNCTION_OIDS.split, name: 'alopex_split', ...AT_KEY },
+  { oid: RANGE_FUNCTION_OIDS.merge, name: 'alopex_merge', ...AT_KEY },
+  { oid: RANGE_FUNCTION_OIDS.mergeAll, name: 'alopex_merge', arguments: [['relation', 'regclass']], result: BOOL },
+  {
+    oid: RANGE_FUNCTION_OIDS.list,
+    name: 'alopex_ranges',
+    arguments: [['relation', 'regclass']],
+    output: [
+      ['range', 'int8'],
+      ['start_key', 'text'],
+      ['end_key', 'text'],
+      ['leader', 'text'],
+      ['members', 'text[]'],
+      ['rows', 'int8'],
+      ['bytes', 'int8'],
+      ['requests', 'int8'],
+    ],
   },
   { oid: BACKUP_FUNCTION_OIDS.end, name: 'alopex_backup_end' },
   { oid: 15_935, name: 'alopex_follow', arguments: [['statement', 'text']] },

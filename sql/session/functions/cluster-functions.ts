@@ -4,7 +4,7 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
-import { alone, type Cluster, type ClusterNode } from '../cluster.ts'
+import { alone, type Cluster, type ClusterNode, cutStore } from '../cluster.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)
@@ -13,6 +13,7 @@ const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)
 function takeIn(session: Backend, how: (cluster: Cluster) => string | Promise<string>): string {
   // A node learns the cluster's secret, with which it acts as any user.
   if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to add a node to a cluster')
+  if (session.server.kv.cuts.isCut) throw cutStore()
   return session.suspend(() => session.server.foundCluster().then(how), 'IPC') as string
 }
 

@@ -8,6 +8,7 @@ import { INDEX_FUNCTIONS } from './index-functions.ts'
 import { LARGE_OBJECT_FUNCTIONS } from './large-object-functions.ts'
 import { LOCK_FUNCTIONS } from './lock-functions.ts'
 import { PROGRESS_FUNCTIONS } from './progress-functions.ts'
+import { RANGE_FUNCTIONS } from './range-functions.ts'
 import { SEQUENCE_FUNCTIONS } from './sequence-functions.ts'
 import { SERVER_FUNCTIONS } from './server-functions.ts'
 import { SETTING_FUNCTIONS } from './setting-functions.ts'
@@ -31,6 +32,7 @@ export function installSessionFunctions(): void {
     PROGRESS_FUNCTIONS,
     BACKUP_FUNCTIONS,
     CLUSTER_FUNCTIONS,
+    RANGE_FUNCTIONS,
     TRANSACTION_FUNCTIONS,
     STORE_FUNCTIONS,
   ])

@@ -1,0 +1,132 @@
+/**
+ * Where a store is cut into ranges. One that is whole writes straight to its log, and has not even loaded the router
+ * (../router/router.ts): that is put in between with the first cut, and taken out with the last.
+ */
+import { type Engine, EngineError } from '../engine/engine.ts'
+import { type Key, type RangeId, rangeId } from '../keys/brand.ts'
+import type { Clock } from '../keys/clock.ts'
+import { invariant } from '../keys/invariant.ts'
+import { FIRST_KEY, type KeySpan, LAST_KEY, rangeKey } from '../keys/map.ts'
+import type { OpenLog, RangeLog } from '../range/log.ts'
+import { kvError, type Range } from '../range/range.ts'
+import type { Router } from '../router/router.ts'
+
+export interface RangeState extends KeySpan {
+  readonly id: RangeId
+  /** What `split` was told of its first key. */
+  readonly label?: string | undefined
+  /** Writes that it was sent since the store was opened; those of a whole store are not counted. */
+  readonly requests?: number
+}
+
+export interface Cuts {
+  /** There is more than one range, or about to be. */
+  readonly isCut: boolean
+  /** In the order of their keys. */
+  ranges(): readonly RangeState[]
+  /** A range begins at this key of a table from now on. False: one did already. No part of any transaction. */
+  split(key: Key, label?: string): Promise<boolean>
+  /** Takes away the cuts that lie in the span. False: there were none. */
+  merge(span: KeySpan): Promise<boolean>
+}
+
+export const hasDirectory = (engine: Engine): boolean => engine.getRaw('state', rangeKey('directory/1')) !== undefined
+
+let loading: Promise<typeof import('../router/router.ts')> | undefined
+/** A simulation calls it beforehand: its time does not wait for a file. */
+export const loadRouter = (): NonNullable<typeof loading> => (loading ??= import('../router/router.ts'))
+
+export class LocalCuts implements Cuts {
+  readonly #engine: Engine
+  readonly #clock: Clock
+  #openLog: OpenLog
+  #range: Range | undefined
+  #router: Router | undefined
+  /** Changes of cuts and of logs, one after the other. */
+  #turn: Promise<unknown> = Promise.resolve()
+  #splitting = 0
+  #isClosing = false
+
+  constructor(engine: Engine, clock: Clock, openLog: OpenLog) {
+    this.#engine = engine
+    this.#clock = clock
+    this.#openLog = openLog
+  }
+
+  /** For opening a store that has a directory. A follower commits nothing, and needs no router. */
+  readonly openRouted: OpenLog = async (id, machine): Promise<RangeLog> => {
+    const { openRouter } = await loadRouter()
+    const openLog = this.#openLog
+    const system = await openLog(id, machine)
+    if (system.role().kind !== 'leader') return system
+    const united = (): void => {
+      this.#turn = this.#turn.then(() => this.#dropRouter())
+    }
+    this.#router = await openRouter(system, { engine: this.#engine, clock: this.#clock, openLog, united })
+    return this.#router
+  }
+
+  attach(range: Range): void {
+    this.#range = range
+  }
+
+  get isCut(): boolean {
+    return this.#splitting > 0 || this.ranges().length > 1
+  }
+
+  ranges(): readonly RangeState[] {
+    const router = this.#router
+    if (router === undefined) return [{ id: rangeId(1), from: FIRST_KEY, to: LAST_KEY }]
+    return router.directory.ranges.map((range) => ({ ...range, requests: router.requestsOf(range.id) }))
+  }
+
+  async split(key: Key, label?: string): Promise<boolean> {
+    this.#splitting++
+    try {
+      return await this.#inTurn(async () => {
+        invariant(this.#router !== undefined || !this.#range!.isReplicated, 'a store with one Raft group is not cut')
+        if (this.#router === undefined) await this.#range!.changeLog(this.openRouted)
+        return await this.#router!.split(key, label).finally(() => this.#dropRouter())
+      })
+    } finally {
+      this.#splitting--
+    }
+  }
+
+  merge(span: KeySpan): Promise<boolean> {
+    return this.#inTurn(async () => (await this.#router?.merge(span)) ?? false)
+  }
+
+  /** Only of a whole store. */
+  changeLog(openLog: OpenLog): Promise<void> {
+    return this.#inTurn(async () => {
+      await this.#dropRouter()
+      invariant(this.#router === undefined, 'the ranges of a store that is cut keep their logs')
+      this.#openLog = openLog
+      await this.#range!.changeLog(openLog)
+    })
+  }
+
+  /** If the store is whole. */
+  async #dropRouter(): Promise<void> {
+    if (this.#isClosing || this.#router?.directory.ranges.length !== 1) return
+    await this.#range!.changeLog(this.#openLog)
+    this.#router = undefined
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const unlessClosing = (): Promise<T> =>
+      this.#isClosing ? Promise.reject(new EngineError('closed', 'the store is being closed')) : work()
+    const turn = this.#turn.then(unlessClosing).catch((error: Error) => {
+      throw kvError(error)
+    })
+    this.#turn = Promise.allSettled([turn])
+    return turn
+  }
+
+  /** Resolves when no change is under way. */
+  async close(): Promise<void> {
+    this.#isClosing = true
+    await this.#turn
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * For tests: cuts tables while they are written, so that whatever runs above meets ranges, splits and merges at every turn. With
+ * ALOPEX_TEST_RANGE_ROWS=3 in the environment, servers and the stores of `npm test` do so at every third key.
+ */
+import type { Key } from '../keys/brand.ts'
+import { TABLES } from '../keys/map.ts'
+import { KvError } from '../range/errors.ts'
+import type { Kv } from './kv.ts'
+
+/** With so many, an old cut goes for each new one. */
+const RANGES_MAX = 24
+/** Further keys are passed over while so many wait. */
+const WAITING_MAX = 8
+
+export function cutAsWritten(kv: Kv, rows: number): void {
+  const waiting: Key[] = []
+  let written = 0
+  const cut = async (): Promise<void> => {
+    for (let [key] = waiting; key !== undefined; [key] = waiting) {
+      const tables = kv.cuts.ranges().slice(2)
+      const [oldest] = tables.sort((a, b) => a.id - b.id)
+      try {
+        if (tables.length >= RANGES_MAX) await kv.cuts.merge({ from: oldest!.from, to: oldest!.to })
+        await kv.cuts.split(key)
+      } catch (error) {
+        // The store is closing, full, or another node's: its commits say so too.
+        if (!(error instanceof KvError)) throw error
+      }
+      waiting.shift()
+    }
+  }
+  kv.follow(TABLES.from, (_, changes) =>
+    changes.each((key) => {
+      if (++written % rows === 0 && waiting.length < WAITING_MAX && waiting.push(key) === 1) void cut()
+    }),
+  )
+}

@@ -1,0 +1,70 @@
+/** A batch of the whole store, taken apart by the ranges that its keys lie in. */
+import { forEachOperation, splitStored, WriteBatch } from '../engine/batch.ts'
+import { type Batch, COLUMN_FAMILIES } from '../engine/engine.ts'
+import type { Key } from '../keys/brand.ts'
+import { type KeySpan, overlap } from '../keys/map.ts'
+import { type Directory, placeOf, type RangeEntry, rangesIn } from './directory.ts'
+
+/** A range's share is one piece up to so many bytes: no entry of a log grows with its commit. */
+const PIECE_BYTES = 1 << 20
+
+/** Writes of one range. */
+export interface Piece {
+  readonly range: RangeEntry
+  readonly batch: WriteBatch
+  readonly bytes: number
+}
+
+export interface Sorted {
+  /** In the order of their keys. */
+  readonly pieces: readonly Piece[]
+  /** What is unversioned: it belongs to the system range. */
+  readonly state: WriteBatch
+  /** They only remove old versions, and each key's in one piece: any of them may be written without the others. */
+  readonly areIndependent: boolean
+}
+
+export function sortByRange(batch: Batch, directory: Directory): Sorted {
+  const shares = new Map<RangeEntry, WriteBatch>()
+  const state = new WriteBatch()
+  let onlyPurges = true
+  const share = (range: RangeEntry): WriteBatch => shares.get(range) ?? shares.set(range, new WriteBatch()).get(range)!
+  const shareOf = (key: Key): WriteBatch => share(directory.ranges[placeOf(directory, key)]!)
+  forEachOperation(batch.serialize(), (operation) => {
+    if (operation.kind === 'deleteRange') {
+      for (const range of rangesIn(directory, spanOf(operation))) {
+        const { from, to } = overlap(range, spanOf(operation))
+        share(range).purgeRange(from, to)
+      }
+      onlyPurges = false
+    } else if (operation.family !== 0) {
+      const family = COLUMN_FAMILIES[operation.family]!
+      if (operation.kind === 'put') state.putRaw(family, operation.key, operation.value)
+      else state.deleteRaw(family, operation.key)
+    } else {
+      const { user, timestamp } = splitStored(operation.key)
+      if (operation.kind === 'delete') shareOf(user).purge(user, timestamp)
+      else if (operation.value.length === 0) shareOf(user).remove(user, timestamp)
+      else shareOf(user).put(user, timestamp, operation.value)
+      onlyPurges &&= operation.kind === 'delete'
+    }
+  })
+  const pieces = [...shares]
+    .sort(([a], [b]) => (a.from < b.from ? -1 : 1))
+    .flatMap(([range, all]) =>
+      (all.bytes > PIECE_BYTES ? all.split(PIECE_BYTES) : [all]).map((batch) => ({ range, batch, bytes: batch.bytes })),
+    )
+  return { pieces, state, areIndependent: onlyPurges && pieces.length === shares.size }
+}
+
+/** The spans that a batch removes for good: those of dropped tables. */
+export function purgedSpans(batch: WriteBatch): readonly KeySpan[] {
+  const spans: KeySpan[] = []
+  if (batch.deletesRanges)
+    forEachOperation(batch.serialize(), (operation) => {
+      if (operation.kind === 'deleteRange') spans.push(spanOf(operation))
+    })
+  return spans
+}
+
+const spanOf = ({ from, to }: KeySpan): KeySpan => ({ from: splitStored(from).user, to: splitStored(to).user })

@@ -1,0 +1,89 @@
+/** What a range's service promises to coordinators that race, and what the directory makes of splits and merges. */
+import { expect, test } from 'vitest'
+import { openMemoryEngine } from '../../storage/engine/memory.ts'
+import { rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { int32Key } from '../../storage/keys/encode.ts'
+import { rowKeyPrefix, tableSpan } from '../../storage/keys/map.ts'
+import { printKey, printSpan } from '../../storage/keys/print.ts'
+import { openLocalLog } from '../../storage/range/local-log.ts'
+import { openMachine } from '../../storage/range/machine.ts'
+import { type Directory, merge, readDirectory, split, unite, writeChange } from '../../storage/router/directory.ts'
+import { RangeService } from '../../storage/router/service.ts'
+
+const keyOf = (row: number, table = 1) => int32Key(rowKeyPrefix(5, table), row)
+const ANCHOR = { commit: 'c-1', piece: 0, anchor: rangeId(2) }
+
+async function prepared() {
+  const engine = openMemoryEngine()
+  const entry = split(readDirectory(engine), keyOf(10)).ranges[1]!
+  const log = await openLocalLog(engine)(
+    entry.id,
+    openMachine(engine, 'range/2', () => {}),
+  )
+  const service = new RangeService(entry, log, engine)
+  const batch = engine.createBatch()
+  batch.put(keyOf(1), timestamp(7), Buffer.from('x'))
+  await service.prepare(entry.epoch, ANCHOR, batch, false)
+  return { engine, service, batch, isThere: () => engine.get(keyOf(1), timestamp(7)) !== undefined }
+}
+
+test('a slow coordinator cannot commit what another has given up, even while that is on its way', async () => {
+  const { service, isThere } = await prepared()
+  expect(await Promise.all([service.decide('c-1'), service.record('c-1', false)])).toEqual(['aborted', 'aborted'])
+  expect(isThere()).toBe(false)
+})
+
+test('nobody gives up what is being committed', async () => {
+  const { service, isThere } = await prepared()
+  expect(isThere()).toBe(false)
+  expect(await Promise.all([service.record('c-1', false), service.decide('c-1')])).toEqual(['committed', 'committed'])
+  expect(isThere()).toBe(true)
+  expect(await service.records()).toEqual(['c-1'])
+})
+
+test('a request of another epoch is refused', async () => {
+  const { service, batch } = await prepared()
+  const moved = { reason: { kind: 'range-moved' } }
+  await expect(service.write(service.entry.epoch - 1, batch, false)).rejects.toMatchObject(moved)
+  await expect(service.prepare(service.entry.epoch - 1, ANCHOR, batch, false)).rejects.toMatchObject(moved)
+})
+
+test('the stored form of a prepared write stays', async () => {
+  const { engine } = await prepared()
+  const stored = [...engine.scanRaw('raft', '\x00' as never, '\xff' as never)]
+  expect(stored.map(([key, value]) => `${printKey(key)} ${value.toString('hex')}`)).toMatchInlineSnapshot(`
+    [
+      "/range/2/prepared/c-1/0 020000000000000000000000010000000111080501001980000001fffffffffffffff80178",
+    ]
+  `)
+})
+
+test('ids are never given twice, epochs grow with each change of a span, and the store keeps all of it', async () => {
+  const engine = openMemoryEngine()
+  let directory = readDirectory(engine)
+  const story: string[] = []
+  const change = async (after: Directory) => {
+    const batch = engine.createBatch()
+    writeChange(batch, directory, after)
+    await engine.write(batch, 'synced')
+    directory = readDirectory(engine)
+    expect(directory).toEqual(after)
+    story.push(directory.ranges.map((range) => `${range.id}.${range.epoch} ${printSpan(range)}`).join('  '))
+  }
+  await change(split(directory, keyOf(10), '10'))
+  await change(split(directory, keyOf(5)))
+  await change(split(directory, keyOf(5, 2)))
+  expect(split(directory, keyOf(5))).toBe(directory)
+  expect(merge(directory, tableSpan(5, 3))).toBe(directory)
+  await change(merge(directory, tableSpan(5, 1)))
+  await change(unite(directory))
+  await change(split(directory, keyOf(1)))
+  expect(story.join('\n')).toMatchInlineSnapshot(`
+    "1.2 [/x00, /table)  2.2 [/table, /table/5/1/pk/10)  3.1 [/table/5/1/pk/10, /xff)
+    1.2 [/x00, /table)  2.3 [/table, /table/5/1/pk/5)  4.1 [/table/5/1/pk/5, /table/5/1/pk/10)  3.1 [/table/5/1/pk/10, /xff)
+    1.2 [/x00, /table)  2.3 [/table, /table/5/1/pk/5)  4.1 [/table/5/1/pk/5, /table/5/1/pk/10)  3.2 [/table/5/1/pk/10, /table/5/2/pk/5)  5.1 [/table/5/2/pk/5, /xff)
+    1.2 [/x00, /table)  6.1 [/table, /table/5/2/pk/5)  5.1 [/table/5/2/pk/5, /xff)
+    1.1 [/x00, /xff)
+    1.2 [/x00, /table)  7.2 [/table, /table/5/1/pk/1)  8.1 [/table/5/1/pk/1, /xff)"
+  `)
+})
