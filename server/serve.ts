@@ -11,6 +11,7 @@ import { SessionSettings } from '../sql/session/settings.ts'
 import { zoneRules } from '../sql/types/datetime/zones.ts'
 import { listenAll, listenForMetrics } from './addresses.ts'
 import { defaultRules, HbaError, type HbaRule, parseHba } from './auth/hba.ts'
+import type { Steering } from './cluster/steering.ts'
 import { type Config, ConfigError, hostsOf } from './config.ts'
 import { ServerConfiguration } from './configuration.ts'
 import { openDoors } from './doors/doors.ts'
@@ -41,6 +42,7 @@ export interface Topology {
   readonly database: Database
   /** For clients, where the user has given no certificate. */
   readonly tls?: TlsFiles | undefined
+  readonly steering?: Steering
   close(graceMs: number): Promise<void>
 }
 export type OpenTopology = (config: Config, log: Log, configuration: ServerConfiguration) => Promise<Topology>
@@ -70,7 +72,16 @@ export async function serve(config: Config, version: string, open: OpenTopology)
     if (tcp !== undefined && config.port === 0) configuration.listens(tcp.port)
     await listenForMetrics(config, topology.database, log)
     const socketsMax = doorSocketsMax(around?.openFilesMax ?? Number.POSITIVE_INFINITY)
-    doors = await openDoors({ config, version, database, listener, log, addresses, socketsMax })
+    doors = await openDoors({
+      config,
+      version,
+      database,
+      listener,
+      log,
+      addresses,
+      socketsMax,
+      steering: topology.steering,
+    })
   } catch (error) {
     await topology.close(0)
     throw error

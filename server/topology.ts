@@ -12,7 +12,7 @@ import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
 import { registerForeignTables } from '../sql/foreign/foreign.ts'
-import type { Cluster } from '../sql/session/cluster.ts'
+import { type Cluster, cutStore } from '../sql/session/cluster.ts'
 import { type Layer, SessionSettings } from '../sql/session/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
 import { EngineError } from '../storage/engine/engine.ts'
@@ -21,9 +21,11 @@ import { systemClock } from '../storage/keys/clock.ts'
 import type { Kv } from '../storage/kv/kv.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
+import { readIdentity } from './cluster/identity.ts'
 import type { Node } from './cluster/node.ts'
 import { foundAround, isClusterFolder, openClusterNode } from './cluster/open-node.ts'
 import type { NodeOptions } from './cluster/options.ts'
+import { type Shape, Steering, shapeOf } from './cluster/steering.ts'
 import { Switchboard } from './cluster/switchboard.ts'
 import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config.ts'
 import type { ServerConfiguration } from './configuration.ts'
@@ -35,16 +37,45 @@ import { hasArrivals, serveArrivals } from './socket-pump.ts'
 import { workerThreads } from './threads/workers.ts'
 import { PASSING, writingTeller } from './writing.ts'
 
-export function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
+export async function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
   registerForeignTables(connectForeign)
+  const switchboard = new Switchboard((name) => new SessionSettings(configuration).show(name))
+  const steering: Steering = new Steering({
+    switchboard,
+    log,
+    isCareless: config.insecureListen,
+    nodeOptions: () => nodeOptions(config, log, configuration, steering),
+    openAlone: () => openSingleNode(config, log, configuration, steering),
+  })
   // A folder remembers its cluster, whatever it is started with.
-  const isMember = config.mode !== undefined || isClusterFolder(resolve(config.data))
-  return isMember ? openMember(config, log, configuration) : openSingleNode(config, log, configuration)
+  const identity = readIdentity(resolve(config.data))
+  if (identity?.apart !== undefined) await (await steering.helm()).resume(identity)
+  else if (config.mode !== undefined || isClusterFolder(resolve(config.data))) {
+    const node = await openMember(config, log, configuration, steering)
+    steering.shape = shapeOf(node)
+    if (node.agreement.apart !== undefined) (await steering.helm()).part(node.agreement.apart)
+  } else steering.shape = await steering.options.openAlone()
+  steering.onTls = () => configuration.reload()
+  return {
+    database: switchboard,
+    steering,
+    get tls() {
+      return steering.shape.tls
+    },
+    flush: () => steering.shape.flush?.() ?? Promise.resolve(),
+    close: (graceMs) => steering.close(graceMs),
+  }
 }
 
 type OpenDatabase = (kv: Kv, cluster?: Cluster, foundCluster?: () => Promise<Cluster>) => Promise<EmbeddedDatabase>
 
-function databaseOpener(config: Config, configuration: ServerConfiguration, path: string, log: Log): OpenDatabase {
+function databaseOpener(
+  config: Config,
+  configuration: ServerConfiguration,
+  path: string,
+  steering: Steering,
+): OpenDatabase {
+  const { log } = steering.options
   const spillFolder = config.tempDir === undefined ? path : resolve(config.tempDir)
   return async (kv, cluster, foundCluster) => {
     // For the project's tests alone: every table is cut as it is written.
@@ -63,6 +94,7 @@ function databaseOpener(config: Config, configuration: ServerConfiguration, path
       vectorFolder: join(path, 'vector'),
       ...(cluster === undefined ? {} : { cluster }),
       foundCluster,
+      steering,
       backups: {
         folder: join(path, 'backup'),
         store: readFileSync(join(path, 'IDENTITY'), 'utf8').trim(),
@@ -79,24 +111,15 @@ const ofReplica = (configuration: ServerConfiguration): Iterable<Layer> => ({
   },
 })
 
-async function openMember(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
+function openMember(config: Config, log: Log, configuration: ServerConfiguration, steering: Steering): Promise<Node> {
   const path = resolve(config.data)
   const isReplica = config.mode !== undefined && config.mode !== 'primary'
   if (isReplica && config.primary === undefined && !isClusterFolder(path))
     throw new ConfigError('a new replica wants to know its primary: --primary host:port')
-  const node = await openClusterNode(nodeOptions(config, log, configuration, switchboardOf(configuration)))
-  return { database: node.database, close: (graceMs) => node.close(graceMs), tls: node.credentials }
+  return openClusterNode(nodeOptions(config, log, configuration, steering))
 }
 
-const switchboardOf = (configuration: ServerConfiguration): Switchboard =>
-  new Switchboard((name) => new SessionSettings(configuration).show(name))
-
-function nodeOptions(
-  config: Config,
-  log: Log,
-  configuration: ServerConfiguration,
-  switchboard: Switchboard,
-): NodeOptions {
+function nodeOptions(config: Config, log: Log, configuration: ServerConfiguration, steering: Steering): NodeOptions {
   const path = resolve(config.data)
   if (config.port === 0) throw new ConfigError('a node of a cluster wants a port that stays: --port')
   const { network, host, port } = placeOf(config)
@@ -115,8 +138,13 @@ function nodeOptions(
     timing: config.timing,
     log,
     openEngine: (folder = path) => openStore(folder, config, log),
-    openDatabase: databaseOpener(config, configuration, path, log),
-    switchboard,
+    openDatabase: databaseOpener(config, configuration, path, steering),
+    switchboard: steering.options.switchboard,
+    endpoint: () => steering.endpoint,
+    part(apart) {
+      // One that is still starting is seen to after that.
+      if (steering.isOpen) void steering.helm().then((helm) => helm.part(apart))
+    },
     clusterTimeoutMs: () => new SessionSettings(configuration).number('alopex.cluster_timeout'),
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
     replicaReadMs: () => new SessionSettings(configuration).number('alopex.max_replica_read'),
@@ -137,17 +165,24 @@ function placeOf({ host, port, advertise }: Config): {
   return { ...at, network: advertise === undefined && isLoopback(own) ? undefined : { listen, host: at.host } }
 }
 
-async function openSingleNode(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
+async function openSingleNode(
+  config: Config,
+  log: Log,
+  configuration: ServerConfiguration,
+  steering: Steering,
+): Promise<Shape> {
   const path = resolve(config.data)
   const engine = openStore(path, config, log)
   try {
     const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
-    const switchboard = switchboardOf(configuration)
+    const { switchboard } = steering.options
     let founding: Promise<Node> | undefined
     let node: Node | undefined
     let tls: Topology['tls']
     const found = async (): Promise<Node> => {
-      node = await foundAround(nodeOptions(config, log, configuration, switchboard), engine, { kv, database })
+      if (steering.writes !== 'all') throw new ConfigError('nodes cannot be added while the consistency is "ap"')
+      if (kv.cuts.isCut) throw cutStore()
+      node = await foundAround(nodeOptions(config, log, configuration, steering), engine, { kv, database })
       tls = node.credentials
       // The listener takes the node's certificate.
       if (tls !== undefined) configuration.reload()
@@ -157,19 +192,27 @@ async function openSingleNode(config: Config, log: Log, configuration: ServerCon
       founding = undefined
       throw error instanceof ConfigError ? sqlError('55000', error.message) : error
     }
-    const open = databaseOpener(config, configuration, path, log)
-    const database: EmbeddedDatabase = await open(kv, undefined, () => (founding ??= found().catch(failed)))
+    const open = databaseOpener(config, configuration, path, steering)
+    const foundOnce = (): Promise<Node> => (founding ??= found().catch(failed))
+    const database: EmbeddedDatabase = await open(kv, undefined, foundOnce)
+    let wasEmpty: boolean | undefined
     switchboard.current = database
     return {
       database: switchboard,
       get tls() {
         return tls
       },
+      get node() {
+        return node
+      },
+      found: foundOnce,
+      isEmpty: () => wasEmpty ?? (founding === undefined && database.isEmpty()),
       flush: () => (node === undefined ? engine.flush() : Promise.resolve()),
       async close(graceMs) {
         await Promise.allSettled([founding])
         if (node !== undefined) return node.close(graceMs)
         await database.close(graceMs)
+        if (steering.writes === 'none') wasEmpty = database.isEmpty()
         await kv.close()
         await engine.close()
       },

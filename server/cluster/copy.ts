@@ -138,6 +138,14 @@ export async function isPrimary(node: Address, secret: Buffer, isEncrypted: bool
   return role === 'primary'
 }
 
+export const connectAsMember = (
+  node: Address,
+  secret: Buffer,
+  isEncrypted: boolean,
+  timeoutMs: number,
+): Promise<pg.Client> =>
+  connect(node, { login: memberLogin(secret), isEncrypted, timeoutMs, options: '-c statement_timeout=0' })
+
 /** Loaded when there is another node to talk to: a start is quicker without it. */
 const driver = async (): Promise<typeof pg> => (await import('pg')).default
 
@@ -210,6 +218,7 @@ export async function joinCluster(
   newcomer: Omit<Newcomer, 'port' | 'user'> & { readonly port: number | undefined },
   folder: string,
   proof: string | TlsFiles | undefined,
+  onPiece?: () => void,
 ): Promise<{ readonly identity: Identity; readonly snapshot?: string }> {
   const { host } = newcomer
   const keys = typeof proof === 'object' && host !== undefined ? proof : undefined
@@ -235,6 +244,7 @@ export async function joinCluster(
       name,
       secret,
       port,
+      addedAt: Date.now(),
       ...(isForReads && { isForReads }),
       ...(isWitness && { isWitness }),
     }
@@ -243,7 +253,7 @@ export async function joinCluster(
     // A copy that is broken off goes on at the next start.
     await writeFile(join(folder, UNFINISHED), '', { flush: true })
     writeIdentity(folder, identity)
-    await copyStore(client, folder)
+    await copyStore(client, folder, onPiece)
     await rm(join(folder, UNFINISHED))
     return { identity }
   } catch (error) {
@@ -307,7 +317,7 @@ async function syncFolder(folder: string): Promise<void> {
 const storeFiles = async (folder: string): Promise<readonly string[]> =>
   (await readdir(folder)).filter((name) => !STAYS.has(name) && !name.startsWith(ASIDE))
 
-async function copyStore(client: pg.Client, folder: string): Promise<void> {
+async function copyStore(client: pg.Client, folder: string, onPiece?: () => void): Promise<void> {
   try {
     await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
     const { rows } = await client.query<{ name: string; bytes: string }>(
@@ -321,7 +331,7 @@ async function copyStore(client: pg.Client, folder: string): Promise<void> {
       if (STAYS.has(name) && existsSync(join(folder, name))) continue
       const file = await open(join(folder, name), constants.O_RDWR | constants.O_CREAT, 0o600)
       try {
-        await copyFile(client, name, Number(bytes), file)
+        await copyFile(client, name, Number(bytes), file, onPiece)
         await file.truncate(Number(bytes))
         await file.sync()
       } finally {
@@ -341,7 +351,13 @@ const READ_PIECE = `select case when sum is distinct from $4 then piece end as p
 const sumOf = (piece: Buffer): string => createHash('sha256').update(piece).digest('hex')
 
 /** A piece that the file has already is not sent. */
-async function copyFile(client: pg.Client, name: string, bytes: number, file: FileHandle): Promise<void> {
+async function copyFile(
+  client: pg.Client,
+  name: string,
+  bytes: number,
+  file: FileHandle,
+  onPiece?: () => void,
+): Promise<void> {
   const present = Buffer.allocUnsafe(Math.min(PIECE_BYTES, bytes))
   for (let at = 0; at < bytes; at += PIECE_BYTES) {
     const length = Math.min(PIECE_BYTES, bytes - at)
@@ -350,6 +366,7 @@ async function copyFile(client: pg.Client, name: string, bytes: number, file: Fi
     const { rows } = await client.query<{ piece: Buffer | null; sum: string }>(READ_PIECE, [name, at, length, known])
     const { piece, sum } = rows[0]!
     if (piece === null) continue
+    onPiece?.()
     if (piece.length !== length || sumOf(piece) !== sum) throw new Error(`${name} arrived damaged at ${at}`)
     for (let done = 0; done < length; ) done += (await file.write(piece, done, length - done, at + done)).bytesWritten
   }

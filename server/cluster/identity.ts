@@ -1,6 +1,8 @@
 /** Who a data folder's node is: a folder remembers its cluster, whatever the server is started with. */
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type { Contact } from './contact.ts'
 
 export interface Identity {
   readonly cluster: string
@@ -16,6 +18,31 @@ export interface Identity {
   readonly isWitness?: true
   /** No other node is left: without --mode, the folder opens as a server on its own. */
   readonly isAlone?: boolean
+  /** When it came to its cluster, in milliseconds since 1970; earlier releases did not note it. */
+  readonly addedAt?: number
+  /** It writes apart from the others. */
+  readonly apart?: Apart
+  /** It has begun its cluster with every row of these peers. */
+  readonly reunited?: { readonly epoch: string; readonly ids: readonly number[] }
+}
+
+export type Member = Contact & { readonly id: number }
+
+/** Nodes that have left their Raft group together, to be peers (shapes/helm.ts). */
+export interface Apart {
+  /** Tells this time from others. */
+  readonly epoch: string
+  readonly members: readonly Member[]
+  readonly removed: readonly number[]
+  /** For their next group. */
+  readonly replication: ReplicationPolicy
+  /** It takes no writes, because the first peer is getting all that it has. */
+  readonly isFrozen?: boolean
+  /** The first peer has all. `given`: of each peer, by database and sequence, the last value. */
+  readonly reunion?: {
+    readonly given: readonly Readonly<Record<number, Readonly<Record<string, string>>>>[]
+    readonly needsAll: boolean
+  }
 }
 
 const FILE = 'node.json'

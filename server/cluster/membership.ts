@@ -9,7 +9,6 @@ import { everyone } from '../../replication/raft/members.ts'
 import { type MembersStep, NO_DATA } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { versionOf } from '../../replication/transport/version.ts'
-import type { ReplicationPolicy } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
@@ -17,7 +16,7 @@ import { type Contact, contactBytes } from './contact.ts'
 import { type Newcomer, snapshotText, type Welcome } from './copy.ts'
 import type { Entrance } from './entrance.ts'
 import type { Identity } from './identity.ts'
-import { agreementBytes, awaitedBy, replicasOf, runsAhead } from './policy.ts'
+import { type Agreement, agreementBytes, awaitedBy, replicasOf, runsAhead } from './policy.ts'
 import type { Roster } from './roster.ts'
 
 /** How often the primary looks after its replicas. */
@@ -125,11 +124,10 @@ export class Membership {
 
   // ── What a person asks for ─────────────────────────────────────────────────────────────────────────────────────
 
-  async setPolicy(replication: ReplicationPolicy): Promise<void> {
-    await this.#change(
-      [{ kind: 'update', node: CLUSTER }],
-      () => agreementBytes({ ...this.#roster.agreement, replication }),
-      () => this.#roster.agreement.replication === replication,
+  async agree(change: Partial<Agreement>): Promise<void> {
+    const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...change })
+    await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>
+      wanted().equals(agreementBytes(this.#roster.agreement)),
     )
   }
 
@@ -143,10 +141,11 @@ export class Membership {
     return joined
   }
 
-  invite(): string {
+  /** `mayBeLocal`: the newcomer may be of this machine. */
+  invite(mayBeLocal = false): string {
     if (this.#options.isReplica())
       throw sqlError('25006', 'only the primary takes nodes in', { hint: this.#primaryHint })
-    this.#refuseLocal()
+    if (!mayBeLocal) this.#refuseLocal()
     return this.#options.entrance.invite()
   }
 

@@ -29,7 +29,7 @@ import type {
   ReplicationPolicy,
   Signal,
 } from '../../sql/session/cluster.ts'
-import { cutStore } from '../../sql/session/cluster.ts'
+import { changingShape, cutStore } from '../../sql/session/cluster.ts'
 import { toSqlError } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { type Batch, type Engine, EngineError } from '../../storage/engine/engine.ts'
@@ -48,15 +48,23 @@ import { PASSING } from '../writing.ts'
 import { addressOf, type Contact, contactBytes } from './contact.ts'
 import { ASIDE, copyAnew, isPrimary } from './copy.ts'
 import { Entrance } from './entrance.ts'
-import { type Identity, writeIdentity } from './identity.ts'
+import { type Identity, type Member, writeIdentity } from './identity.ts'
 import { Lines } from './lines.ts'
 import { lostChanges, reportLost, unreported } from './lost.ts'
 import { LOOK_MS, Membership } from './membership.ts'
 import type { NodeOptions } from './options.ts'
-import { agreementBytes, awaitedBy, FIRST_AGREEMENT, policyInForce, runsAhead } from './policy.ts'
+import {
+  type Agreement,
+  agreementBytes,
+  awaitedBy,
+  FIRST_AGREEMENT,
+  policyInForce,
+  replicasOf,
+  runsAhead,
+} from './policy.ts'
 import { type NodeMessage, Promotions } from './promotion.ts'
 import { ReplicaReaders, untilUnread } from './readers.ts'
-import { firstPidOf, Roster } from './roster.ts'
+import { type Card, firstPidOf, Roster } from './roster.ts'
 import { isAboutSessions, Sessions, type SessionsMessage } from './sessions.ts'
 import type { Switchboard } from './switchboard.ts'
 
@@ -73,6 +81,9 @@ export interface Running {
   readonly kv: Kv
   readonly database: EmbeddedDatabase
 }
+
+export const credentialsOf = ({ network, address }: NodeOptions, secret: Buffer): Credentials | undefined =>
+  network && memberCredentials(secret, network.host, [...new Set([network.host, addressOf(address).host])])
 
 export class Node implements Cluster {
   readonly database: Switchboard
@@ -103,6 +114,8 @@ export class Node implements Cluster {
   #joining = 0
   /** Why the group has closed, until it is open again. */
   #failure: Error | undefined
+  /** As of the last change of the members. */
+  #agreement = FIRST_AGREEMENT
   #reporting: Promise<void> = Promise.resolve()
   #looking: NodeJS.Timeout | undefined
 
@@ -212,10 +225,7 @@ export class Node implements Cluster {
 
   /** With which clients of other machines are answered, where the user has given no certificate. */
   get credentials(): Credentials | undefined {
-    const { network, address } = this.#options
-    return (
-      network && memberCredentials(this.#secret, network.host, [...new Set([network.host, addressOf(address).host])])
-    )
+    return credentialsOf(this.#options, this.#secret)
   }
 
   get #self(): NodeId {
@@ -301,6 +311,8 @@ export class Node implements Cluster {
 
   #await(): void {
     const { agreement, holders } = this.#roster
+    this.#agreement = agreement
+    if (agreement.apart !== undefined) this.#options.part(agreement.apart)
     this.#promotions.current = agreement.promotion
     const { members } = this.#group
     this.#group.awaits(
@@ -478,7 +490,20 @@ export class Node implements Cluster {
       standing: { sentAt: Date.now(), awaitedUntil: this.#membership.awaitedUntil(message.to) },
       reports: this.#roster.reports,
     }
-    this.#mesh.send(message.to, { ...message, ...readers, ...standing, promotion: this.#promotions.current })
+    const cards = (message.kind === 'heartbeat' || message.kind === 'heartbeat-answer') && this.#cardsFor(message.to)
+    this.#mesh.send(message.to, { ...message, ...readers, ...standing, ...cards, promotion: this.#promotions.current })
+  }
+
+  /** Once a look for each. */
+  #cardsFor(node: NodeId): Pick<NodeMessage, 'cards'> {
+    if (this.#hasCards.has(node)) return {}
+    this.#hasCards.add(node)
+    const cards = [...this.#roster.cards.set(this.#self, this.#card)]
+    return { cards: cards.filter(([whose]) => whose === this.#self || this.#group.leader === this.#self) }
+  }
+  readonly #hasCards = new Set<NodeId>()
+  get #card(): Card {
+    return { endpoint: this.#options.endpoint(), addedAt: this.#identity.addedAt }
   }
 
   // ── Promotions by force ────────────────────────────────────────────────────────────────────────────────────────
@@ -494,6 +519,7 @@ export class Node implements Cluster {
       else this.#setAside(from)
       return
     }
+    for (const [node, card] of message.cards ?? []) this.#roster.cards.set(node, card)
     const forGroup = this.#promotions.receive(message, from)
     if (forGroup?.kind === 'heartbeat' && from === this.#group.leader) this.#roster.reports = message.reports ?? []
     if (forGroup?.kind === 'heartbeat-answer') this.#readers.heard(from, message.oldest, message.isRead === true)
@@ -633,6 +659,7 @@ export class Node implements Cluster {
     const known = this.#roster.contacts().get(this.#self)
     // It listens elsewhere than before.
     if (known !== undefined && !isDeepStrictEqual(known, this.#contact)) this.#membership.announce(this.#contact)
+    this.#hasCards.clear()
     this.#roster.look(LOOK_MS)
     this.#lines.endDead()
     this.#leadAlone()
@@ -664,7 +691,17 @@ export class Node implements Cluster {
     return this.#roster.agreement.replication
   }
   setPolicy(policy: ReplicationPolicy): Promise<void> {
-    return this.#membership.setPolicy(policy)
+    return this.agree({ replication: policy })
+  }
+  checkCommit(): void {
+    const { needsAll, apart } = this.#agreement
+    if (apart !== undefined) throw changingShape()
+    const roster = this.#roster
+    const gone = needsAll && replicasOf(roster.holders, this.#self).find((node) => !roster.isThere(node))
+    if (gone)
+      throw sqlError('57P03', `nothing is written while the node "${roster.nameOf(gone)}" is out of reach`, {
+        hint: "Remove it, or let a majority do: SELECT alopex_set_consistency('cp', 'majority').",
+      })
   }
   nodes(): readonly ClusterNode[] {
     return this.#roster.nodes()
@@ -742,6 +779,37 @@ export class Node implements Cluster {
       throw sqlError('57P01', 'terminating connection because this node is not the primary any more', {
         severity: 'FATAL',
       })
+  }
+
+  // ── What the helm asks (shapes/helm.ts) ────────────────────────────────────────────────────────────────────────
+
+  get identity(): Identity {
+    return this.#identity
+  }
+  get leader(): number | undefined {
+    return this.#group.leader
+  }
+  get agreement(): Agreement {
+    return this.#roster.agreement
+  }
+  agree(change: Partial<Agreement>): Promise<void> {
+    return this.#membership.agree(change)
+  }
+  members(): readonly Member[] {
+    return [...this.#roster.contacts()].map(([id, contact]) => ({ ...contact, id }))
+  }
+  /** By name. */
+  cards(): ReadonlyMap<string, Card> {
+    return new Map(
+      [...this.#roster.cards.set(this.#self, this.#card)].map(([node, card]) => [this.#roster.nameOf(node), card]),
+    )
+  }
+  inviteNewcomer(): string {
+    return this.#membership.invite(true)
+  }
+  /** What is applied is on disk without the log. */
+  async flush(): Promise<void> {
+    await this.#engine.write(this.#engine.createBatch(), 'synced')
   }
 
   async close(graceMs: number): Promise<void> {

@@ -21,6 +21,17 @@ const firstIdentity = (name: string): Identity => ({
   name,
   secret: randomBytes(32).toString('hex'),
   port: 0,
+  addedAt: Date.now(),
+})
+
+export const newcomerOf = ({ address, clusterPort, network, isForReads, isWitness }: NodeOptions, name: string) => ({
+  name,
+  address,
+  port: clusterPort,
+  version: VERSION,
+  ...(network && { host: network.host }),
+  ...(isForReads && { isForReads: true as const }),
+  ...(isWitness && { isWitness: true as const }),
 })
 
 /** A running server becomes the first node of a new cluster; its sessions go on. */
@@ -31,7 +42,7 @@ export async function foundAround(options: NodeOptions, engine: Engine, running:
 }
 
 export async function openClusterNode(options: NodeOptions): Promise<Node> {
-  const { folder, address, network, token, isForReads, isWitness } = options
+  const { folder, network, token } = options
   const known = readIdentity(folder)
   const name = known?.name ?? options.name
   // The last node of a cluster begins a new one, whatever it once joined as.
@@ -42,15 +53,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   if (identity === undefined && primary !== undefined) {
     if (existsSync(folder) && readdirSync(folder).length > 0)
       throw new ConfigError(`${folder} holds something else: a new replica wants an empty folder`)
-    const newcomer = {
-      name,
-      address,
-      port: options.clusterPort,
-      version: VERSION,
-      ...(network && { host: network.host }),
-      ...(isForReads && { isForReads: true as const }),
-      ...(isWitness && { isWitness: true as const }),
-    }
+    const newcomer = newcomerOf(options, name)
     ;({ identity, snapshot } = await joinCluster(primary, newcomer, folder, token ?? options.keys))
   }
   let isCopy = isNew && primary !== undefined

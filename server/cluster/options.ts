@@ -7,6 +7,7 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import type { TlsFiles } from '../listener.ts'
 import type { Log } from '../log.ts'
 import type { Address } from './copy.ts'
+import type { Apart } from './identity.ts'
 import type { Switchboard } from './switchboard.ts'
 
 export interface NodeOptions {
@@ -37,6 +38,10 @@ export interface NodeOptions {
   openDatabase(kv: Kv, cluster: Cluster): Promise<EmbeddedDatabase>
   /** What clients see. */
   readonly switchboard: Switchboard
+  /** Of its HTTP door. */
+  endpoint(): string | undefined
+  /** The nodes have agreed to leave their group. */
+  part(apart: Apart): void
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
   aloneTimeoutMs(): number

@@ -13,6 +13,7 @@
 import type { Members } from '../../replication/raft/message.ts'
 import type { ReplicationPolicy } from '../../sql/session/cluster.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
+import type { Apart } from './identity.ts'
 
 /** What all nodes have agreed on. */
 export interface Agreement {
@@ -23,6 +24,10 @@ export interface Agreement {
   readonly promotion: number
   /** The highest number of a node that was taken out: none is given twice. */
   readonly lastRemoved: number
+  /** No commit while a node that has rows is out of reach, and each waits for all of them. */
+  readonly needsAll?: boolean
+  /** The group ends: there are no more commits. */
+  readonly apart?: Apart
 }
 
 export const FIRST_AGREEMENT: Agreement = { replication: 'semi-sync', inStep: [], promotion: 0, lastRemoved: 0 }
@@ -38,14 +43,18 @@ export const replicasOf = ({ voters, learners }: Members, primary: NodeId | unde
  * Whom commits wait for, beside a majority of the voters. `members` are those that have rows: with a witness, a majority may be the
  * primary and nobody else who has them.
  */
-export function awaitedBy({ replication, inStep }: Agreement, members: Members, primary: NodeId): Set<NodeId> {
-  const waits = replication === 'sync' || (replication === 'semi-sync' && members.voters.size < 3)
+export function awaitedBy(
+  { replication, inStep, needsAll }: Agreement,
+  members: Members,
+  primary: NodeId,
+): Set<NodeId> {
+  const waits = needsAll === true || replication === 'sync' || (replication === 'semi-sync' && members.voters.size < 3)
   return new Set(waits ? replicasOf(members, primary).filter((node) => inStep.includes(node)) : [])
 }
 
 /** Commits are answered before a majority has them. */
-export const runsAhead = ({ replication }: Agreement, { voters }: Members): boolean =>
-  replication === 'async' && voters.size >= 3
+export const runsAhead = ({ replication, needsAll }: Agreement, { voters }: Members): boolean =>
+  needsAll !== true && replication === 'async' && voters.size >= 3
 
 /** What holds now: less than what is wanted while replicas are missing. */
 export function policyInForce(agreement: Agreement, members: Members, primary: NodeId | undefined): ReplicationPolicy {

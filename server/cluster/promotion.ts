@@ -14,7 +14,7 @@ import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId, Timestamp } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { replicasOf } from './policy.ts'
-import type { Report, Roster } from './roster.ts'
+import type { Card, Report, Roster } from './roster.ts'
 
 /** So long others are asked what they know and have. */
 const ASK_MS = 2000
@@ -34,6 +34,7 @@ export type NodeMessage = {
   readonly isRead?: boolean
   readonly standing?: Standing
   readonly reports?: readonly Report[]
+  readonly cards?: readonly (readonly [NodeId, Card])[]
 } & (
   | GroupMessage
   | { readonly kind: 'promotion?' }

@@ -29,7 +29,15 @@ export interface Report {
   readonly lastContactMs: number | undefined
 }
 
+/** What a node says of itself beside the log; the primary's heartbeats bring all of them to the others. */
+export interface Card {
+  /** Of its HTTP door. */
+  readonly endpoint?: string | undefined
+  readonly addedAt?: number | undefined
+}
+
 export class Roster {
+  readonly cards = new Map<NodeId, Card>()
   readonly self: NodeId
   /** Another one whenever the store is opened. */
   group!: Group

@@ -12,6 +12,7 @@ import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import type { Database } from '../../sql/session/session.ts'
 import { onWhatThereIs } from '../addresses.ts'
+import type { Steering } from '../cluster/steering.ts'
 import { type Config, hostsOf, isLoopback } from '../config.ts'
 import type { ListenAddress, Listener } from '../listener.ts'
 import type { Log } from '../log.ts'
@@ -29,6 +30,7 @@ export interface DoorOptions {
   readonly config: Config
   readonly version: string
   readonly database: Database
+  readonly steering: Steering | undefined
   readonly listener: Listener
   readonly log: Log
   /** Where PostgreSQL's protocol is spoken. */
@@ -98,8 +100,17 @@ export async function openDoors(options: DoorOptions): Promise<readonly string[]
   return doors.flatMap((door) => {
     const at = listening.get(door)![0]?.address() as AddressInfo | undefined
     if (at === undefined) return []
-    return `${door.name} on ${at.family === 'IPv6' ? `[${at.address}]` : at.address}:${at.port}`
+    if (door.name === 'HTTP' && options.steering !== undefined) options.steering.endpoint = endpointOf(at, config)
+    return `${door.name} on ${withPort(at.address, at.port)}`
   })
+}
+
+const withPort = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
+
+/** As others are told it. */
+function endpointOf({ address, port }: AddressInfo, { advertise }: Config): string {
+  const isEverywhere = address === '::' || address === '0.0.0.0'
+  return `http://${withPort(isEverywhere ? (advertise?.host ?? hostname()) : address, port)}`
 }
 
 function atFirstUse<T>(make: () => Promise<T>): () => Promise<T> {

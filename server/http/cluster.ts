@@ -1,16 +1,19 @@
 /** The nodes of a cluster, as the view alopex_nodes has them. A server on its own is a cluster of one. */
-import { notSupported } from '../../sql/types/error.ts'
+import { consistencyRequest } from '../../sql/session/cluster.ts'
+import { sqlError } from '../../sql/types/error.ts'
+import type { Invitation } from '../cluster/shapes/divide.ts'
+import type { Helm, Switched } from '../cluster/shapes/helm.ts'
 import type { Link } from '../doors/link.ts'
 import { HttpError } from './errors.ts'
 import { type Call, inSession, objectOf, type Route } from './route.ts'
-
-/** One node writes, and what others have written apart is never merged. */
-const CONSISTENCY = 'cp'
 
 export interface ClusterNode {
   readonly agent_id: string
   /** Where PostgreSQL's clients connect; a server on its own has none that it tells others. */
   readonly address: string | null
+  /** Of its HTTP door; this and the next are null until the node has been heard from. */
+  readonly endpoint: string | null
+  readonly added_at_ms: number | null
   readonly role: string
   /** When it was last heard from. */
   readonly last_sync_ms: number | null
@@ -23,16 +26,32 @@ export async function nodesOf(link: Link, { house }: Call): Promise<readonly Clu
     'select name, address, role, state, last_contact_ms from pg_catalog.alopex_nodes order by name',
   )
   const now = Date.now()
+  const { steering } = house.options
+  const cards =
+    rows.length === 0
+      ? new Map([[house.nodeName, { endpoint: steering?.endpoint, addedAt: undefined }]])
+      : steering?.cards()
   return (rows.length === 0 ? [[house.nodeName, null, 'primary', 'leading', '0']] : rows).map(
     ([name, address, role, state, silence]) => ({
       agent_id: name!,
       address: address ?? null,
+      endpoint: cards?.get(name!)?.endpoint ?? null,
       role: role!,
+      added_at_ms: cards?.get(name!)?.addedAt ?? null,
       last_sync_ms: silence === null ? null : now - Number(silence),
       reachable: state !== 'unreachable',
     }),
   )
 }
+
+/** Not in a session: a change of the node's shape ends all of them. The one that is opened shows that the role may come in. */
+const asSuperuser =
+  (work: (helm: Helm, call: Call) => Promise<unknown>) =>
+  async (call: Call): Promise<string> => {
+    const isSuperuser = await inSession((link) => link.value('show is_superuser'))(call)
+    if (isSuperuser !== 'on') throw sqlError('42501', 'must be superuser to change the shape of a cluster')
+    return JSON.stringify(await work(await call.house.options.steering!.helm(), call))
+  }
 
 export const CLUSTER_ROUTES: readonly Route[] = [
   {
@@ -47,7 +66,9 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     summary: 'The nodes, and whether one of them is out of reach.',
     answer: inSession(async (link, call) => {
       const nodes = await nodesOf(link, call)
-      return JSON.stringify({ nodes, partitioned: nodes.some(({ reachable }) => !reachable), consistency: CONSISTENCY })
+      const { consistency = 'cp', shape } = call.house.options.steering ?? {}
+      const quorum = consistency === 'ap' ? undefined : shape?.node?.agreement.needsAll === true ? 'all' : 'majority'
+      return JSON.stringify({ nodes, partitioned: nodes.some(({ reachable }) => !reachable), consistency, quorum })
     }),
   },
   {
@@ -65,30 +86,42 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   {
     method: 'POST',
     path: '/v1/cluster/consistency',
-    summary: 'Not supported: a cluster is cp, and writes while a majority of its nodes is there.',
-    body: objectOf({ consistency: { enum: ['cp', 'ap'] } }, 'consistency'),
-    example: { consistency: 'cp' },
-    answer: ({ body }) => {
-      if ((body as { readonly consistency: string }).consistency === 'ap')
-        throw notSupported('the consistency "ap"', {
-          detail: 'Nodes that are cut off from the majority take no writes.',
-        })
-      throw notSupported('refusing writes while any node is out of reach', {
-        detail: 'The cluster is cp already: it writes while a majority of its nodes is there.',
-        hint: 'PUT /kv takes quorum; commits wait for all nodes that answer with alopex.replication = sync.',
-      })
-    },
+    summary:
+      'ap: every node writes, and they merge. cp: one history; with the quorum all, no write while a node is out of reach.',
+    body: objectOf({ consistency: { enum: ['cp', 'ap'] }, quorum: { enum: ['all', 'majority'] } }, 'consistency'),
+    example: { consistency: 'cp', quorum: 'majority' },
+    answer: asSuperuser(async (helm, { body }) => {
+      const { consistency, quorum } = body as { readonly consistency: string; readonly quorum?: string }
+      const switched = (await helm.answer(consistencyRequest(consistency, quorum))) as Switched
+      await helm.settled(switched)
+      return { ...switched, nodes: undefined }
+    }),
   },
   {
     method: 'POST',
     path: '/v1/cluster/divide',
-    summary: 'Not supported: a replica is started with --mode replica, and fetches its copy.',
-    body: objectOf({ endpoint: { type: 'string' } }, 'endpoint'),
-    example: { endpoint: 'http://replica:7475' },
-    answer: () => {
-      throw notSupported('filling a replica by push', {
-        hint: 'alopex-cli replication add prints the command that starts one.',
-      })
+    summary: "Makes the empty server at an endpoint a replica. The token is a superuser's there.",
+    body: objectOf({ endpoint: { type: 'string' }, token: { type: 'string' } }, 'endpoint'),
+    example: { endpoint: 'http://localhost:7477' },
+    answer: asSuperuser((helm, { body }) => {
+      const { endpoint, token } = body as { readonly endpoint: string; readonly token?: string }
+      return helm.answer({ kind: 'divide', endpoint, token })
+    }),
+  },
+  {
+    method: 'POST',
+    path: '/v1/mesh/ingest',
+    summary:
+      'What /v1/cluster/divide calls: this server, which is empty, joins a primary. With {} it only says whether it would.',
+    body: {
+      ...objectOf({ primary: { type: 'string', pattern: '^.+:\\d{1,5}$' }, token: { type: 'string' } }),
+      dependencies: { primary: ['token'], token: ['primary'] },
     },
+    example: {},
+    answer: asSuperuser(async (helm, { body }) => {
+      if ('primary' in (body as object)) return helm.ingest(body as Invitation)
+      helm.checkEmpty()
+      return { is_empty: true }
+    }),
   },
 ]

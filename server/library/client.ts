@@ -17,12 +17,12 @@ export class Client extends pg.Client implements Target {
   /** Set by node-postgres: it has no query under way. */
   declare readyForQuery: boolean
   hasEnded = false
-  readonly #place: Place
+  readonly #place: Pick<Place, 'find'>
   #local: LocalConnection | undefined
   /** The last queued statement, until it ends. One may have to ask for its parameters' types first, and none may overtake it. */
   #last: Promise<Outcome> | undefined
 
-  constructor(place: Place, { user, database, vectors }: DatabaseOptions) {
+  constructor(place: Pick<Place, 'find'>, { user, database, vectors }: DatabaseOptions) {
     // What the environment says of servers is not about this one.
     const server = { host: 'localhost', port: DOOR_PORT, ssl: false, password: '', options: '' }
     super({ ...server, user, database, types: parsersFor(vectors) })

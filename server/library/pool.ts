@@ -14,7 +14,7 @@ export class Pool extends pg.Pool implements Target {
   #atHand: Client | undefined
   #isDraining = false
 
-  constructor(place: Place, options: DatabaseOptions) {
+  constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
     super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
     // An idle session that was ended is replaced by another one.
     this.on('error', () => {})

@@ -77,11 +77,11 @@ export class Step {
 }
 
 export class Ledger {
-  readonly database: Database
+  readonly database: Pick<Database, 'query' | 'transaction'>
   readonly #policy: RetryPolicy
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(database: Database, policy: RetryPolicy) {
+  constructor(database: Ledger['database'], policy: RetryPolicy) {
     this.database = database
     this.#policy = policy
   }

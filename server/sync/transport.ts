@@ -34,6 +34,7 @@ export class Line {
   readonly #chunks: AsyncIterator<Buffer>
   #pending: Buffer[] = []
   #pendingBytes = 0
+  #peeked: Message | undefined
   #bytesMax = HELLO_BYTES_MAX
   readonly #hello: NodeJS.Timeout
 
@@ -47,8 +48,16 @@ export class Line {
     socket.once('close', () => clearTimeout(this.#hello))
   }
 
+  /** What `read` gives next. */
+  async peek(): Promise<Message> {
+    return (this.#peeked = await this.read())
+  }
+
   /** One caller at a time. Throws when the line has ended or the message is none. */
   async read(): Promise<Message> {
+    const peeked = this.#peeked
+    this.#peeked = undefined
+    if (peeked !== undefined) return peeked
     const length = (await this.#take(4)).readUInt32BE()
     if (length > this.#bytesMax)
       throw new SyncError('protocol', 'the message is too long, or only one of the two nodes has a secret')
@@ -156,6 +165,7 @@ export class Transport {
 
   async close(): Promise<void> {
     const ended = this.#server && once(this.#server.close(), 'close')
+    this.#server = undefined
     for (const socket of this.#sockets) socket.destroy()
     await ended
   }

@@ -10,7 +10,7 @@
  */
 import type { Key, Oid } from '../../storage/keys/brand.ts'
 import { createKeyEncoder } from '../../storage/keys/encode.ts'
-import { indexPrefix, PRIMARY_INDEX, prefixSpan } from '../../storage/keys/map.ts'
+import { indexPrefix, type KeySpan, PRIMARY_INDEX, prefixSpan, tableSpan } from '../../storage/keys/map.ts'
 import { PAGE_HEADER_BYTES, type Scanner, type Span, type Txn } from '../../storage/kv/kv.ts'
 
 export interface LargeObject {
@@ -25,6 +25,8 @@ const PAGES = 1
 /** Above every page's number. */
 const NO_PAGE = 2 ** 32 - 1
 const encoder = createKeyEncoder()
+
+export const objectsSpan = (database: Oid): KeySpan => tableSpan(database, STORAGE)
 
 export function objectKey(database: Oid, object: number): Key {
   encoder.start(indexPrefix(database, STORAGE, PRIMARY_INDEX))

@@ -13,8 +13,9 @@ import { invariant } from '../../storage/keys/invariant.ts'
 import { CATALOG_PREFIXES, databaseSpan } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import '../binder/binder.ts'
+import { objectsSpan } from '../access/large-objects.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
-import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import { FIRST_USER_OID, POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
 import type { RoleRow } from '../catalog/catalog.ts'
 import { installCatalogFunctions } from '../catalog/functions/functions.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store.ts'
@@ -34,7 +35,7 @@ import type { Backend, CountedSizes, Identity, Server } from '../session/backend
 import { type BackupPlace, Backups } from '../session/backups.ts'
 import { clockMicros } from '../session/call-context.ts'
 import { ClientSession } from '../session/client-session.ts'
-import { type Activity, alone, type Cluster, type Signal } from '../session/cluster.ts'
+import { type Activity, alone, type Cluster, type Signal, type Steering } from '../session/cluster.ts'
 import type { Configuration } from '../session/configuration.ts'
 import { registerControl, setByName } from '../session/control.ts'
 import { activityOf, obey } from '../session/functions/activity-functions.ts'
@@ -91,6 +92,7 @@ export interface DatabaseOptions {
   readonly cluster?: Cluster
   /** Without one: makes one around this database, and calls its `enterCluster`. */
   readonly foundCluster?: (() => Promise<Cluster>) | undefined
+  readonly steering?: Steering | undefined
   /** Nothing can be written: the store is a snapshot. */
   readonly readOnly?: boolean
   /** Without it there are no backups. */
@@ -136,6 +138,8 @@ const WORKER_SETTINGS: readonly Layer[] = [
 export interface EmbeddedDatabase extends Database {
   /** Ends a session with FATAL 40001: what it reads is about to go. */
   endReader(pid: number): void
+  /** No database, table, function or large object was made. */
+  isEmpty(): boolean
   /** A database on its own has become a primary. */
   enterCluster(cluster: Cluster): void
   /** For other nodes: what this one's sessions do, and signals to them. */
@@ -207,6 +211,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly backups: Backups
   readonly prepared: PreparedTransactions
   cluster: Cluster | undefined
+  readonly steering: Steering | undefined
   readonly isSnapshot: boolean
   readonly configuration: Configuration | undefined
   readonly #unfollow: (() => void) | undefined
@@ -225,6 +230,7 @@ class Node implements EmbeddedDatabase, Server {
     this.prepared = new PreparedTransactions(kv, options.cluster?.isReplica === true)
     this.threads = options.threads && new Threads(options.threads, (message) => options.log.warn({}, message))
     this.cluster = options.cluster
+    this.steering = options.steering
     this.isSnapshot = options.readOnly === true
     this.configuration = options.configuration
     this.#unfollow = this.configuration?.follow(() => {
@@ -262,7 +268,7 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   trustedTables(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[] {
-    if (this.#closing || this.cluster?.isReplica === true) return []
+    if (this.#closing || this.cluster?.isReplica === true || (this.steering?.writes ?? 'all') !== 'all') return []
     return [...this.catalogs.catalog(POSTGRES_DATABASE).databases()].flatMap((row) => {
       if (!row.allowConnections) return []
       const catalog = this.catalogs.catalog(row.oid)
@@ -416,6 +422,22 @@ class Node implements EmbeddedDatabase, Server {
     const cluster = this.cluster ?? (await this.#options.foundCluster?.())
     if (cluster === undefined) throw alone()
     return cluster
+  }
+
+  isEmpty(): boolean {
+    const txn = this.kv.begin({ isolation: 'read-committed', readOnly: true, pid: 0, lockTimeoutMs: () => 0 })
+    try {
+      txn.beginStatement()
+      return [...this.catalogs.catalog(POSTGRES_DATABASE).databases()].every(({ oid, name }) => {
+        const catalog = this.catalogs.catalog(oid)
+        const made = [...catalog.ownAll('relation'), ...catalog.ownAll('function')].some(
+          (each) => each.oid >= FIRST_USER_OID,
+        )
+        return /^(?:postgres|alopex|template[01])$/.test(name) && !made && !txn.anyIn(objectsSpan(oid))
+      })
+    } finally {
+      txn.rollback()
+    }
   }
 
   enterCluster(cluster: Cluster): void {

@@ -33,7 +33,8 @@ import type { Int64, Row, Value } from '../types/value.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
 import type { Backups } from './backups.ts'
 import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-context.ts'
-import type { Cluster } from './cluster.ts'
+import type { Cluster, Steering } from './cluster.ts'
+import { checkCommit } from './commit-gate.ts'
 import type { Configuration } from './configuration.ts'
 import { FunctionCalls } from './function-calls.ts'
 import { Leftovers } from './leftovers.ts'
@@ -79,6 +80,8 @@ export interface Server {
   readonly configuration: Configuration | undefined
   /** undefined: a server on its own. */
   readonly cluster: Cluster | undefined
+  /** undefined: the database is in memory. */
+  readonly steering: Steering | undefined
   /** Makes a server on its own the primary of a new cluster, while its sessions go on. */
   foundCluster(): Promise<Cluster>
   /** Nothing can ever be written. */
@@ -657,6 +660,7 @@ export abstract class Backend implements ContextHost {
     const checks = this.runDeferred()
     const last = (): void => {
       for (const hook of this.hooks.everyCommit) hook()
+      if (this.transaction.txn?.hasWrites === true) this.#checkCommit()
       this.#closePortals()
     }
     if (checks === undefined && this.hooks.beforeCommit.length === 0) {
@@ -668,6 +672,13 @@ export abstract class Backend implements ContextHost {
       for (const hook of this.hooks.beforeCommit) await hook()
       last()
     })()
+  }
+
+  #checkCommit(): void {
+    const { steering, cluster } = this.server
+    if (this.identity.worker !== undefined || this.identity.options.isSteering === true) return
+    cluster?.checkCommit()
+    if (steering !== undefined) checkCommit(steering, this.transaction)
   }
 
   /** Runs the deferred constraint checks that are due. */

@@ -12,6 +12,36 @@ export const cutStore = (): SqlError =>
     hint: "alopex_merge('table') takes a table's cuts away.",
   })
 
+export const changingShape = (): SqlError =>
+  sqlError('57P03', 'this node takes no writes now', {
+    detail: 'Its part in the cluster is being changed, or it was removed.',
+  })
+
+/** What a person asks for; nodes ask each other for more. */
+export type SteeringRequest =
+  | { readonly kind: 'divide'; readonly endpoint: string; readonly token: string | undefined }
+  | { readonly kind: 'consistency'; readonly consistency: 'cp' | 'ap'; readonly quorum: 'all' | 'majority' | undefined }
+  | { readonly kind: 'remove'; readonly name: string }
+
+/** Throws 22023. */
+export function consistencyRequest(consistency: string, quorum: string | undefined): SteeringRequest {
+  if (consistency !== 'cp' && consistency !== 'ap') throw sqlError('22023', 'consistency must be cp or ap')
+  if (quorum !== undefined && (consistency === 'ap' || (quorum !== 'all' && quorum !== 'majority')))
+    throw sqlError('22023', 'quorum must be all or majority, and goes with cp only')
+  return { kind: 'consistency', consistency, quorum }
+}
+
+/** Outlives the databases of a process: it makes the node a replica, a peer that writes apart, and a replica again. */
+export interface Steering {
+  readonly consistency: 'cp' | 'ap'
+  /** What clients may commit. */
+  readonly writes: 'all' | 'synced tables' | 'none'
+  /** While the node writes apart; then it has no Cluster. */
+  readonly peers: (() => readonly ClusterNode[]) | undefined
+  /** The answer can be printed as JSON. */
+  ask(request: SteeringRequest): Promise<unknown>
+}
+
 /** Each node has so many process ids to itself. */
 export const PIDS_PER_NODE = 10_000_000
 
@@ -45,7 +75,7 @@ export interface ClusterNode {
   /** Where clients connect: host:port. */
   readonly address: string
   readonly role: NodeRole
-  readonly state: 'leading' | 'streaming' | 'catching up' | 'unreachable' | 'unknown'
+  readonly state: 'leading' | 'streaming' | 'catching up' | 'syncing' | 'unreachable' | 'unknown'
   /** Elections and commits wait for it. */
   readonly votes: boolean
   /** Of the log that it does not have yet; only the primary knows. */
@@ -106,6 +136,8 @@ export interface Cluster {
    * answer waits until a majority has said so. Rejects when this node is not the primary any more.
    */
   readonly confirm: () => Promise<void> | undefined
+  /** On a primary, before a commit: throws 57P03 where the nodes have agreed that there be none now. */
+  checkCommit(): void
   /** Some member still runs an earlier release. */
   readonly hasOlderNodes: boolean
   nodes(): readonly ClusterNode[]

@@ -155,6 +155,8 @@ export interface ConnectOptions {
   readonly encryption?: { readonly version: string; readonly cipher: string; readonly bits: number }
   /** Another node's session stands between this one and its client, and has decided what is answered where. */
   readonly isPassedOn?: boolean
+  /** The server's own, while it changes its part in a cluster: it commits where clients cannot. */
+  readonly isSteering?: boolean
   /** That session's process id, which this one takes too. */
   readonly callerPid?: number
   /** Called with asynchronous notices when no statement is running. */

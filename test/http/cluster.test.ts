@@ -53,20 +53,28 @@ test('every node takes writes, before a failover and after it', { timeout: LIMIT
   for (const server of [first, third])
     await expect
       .poll(() => status(server))
-      .toEqual(['first true', 'second true', 'third true', { partitioned: false, consistency: 'cp' }])
-  expect((await http(second, 'GET /v1/cluster/nodes')).json.nodes[0]).toEqual({
-    agent_id: 'first',
-    address: `127.0.0.1:${first.port}`,
-    role: 'primary',
-    last_sync_ms: expect.any(Number),
-    reachable: true,
-  })
+      .toEqual([
+        'first true',
+        'second true',
+        'third true',
+        { partitioned: false, consistency: 'cp', quorum: 'majority' },
+      ])
+  await expect
+    .poll(async () => (await http(second, 'GET /v1/cluster/nodes')).json.nodes[0])
+    .toEqual({
+      agent_id: 'first',
+      address: `127.0.0.1:${first.port}`,
+      endpoint: urlOf(first),
+      role: 'primary',
+      added_at_ms: expect.any(Number),
+      last_sync_ms: expect.any(Number),
+      reachable: true,
+    })
   for (const [line, body, expected] of [
     ['DELETE /v1/cluster/nodes/first', undefined, 409],
     ['DELETE /v1/cluster/nodes/none', undefined, 404],
-    ['POST /v1/cluster/consistency', { consistency: 'ap' }, 501],
     ['POST /v1/cluster/consistency', { consistency: 'xp' }, 400],
-    ['POST /v1/cluster/divide', { endpoint: urlOf(third) }, 501],
+    ['POST /v1/cluster/divide', { endpoint: urlOf(third) }, 409],
   ] as const)
     expect([line, (await http(second, line, body)).status]).toEqual([line, expected])
 
@@ -92,9 +100,9 @@ test('every node takes writes, before a failover and after it', { timeout: LIMIT
   await expect.poll(async () => (await http(second, 'PUT /kv?key=a&quorum=3', 'x')).json.error?.code).toBe('AX002')
   await expect
     .poll(() => status(third))
-    .toEqual(['first false', 'second true', 'third true', { partitioned: true, consistency: 'cp' }])
+    .toEqual(['first false', 'second true', 'third true', { partitioned: true, consistency: 'cp', quorum: 'majority' }])
   expect((await http(third, 'DELETE /v1/cluster/nodes/first')).json).toEqual({ ok: true })
   await expect
     .poll(() => status(third))
-    .toEqual(['second true', 'third true', { partitioned: false, consistency: 'cp' }])
+    .toEqual(['second true', 'third true', { partitioned: false, consistency: 'cp', quorum: 'majority' }])
 })

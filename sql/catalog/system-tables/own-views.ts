@@ -167,6 +167,9 @@ export const CLUSTER_FUNCTION_OIDS = {
   switchover: 15_932,
   invite: 15_933,
   promote: 15_934,
+  ask: 15_937,
+  divide: 15_938,
+  consistency: 15_939,
 } as const
 
 export const RANGE_FUNCTION_OIDS = { split: 15_955, merge: 15_956, mergeAll: 15_957, list: 15_958 } as const
@@ -190,6 +193,28 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     result: TEXT,
   },
   { oid: CLUSTER_FUNCTION_OIDS.invite, name: 'alopex_node_invite', result: TEXT },
+  { oid: CLUSTER_FUNCTION_OIDS.ask, name: 'alopex_node_ask', arguments: [['request', 'text']], result: TEXT },
+  {
+    oid: CLUSTER_FUNCTION_OIDS.divide,
+    name: 'alopex_divide',
+    arguments: [
+      ['endpoint', 'text'],
+      ['token', 'text'],
+    ],
+    defaults: ["''"],
+    result: TEXT,
+  },
+  {
+    oid: CLUSTER_FUNCTION_OIDS.consistency,
+    name: 'alopex_set_consistency',
+    arguments: [
+      ['consistency', 'text'],
+      ['quorum', 'text'],
+    ],
+    defaults: ["''"],
+    result: TEXT,
+  },
+  { oid: 15_929, name: 'alopex_consistency', result: TEXT },
   { oid: 15_936, name: 'alopex_txn_outcome', arguments: [['id', 'text']], result: TEXT },
   { oid: CLUSTER_FUNCTION_OIDS.remove, name: 'alopex_node_remove', arguments: [['name', 'text']] },
   { oid: CLUSTER_FUNCTION_OIDS.promote, name: 'alopex_promote', arguments: [['forced', 'bool']], result: TEXT },

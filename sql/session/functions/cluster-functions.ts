@@ -4,7 +4,14 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
-import { alone, type Cluster, type ClusterNode, cutStore } from '../cluster.ts'
+import {
+  alone,
+  type Cluster,
+  type ClusterNode,
+  consistencyRequest,
+  cutStore,
+  type SteeringRequest,
+} from '../cluster.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)
@@ -15,6 +22,23 @@ function takeIn(session: Backend, how: (cluster: Cluster) => string | Promise<st
   if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to add a node to a cluster')
   if (session.server.kv.cuts.isCut) throw cutStore()
   return session.suspend(() => session.server.foundCluster().then(how), 'IPC') as string
+}
+
+/** Gives the answer as JSON. */
+function steer(session: Backend, request: () => SteeringRequest): string {
+  // The server connects to whatever is named, and nodes act as any user.
+  if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to change the shape of a cluster')
+  const { steering } = session.server
+  if (steering === undefined) throw alone()
+  return session.suspend(() => steering.ask(request()).then((answer) => JSON.stringify(answer)), 'IPC') as string
+}
+
+function parsed(request: string): SteeringRequest {
+  try {
+    return Object(JSON.parse(request)) as SteeringRequest
+  } catch {
+    throw sqlError('22P02', 'the request is not JSON')
+  }
 }
 
 function clusterOf(session: Backend): Cluster {
@@ -65,7 +89,7 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
     }),
   ),
   ...rowsOfSession('alopex_node_list', (session) =>
-    (session.server.cluster?.nodes() ?? []).map((node) => [
+    (session.server.cluster?.nodes() ?? session.server.steering?.peers?.() ?? []).map((node) => [
       node.name,
       node.address,
       node.role,
@@ -89,7 +113,19 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
   }),
   alopex_node_join: ofSession((session, newcomer: string) => takeIn(session, (cluster) => cluster.join(newcomer))),
   alopex_node_invite: ofSession((session) => takeIn(session, (cluster) => cluster.invite())),
+  alopex_node_ask: ofSession((session, request: string) => steer(session, () => parsed(request))),
+  alopex_divide: ofSession((session, endpoint: string, token: string) =>
+    steer(session, () => ({ kind: 'divide', endpoint, token: token || undefined })),
+  ),
+  alopex_set_consistency: ofSession((session, consistency: string, quorum: string) =>
+    steer(session, () => consistencyRequest(consistency, quorum || undefined)),
+  ),
+  alopex_consistency: ofSession(({ server }) => server.steering?.consistency ?? 'cp'),
   alopex_node_remove: ofSession((session, name: string) => {
+    if (session.server.steering?.consistency === 'ap') {
+      steer(session, () => ({ kind: 'remove', name }))
+      return ''
+    }
     const cluster = clusterOf(session)
     session.suspend(() => cluster.remove(name).then(() => true), 'IPC')
     return ''

@@ -46,7 +46,8 @@ export const RANGE_FUNCTIONS: FunctionTable = {
 }
 
 function split({ server, databaseOid }: Backend, table: RelationRow, key: Key, label: string): Promise<boolean> {
-  if (server.cluster !== undefined) throw notSupported('cutting a store that has replicas into ranges')
+  if (server.cluster !== undefined || server.steering?.consistency === 'ap')
+    throw notSupported('cutting a store that has replicas into ranges')
   // A rollback would leave the cut behind, where no table is.
   if (server.catalogs.catalog(databaseOid).relation(table.oid)?.storageId !== table.storageId)
     throw sqlError('55000', `table "${table.name}" was created or rewritten in this transaction`, {

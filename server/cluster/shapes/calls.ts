@@ -1,0 +1,56 @@
+/** Nodes ask each other's helm where clients connect, as members: that way is open whatever shape either has. */
+import type pg from 'pg'
+import { type SqlError, sqlError } from '../../../sql/types/error.ts'
+import { addressOf, type Contact } from '../contact.ts'
+import { connectAsMember } from '../copy.ts'
+import type { Answers, Request } from './helm.ts'
+
+/** The longest request lets peers exchange all that they have written. */
+const ANSWER_MS = 3_600_000
+
+export class Call {
+  readonly #to: Contact
+  readonly #secret: string
+  readonly #timeoutMs: number
+  #client: Promise<pg.Client> | undefined
+
+  constructor(to: Contact, secret: string, timeoutMs = ANSWER_MS) {
+    this.#to = to
+    this.#secret = secret
+    this.#timeoutMs = timeoutMs
+  }
+
+  /** Throws the other's error, or 57P03. */
+  async ask<R extends Request>(request: R): Promise<Answers[R['kind']]> {
+    const { name, address, host } = this.#to
+    try {
+      const secret = Buffer.from(this.#secret, 'hex')
+      this.#client ??= connectAsMember(addressOf(address), secret, host !== undefined, this.#timeoutMs)
+      const text = 'select pg_catalog.alopex_node_ask($1) as answer'
+      const { rows } = await (await this.#client).query<{ answer: string }>(text, [JSON.stringify(request)])
+      return JSON.parse(rows[0]!.answer) as Answers[R['kind']]
+    } catch (error) {
+      this.close()
+      const { severity, code, message, detail, hint } = error as pg.DatabaseError
+      throw severity === 'ERROR' ? sqlError(code!, message, { detail, hint }) : outOfReach(name, message)
+    }
+  }
+
+  close(): void {
+    // One that never came about has told its caller.
+    this.#client?.then((client) => client.end()).catch(() => {})
+    this.#client = undefined
+  }
+}
+
+export const outOfReach = (name: string, detail?: string): SqlError =>
+  sqlError('57P03', `the node "${name}" cannot be reached`, { detail })
+
+export async function askOnce<R extends Request>(to: Contact, secret: string, request: R): Promise<Answers[R['kind']]> {
+  const call = new Call(to, secret)
+  try {
+    return await call.ask(request)
+  } finally {
+    call.close()
+  }
+}

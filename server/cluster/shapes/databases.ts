@@ -1,0 +1,206 @@
+/**
+ * What happens inside each database when its nodes part, and when they are one again. All of it can be done twice.
+ *
+ *     declare   tables begin to sync, and what they hold is recorded; alopex_sync.apart notes what to take back
+ *     deal      on each peer: it gets its name, and of every sequence each n-th value
+ *     restore   as before, but for the rows and the conflicts
+ */
+import type { RetryPolicy } from '../../../replication/sync/delivery.ts'
+import { SYNC_TRIGGER, syncSchema } from '../../../sql/ddl/sync-schema.ts'
+import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
+import { sqlError } from '../../../sql/types/error.ts'
+import { Config } from '../../library/config.ts'
+import { Pool } from '../../library/pool.ts'
+import { Runner } from '../../library/runner.ts'
+import { inTransaction } from '../../library/transaction.ts'
+import type { Topology } from '../../serve.ts'
+import { hasSchema, type Identity, Ledger } from '../../sync/ledger.ts'
+import { recordLocal, retryBlocked } from '../../sync/merging.ts'
+import { OWN_PATH } from '../../sync/table.ts'
+
+export const POLICY: RetryPolicy = { batchSize: 256, maxRetries: 5, retryIntervalMs: 1000, ackTimeoutMs: 10_000 }
+/** In alopex_sync.node: no program's client has this database. */
+const HOME = 'cluster'
+const SETTINGS = Object.entries({
+  application_name: 'alopex peer',
+  statement_timeout: '0',
+  idle_session_timeout: '0',
+  idle_in_transaction_session_timeout: '0',
+  default_transaction_read_only: 'off',
+  default_transaction_isolation: 'read committed',
+  // What keeps a row out is in alopex_sync.unapplied.
+  log_min_messages: 'fatal',
+})
+
+const USERS_RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+  WHERE c.oid >= 16384 AND relpersistence <> 't' AND nspname <> 'alopex_sync'`
+/** Peers' rows are applied as a superuser, who would run an owner's checks and defaults. A chain of hashes cannot be merged. */
+const UNDECLARED = `SELECT format('%I.%I', nspname, relname) AS name,
+    (SELECT rolsuper FROM pg_roles WHERE oid = relowner) AND NOT (nspname = 'alopex' AND relname ~ '^(ledger|saga)')
+    AND EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p') AS "maySync"
+  FROM ${USERS_RELATIONS} AND relkind = 'r'
+    AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${SYNC_TRIGGER}') ORDER BY 1`
+const SEQUENCES = `SELECT format('%I.%I', nspname, relname) AS name, seqincrement::text AS step, seqmin::text AS least, seqmax::text AS most
+  FROM pg_sequence, ${USERS_RELATIONS} AND seqrelid = c.oid`
+
+interface Sequence {
+  readonly name: string
+  readonly step: string
+  readonly least: string
+  readonly most: string
+}
+/** By sequence: the last value that a peer may have given out. */
+export type LastValues = Readonly<Record<string, string>>
+
+/** Sessions of the server's own in one database: their commits pass where clients' do not. */
+export class OwnDatabase {
+  readonly name: string
+  readonly oid: number
+  readonly ledger: Ledger
+  readonly #pool: Pool
+
+  constructor(server: Database, name: string, oid: number) {
+    this.name = name
+    this.oid = oid
+    const user = server.superusers().find(({ canLogin }) => canLogin)?.name
+    if (user === undefined) throw sqlError('28000', 'there is no superuser that may log in')
+    const connect = (options: ConnectOptions) =>
+      server.connect({ ...options, parameters: new Map(SETTINGS), isSteering: true })
+    const store = { database: { connect } } as Topology
+    const pool = new Pool(
+      { find: () => Promise.resolve({ store }) },
+      { ...Config.default().options, user, database: name },
+    )
+    const runner = new Runner(pool)
+    this.#pool = pool
+    this.ledger = new Ledger(
+      { query: runner.query.bind(runner), transaction: (work, options = {}) => inTransaction(pool, work, options) },
+      POLICY,
+    )
+  }
+
+  /** Those that take connections. */
+  static async all(server: Database): Promise<readonly OwnDatabase[]> {
+    const first = new OwnDatabase(server, 'postgres', 0)
+    const text = 'SELECT datname, oid FROM pg_database WHERE datallowconn ORDER BY oid'
+    const rows = await first
+      .#run((sql) => sql.query<{ datname: string; oid: number }>(text))
+      .finally(() => first.close())
+    return rows.map(({ datname, oid }) => new OwnDatabase(server, datname, oid))
+  }
+
+  #run<T>(work: (sql: Runner) => Promise<T>): Promise<T> {
+    return this.ledger.database.transaction(async (sql) => {
+      await sql.execute(`${OWN_PATH}; SET LOCAL lock_timeout = '10s'`)
+      return work(sql)
+    })
+  }
+
+  isDeclared(): Promise<boolean> {
+    return this.#run(
+      async (sql) => (await sql.query("SELECT WHERE to_regclass('alopex_sync.apart') IS NOT NULL")).length > 0,
+    )
+  }
+
+  /** Gives the tables that cannot sync. `writer`: of what they hold until now. */
+  async declare(writer: string): Promise<readonly string[]> {
+    const tables = await this.#run((sql) => sql.query<{ name: string; maySync: boolean }>(UNDECLARED))
+    const left = tables.filter(({ maySync }) => !maySync).map(({ name }) => name)
+    if (left.length === tables.length && !(await this.#run(hasSchema))) return left
+    await this.#run((sql) => this.#claim(sql, writer))
+    for (const { name } of tables.filter(({ maySync }) => maySync))
+      await this.#run(async (sql) => {
+        await sql.execute(`ALTER TABLE ${name} SET (alopex.sync = on)`)
+        await sql.execute('INSERT INTO alopex_sync.apart (name) VALUES ($1) ON CONFLICT DO NOTHING', [name])
+      }).catch((error: unknown) => {
+        // The type of its key.
+        if ((error as { code?: string }).code !== '0A000') throw error
+        left.push(name)
+      })
+    await this.drain()
+    await this.#run(async (sql) => {
+      await sql.execute('DELETE FROM alopex_sync.apart WHERE step IS NOT NULL')
+      for (const { name, step } of await sql.query<Sequence>(SEQUENCES))
+        await sql.execute(`INSERT INTO alopex_sync.apart SELECT $1, $2, last_value FROM ${name}`, [name, step])
+    })
+    return left
+  }
+
+  async #claim(sql: Runner, writer: string): Promise<void> {
+    if (!(await hasSchema(sql))) await sql.execute(syncSchema())
+    const refused = (why: string) => sqlError('55000', `the database "${this.name}" cannot be written apart: ${why}`)
+    const claim = 'UPDATE alopex_sync.node SET writer = $1, home = $2 WHERE coalesce(home, $2) = $2'
+    if ((await sql.execute(claim, [writer, HOME])) === 0) throw refused("it syncs with a program's peers")
+    const [partly] = await sql.query<{ name: string }>(
+      `SELECT tgrelid::regclass::text AS name FROM pg_trigger WHERE tgname = '${SYNC_TRIGGER}' AND position('"except":["'::bytea IN tgargs) > 0`,
+    )
+    if (partly !== undefined) throw refused(`${partly.name} has columns that do not sync`)
+    await sql.execute('CREATE TABLE IF NOT EXISTS alopex_sync.apart (name text PRIMARY KEY, step bigint, last bigint)')
+  }
+
+  /** Waits for the transactions that have written, and records what they did. */
+  async drain(): Promise<void> {
+    await this.#run((sql) => sql.execute('LOCK TABLE alopex_sync.outbox IN EXCLUSIVE MODE'))
+    if (await recordLocal(this.ledger)) await retryBlocked(this.ledger)
+  }
+
+  /** `all`: every peer; each has all that is recorded so far. */
+  deal(all: readonly Identity[], place: number): Promise<void> {
+    return this.#run(async (sql) => {
+      const { id, writer } = all[place]!
+      if (
+        (await sql.execute('UPDATE alopex_sync.node SET id = $1, writer = $2 WHERE writer <> $2', [id, writer])) === 0
+      )
+        return
+      await sql.execute("DELETE FROM alopex_sync.outbox WHERE stage <> 'new'")
+      for (const other of all.toSpliced(place, 1))
+        await sql.execute(
+          'INSERT INTO alopex_sync.peers (id, writer, acknowledged, sent) SELECT $1, $2, sequence, sequence FROM alopex_sync.node',
+          [other.id, other.writer],
+        )
+      const text = `SELECT s.*, last::text FROM (${SEQUENCES}) s JOIN alopex_sync.apart USING (name)`
+      for (const { name, step, last, least, most } of await sql.query<Sequence & { last: string }>(text)) {
+        const [first, stride] = [BigInt(last) + BigInt(step) * BigInt(place + 1), BigInt(step) * BigInt(all.length)]
+        // Beyond its end a peer gets nothing more of it.
+        const isWithin = first >= BigInt(least) && first <= BigInt(most)
+        await sql.execute(`ALTER SEQUENCE ${name} INCREMENT BY ${stride}${isWithin ? ` RESTART WITH ${first}` : ''}`)
+        if (!isWithin) await sql.execute('SELECT setval($1, $2)', [name, last])
+      }
+    })
+  }
+
+  lastValues(): Promise<LastValues> {
+    return this.#run(async (sql) => {
+      const values: [string, string][] = []
+      for (const { name } of await sql.query<Sequence>(SEQUENCES))
+        values.push([
+          name,
+          (await sql.query<{ last: string }>(`SELECT last_value::text AS last FROM ${name}`))[0]!.last,
+        ])
+      return Object.fromEntries(values)
+    })
+  }
+
+  /** `given`: of all peers; none where they never parted. */
+  async restore(given: readonly LastValues[]): Promise<void> {
+    if (!(await this.isDeclared())) return
+    await this.#run(async (sql) => {
+      const text = 'SELECT name, step::text FROM alopex_sync.apart WHERE to_regclass(name) IS NOT NULL'
+      for (const { name, step } of await sql.query<{ name: string; step: string | null }>(text)) {
+        if (step === null) await sql.execute(`ALTER TABLE ${name} RESET (alopex.sync)`)
+        if (step === null || given.length === 0) continue
+        const furthest = given.map((each) => BigInt(each[name]!)).reduce((a, b) => (a < b === Number(step) > 0 ? b : a))
+        await sql.execute(`ALTER SEQUENCE ${name} INCREMENT BY ${step}`)
+        await sql.execute('SELECT setval($1, $2)', [name, String(furthest)])
+      }
+      // Histories that nobody keeps up would bring back rows that are deleted from now on.
+      await sql.execute(`DROP TABLE alopex_sync.apart;
+        TRUNCATE alopex_sync.rows, alopex_sync.outbox, alopex_sync.tables, alopex_sync.peers, alopex_sync.unapplied;
+        UPDATE alopex_sync.node SET id = NULL, writer = NULL, home = NULL`)
+    })
+  }
+
+  close(): Promise<void> {
+    return this.#pool.drain()
+  }
+}

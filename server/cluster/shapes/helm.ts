@@ -1,0 +1,492 @@
+/**
+ * Changes the shape of this node (../steering.ts), together with the others. No node writes while they do.
+ *
+ *     ap   primary: tables sync ─▶ no commits ─▶ all have all ─▶ agreed in the log ─▶ each leaves the group, and is a peer
+ *     cp   first peer: all stop commits ─▶ it gets all rows ─▶ noted in its folder ─▶ it begins a group ─▶ the others copy it
+ *
+ * Before the agreement, or the note, a failure leaves things as they were. After it, every node comes to the new shape by itself,
+ * also after a crash: peers keep asking each other what shape they have.
+ */
+import { randomBytes, randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { alone, changingShape, type SteeringRequest } from '../../../sql/session/cluster.ts'
+import { SqlError, sqlError } from '../../../sql/types/error.ts'
+import { addressOf, type Contact } from '../contact.ts'
+import { copyAnew, isUnfinished, joinCluster } from '../copy.ts'
+import { Entrance } from '../entrance.ts'
+import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../identity.ts'
+import { credentialsOf, Node } from '../node.ts'
+import { newcomerOf } from '../open-node.ts'
+import type { NodeOptions } from '../options.ts'
+import type { Card } from '../roster.ts'
+import { type Shape, type Steering, shapeOf } from '../steering.ts'
+import { askOnce, outOfReach } from './calls.ts'
+import { type LastValues, OwnDatabase } from './databases.ts'
+import { type Division, divide, type Invitation } from './divide.ts'
+import { Peers, peerIdOf } from './peers.ts'
+
+/** Who has asked for a change is answered before the sessions end. */
+const FAREWELL_MS = 200
+const GRACE_MS = 1000
+const SETTLE_MS = 60_000
+
+export interface State extends Card {
+  readonly cluster: string | undefined
+  readonly reunited?: Identity['reunited']
+  /** Of a peer. */
+  readonly epoch?: string
+  readonly removed?: readonly number[]
+  readonly isFrozen?: boolean
+}
+export interface Switched {
+  readonly consistency: 'cp' | 'ap'
+  readonly previous: 'cp' | 'ap'
+  /** Tables that do not sync, as database.schema.table. */
+  readonly read_only?: readonly string[]
+  /** How many there will be. */
+  readonly nodes: number
+}
+
+export type Request =
+  | SteeringRequest
+  | { readonly kind: 'state' | 'invite' | 'catch up' | 'freeze' }
+  | { readonly kind: 'part'; readonly apart: Apart }
+
+export interface Answers {
+  divide: Division
+  consistency: Switched
+  remove: null
+  state: State
+  invite: Invitation
+  'catch up': null
+  freeze: Readonly<Record<number, LastValues>>
+  part: null
+}
+
+export class Helm {
+  readonly #steering: Steering
+  #peers: Peers | undefined
+  /** While it is a peer. */
+  #identity: Identity | undefined
+  #isBusy = false
+  #isClosed = false
+  /** Closing one shape and opening the next. */
+  #changing: Promise<unknown> = Promise.resolve()
+  /** Counts requests to freeze: what the first peer said before one of them is out of date. */
+  #freezes = 0
+
+  constructor(steering: Steering) {
+    this.#steering = steering
+  }
+
+  get #options(): NodeOptions {
+    return this.#steering.options.nodeOptions()
+  }
+  get #node(): Node | undefined {
+    return this.#steering.shape.node
+  }
+
+  async answer(request: Request): Promise<unknown> {
+    switch (request.kind) {
+      case 'state':
+        return this.#state()
+      case 'divide':
+        if (this.#peers !== undefined) throw onlyAsOne()
+        return divide(request.endpoint, request.token, this.#steering.options.isCareless, () =>
+          this.#byLeader({ kind: 'invite' }, () => this.#invite()),
+        )
+      case 'invite':
+        return this.#byLeader(request, () => this.#invite())
+      case 'consistency':
+        return this.#byLeader(request, () => this.#alone(() => this.#switchTo(request)))
+      case 'remove':
+        return this.#remove(request.name)
+      case 'catch up':
+        if (this.#node === undefined) throw changingShape()
+        await this.#node.catchUp()
+        await this.#node.flush()
+        return null
+      case 'part':
+        this.part(request.apart)
+        return null
+      case 'freeze':
+        if (this.#peers === undefined) throw changingShape()
+        this.#freezes++
+        this.#note({ isFrozen: true })
+        return this.#peers.drain()
+      default:
+        throw sqlError('22023', 'this node knows no such request')
+    }
+  }
+
+  #state(): State {
+    const identity = this.#identity ?? this.#node?.identity
+    const own = { cluster: identity?.cluster, endpoint: this.#steering.endpoint, addedAt: identity?.addedAt }
+    const apart = this.#identity?.apart
+    return apart === undefined
+      ? { ...own, reunited: identity?.reunited }
+      : { ...own, epoch: apart.epoch, removed: apart.removed, isFrozen: this.#steering.writes === 'none' }
+  }
+
+  /** The primary, or the first peer. */
+  #byLeader<R extends Request>(request: R, here: () => Promise<Answers[R['kind']]>): Promise<Answers[R['kind']]> {
+    const [node, first] = [this.#node, this.#peers?.members[0]]
+    if (first !== undefined)
+      return first.id === this.#identity!.id ? here() : askOnce(first, this.#identity!.secret, request)
+    if (node?.isReplica !== true) return here()
+    const primary = node.members().find(({ id }) => id === node.leader && id !== node.identity.id)
+    if (primary === undefined) throw sqlError('57P03', 'there is no primary at the moment')
+    return askOnce(primary, node.identity.secret, request)
+  }
+
+  async #alone<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#isBusy) throw sqlError('55006', 'another change of the cluster is under way')
+    this.#isBusy = true
+    try {
+      await this.#changing
+      return await work()
+    } finally {
+      this.#isBusy = false
+    }
+  }
+
+  /** `open` gives the next shape. Where that fails the folder says what the node is, and a start goes on from there. */
+  #change(open: () => Promise<Shape>, then?: () => Promise<void>): Promise<void> {
+    const steering = this.#steering
+    const { switchboard, log } = steering.options
+    steering.writes = 'none'
+    const changed = this.#changing.then(async () => {
+      await sleep(FAREWELL_MS)
+      if (this.#isClosed) return
+      await this.#peers?.close()
+      this.#peers = undefined
+      switchboard.current = undefined
+      await steering.shape.close(GRACE_MS)
+      steering.shape = await open()
+      if (steering.shape.tls !== undefined) steering.onTls()
+      await then?.()
+    })
+    this.#changing = changed.catch((error: unknown) => {
+      log.fatal({ err: error }, 'this node could not change its part in the cluster: start it again')
+      process.exit(1)
+    })
+    return changed
+  }
+
+  #asMember(node: Node): Shape {
+    this.#identity = this.#steering.peers = undefined
+    this.#steering.writes = 'all'
+    return shapeOf(node)
+  }
+
+  /** Until all nodes have the shape, as this one sees them. Throws 57014. */
+  async settled({ consistency, previous, nodes }: Switched): Promise<void> {
+    const isSettled = (): boolean => {
+      if (this.#steering.writes === 'none') return false
+      if (consistency === 'ap') return this.#peers?.others.every((peer) => this.#peers!.isApart(peer)) === true
+      const there = this.#node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming')
+      return there?.length === nodes
+    }
+    for (let waited = 0; consistency !== previous && !isSettled(); waited += 50) {
+      if (waited > SETTLE_MS)
+        throw sqlError('57014', `the consistency becomes "${consistency}", but not all nodes have come so far`)
+      await sleep(50)
+    }
+  }
+
+  // ── Division ───────────────────────────────────────────────────────────────────────────────────────────────────
+
+  async #invite(): Promise<Invitation> {
+    if (this.#peers !== undefined) throw onlyAsOne()
+    const node = await this.#steering.shape.found()
+    return { primary: this.#options.address, token: node.inviteNewcomer() }
+  }
+
+  /** Throws 55000. */
+  checkEmpty(): void {
+    if (this.#identity !== undefined || !this.#steering.shape.isEmpty())
+      throw sqlError('55000', 'this server has data, or is part of a cluster: only an empty one becomes a replica')
+  }
+
+  ingest(invitation: Invitation): Promise<Division> {
+    return this.#alone(() => {
+      this.checkEmpty()
+      // A commit may have been under way.
+      return this.#join(invitation, () => this.checkEmpty())
+    })
+  }
+
+  /** In place of the store that it has. Where it is not let in, it is what it was. */
+  async #join({ primary, token }: Invitation, check: () => void): Promise<Division> {
+    const options = { ...this.#options, primary: addressOf(primary), isForReads: false, isWitness: false }
+    const { folder, network, switchboard } = options
+    const known = this.#identity
+    const newcomer = { ...newcomerOf(options, known?.name ?? options.name), port: known?.port ?? options.clusterPort }
+    let refusal: Error | undefined
+    let blocks = 0
+    const open = async (): Promise<Shape> => {
+      try {
+        check()
+        await joinCluster(options.primary, newcomer, folder, token, () => blocks++)
+      } catch (error) {
+        refusal = isUnfinished(folder) ? undefined : (error as Error)
+        if (refusal !== undefined) return this.#openAlone()
+        const secret = Buffer.from(readIdentity(folder)!.secret, 'hex')
+        await copyAnew(options.primary, folder, secret, network !== undefined)
+      }
+      const node = new Node(options, { ...readIdentity(folder)!, ...addedAs(known) }, options.openEngine())
+      await node.start(true, true)
+      return this.#asMember(node)
+    }
+    await this.#change(open, async () => {
+      if (refusal === undefined) return
+      if (known === undefined) this.#steering.writes = 'all'
+      else await this.#openPeers()
+      switchboard.entrance = known && new Entrance(Buffer.from(known.secret, 'hex'))
+    })
+    if (this.#isClosed) throw sqlError('57P03', 'the database system is shutting down')
+    if (refusal !== undefined) throw refusal instanceof SqlError ? refusal : sqlError('55000', refusal.message)
+    return { replica_agent_id: newcomer.name, blocks_pushed: blocks }
+  }
+
+  // ── Parting ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  async #switchTo({ consistency, quorum }: Extract<Request, { kind: 'consistency' }>): Promise<Switched> {
+    const previous = this.#steering.consistency
+    const nodes = (this.#peers?.members ?? this.#node?.members())?.length ?? 1
+    const switched = { consistency, previous, nodes }
+    if (consistency === 'ap') return previous === 'ap' ? switched : { ...switched, ...(await this.#agreeToPart()) }
+    const needsAll = quorum !== 'majority'
+    if (previous === 'ap') await this.#reunite(needsAll)
+    else if (this.#node !== undefined) {
+      if (this.#node.agreement.apart !== undefined) throw changingShape()
+      await this.#node.agree({ needsAll })
+      // What a crash on the way to "ap" has left.
+      await this.#inEach((database) => database.restore([]))
+    }
+    return switched
+  }
+
+  async #inEach(work: (database: OwnDatabase) => Promise<unknown>): Promise<void> {
+    const all = await OwnDatabase.all(this.#steering.options.switchboard)
+    try {
+      for (const database of all) await work(database)
+    } catch (error) {
+      const { code, message, detail } = error as { code?: string; message: string; detail?: string }
+      throw error instanceof SqlError || code?.length !== 5 ? error : sqlError(code, message, { detail })
+    } finally {
+      await Promise.all(all.map((database) => database.close()))
+    }
+  }
+
+  async #agreeToPart(): Promise<Pick<Switched, 'read_only'>> {
+    const node = this.#node
+    if (node === undefined || node.members().length < 2) throw alone()
+    if (node.agreement.apart !== undefined) throw changingShape()
+    const { id, name, secret } = node.identity
+    const members = node.members().toSorted((a, b) => Number(b.id === id) - Number(a.id === id))
+    const other = members.find(({ isWitness, isForReads }) => isWitness ?? isForReads)
+    if (other !== undefined)
+      throw sqlError('0A000', 'the consistency "ap" with witnesses or read replicas is not supported', {
+        hint: `Remove "${other.name}" first.`,
+      })
+    const gone = node.nodes().find(({ state }) => state === 'unreachable')
+    if (gone !== undefined) throw outOfReach(gone.name)
+    const epoch = randomBytes(6).toString('hex')
+    let unsynced: string[] = []
+    const declare = async (database: OwnDatabase): Promise<void> => {
+      const left = await database.declare(`${peerIdOf({ id, name })}/${epoch}`)
+      unsynced.push(...left.map((table) => `${database.name}.${table}`))
+    }
+    try {
+      // Most of it while clients still write.
+      await this.#inEach(declare)
+      this.#steering.writes = 'none'
+      unsynced = []
+      await this.#inEach(declare)
+      await Promise.all([node.flush(), ...members.slice(1).map((each) => askOnce(each, secret, { kind: 'catch up' }))])
+      if (node.members().length !== members.length) throw changingShape()
+    } catch (error) {
+      this.#steering.writes = 'all'
+      await this.#inEach((database) => database.restore([])).catch((failure: unknown) =>
+        this.#options.log.error({ err: failure }, 'tables still sync, until the consistency is set again'),
+      )
+      throw error
+    }
+    try {
+      await node.agree({ apart: { epoch, members, removed: [], replication: node.wantedPolicy } })
+    } catch (error) {
+      // It may be agreed all the same. Commits wait behind it in the log, so this node takes none before it knows.
+      node.catchUp().then(
+        () => this.#thawMember(node),
+        () => this.#options.log.error('it is not known whether the consistency is "ap": start this node again'),
+      )
+      throw error
+    }
+    return unsynced.length > 0 ? { read_only: unsynced } : {}
+  }
+
+  #thawMember(node: Node): void {
+    if (this.#node === node && node.agreement.apart === undefined) this.#steering.writes = 'all'
+  }
+
+  /** It is agreed, and this node has every row. */
+  part(apart: Apart): void {
+    const node = this.#node
+    if (node === undefined || this.#parting === node) return
+    const { identity } = node
+    if (!apart.members.some(({ id }) => id === identity.id)) return
+    this.#parting = node
+    const open = (): Promise<Shape> => {
+      this.#identity = { ...identity, isAlone: true, apart }
+      writeIdentity(this.#options.folder, this.#identity)
+      this.#options.log.warn('this node writes apart from the others: the consistency is "ap"')
+      return this.#openAlone()
+    }
+    // A failure ends the process.
+    this.#change(open, () => this.#openPeers()).catch(() => {})
+  }
+  #parting: Node | undefined
+
+  async #openAlone(): Promise<Shape> {
+    const shape = await this.#steering.options.openAlone()
+    const secret = this.#identity?.secret
+    return secret === undefined ? shape : { ...shape, tls: credentialsOf(this.#options, Buffer.from(secret, 'hex')) }
+  }
+
+  /** At the start of a folder that was a peer's. */
+  async resume(identity: Identity): Promise<void> {
+    this.#identity = identity
+    this.#steering.writes = 'none'
+    this.#steering.options.switchboard.entrance = new Entrance(Buffer.from(identity.secret, 'hex'))
+    this.#steering.shape = await this.#openAlone()
+    await (identity.apart!.reunion === undefined ? this.#openPeers() : this.#found())
+  }
+
+  async #openPeers(): Promise<void> {
+    const peers = new Peers(this.#options, () => this.#identity!)
+    this.#peers = peers
+    this.#steering.peers = () => peers.nodes(this.#state())
+    await peers.open((member) => {
+      const freezes = this.#freezes
+      return (state) => this.#heard(member, state, freezes === this.#freezes)
+    })
+    this.#note({})
+  }
+
+  // ── Among peers ────────────────────────────────────────────────────────────────────────────────────────────────
+
+  #note(change: Partial<Apart>): void {
+    const apart = { ...this.#identity!.apart!, ...change }
+    this.#identity = { ...this.#identity!, apart }
+    writeIdentity(this.#options.folder, this.#identity)
+    const isOut = apart.isFrozen === true || apart.removed.includes(this.#identity.id)
+    this.#steering.writes = isOut ? 'none' : 'synced tables'
+  }
+
+  #heard(from: Member, state: State, isFresh: boolean): void {
+    if (this.#peers === undefined || this.#isBusy) return
+    const { id, cluster, secret, apart } = this.#identity!
+    const { log } = this.#options
+    const failed = (error: Error): void => log.warn(`could not follow "${from.name}": ${error.message}`)
+    if (apart!.removed.includes(id) || state.cluster === undefined) return
+    const isFirst = from.id === this.#peers.members[0]!.id
+    if (state.cluster !== cluster) {
+      // They are one again. This node's store is given up only where all of it is known to be there.
+      const ids = state.reunited?.epoch === apart!.epoch ? state.reunited.ids : undefined
+      if (ids?.includes(id) === true) this.#rejoin(from).catch(failed)
+      else if (ids !== undefined || apart!.isFrozen !== true) this.#removed([id]).catch(failed)
+    } else if (state.epoch === undefined) {
+      const { isFrozen: _, ...agreed } = apart!
+      askOnce(from, secret, { kind: 'part', apart: agreed }).catch(failed)
+    } else {
+      if (state.removed!.some((each) => !apart!.removed.includes(each))) this.#removed(state.removed!).catch(failed)
+      else if (isFirst && isFresh && apart!.isFrozen === true && state.isFrozen === false)
+        this.#note({ isFrozen: false })
+    }
+  }
+
+  async #remove(name: string): Promise<null> {
+    const member = this.#peers?.members.find((each) => each.name === name)
+    if (member === undefined) throw sqlError('42704', `there is no node named "${name}"`)
+    if (this.#steering.peers!().find((node) => node.name === name)!.state !== 'unreachable')
+      throw sqlError('55000', `"${name}" takes writes that the others may not have yet`, {
+        hint: 'Set the consistency to "cp" first.',
+      })
+    await this.#alone(() => this.#removed([member.id]))
+    return null
+  }
+
+  async #removed(ids: readonly number[]): Promise<void> {
+    const { id, apart } = this.#identity!
+    this.#note({ removed: [...new Set([...apart!.removed, ...ids])] })
+    if (ids.includes(id))
+      this.#options.log.warn('this node was removed from its cluster: it takes no writes, and keeps what only it has')
+    else await this.#peers!.forgetRemoved()
+    // Nobody is left who could thaw it.
+    if (this.#peers?.members[0]?.id === id && apart!.isFrozen === true) this.#note({ isFrozen: false })
+  }
+
+  // ── One again ──────────────────────────────────────────────────────────────────────────────────────────────────
+
+  async #reunite(needsAll: boolean): Promise<void> {
+    const peers = this.#peers
+    if (peers === undefined || this.#steering.writes === 'none') throw changingShape()
+    const { secret } = this.#identity!
+    // Nobody stops writing for an attempt that cannot succeed.
+    await Promise.all(peers.others.map((peer) => askOnce(peer, secret, { kind: 'state' })))
+    this.#steering.writes = 'none'
+    try {
+      const asked = [peers.drain(), ...peers.others.map((peer) => askOnce(peer, secret, { kind: 'freeze' }))]
+      await Promise.allSettled(asked)
+      const given = await Promise.all(asked)
+      await peers.level()
+      this.#note({ isFrozen: true, reunion: { given, needsAll } })
+    } catch (error) {
+      this.#note({})
+      throw error
+    }
+    // A failure ends the process.
+    this.#found().catch(() => {})
+  }
+
+  async #found(): Promise<void> {
+    const { apart, isAlone: _, ...known } = this.#identity!
+    const { given, needsAll } = apart!.reunion!
+    const ids = apart!.members.map(({ id }) => id).filter((id) => !apart!.removed.includes(id))
+    const reunited = { epoch: apart!.epoch, ids }
+    const restored = this.#changing.then(async () => {
+      await this.#peers?.close()
+      this.#peers = undefined
+      await this.#inEach((database) => database.restore(given.map((each) => each[database.oid] ?? {})))
+    })
+    this.#changing = restored
+    await this.#change(async () => {
+      const options = { ...this.#options, primary: undefined, replication: apart!.replication }
+      // The secret stays: with it the others ask to be let in.
+      const node = new Node(options, { ...known, cluster: randomUUID(), id: 1, reunited }, options.openEngine())
+      await node.start(true, false)
+      await node.agree({ needsAll })
+      options.log.warn('this node is the primary of a new cluster: the consistency is "cp"')
+      return this.#asMember(node)
+    })
+  }
+
+  #rejoin(first: Contact): Promise<unknown> {
+    return this.#alone(async () =>
+      this.#join(await askOnce(first, this.#identity!.secret, { kind: 'invite' }), () => {}),
+    )
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#changing
+    await this.#peers?.close()
+  }
+}
+
+const addedAs = (known: Identity | undefined): Pick<Identity, 'addedAt'> =>
+  known?.addedAt === undefined ? {} : { addedAt: known.addedAt }
+
+const onlyAsOne = (): SqlError =>
+  sqlError('55000', 'nodes cannot be added while the consistency is "ap"', { hint: 'Set it to "cp" first.' })

@@ -1,0 +1,204 @@
+/**
+ * A node that writes apart, among the others that do: each database with tables that sync has an exchange (server/sync), and all
+ * share the port on which the Raft group spoke. Beside that it asks each peer, every second, what shape it has.
+ */
+import { createHmac } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isNodeId } from '../../../replication/sync/message.ts'
+import type { ClusterNode } from '../../../sql/session/cluster.ts'
+import { sqlError } from '../../../sql/types/error.ts'
+import { waitForPeers } from '../../sync/barrier.ts'
+import { Exchange } from '../../sync/exchange.ts'
+import { ClientOptions, Peer } from '../../sync/options.ts'
+import { type Line, Transport } from '../../sync/transport.ts'
+import type { Apart, Identity, Member } from '../identity.ts'
+import type { NodeOptions } from '../options.ts'
+import { type Card, SILENCE_MS } from '../roster.ts'
+import { Call } from './calls.ts'
+import { type LastValues, OwnDatabase, POLICY } from './databases.ts'
+import type { State } from './helm.ts'
+
+const TICK_MS = 500
+const LOOK_MS = 1000
+/** For peers to exchange what they have, when they become one again. */
+const LEVEL_MS = 600_000
+
+/** As conflicts name it. */
+export const peerIdOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string => (isNodeId(name) ? name : `node.${id}`)
+
+/** `look` is called before a peer is asked, and gives who hears the answer. */
+export type Look = (member: Member) => (state: State) => void
+
+export class Peers {
+  readonly #options: NodeOptions
+  readonly #identity: () => Identity
+  readonly #transport: Transport
+  readonly #exchanges = new Map<OwnDatabase, Exchange>()
+  readonly #heard = new Map<number, { readonly at: number; readonly state: State }>()
+  readonly #closing = new AbortController()
+  readonly #loops: Promise<void>[] = []
+  readonly #calls: Call[] = []
+
+  constructor(options: NodeOptions, identity: () => Identity) {
+    this.#options = options
+    this.#identity = identity
+    this.#transport = new Transport(createHmac('sha256', identity().secret).update('peers').digest())
+  }
+
+  get #apart(): Apart {
+    return this.#identity().apart!
+  }
+  /** This one too. The first decides when they become one again. */
+  get members(): readonly Member[] {
+    return this.#apart.members.filter(({ id }) => !this.#apart.removed.includes(id))
+  }
+  get others(): readonly Member[] {
+    return this.members.filter(({ id }) => id !== this.#identity().id)
+  }
+
+  async open(look: Look): Promise<void> {
+    const { switchboard, network, log } = this.#options
+    const { epoch, members } = this.#apart
+    const { id, port, secret } = this.#identity()
+    const place = members.findIndex((member) => member.id === id)
+    for (const database of await OwnDatabase.all(switchboard)) {
+      if (!(await database.isDeclared())) {
+        await database.close()
+        continue
+      }
+      const all = members.map(peerIdOf).map((id) => ({ id, writer: `${id}/${epoch}_${database.oid}` }))
+      await database.deal(all, place)
+      const options = Object.assign(ClientOptions.memory(all[place]!.id), POLICY, {
+        enableTransport: true,
+        syncIntervalMs: TICK_MS,
+        onError: (error: Error) => log.error({ err: error }, `could not sync "${database.name}": ${error.message}`),
+      })
+      this.#exchanges.set(database, new Exchange(database.ledger, all[place]!, options, this.#transport))
+    }
+    const host = network === undefined ? '127.0.0.1' : network.listen === '*' ? '0.0.0.0' : network.listen
+    const failed = (error: Error): void => log.error({ err: error }, 'could not accept a peer')
+    await this.#transport.listen(host, port, (line) => void this.#accept(line), failed)
+    for (const exchange of this.#exchanges.values()) this.#every(TICK_MS, () => exchange.tick(true))
+    for (const member of this.others) {
+      const call = new Call(member, secret, SILENCE_MS)
+      this.#calls.push(call)
+      // Not waited for at the end: a peer that is frozen holds a call up for long.
+      this.#every(LOOK_MS, () => Promise.race([this.#look(member, call, look), sleep(LOOK_MS)]))
+    }
+  }
+
+  #every(ms: number, work: () => Promise<unknown>): void {
+    const { signal } = this.#closing
+    const loop = async (): Promise<void> => {
+      while (!signal.aborted) {
+        await work().catch((error: Error) =>
+          this.#options.log.error({ err: error }, `could not sync: ${error.message}`),
+        )
+        await sleep(ms, undefined, { signal }).catch(() => {})
+      }
+    }
+    this.#loops.push(loop())
+  }
+
+  readonly #asked = new Set<Member>()
+
+  async #look(member: Member, call: Call, look: Look): Promise<void> {
+    if (this.#asked.has(member) || !this.members.includes(member)) return
+    this.#asked.add(member)
+    const hear = look(member)
+    // That it does not answer shows in `nodes`.
+    const state = await call.ask({ kind: 'state' }).catch(() => undefined)
+    this.#asked.delete(member)
+    if (state === undefined || this.#closing.signal.aborted) return
+    this.#heard.set(member.id, { at: Date.now(), state })
+    hear(state)
+    if (state.epoch === this.#apart.epoch) void this.#reach(member)
+  }
+
+  async #reach(member: Member): Promise<void> {
+    const peer = new Peer(peerIdOf(member), member.host ?? '127.0.0.1', member.port)
+    await Promise.all([...this.#exchanges.values()].map((exchange) => exchange.reach(peer)))
+  }
+
+  /** The caller's writer says which database it means. */
+  async #accept(line: Line): Promise<void> {
+    const hello = await line.peek().catch(() => undefined)
+    const isKnown = hello?.type === 'hello' && this.others.some((member) => peerIdOf(member) === hello.node)
+    const [, exchange] =
+      [...this.#exchanges].find(([{ oid }]) => isKnown && hello.writer.endsWith(`/${this.#apart.epoch}_${oid}`)) ?? []
+    if (exchange === undefined || this.#closing.signal.aborted) line.cut()
+    else exchange.accept(line)
+  }
+
+  async forgetRemoved(): Promise<void> {
+    for (const member of this.#apart.members.filter((each) => !this.members.includes(each)))
+      for (const exchange of this.#exchanges.values()) await exchange.forget(peerIdOf(member))
+  }
+
+  /** No client can commit any more. By the databases' oids. */
+  async drain(): Promise<Readonly<Record<number, LastValues>>> {
+    const values: Record<number, LastValues> = {}
+    for (const database of this.#exchanges.keys()) {
+      await database.drain()
+      values[database.oid] = await database.lastValues()
+    }
+    return values
+  }
+
+  /** Until every row of every peer is in this node's tables. */
+  async level(): Promise<void> {
+    await Promise.all(this.others.map((member) => this.#reach(member)))
+    for (const [{ name, ledger }, exchange] of this.#exchanges) {
+      try {
+        if (this.others.length > 0)
+          await waitForPeers(exchange, this.others.map(peerIdOf), LEVEL_MS, this.#closing.signal)
+        const left = await ledger.database.query('SELECT FROM alopex_sync.unapplied LIMIT 1')
+        if (left.length > 0) throw Object.assign(new Error('there are dead letters'), { code: 'unapplied' })
+      } catch (error) {
+        const { code, message } = error as NodeJS.ErrnoException
+        throw sqlError(code === 'unapplied' ? '55000' : '57P03', `the nodes differ in "${name}": ${message}`, {
+          hint: code === 'unapplied' ? 'alopex_sync.unapplied lists the rows, and what keeps them out.' : undefined,
+        })
+      }
+    }
+  }
+
+  /** It takes writes, as far as this node has heard. */
+  isApart({ id }: Member): boolean {
+    const { epoch, isFrozen } = this.#heard.get(id)?.state ?? {}
+    return epoch === this.#apart.epoch && isFrozen === false
+  }
+
+  nodes(own: Card): readonly (ClusterNode & Card)[] {
+    return this.members.map((member, place) => {
+      const heard = member.id === this.#identity().id ? { at: Date.now(), state: own } : this.#heard.get(member.id)
+      const silence = heard && Math.max(0, Date.now() - heard.at)
+      return {
+        name: member.name,
+        address: member.address,
+        role: place === 0 ? 'primary' : 'replica',
+        state: silence !== undefined && silence < SILENCE_MS + LOOK_MS ? 'syncing' : 'unreachable',
+        votes: false,
+        lagBytes: undefined,
+        lagMs: undefined,
+        firstPid: 0,
+        lastContactMs: silence,
+        position: undefined,
+        syncState: 'async',
+        endpoint: heard?.state.endpoint,
+        addedAt: heard?.state.addedAt,
+      }
+    })
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    for (const call of this.#calls) call.close()
+    await Promise.all(this.#loops)
+    await this.#transport.close()
+    for (const [database, exchange] of this.#exchanges) {
+      await exchange.close()
+      await database.close()
+    }
+  }
+}

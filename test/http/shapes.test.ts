@@ -1,0 +1,177 @@
+/** Cell division, and the two consistencies. A node that is killed is one that the others cannot reach; nodes that run in turns are partitioned. */
+import { expect, test } from 'vitest'
+import type { ClusterNode } from '../../server/http/cluster.ts'
+import { LIMIT_MS, nodeStarter } from '../support/cluster.ts'
+import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
+import { freePort, type TestServer } from '../support/server.ts'
+
+const divide = (at: TestServer, endpoint: string, more = {}) =>
+  http(at, 'POST /v1/cluster/divide', { endpoint, ...more })
+const choose = (at: TestServer, consistency: string, more = {}) =>
+  http(at, 'POST /v1/cluster/consistency', { consistency, ...more })
+const query = (at: TestServer, text: string) => http(at, 'POST /v1/query', { sql: text })
+const status = async (at: TestServer) => (await http(at, 'GET /v1/cluster/status')).json
+const outcome = ({ status, json }: Awaited<ReturnType<typeof http>>) => [status, json.error?.message ?? json]
+
+test('a cell divides, and writes only while all of it is there', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const [a, b] = await Promise.all([start('a'), start('b')])
+  await sql(a, 'create table t (id serial primary key); insert into t select from generate_series(1, 1000)')
+  await sql(a, 'create role app login')
+  for (const [path, body] of [
+    ['cluster/divide', { endpoint: urlOf(b) }],
+    ['cluster/consistency', { consistency: 'cp' }],
+    ['mesh/ingest', { primary: `127.0.0.1:${b.port}`, token: 'x' }],
+  ] as const)
+    expect((await http(a, `POST /v1/${path}`, body, basic('app'))).status).toBe(403)
+  await expect(sql(a, `select alopex_divide('${urlOf(b)}')`, { user: 'app' })).rejects.toMatchObject({ code: '42501' })
+  for (const endpoint of ['', 'ftp://localhost', `${urlOf(b)}/x`]) expect((await divide(a, endpoint)).status).toBe(400)
+  expect(outcome(await divide(a, `http://127.0.0.1:${await freePort()}`))).toEqual([
+    503,
+    expect.stringMatching(/refused$/),
+  ])
+  expect(outcome(await divide(b, urlOf(a)))).toEqual([409, expect.stringMatching(/has data/)])
+  expect((await choose(a, 'ap')).status).toBe(409)
+  expect(await sql(a, 'select from alopex_nodes')).toEqual([])
+
+  // One that is not let in is what it was.
+  const token = (await cli(b, 'token', 'create')).out.trim()
+  await sql(b, `alter role alopex password 'secret'`)
+  const wrong = { primary: `127.0.0.1:${a.port}`, token: `00000000.${'x'.repeat(32)}` }
+  expect((await http(b, 'POST /v1/mesh/ingest', wrong)).status).toBe(401)
+  expect((await http(b, 'POST /v1/mesh/ingest', wrong, { authorization: `Bearer ${token}` })).status).toBe(409)
+  expect(outcome(await divide(a, urlOf(b)))).toEqual([409, expect.stringMatching(/answered 401/)])
+
+  const { json } = await divide(a, urlOf(b), { token })
+  expect(json).toEqual({ replica_agent_id: 'b', blocks_pushed: expect.any(Number), endpoint: urlOf(b) })
+  expect(json.blocks_pushed).toBeGreaterThan(0)
+  expect(await sql(b, 'select count(*)::int, pg_is_in_recovery() from t')).toEqual([[1000, true]])
+  await expect
+    .poll(async () => (await status(a)).nodes.map((node: ClusterNode) => [node.endpoint, node.role, node.reachable]))
+    .toEqual([
+      [urlOf(a), 'primary', true],
+      [urlOf(b), 'replica', true],
+    ])
+
+  expect((await choose(b, 'cp')).json).toEqual({ consistency: 'cp', previous: 'cp' })
+  expect((await query(b, 'insert into t default values')).status).toBe(200)
+  await b.kill()
+  await expect.poll(() => status(a)).toMatchObject({ partitioned: true, consistency: 'cp', quorum: 'all' })
+  await expect.poll(async () => (await query(a, 'delete from t where id = 1')).status).toBe(503)
+  await expect(sql(a, 'insert into t default values')).rejects.toMatchObject({ code: '57P03' })
+  expect((await query(a, 'select 1 from t')).status).toBe(200)
+  expect((await choose(a, 'ap')).status).toBe(503)
+  await b.start()
+  await expect.poll(async () => (await query(a, 'insert into t default values')).status).toBe(200)
+  await choose(a, 'cp', { quorum: 'majority' })
+  expect((await status(a)).quorum).toBe('majority')
+})
+
+test('nodes write apart, merge on heal, and become replicas again', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')])
+  await sql(
+    a,
+    `create table notes (id serial primary key, title text, likes int default 0, code int unique);
+     insert into notes (title) values ('one'), ('two'), ('three');
+     alter table notes set (alopex.sync = on, alopex.sync_counters = 'likes');
+     update notes set likes = 5 where id = 1;
+     create table events (id bigint generated always as identity primary key, node text);
+     create table keyless (n int)`,
+  )
+  await http(a, 'PUT /kv?key=k', 'first')
+  expect(outcome(await divide(a, urlOf(b)))).toEqual([200, expect.anything()])
+  await sql(b, `select alopex_divide('${urlOf(c)}')`)
+  await expect.poll(async () => (await status(a)).partitioned).toBe(false)
+
+  // Under load: what is answered must be there in the end.
+  const answered: string[] = []
+  let isWriting = true
+  const writing = [a, b].map(async (at) => {
+    for (let i = 0; isWriting; i++) {
+      const mark = `${at.port} ${i}`
+      if ((await query(at, `insert into events (node) values ('${mark}')`)).status === 200) answered.push(mark)
+      await new Promise((resolve) => setTimeout(resolve, 100))
+    }
+  })
+  expect((await choose(c, 'ap')).json).toEqual({
+    consistency: 'ap',
+    previous: 'cp',
+    read_only: ['alopex.public.keyless'],
+  })
+  isWriting = false
+  await Promise.all(writing)
+  expect((await choose(b, 'ap')).json).toEqual({ consistency: 'ap', previous: 'ap' })
+  for (const text of [
+    'insert into keyless values (1)',
+    'create table more ()',
+    'truncate events',
+    'create role r',
+    'select lo_create(0)',
+  ])
+    await expect(sql(b, text)).rejects.toMatchObject({ code: '55000' })
+  await sql(b, 'create temp table mine (id serial primary key); insert into mine default values')
+  expect((await divide(a, urlOf(b))).status).toBe(409)
+
+  const write = async (at: TestServer, name: string) => {
+    await sql(at, `update notes set title = '${name}', likes = likes + 1 where id = 1`)
+    await sql(
+      at,
+      `insert into notes (title, code) values ('new of ${name}', 7); insert into events (node) values ('${name}')`,
+    )
+    answered.push(name)
+    expect((await http(at, 'PUT /kv?key=k', name)).status).toBe(200)
+  }
+  await Promise.all([b.kill(), c.kill()])
+  await write(a, 'a')
+  await sql(a, 'delete from notes where id = 2')
+  await expect.poll(() => status(a)).toMatchObject({ partitioned: true, consistency: 'ap' })
+  expect((await choose(a, 'cp')).status).toBe(503)
+  await a.kill()
+  await b.start()
+  await write(b, 'b')
+  await Promise.all([a.start(), c.start()])
+
+  const conflicts = `select table_name, kept, kept_by, lost, lost_by from alopex_conflicts where column_name in ('title', 'value') order by 1`
+  for (const at of [a, b, c])
+    await expect
+      .poll(() => sql(at, conflicts))
+      .toEqual([
+        ['kv', '"b"', 'b', '"a"', 'a'],
+        ['notes', 'b', 'b', 'a', 'a'],
+      ])
+  await sql(c, `update alopex_conflicts set decision = 'lost' where column_name = 'title'`)
+  await expect.poll(() => sql(a, 'select title from notes where id = 1')).toEqual([['a']])
+
+  // Two rows have one code: they stay apart until a person has seen to that.
+  expect(outcome(await choose(b, 'cp'))).toEqual([409, expect.stringMatching(/dead letters/)])
+  await expect.poll(async () => (await query(b, `update notes set code = 8 where title = 'new of b'`)).status).toBe(200)
+  expect(outcome(await choose(c, 'cp'))).toEqual([200, { consistency: 'cp', previous: 'ap' }])
+  await sql(b, `create table later (); insert into events (node) values ('x'), ('y'); delete from notes where id = 3`)
+  for (const at of [a, b, c]) {
+    await expect
+      .poll(() => sql(at, 'select title, likes, code from notes order by 1'))
+      .toEqual([
+        ['a', 7, null],
+        ['new of a', 0, 7],
+        ['new of b', 0, 8],
+      ])
+    expect((await sql(at, 'select node from events')).flat()).toEqual(expect.arrayContaining(answered))
+    expect(await sql(at, `select lost, pg_is_in_recovery() from alopex_conflicts where column_name = 'value'`)).toEqual(
+      [['"a"', at !== a]],
+    )
+  }
+  expect(await sql(a, `select (max(id) - min(id))::int from events where node in ('x', 'y')`)).toEqual([[1]])
+
+  // Once more, and without a node that is gone for good.
+  await expect.poll(async () => (await choose(a, 'ap')).status).toBe(200)
+  expect((await http(b, 'DELETE /v1/cluster/nodes/c')).status).toBe(409)
+  await a.kill()
+  await sql(c, `update notes set title = 'last' where id = 1`)
+  await expect.poll(async () => (await http(b, 'DELETE /v1/cluster/nodes/a')).status).toBe(200)
+  await expect.poll(async () => (await status(c)).nodes.length).toBe(2)
+  expect((await choose(c, 'cp')).json).toEqual({ consistency: 'cp', previous: 'ap' })
+  expect(await sql(b, 'select title from notes where id <= 3')).toEqual([['last']])
+  await a.start()
+  await expect.poll(async () => (await http(a, 'PUT /kv?key=late', '1')).status).toBe(503)
+})
