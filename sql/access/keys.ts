@@ -136,18 +136,7 @@ function encodeOf(type: Type): NonNullable<Type['encodeKey']> {
   return type.encodeKey
 }
 
-// ---- hidden row numbers
-
-let lastRowNumber = 0
-/**
- * The next number of a row without a primary key. One counter for all tables of the process that never falls behind the
- * store's clock (`floor`: the transaction's snapshot): numbers grow, none comes twice, also after a restart, since a store
- * begins above every timestamp it gave out.
- */
-export function nextRowNumber(floor: number): number {
-  lastRowNumber = lastRowNumber < floor ? floor : lastRowNumber + 1
-  return lastRowNumber
-}
+/** Of a row without a primary key (row-numbers.ts). */
 export const numberedKey = (prefix: Key, number: number): Key => int64Key(prefix, number)
 
 // ---- spans of index scans

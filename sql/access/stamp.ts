@@ -15,13 +15,14 @@ import type { Txn } from '../../storage/kv/kv.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { CTID, VERSION_COLUMNS, XMIN } from '../catalog/system-columns.ts'
 import type { ByteWriter } from '../types/type.ts'
-import { clusteredIndex, nextRowNumber, rowPrefix } from './keys.ts'
+import { clusteredIndex, rowPrefix } from './keys.ts'
 import { layoutOf, type RowLayout, rowEnd } from './row.ts'
+import { nextClockNumber } from './row-numbers.ts'
 
 const XMIN_BYTES = 4
 const CTID_BYTES = 6
 const FROZEN = 2
-/** Integer keys below this are their own ctid; row numbers are folded into the rest. */
+/** Integer keys and row numbers below this are their own ctid; the clock's numbers are folded into the rest. */
 const SMALL_KEYS = 2 ** 40
 /** No multiple of the clock's 4096 steps a millisecond: numbers of the next round fall between those of this one. */
 const FOLDED = 2 ** 48 - 2 * SMALL_KEYS + 1565
@@ -44,7 +45,7 @@ export class Stamps {
     to.int32(txn.id | 0)
     if (this.#isNumbered || this.#ctidOf(key) !== undefined) return
     const at = to.reserve(CTID_BYTES)
-    to.buffer.writeUIntBE(folded(nextRowNumber(txn.snapshot)), at, CTID_BYTES)
+    to.buffer.writeUIntBE(folded(nextClockNumber(txn.snapshot)), at, CTID_BYTES)
   }
 
   /** One of VERSION_COLUMNS, of the row in `buffer[start, end)`. */
@@ -65,7 +66,8 @@ export class Stamps {
   keysOf(ctids: Iterable<number>, txn: Txn): Key[] | undefined {
     const keys: Key[] = []
     for (const ctid of ctids) {
-      if (this.#isNumbered) {
+      if (this.#isNumbered && ctid < SMALL_KEYS) keys.push(int64Key(this.#prefix, ctid))
+      else if (this.#isNumbered) {
         // One for each round of the clock so far; numbers may be a little ahead of it.
         for (let number = ctid - SMALL_KEYS; number < txn.snapshot + FOLDED; number += FOLDED)
           keys.push(int64Key(this.#prefix, number))
@@ -83,8 +85,8 @@ export class Stamps {
     let number = key.charCodeAt(at + 1) - 0x80
     if (number < 0) return undefined
     for (let i = at + 2; i < key.length; i++) number = number * 256 + key.charCodeAt(i)
-    if (this.#isNumbered) return folded(number)
-    return number < SMALL_KEYS ? number : undefined
+    if (number < SMALL_KEYS) return number
+    return this.#isNumbered ? folded(number) : undefined
   }
 }
 

@@ -2,10 +2,12 @@
  * Where rows lie, as statements change it: filling an index, moving a table's rows to new storage, emptying a table. New
  * storage ids are written by this transaction alone; the old ones are taken away once no snapshot sees them.
  */
+
 import { sequenceKey } from '../../storage/keys/map.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import { removeStorage as scheduleRemoval } from '../access/index-build.ts'
 import { entryPrefix } from '../access/keys.ts'
+import { countFromStart } from '../access/row-numbers.ts'
 import { isVectorIndex } from '../access/vector-spec.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { compileEnv } from '../executor/executor.ts'
@@ -83,7 +85,7 @@ export async function rewriteTable(
   convert?: (old: Row) => MutableRow,
 ): Promise<RelationRow> {
   const columns = after.columns.map(({ missing: _, ...column }) => column)
-  const next = update(ddl, { ...after, columns, storageId: ddl.editor.nextStorageId() })
+  const next = withNewStorage(ddl, { ...after, columns })
   // Constraints are checked by who asks for the rewrite, in its words.
   const bare = (row: RelationRow): RelationRow => ({ ...row, constraints: [] })
   const moved: Generator<Pause, unknown, undefined> = moveRows(
@@ -113,7 +115,13 @@ export function replaceStorage(ddl: Ddl, table: RelationRow): RelationRow {
     if (index.index!.method === 'ivfflat')
       noticeOfLittleData(ddl, 0, { keys: index.index!.keys, options: index.options })
   }
-  return update(ddl, { ...table, storageId: ddl.editor.nextStorageId() })
+  return withNewStorage(ddl, table)
+}
+
+function withNewStorage(ddl: Ddl, table: RelationRow): RelationRow {
+  const next = update(ddl, { ...table, storageId: ddl.editor.nextStorageId() })
+  ddl.session.counters.relation(table.oid).numbered = countFromStart(next)
+  return next
 }
 
 export function removeStorage(ddl: Ddl, row: RelationRow): void {

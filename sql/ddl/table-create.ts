@@ -2,8 +2,10 @@
  * CREATE TABLE. Columns and LIKE clauses are drafted first, then the table is put with its types, then what needs it to
  * stand: sequences, defaults, checks, keys with their indexes, foreign keys.
  */
+
 import type { Constraint, CreateStmt, Node, RangeVar, TableLikeClause } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
+import { countFromStart } from '../access/row-numbers.ts'
 import { errorAt } from '../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../catalog/catalog.ts'
 import { refuseRestricted } from '../catalog/privileges.ts'
@@ -228,7 +230,9 @@ export function putTable(
   freeTypeName(ddl, given.namespace, given.name, true)
   const row: RelationRow = { kind: 'r', storageId: ddl.editor.nextStorageId(), constraints: [], indexes: [], ...given }
   update(ddl, row)
-  ddl.session.counters.relation(row.oid).rows = 0
+  const counted = ddl.session.counters.relation(row.oid)
+  counted.rows = 0
+  counted.numbered = countFromStart(row)
   putRowType(ddl, row)
   return row
 }

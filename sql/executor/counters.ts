@@ -9,6 +9,7 @@
  *     changed.insert()                                          once a row
  */
 import type { Oid } from '../../storage/keys/brand.ts'
+import type { RowCount } from '../access/row-numbers.ts'
 
 export class RelationCounters {
   /** Scans begun: of a table from end to end, of an index by a condition. */
@@ -24,6 +25,8 @@ export class RelationCounters {
   insertedSinceVacuum = 0
   /** How many rows there are; NaN until that is known: from the table's beginning, its last ANALYZE, or a count. */
   rows = Number.NaN
+  /** Of a table whose storage this server has made: numbers its rows if it has no primary key. */
+  numbered: RowCount | undefined
   /** Old versions that committed transactions have left, and which round of cleaning will take them. */
   #dead = 0
   #round = 0

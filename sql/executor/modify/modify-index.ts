@@ -8,7 +8,7 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Page } from '../../../storage/kv/kv.ts'
 import { SortedRuns } from '../../access/index-build.ts'
-import { keyWriter, nextRowNumber, numberedKey, rowPrefix, rowSpan } from '../../access/keys.ts'
+import { keyWriter, rowPrefix, rowSpan } from '../../access/keys.ts'
 import { PackRun } from '../../access/packs.ts'
 import { layoutOf, partialRowReader, rowEnd, viewOf, wholeRowReader } from '../../access/row.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
@@ -216,8 +216,7 @@ export function* rewriteTable(
       o = at + view.getUint32(o + 4, true)
       const checked = read?.(buffer, at)
       if (checked !== undefined) {
-        const key =
-          primaryKey === undefined ? numberedKey(target.prefix, nextRowNumber(x.txn.snapshot)) : primaryKey(checked)
+        const key = run.newKey(checked)
         copy.reset()
         copy.bytes(buffer.subarray(at, rowEnd(source.layout, buffer, at)))
         target.stamps.write(copy, key, x.txn)
@@ -227,8 +226,7 @@ export function* rewriteTable(
       }
       const next = row(source.read(buffer, at))
       run.prepare(next)
-      const key =
-        primaryKey === undefined ? numberedKey(target.prefix, nextRowNumber(x.txn.snapshot)) : primaryKey(next)
+      const key = run.newKey(next)
       const encoded = target.write(next)
       target.stamps.write(encoded, key, x.txn)
       runs.addBytes(key, encoded.written())

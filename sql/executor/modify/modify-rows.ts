@@ -18,8 +18,9 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import { createKeyEncoder } from '../../../storage/keys/encode.ts'
 import type { LockStrength, Txn } from '../../../storage/kv/kv.ts'
-import { columnByte, type KeyWriter, keyWriter, nextRowNumber, numberedKey } from '../../access/keys.ts'
+import { columnByte, type KeyWriter, keyWriter, numberedKey } from '../../access/keys.ts'
 import type { Term } from '../../access/methods/terms.ts'
+import { nextRowNumber, type RowCount } from '../../access/row-numbers.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { VERSION_COLUMNS } from '../../catalog/system-columns.ts'
 import { sqlError } from '../../types/error.ts'
@@ -259,13 +260,16 @@ export class TableRun {
   /** The row that is being updated was written by this transaction. */
   #isOwn = false
   readonly #change: TableChange
+  readonly #numbered: RowCount | undefined
 
   constructor(writer: TableWriter, x: Execution, queue: ForeignQueue) {
     this.writer = writer
     this.#x = x
     this.#txn = x.txn
     this.#queue = queue
-    this.#change = x.changes.of(x.counters.relation(writer.table.oid))
+    const counted = x.counters.relation(writer.table.oid)
+    this.#change = x.changes.of(counted)
+    this.#numbered = counted.numbered
     this.triggers = triggersOf(writer.table, x, writer.env)
     this.indexes = writer.indexes.map((index) => new IndexRun(index, writer.prefix.length, x))
     this.#excludes = writer.indexes.some(({ exclusion }) => exclusion !== undefined)
@@ -330,7 +334,7 @@ export class TableRun {
   /** A new row's key: its primary key, or the next number. */
   newKey(row: Row): Key {
     return this.#primaryKey === undefined
-      ? numberedKey(this.writer.prefix, nextRowNumber(this.#txn.snapshot))
+      ? numberedKey(this.writer.prefix, nextRowNumber(this.writer.table, this.#numbered, this.#txn.snapshot))
       : this.#primaryKey(row)
   }
 
