@@ -293,10 +293,14 @@ class Rocks implements RocksEngine {
     let size = 0
     for (const k of keys) size += 4 + k.length
     if (size > this.#keys.length) this.#keys = Buffer.allocUnsafeSlow(size * 2)
+    const packed = this.#keys
     let o = 0
     for (const k of keys) {
-      o = this.#keys.writeUInt32LE(k.length, o)
-      o += this.#keys.latin1Write(k, o)
+      const { length } = k
+      o = packed.writeUInt32LE(length, o)
+      if (length > LOOP_COPY_MAX) packed.latin1Write(k, o)
+      else for (let i = 0; i < length; i++) packed[o + i] = k.charCodeAt(i)
+      o += length
     }
     this.#setTime(at)
     const w = this.#words

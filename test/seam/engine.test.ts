@@ -249,6 +249,35 @@ describe.each(Object.keys(engines))('%s', (name) => {
     }
   })
 
+  test('keys that are read in their order, up or down, find what a scan does, while others write', async () => {
+    const engine = openEngine()
+    const name = (i: number) => `k${String(i).padStart(4, '0')}`
+    await write(engine, (batch) => {
+      for (let i = 0; i < 600; i++)
+        for (let at = 1; at <= (i % 50 === 0 ? 30 : i % 4); at++)
+          if (i % 7 === 0 && at === 2) batch.remove(k(name(i)), t(at))
+          else batch.put(k(name(i)), t(at), bytes(`${i}.${at}`))
+    })
+    await write(engine, (batch) => {
+      for (let i = 100; i < 200; i++) for (let at = 1; at <= 3; at++) batch.purge(k(name(i)), t(at))
+    })
+    for (const [round, step] of [1, 1, 2, 9].entries()) {
+      const keys = Array.from({ length: Math.floor(620 / step) }, (_, i) => name(i * step))
+      const at = [2, 40][round % 2]!
+      const found: string[] = []
+      for (const [i, key] of keys.entries()) {
+        if (i === 40) await write(engine, (batch) => batch.put(k(keys[41]!), t(2), bytes(`new ${round}`)))
+        if (i === 60) await write(engine, (batch) => batch.purgeRange(k(keys[60]!), k(keys[63]!)))
+        const row = get(engine, key, at)
+        if (row !== undefined) found.push(row.replace(/(.*)@(.*)/, `${key}@$2=$1`))
+      }
+      const wanted = scan(engine, at).filter((row) => keys.includes(row.slice(0, 5)))
+      expect(found).toEqual(wanted)
+      const down = rowsOf(engine.getMany(keys.toReversed().map(k), t(at)))
+      expect(down.map((row) => `${row.key}@${row.timestamp}=${row.value}`)).toEqual(wanted.toReversed())
+    }
+  })
+
   test('changedSince sees newer versions and deletion marks in the span alone', async () => {
     const engine = openEngine()
     await write(engine, (b) => {

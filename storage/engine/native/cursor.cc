@@ -9,6 +9,9 @@ namespace {
 
 // Versions of one key stepped over one by one before the iterator seeks past them.
 constexpr int kStepsBeforeSeek = 6;
+// Of a walk from one key that is asked for to the next: stored keys on the way, and purged ones in a row.
+constexpr int kWalkStepsMax = 12;
+constexpr uint64_t kWalkPurgesMax = 32;
 
 bool IsVersionOf(const rocksdb::Iterator* it, const Slice& user) { return it->Valid() && IsSameKey(UserKey(it->key()), user); }
 
@@ -64,6 +67,9 @@ rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
     options.background_purge_on_iterator_cleanup = true;
     if (kind_ == Kind::kPoint) {
       options.prefix_same_as_start = true;
+    } else if (kind_ == Kind::kWalk) {
+      options.total_order_seek = true;
+      options.max_skippable_internal_keys = kWalkPurgesMax;
     } else {
       options.total_order_seek = true;
       options.iterate_lower_bound = &from_slice_;
@@ -77,15 +83,24 @@ rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
   return iterator_.get();
 }
 
+rocksdb::Iterator* FreshIterator::IfUnchanged() const {
+  const bool is_same = epoch_ == store_->epoch() && epoch_ % 2 == 0 && sequence_ == store_->db()->GetLatestSequenceNumber();
+  return is_same ? iterator_.get() : nullptr;
+}
+
 void FreshIterator::DropIfStale(uint64_t super_version) {
   if (iterator_ && super_version != super_version_) iterator_.reset();
 }
 
 Status PointReader::Read(const Slice& user, uint64_t at, Version* version) {
-  rocksdb::Iterator* it = iterator_.Use();
+  seek_.swap(before_);
   SetStoredKey(&seek_, user, at);
   const Seeking seeking;
-  it->Seek(seek_);
+  rocksdb::Iterator* it = Walk();
+  if (it == nullptr) {
+    it = iterator_.Use();
+    it->Seek(seek_);
+  }
   version->found = IsVersionOf(it, user);
   if (version->found) {
     version->timestamp = TimestampOf(it->key());
@@ -96,6 +111,39 @@ Status PointReader::Read(const Slice& user, uint64_t at, Version* version) {
   const Status status = it->status();
   if (!status.ok()) iterator_.Drop();
   return status;
+}
+
+rocksdb::Iterator* PointReader::Walk() {
+  if (CompareStored(seek_, before_) < 0) {
+    if (walked_ > 0) return GiveUpWalk();
+    ascent_ = 0;
+    return nullptr;
+  }
+  if (++ascent_ < ascent_wanted_) return nullptr;
+  rocksdb::Iterator* it;
+  if (walked_ == 0) {
+    it = walker_.Use();
+    it->Seek(seek_);
+  } else {
+    it = walker_.IfUnchanged();
+    if (it == nullptr) return GiveUpWalk();
+    for (int steps = 0; it->Valid() && CompareStored(it->key(), seek_) < 0; it->Next()) {
+      if (++steps > kWalkStepsMax) return GiveUpWalk();
+    }
+  }
+  if (!it->Valid() && !it->status().ok()) {  // too many purges, or an error that the seek will meet if it matters
+    walker_.Drop();
+    return GiveUpWalk();
+  }
+  walked_ = std::min(walked_ + 1, kGoodWalk);
+  ascent_ = ascent_wanted_;
+  return it;
+}
+
+rocksdb::Iterator* PointReader::GiveUpWalk() {
+  ascent_wanted_ = walked_ == kGoodWalk ? kAscentMin : std::min(2 * ascent_wanted_, kAscentMax);
+  ascent_ = walked_ = 0;
+  return nullptr;
 }
 
 void Cursor::Start(const SpanOptions& options) {

@@ -17,12 +17,14 @@ namespace alopex {
 // A kept iterator with bounds that may change between seeks.
 class FreshIterator {
  public:
-  enum class Kind { kPoint, kSpan };
+  enum class Kind { kPoint, kSpan, kWalk };
   FreshIterator(std::shared_ptr<Store> store, uint32_t family, Kind kind, bool fills_cache = true)
       : store_(std::move(store)), family_(family), kind_(kind), fills_cache_(fills_cache) {}
   // The iterator, up to date, with stored-key bounds [from, to) (span iterators only).
   rocksdb::Iterator* Use(const Slice& from, const Slice& to);
   rocksdb::Iterator* Use() { return Use(Slice(), Slice()); }
+  // The iterator where it stands; null when something has been written since its last use.
+  rocksdb::Iterator* IfUnchanged() const;
   // Other bounds for the next seek of the iterator as it is (span iterators only).
   void SetBounds(const Slice& from, const Slice& to);
   uint64_t epoch() const { return epoch_; }
@@ -61,17 +63,35 @@ struct Version {
   Slice value;  // valid until the reader's next call
 };
 
+// Keys that are asked for in ascending order often lie side by side: a loop over ids, an index in the order of its table. A step
+// to the next one costs a fifth of a seek, so after a few such keys a second iterator walks along. Each time they turn out to lie
+// far apart, twice as many have to ascend before it tries again.
 class PointReader {
  public:
   explicit PointReader(std::shared_ptr<Store> store)
-      : iterator_(std::move(store), kData, FreshIterator::Kind::kPoint) {}
+      : iterator_(store, kData, FreshIterator::Kind::kPoint), walker_(store, kData, FreshIterator::Kind::kWalk) {}
   // Newest version of `user` at or before `at`, deletion marks included.
   Status Read(const Slice& user, uint64_t at, Version* version);
-  void DropIfStale(uint64_t super_version) { iterator_.DropIfStale(super_version); }
+  // The last keys lay side by side.
+  bool is_walking() const { return walked_ == kGoodWalk; }
+  void DropIfStale(uint64_t super_version) {
+    iterator_.DropIfStale(super_version);
+    walker_.DropIfStale(super_version);
+  }
 
  private:
-  FreshIterator iterator_;
-  std::string seek_;
+  static constexpr uint32_t kAscentMin = 6, kAscentMax = 1024;
+  static constexpr uint32_t kGoodWalk = 4;  // so many keys pay for the seek that a walk begins with
+
+  // The walker at the first stored key from `seek_` on; null: it has to be sought.
+  rocksdb::Iterator* Walk();
+  rocksdb::Iterator* GiveUpWalk();
+
+  FreshIterator iterator_, walker_;
+  std::string seek_, before_;  // stored keys: what is looked for, and what was before
+  uint32_t ascent_ = 0;        // keys in a row that have not descended
+  uint32_t ascent_wanted_ = kAscentMin;
+  uint32_t walked_ = 0;        // keys in a row that the walker has answered; if any, it stands at the first from `before_` on
 };
 
 struct SpanOptions {

@@ -76,21 +76,23 @@ inline bool IsSameKey(const Slice& a, const Slice& b) {
   return CompareBytes(a.data(), b.data(), size) == 0;
 }
 
+inline int CompareStored(const Slice& a, const Slice& b) {
+  const Slice ua = UserKey(a), ub = UserKey(b);
+  const int order = CompareBytes(ua.data(), ub.data(), std::min(ua.size(), ub.size()));
+  if (order != 0) return order;
+  if (ua.size() != ub.size()) return ua.size() < ub.size() ? -1 : 1;
+  if (a.size() < kSuffixBytes || b.size() < kSuffixBytes) {  // bare prefixes, compared by RocksDB itself
+    return a.compare(b);
+  }
+  const uint64_t sa = LoadBigEndian(a.data() + ua.size()), sb = LoadBigEndian(b.data() + ub.size());
+  return sa < sb ? -1 : sa > sb ? 1 : 0;
+}
+
 class VersionedComparator final : public rocksdb::Comparator {
  public:
   const char* Name() const override { return "alopex.versioned.1"; }
 
-  int Compare(const Slice& a, const Slice& b) const override {
-    const Slice ua = UserKey(a), ub = UserKey(b);
-    const int order = CompareBytes(ua.data(), ub.data(), std::min(ua.size(), ub.size()));
-    if (order != 0) return order;
-    if (ua.size() != ub.size()) return ua.size() < ub.size() ? -1 : 1;
-    if (a.size() < kSuffixBytes || b.size() < kSuffixBytes) {  // bare prefixes, compared by RocksDB itself
-      return a.compare(b);
-    }
-    const uint64_t sa = LoadBigEndian(a.data() + ua.size()), sb = LoadBigEndian(b.data() + ub.size());
-    return sa < sb ? -1 : sa > sb ? 1 : 0;
-  }
+  int Compare(const Slice& a, const Slice& b) const override { return CompareStored(a, b); }
 
   // Timestamps in RocksDB's own sense are not used.
   int CompareWithoutTimestamp(const Slice& a, bool, const Slice& b, bool) const override { return Compare(a, b); }

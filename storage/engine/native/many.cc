@@ -45,6 +45,39 @@ Status ReadKeys(PointReader* points, const char* keys, uint32_t count, uint64_t 
   return Status::OK();
 }
 
+// Whether these are enough keys for a walk (cursor.h), each below the one before it.
+bool Descend(const char* keys, uint32_t count) {
+  if (count < kPieceKeys) return false;
+  for (Slice before = NextKey(&keys); --count > 0;) {
+    const Slice key = NextKey(&keys);
+    if (key.compare(before) >= 0) return false;
+    before = key;
+  }
+  return true;
+}
+
+// The same as ReadKeys, but from the last key to the first: a walk goes only upwards.
+template <typename Add>
+Status ReadBackwards(PointReader* points, const char* keys, uint32_t count, uint64_t at, uint32_t* rows, Add add) {
+  std::vector<const char*> starts(count);
+  for (const char*& start : starts) {
+    start = keys;
+    NextKey(&keys);
+  }
+  std::string read;
+  std::vector<size_t> ends{0};
+  size_t left = count;
+  for (; left > 0 && read.size() < kHelperBytesMax; left--) {
+    const Status status = ReadKeys(points, starts[left - 1], 1, at, rows,
+                                   [&read](const Slice& part) { read.append(part.data(), part.size()); });
+    if (!status.ok()) return status;
+    ends.push_back(read.size());
+  }
+  const Status status = ReadKeys(points, starts[0], left, at, rows, add);
+  for (size_t i = ends.size() - 1; i > 0; i--) add(Slice(read.data() + ends[i - 1], ends[i] - ends[i - 1]));
+  return status;
+}
+
 }  // namespace
 
 struct ManyReader::Work {
@@ -100,6 +133,7 @@ Status ManyReader::Read(const Slice& keys, uint32_t count, uint64_t at, PageOut*
     if (page->bytes + part.size() <= page->capacity) memcpy(page->data + page->bytes, part.data(), part.size());
     page->bytes += part.size();
   };
+  if (Descend(keys.data(), count)) return ReadBackwards(points_, keys.data(), count, at, &page->count, add);
   const std::shared_ptr<Work> work = Share(keys, count, at);
   if (!work) return ReadKeys(points_, keys.data(), count, at, &page->count, add);
   Status status;
@@ -118,7 +152,7 @@ Status ManyReader::Read(const Slice& keys, uint32_t count, uint64_t at, PageOut*
 }
 
 std::shared_ptr<ManyReader::Work> ManyReader::Share(const Slice& keys, uint32_t count, uint64_t at) {
-  if (count < kSharedKeysMin || !helped_.expired() || !TakeHelper()) return nullptr;
+  if (count < kSharedKeysMin || points_->is_walking() || !helped_.expired() || !TakeHelper()) return nullptr;
   if (helper_.joinable()) helper_.join();  // it has let go of its work, and is at its end
   auto work = std::make_shared<Work>(keys, count, at);
   try {
