@@ -184,21 +184,25 @@ export function unpack({ buffer, bytes }: Page, rows: number[]): void {
     let at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
     o = at + buffer.readUInt32LE(o + 4)
     let row = buffer.readUIntBE(at - NUMBER_BYTES, NUMBER_BYTES)
-    for (let shift = 0; at < o; at++) {
-      const byte = buffer[at]!
-      row += (byte & 0x7f) << shift
-      shift = byte > 0x7f ? shift + 7 : 0
-      if (shift === 0) rows.push(row)
+    while (at < o) {
+      let byte = buffer[at++]!
+      let gap = byte & 0x7f
+      for (let shift = 7; byte > 0x7f; shift += 7) {
+        byte = buffer[at++]!
+        gap |= (byte & 0x7f) << shift
+      }
+      row += gap
+      rows.push(row)
     }
   }
 }
 
 /** Blocks of directories that searches have read, as latin1 strings. All are forgotten when they have grown too many. */
-let remembered = new WeakMap<RelationRow, Map<number, string>>()
+let remembered = new WeakMap<RelationRow, (string | undefined)[]>()
 let rememberedBytes = 0
 const REMEMBERED_BYTES_MAX = 24 << 20
 
-/** Adds the keys, without the table's prefix, of the rows with these numbers. */
+/** Adds the keys, without the table's prefix, of the rows with these numbers, which ascend. */
 export function addPackedKeys(
   txn: Txn,
   index: RelationRow,
@@ -207,16 +211,18 @@ export function addPackedKeys(
   keys: string[],
 ): void {
   if (rememberedBytes > REMEMBERED_BYTES_MAX) [remembered, rememberedBytes] = [new WeakMap(), 0]
-  const blocks = remembered.get(index) ?? new Map<number, string>()
+  const blocks = remembered.get(index) ?? []
   remembered.set(index, blocks)
+  // Without gaps it stays a plain array.
+  while (blocks.length <= blockOf(rows.at(-1) ?? 0)) blocks.push(undefined)
   for (const row of rows) {
-    let block = blocks.get(blockOf(row))
+    let block = blocks[blockOf(row)]
     if (block === undefined) {
       const found = txn.get(numbered(directory, blockOf(row)))
       if (found === undefined)
         throw sqlError('XX002', `index "${index.name}" lacks a block of its directory`, { hint: 'Please REINDEX it.' })
       block = found.buffer.latin1Slice(found.start, found.end)
-      blocks.set(blockOf(row), block)
+      blocks[blockOf(row)] = block
       rememberedBytes += block.length
     }
     const at = 4 * (row % BLOCK_ROWS)

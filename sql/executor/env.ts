@@ -24,6 +24,10 @@ export interface CompileEnv {
   readonly rowByRow?: boolean
   /** The consumer reads every row, so built-in functions with side effects may run a batch ahead of it (effects.ts). */
   readonly isDrained?: boolean
+  /** A LIMIT above takes so many rows: whoever gathers a batch hands it on when that number is reached, in case it is enough. */
+  readonly firstRows?: number | undefined
+  /** All rows of this plan are taken in before anything is done with one: nobody can tell whether they come in batches. */
+  readonly gathered?: Plan
   /** Of this plan's rows nothing is read but by these expressions: a scan need not decode what only its filter asks for. */
   readonly projected?: { readonly plan: Plan; readonly by: readonly Expression[] }
   /** The door of the executor, handed down so that subplans in expressions can be compiled below it. */

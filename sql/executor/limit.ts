@@ -26,7 +26,7 @@ export function compileLimits(limit: Expression | undefined, offset: Expression 
 }
 
 export function compileLimit(plan: Of<'limit'>, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, { ...env, isDrained: false })
+  const input = env.compilePlan(plan.input, { ...env, isDrained: false, firstRows: rowsTaken(plan) })
   const limits = compileLimits(plan.limit, plan.offset, env)
   const ties = plan.ties && tieKeys(plan.ties, env)
   return {
@@ -35,6 +35,14 @@ export function compileLimit(plan: Of<'limit'>, env: CompileEnv): Operator {
       return limited(input, skip, count, ties?.(x), x)
     },
   }
+}
+
+/** LIMIT and OFFSET together, where they are constants. */
+function rowsTaken({ limit, offset }: Of<'limit'>): number | undefined {
+  const count = (e: Expression | undefined) =>
+    e?.kind === 'const' && typeof e.value === 'number' ? e.value : undefined
+  const [taken, skipped] = [count(limit), offset === undefined ? 0 : count(offset)]
+  return taken === undefined || skipped === undefined ? undefined : taken + skipped
 }
 
 function* limited(

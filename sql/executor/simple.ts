@@ -2,7 +2,7 @@
 import { invariant } from '../../storage/keys/invariant.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
-import { filtersRowByRow, goesRowByRow } from './effects.ts'
+import { filtersRowByRow, goesRowByRow, hasEffects } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import {
@@ -146,7 +146,9 @@ export function* filtered(
 export function compileProject(plan: Of<'project'>, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, { ...env, projected: { plan: plan.input, by: plan.targets } })
   const targets = compileRow(plan.targets, env)
-  const project = plan.targets.some((target) => goesRowByRow(target, env)) ? projectedRowByRow : projected
+  const isUnobserved = env.gathered === plan && !hasEffects(plan.input, env.catalog)
+  const isRowByRow = !isUnobserved && plan.targets.some((target) => goesRowByRow(target, env))
+  const project = isRowByRow ? projectedRowByRow : projected
   return {
     run(x) {
       return project(input, targets, x)

@@ -34,7 +34,11 @@ type SortPlan = Extract<Plan, { kind: 'sort' }>
 const HEAP_MAX = 100_000
 
 export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, { ...env, isDrained: true })
+  const input = env.compilePlan(plan.input, {
+    ...env,
+    isDrained: true,
+    ...(plan.presorted === 0 ? { gathered: plan.input } : {}),
+  })
   const keys = sortColumns(plan.keys, plan.input.columns.length, env)
   const order = rowOrder(env.catalog, keys.columns)
   const limits = compileLimits(plan.limit, plan.offset, env)

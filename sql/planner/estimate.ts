@@ -55,12 +55,15 @@ export interface Estimator {
 /** Gives the value a parameter will have, when it is known while planning. */
 export type Peek = (parameter: number) => Value | undefined
 
-/** `fold` evaluates what is constant: for operators whose selectivity is seen on a column's own values. */
+/** Tries a condition on values of its one column, which is column 0. undefined: it cannot be tried now, or fails for that value. */
+export type Tester = (condition: Expression) => (value: Value) => boolean | undefined
+
+/** `tester`: for operators whose selectivity is seen on a column's own values. */
 export function createEstimator(
   catalog: Catalog,
   sizes: TableSizes,
   peek: Peek = () => undefined,
-  fold?: (e: Expression) => Expression,
+  tester?: Tester,
 ): Estimator {
   /** undefined: not known now. */
   const known = (e: Expression): Value | undefined =>
@@ -184,18 +187,20 @@ export function createEstimator(
 
   /** How many of a column's values a condition on it keeps, by trying those of the statistics (PostgreSQL's mcv_ and histogram_selectivity). */
   const tried = (call: CallExpression, column: Expression, relations: readonly Relation[]): number | undefined => {
+    if (!trials.has(call)) trials.set(call, trial(call, column, relations))
+    return trials.get(call)
+  }
+  const trials = new Map<Expression, number | undefined>()
+  const trial = (call: CallExpression, column: Expression, relations: readonly Relation[]): number | undefined => {
     const stats = columnStatistics(column, relations)
     const at = call.args.indexOf(column)
     const other = call.args[1 - at]!
     const value = other.kind === 'const' ? undefined : known(other)
-    if (fold === undefined || stats === undefined || (other.kind !== 'const' && value === undefined)) return undefined
+    if (tester === undefined || stats === undefined || (other.kind !== 'const' && value === undefined)) return undefined
     const { type, typmod } = column
     const against: Expression = value === undefined ? other : { kind: 'const', value, type: other.type, typmod: -1 }
-    const holds = (each: Value): boolean | undefined => {
-      const own: Expression = { kind: 'const', value: each, type, typmod }
-      const answer = fold({ ...call, args: at === 0 ? [own, against] : [against, own] })
-      return answer.kind === 'const' ? answer.value === true : undefined
-    }
+    const own: Expression = { kind: 'column', index: 0, type, typmod }
+    const holds = tester({ ...call, args: at === 0 ? [own, against] : [against, own] })
     const common = stats.commonFrequencies.reduce((sum, each) => sum + each, 0)
     // The outermost values say little of the others.
     const inside = stats.histogram.slice(1, -1)

@@ -16,7 +16,7 @@ import type { Plan } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
 import { mapChildren, raiseExpression, sameExpression } from '../plan/walk.ts'
 import type { CallContext } from '../types/function.ts'
-import type { Peek } from './estimate.ts'
+import type { Peek, Tester } from './estimate.ts'
 import type { Layout } from './layout.ts'
 import { isRepeatable } from './repeatable.ts'
 import type { Rule } from './rules.ts'
@@ -43,6 +43,7 @@ export interface Shared {
   readonly peek: Peek
   /** Constant folding with the session's context. */
   fold(e: Expression): Expression
+  readonly tester: Tester
   /** The session's, for what constants mean to partitions. */
   readonly context: CallContext
   /** The session's own: other sessions' temporary tables are not read through their parents. */

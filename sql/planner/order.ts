@@ -13,6 +13,7 @@ import { isNearest, type JoinContext } from './join-pair.ts'
 import { layoutOf } from './layout.ts'
 import type { Level } from './level.ts'
 import { costOf, isFixedIn, type Order, type Path, pathOf, rowsOf, satisfies } from './path.ts'
+import { isRepeatable } from './repeatable.ts'
 
 export const ordersOf = (query: Query): Order[] =>
   query.orderBy.map(
@@ -162,6 +163,29 @@ export function limitPlan(
     columns: input.columns,
     estimate: { ...input.estimate, rows, totalCost: startupCost + (totalCost - startupCost) * share },
   }
+}
+
+/** A left join that looks up one row at most gives as many rows as it is given: those that OFFSET skips need not be joined. */
+export function offsetBelowJoins(level: Level, plan: Plan): Plan {
+  if (plan.kind !== 'limit' || plan.offset === undefined || plan.ties !== undefined) return plan
+  const { input, limit, offset } = plan
+  const isKnown = (e: Expression | undefined): boolean => e === undefined || e.kind === 'const' || e.kind === 'param'
+  if (!isKnown(limit) || !isKnown(offset) || !keepsCount(level, input) || !level.shared.applies('offset-below-joins'))
+    return plan
+  const below = (each: Plan): Plan => {
+    if (!keepsCount(level, each)) return limitPlan(each, limit, offset, undefined)
+    const outer = below(each.outer)
+    const totalCost = outer.estimate.totalCost + outer.estimate.rows * each.inner.estimate.totalCost
+    return { ...each, outer, estimate: { ...outer.estimate, totalCost, width: each.estimate.width } }
+  }
+  return below(input)
+}
+
+function keepsCount({ shared: { catalog } }: Level, plan: Plan): plan is Extract<Plan, { kind: 'nested-loop' }> {
+  if (plan.kind !== 'nested-loop' || plan.join !== 'left' || plan.inner.kind !== 'index-scan') return false
+  const { inner, params, on } = plan
+  const isOne = inner.unique && catalog.relation(inner.index)?.index?.immediate === true
+  return isOne && isRepeatable(catalog, [inner.filter, inner.bounds, params, on])
 }
 
 export function distinctPath(c: JoinContext, path: Path, query: Query): Path {

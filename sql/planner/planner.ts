@@ -15,7 +15,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Plan, PlannedStatement, TableLock } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
 import type { CallContext } from '../types/function.ts'
-import type { Peek } from './estimate.ts'
+import type { Peek, Tester } from './estimate.ts'
 import { Level, type Shared, type TableSizes } from './level.ts'
 import { planModify } from './modify.ts'
 import { planSelect } from './select.ts'
@@ -25,6 +25,7 @@ export interface PlannerOptions {
   /** Values that parameters are known to have: for estimates only. */
   readonly peek?: Peek
   fold(e: Expression): Expression
+  readonly tester: Tester
   readonly context: CallContext
   readonly tempNamespace?: Oid
   enabled(name: string): boolean
@@ -44,6 +45,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     writes: new Set<Oid>(),
     rowLocks: new Set<Oid>(),
     fold: options.fold,
+    tester: options.tester,
     context: options.context,
     tempNamespace: options.tempNamespace,
     enabled: options.enabled,

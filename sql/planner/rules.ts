@@ -9,6 +9,7 @@ export const RULES = [
   'pull-up-subqueries', // FROM (SELECT … FROM a WHERE p) s → FROM a … WHERE p (pull-up.ts)
   'sublinks-to-joins', // EXISTS, IN → semijoin; NOT EXISTS → antijoin (pull-up.ts)
   'hash-exists', // an EXISTS that stays, and that no index answers → a hashed IN (pull-up.ts)
+  'group-subqueries', // (SELECT count(*) FROM b WHERE b.a = a.id) for most rows of a → a left join with b's groups (group-subqueries.ts)
   'drop-unused-columns', // what nobody reads of a subquery is not computed (pushdown.ts)
   // Conditions go where they leave out rows soonest.
   'push-conditions', // into subqueries, below their groups and windows, into the branches of a UNION (pushdown.ts)
@@ -23,6 +24,7 @@ export const RULES = [
   'keep-smaller-side', // the side with fewer rows is hashed or kept, also of outer, semi- and antijoins (join-pair.ts)
   'semijoin-first', // EXISTS and IN before the other joins, or as the values to look up (semijoin.ts)
   'narrow-scan-to-keys', // only the stretch of a table between a hash table's least and greatest key is read (narrow.ts)
+  'offset-below-joins', // rows that OFFSET skips are not left-joined by a unique key (order.ts)
   // Orders that rows have already.
   'order-below-joins', // with LIMIT, an index's order is kept through joins (select.ts)
   'order-after-equality', // an index (a, b) gives the order of b where a = 5 (scan.ts)

@@ -15,6 +15,7 @@ import { OID } from '../types/oids.ts'
 import { isVolatile } from './conditions.ts'
 import { COST, createEstimator } from './estimate.ts'
 import { unitedPath } from './family.ts'
+import { groupSubqueries } from './group-subqueries.ts'
 import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
 import { planFrom } from './join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from './join-pair.ts'
@@ -27,6 +28,7 @@ import {
   limitOf,
   limitPlan,
   lowerLimit,
+  offsetBelowJoins,
   ordersOf,
   sortKeys,
   sortPath,
@@ -83,14 +85,12 @@ export function planRows(
   extraOf: (query: Query) => readonly Expression[],
   planQuery: QueryPlanner,
 ): Planned {
-  const flat = pullUpSubqueries(level, expandCtes(level, given))
+  const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
+  const flat = groupSubqueries(level, estimator, pullUpSubqueries(level, expandCtes(level, given)))
   const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
   const { query: joined, conditions: tests, semis } = pullUpSublinks(level, expandCtes(level, folded))
   const query = hashExists(level, expandCtes(level, joined))
   const conditions = tests.map((e) => hashExistsIn(level, e))
-  const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, (e) =>
-    level.shared.fold(e),
-  )
   const extra = extraOf(query)
   const usedBut = (but: Expression | undefined, without: readonly Expression[]) => {
     const asked = conditions.flatMap(splitAnd).filter((e) => !without.includes(e))
@@ -309,8 +309,8 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
       path.order,
     )
   }
-  path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
-  path = targetPath(level, path, visible, false)
+  const limited = limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined)
+  path = targetPath(level, { ...path, plan: offsetBelowJoins(level, limited) }, visible, false)
   // A locked row may be another by now.
   if (query.rowLocks.length === 0) level.outputOrder = outputOrder(path, visible)
   return named(path.plan, visible)

@@ -28,6 +28,8 @@ const PATIENCE_MS = 0.05
 const CROWD_MS = 1
 /** At most so many calls of `sliceOver` go by between two looks at the clock; fewer where each stands for much work. */
 const CALLS_PER_LOOK = 4
+/** Asking whether something has arrived is a system call: at most once in so long. */
+const ASK_MS = 0.04
 /** Time between looks that is short enough to look less often, and too long. */
 const SHORT_MS = 0.03
 const LONG_MS = 0.1
@@ -54,6 +56,7 @@ let sliceBegan = 0
 let shareEnds = 0
 let sliceEnds = 0
 let lastLook = 0
+let nextAsk = 0
 let stride = CALLS_PER_LOOK
 let callsLeft = stride
 /** How long the next slices last when others wait. */
@@ -128,7 +131,11 @@ export function sliceOver(): boolean {
   else if (passed < SHORT_MS && stride < CALLS_PER_LOOK) stride *= 2
   lastLook = now
   callsLeft = stride
-  return now > sliceEnds || (now > shareEnds && arrived())
+  if (now > sliceEnds) return true
+  if (now <= shareEnds || now < nextAsk) return false
+  if (arrived()) return true
+  nextAsk = now + ASK_MS
+  return false
 }
 
 /** Whether work that began then keeps others waiting. For what consists of short statements: each has a slice of its own. */

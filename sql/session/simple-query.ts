@@ -83,6 +83,7 @@ export class SimpleQuery {
       if (!this.#hasPartialIndex(prepared)) {
         parameters = this.#literalValues(prepared, lifted.values)
         statement = variantFor(this.#session, statement, prepared, parameters)
+        if (isLong(statement.prepared ?? prepared)) parameters = undefined
       }
     } catch (error) {
       // The same error, at the literal's own place; anything else is one of the statement itself.
@@ -90,6 +91,8 @@ export class SimpleQuery {
       if (!(error instanceof SqlError) || error.code.startsWith('57')) throw error
     }
     if (parameters === undefined) {
+      const known = this.#session.path().cache.simple.get(sql)
+      if (known !== undefined) return this.#only(known, sink)
       const parsed = parseQuery(sql)
       return parsed instanceof Promise
         ? this.#session.waits.interruptible(parsed, undefined).then((list) => this.#several(sql, list, sink))
@@ -150,3 +153,10 @@ export class SimpleQuery {
     return this.#session.transaction.block === 'implicit' ? this.#session.transaction.commit() : undefined
   }
 }
+
+/** In the planner's units: some ten milliseconds. */
+const LONG_COST = 5000
+
+/** Beside such a query planning costs little, and its literals may allow a much better plan. */
+const isLong = ({ planned }: PreparedQuery): boolean =>
+  planned.command === 'select' && planned.plan.estimate.totalCost >= LONG_COST

@@ -12,7 +12,13 @@ import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } 
 import type { Catalog } from '../catalog/catalog.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
-import { constantError, constantFold, givenConstants, givenError } from '../executor/expression/evaluate.ts'
+import {
+  constantError,
+  constantFold,
+  constantTester,
+  givenConstants,
+  givenError,
+} from '../executor/expression/evaluate.ts'
 import { isRunBySession } from '../executor/expression/functions.ts'
 import type { Operator } from '../executor/operator.ts'
 import { catalogEditOf } from '../parser/catalog-edit.ts'
@@ -355,6 +361,7 @@ export function planOnly(
     ...(peek === undefined ? {} : { peek: (parameter: number) => peek[parameter - 1] }),
     context: host.context,
     fold: (e) => constantFold(e, host.catalog, host.context, onConstantError),
+    tester: (e) => constantTester(e, host.catalog, host.context),
     enabled: (name) => host.settings.bool(name),
     disabledRules: rulesIn(host.settings.get(DISABLED_RULES)),
   })

@@ -9,7 +9,7 @@ import type { ColumnRow, ConstraintRow, ForeignKeyAction, IndexKey, RelationRow 
 import { nextVersion, type Objects } from '../../sql/catalog/objects.ts'
 import { CatalogView } from '../../sql/catalog/view.ts'
 import { compileEnv, compilePlan, runPlan } from '../../sql/executor/executor.ts'
-import { constantFold } from '../../sql/executor/expression/evaluate.ts'
+import { constantFold, constantTester } from '../../sql/executor/expression/evaluate.ts'
 import { DeferredChecks } from '../../sql/executor/modify/deferred.ts'
 import { registerTableOperators } from '../../sql/executor/modify/modify.ts'
 import { type Execution, Pause } from '../../sql/executor/operator.ts'
@@ -343,6 +343,7 @@ export class Session {
       sizes: { rows: () => 1000 },
       context,
       fold: (e) => constantFold(e, catalog, context),
+      tester: (e) => constantTester(e, catalog, context),
       enabled: () => true,
     })
     return { planned, columns: outputColumns(query).map((column) => column.name) }

@@ -160,3 +160,17 @@ begin; insert into big (id, k) values (9000, 7000), (-5, -5); select min(k), max
 -- A varchar that is taken for a type with another equality or order.
 select count(*) from padded where c in (select v from spaced)
 select lower(min(name::citext)), lower(max(name::citext)) from big
+
+-- Subqueries that aggregate each row's partners.
+select m.id, (select count(*) from big b where b.k = m.k), (select count(v) from big b where m.v = b.u and b.t = 'a') from mid m
+select m.id, (select sum(n) from big b where b.k = m.k and b.v is null), 1 + (select avg(v) from big b where b.id = m.k) from mid m where m.v > 1
+select m.id, (select count(*) from big b where b.ci = m.ci), (select count(*) from big b where b.n = m.n), (select count(*) from big b where b.f = m.f) from mid m
+select m.id, (select count(*) from big b where b.name = m.name and b.v > m.v), (select count(m.v) from big b where b.id = 1) from mid m group by m.id
+select m.id, (select sum(100 / (b.id - 6999)) from big b where b.id = m.id) from mid m
+select m.id, (select count(*) from big b where b.k = m.k) as c, rank() over (order by m.id) from mid m order by c desc, m.id limit 30
+select * from (select m.id, (select count(*) from big b where b.k = m.k) as c from mid m order by c, m.id limit 30) s join small using (id)
+
+-- OFFSET above left joins.
+select b.id, m.t, s.t from big b left join mid m on m.id = b.u and m.v > 1 left join small s on s.id = m.v order by b.id desc limit 9 offset 12
+select b.id, m.t from big b left join mid m on m.id = b.u where m.v is distinct from 2 order by b.id limit 9 offset 12
+select b.id, o.id from big b left join big o on o.k = b.u order by b.id, o.id limit 9 offset 12

@@ -6,6 +6,7 @@
  * For many rows that is generated code inside the loop of the scan and joins below (row-loop.ts); for few, closures over batches.
  */
 import type { Row, Value } from '../../types/value.ts'
+import { goesRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow } from '../expression/compile.ts'
 import type { CodeWriter } from '../expression/generate.ts'
@@ -36,7 +37,13 @@ export function compileFeeder(
   sites: readonly AggregateSite[],
   env: CompileEnv,
 ): Feeder {
-  const below = { ...env, isDrained: true }
+  // A user's aggregate may run queries.
+  const isBuiltIn = plan.aggregates.every((call) => env.catalog.aggregate(call.function)?.definition === undefined)
+  const isQuiet =
+    isBuiltIn &&
+    strategy !== 'sorted' &&
+    !expressionsOf(plan).some((e) => goesRowByRow(e, { ...env, isDrained: false }))
+  const below = { ...env, isDrained: true, ...(isQuiet ? { gathered: plan.input } : {}) }
   const sets = (plan.sets ?? [undefined]).map((_, set) => set)
   const bodyFor =
     (wanted: readonly number[]): RowBody =>
@@ -46,8 +53,6 @@ export function compileFeeder(
     env.mode === 'once'
       ? walked(plan, strategy, sites, env)
       : batchLoop<readonly Groups[]>(env, (w) => bodyFor(wanted)(w, true))
-  // A user's aggregate may run queries.
-  const isBuiltIn = plan.aggregates.every((call) => env.catalog.aggregate(call.function)?.definition === undefined)
   const isFused = env.mode === 'often' && isBuiltIn && expressionsOf(plan).every((e) => fitsLoop(e, below))
   const fused = isFused ? compileRowLoop<readonly Groups[]>(plan.input, below, bodyFor(sets)) : undefined
   let input = isFused ? undefined : env.compilePlan(plan.input, below)

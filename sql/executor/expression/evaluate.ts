@@ -268,15 +268,31 @@ export function constantFold(e: Expression, catalog: Catalog, context: CallConte
   return fold(e)
 }
 
+/** Answers a call over column 0 and constants for that column's values; undefined where `constantFold` would not. */
+export function constantTester(
+  call: Expression,
+  catalog: Catalog,
+  context: CallContext,
+): (value: Value) => boolean | undefined {
+  const asConstant = (arg: Expression): Expression =>
+    arg.kind === 'column' ? { kind: 'const', value: null, type: arg.type, typmod: arg.typmod } : arg
+  if (!isFoldable(mapChildren(call, asConstant), catalog)) return () => undefined
+  return (value) => {
+    const answer = constantValue(call, catalog, context, [], [value])
+    return answer instanceof SqlError ? undefined : answer === true
+  }
+}
+
 function constantValue(
   e: Expression,
   catalog: Catalog,
   context: CallContext,
   parameters: readonly Value[] = [],
+  row: Row = [],
 ): Value | SqlError {
   const x = { catalog, context, parameters, outer: [], kept: new Map() } as unknown as Execution
   try {
-    return evaluate(e, [], x, { catalog, mode: 'once', compilePlan: NEVER })
+    return evaluate(e, row, x, { catalog, mode: 'once', compilePlan: NEVER })
   } catch (error) {
     // Class 57 is an order to stop, which is heard only once.
     if (error instanceof SqlError && !error.code.startsWith('57')) return error

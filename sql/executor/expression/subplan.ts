@@ -44,7 +44,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
   const plan = converted(e)
   return {
     expression: e,
-    operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false })),
+    operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined })),
     watched: [...freeSlots(e.plan)],
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }

@@ -20,6 +20,7 @@ import {
   SLICE_OVER,
   type Step,
   type Steps,
+  upToFirst,
 } from '../operator.ts'
 import { repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
@@ -52,7 +53,7 @@ export function keepAll(plan: NestedLoop, env: CompileEnv): KeepInner {
 
 function loops(plan: NestedLoop, env: CompileEnv) {
   // Runs once an outer row: worth its code.
-  const inner = env.compilePlan(plan.inner, env)
+  const inner = env.compilePlan(plan.inner, { ...env, firstRows: undefined })
   const outerWidth = plan.outer.columns.length
   const joined = rowJoiner(outerWidth, plan.inner.columns.length, plan.estimate.rows)
   const on = compileJoinPredicate(plan.on, outerWidth, env)
@@ -75,7 +76,15 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     const matches = on.bind(x)
     const valuesOf = values.bind(x)
     let out: RowBatch = []
-    let full = 1
+    let [full, grown, given] = [1, 1, 0]
+    const handedOn = (): RowBatch => {
+      const batch = out
+      out = []
+      given += batch.length
+      grown = grownBatch(grown)
+      full = upToFirst(grown, given, env.firstRows)
+      return batch
+    }
     for (const step of outerSteps) {
       if (step instanceof Pause) {
         yield step
@@ -99,19 +108,13 @@ function loops(plan: NestedLoop, env: CompileEnv) {
           }
           if (outerOnly && found) break
           if (out.length >= full) {
-            yield out
-            full = grownBatch(full)
-            out = []
+            yield handedOn()
             // Another operator above may have used the slots meanwhile.
             for (let i = 0; i < params.length; i++) x.outer[params[i]!.slot] = set[i]!
           }
         }
         if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
-        if (out.length >= full) {
-          yield out
-          full = grownBatch(full)
-          out = []
-        }
+        if (out.length >= full) yield handedOn()
         if (x.sliceOver()) yield SLICE_OVER
       }
     }

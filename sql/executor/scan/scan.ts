@@ -66,6 +66,7 @@ import {
   type RowBatch,
   SLICE_OVER,
   type Steps,
+  upToFirst,
 } from '../operator.ts'
 import { nextRows, repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
@@ -712,6 +713,8 @@ function* indexPages(
   }
   let pages = 0
   let keys = FIRST_KEYS
+  let fetched = 0
+  const firstRows = plan.filter === undefined && env.isDrained !== true ? env.firstRows : undefined
   for (const prefix of ordered) {
     const span: Span | undefined = rangeSpan(index, prefix, bounds, values)
     if (span === undefined) continue
@@ -724,8 +727,10 @@ function* indexPages(
           if (x.sliceOver()) yield SLICE_OVER
         }
       } else {
-        for (let page = scanner.next(keys); page !== undefined; page = scanner.next(keys)) {
+        const next = () => scanner.next(upToFirst(keys, fetched, firstRows))
+        for (let page = next(); page !== undefined; page = next()) {
           count(counted, page.count)
+          fetched += page.count
           yield x.txn.getMany(keysIn(page, x.txn))
           keys = Math.min(BATCH_ROWS, keys * 4)
           if (x.sliceOver()) yield SLICE_OVER
@@ -779,12 +784,16 @@ function addKeysIn({ buffer, bytes }: Page, rows: RowList): void {
 function keysIn(page: Page, txn: Txn): Key[] {
   const keys: Key[] = []
   const { buffer, bytes } = page
+  const view = viewOf(buffer)
+  const { hasBeneath } = txn
+  // Cutting one string costs a fraction of making each.
+  const whole = buffer.latin1Slice(0, bytes)
   for (let o = 0; o < bytes; ) {
-    const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
-    const isOwn = txn.hasBeneath && isOwnRow(buffer, o)
-    o = at + buffer.readUInt32LE(o + 4)
-    const key = buffer.latin1Slice(at, o) as Key
-    keys.push(isOwn ? key : txn.seenAs(key))
+    const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
+    const mayBeBeneath = hasBeneath && !isOwnRow(buffer, o)
+    o = at + view.getUint32(o + 4, true)
+    const key = whole.slice(at, o) as Key
+    keys.push(mayBeBeneath ? txn.seenAs(key) : key)
   }
   return keys
 }

@@ -54,17 +54,24 @@ export const LOOSE: Part<string> = {
   },
 }
 
+/** Rows of the longer list that are passed at once. */
+const LEAP = 8
+
 export const PACKED: Part<number> = {
   pageRecords: 4,
   checkCost: 128,
   addRows: unpack,
   sorted: (rows) => new Float64Array(rows).sort(),
   inBoth(short, long) {
-    let at = 0
-    return short.filter((row) => {
-      while (at < long.length && long[at]! < row) at++
-      return at < long.length && long[at] === row
-    })
+    const both: number[] = []
+    const end = long.length
+    for (let i = 0, at = 0; i < short.length && at < end; i++) {
+      const row = short[i]!
+      while (at + LEAP < end && long[at + LEAP]! < row) at += LEAP
+      while (at < end && long[at]! < row) at++
+      if (at < end && long[at] === row) both.push(row)
+    }
+    return both
   },
 }
 
