@@ -23,6 +23,12 @@ export interface Pumped {
   inputOver(): void
 }
 
+/** Where the bytes go that the kernel does not take at once: Node's socket. */
+export interface Outlet {
+  readonly writableLength: number
+  write(bytes: Uint8Array): void
+}
+
 interface NativePump {
   attach(fd: number): number
   detach(peer: number): void
@@ -65,16 +71,18 @@ const CONTROL_WORDS = OUT_AT + 3 * 256
 
 /** A socket that the pump reads and writes. */
 export class PumpedSocket {
-  readonly socket: Socket
+  readonly socket: Outlet
+  readonly descriptor: number
   readonly peer: number
   readonly connection: Pumped
   readonly #pump: SocketPump
   /** The outbox it has an answer in, by number. */
   outbox = 0
 
-  constructor(pump: SocketPump, socket: Socket, peer: number, connection: Pumped) {
+  constructor(pump: SocketPump, socket: Outlet, descriptor: number, peer: number, connection: Pumped) {
     this.#pump = pump
     this.socket = socket
+    this.descriptor = descriptor
     this.peer = peer
     this.connection = connection
   }
@@ -139,12 +147,10 @@ class SocketPump {
     return this.#next < this.#reads || this.native.arrived?.() === true
   }
 
-  attach(socket: Socket, connection: Pumped): PumpedSocket | undefined {
-    const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null }
-    if (handle?.fd === undefined || handle.fd < 0) return undefined
-    const peer = this.native.attach(handle.fd)
+  attach(descriptor: number, socket: Outlet, connection: Pumped): PumpedSocket | undefined {
+    const peer = this.native.attach(descriptor)
     if (peer < 0) return undefined
-    return (this.#sockets[peer] = new PumpedSocket(this, socket, peer, connection))
+    return (this.#sockets[peer] = new PumpedSocket(this, socket, descriptor, peer, connection))
   }
 
   detach(pumped: PumpedSocket): void {
@@ -257,7 +263,7 @@ class SocketPump {
 
 let pump: SocketPump | null | undefined
 
-/** The process's pump; undefined where the addon is not built. */
+/** This thread's pump; undefined where the addon is not built. */
 function loadPump(): SocketPump | undefined {
   if (pump !== undefined) return pump ?? undefined
   const file = addonFile(join(import.meta.dirname, 'native'), 'pump')
@@ -280,5 +286,11 @@ export const serveArrivals = (): void => loadPump()?.serveNow()
 
 /** Takes over the reading and writing of a plain socket, which must be paused; undefined where that cannot be. */
 export function pumpSocket(socket: Socket, connection: Pumped): PumpedSocket | undefined {
-  return socket instanceof TLSSocket ? undefined : loadPump()?.attach(socket, connection)
+  const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null }
+  if (socket instanceof TLSSocket || handle?.fd === undefined || handle.fd < 0) return undefined
+  return pumpDescriptor(handle.fd, socket, connection)
 }
+
+/** The same for a socket that another thread owns, and does not read meanwhile. */
+export const pumpDescriptor = (descriptor: number, outlet: Outlet, connection: Pumped): PumpedSocket | undefined =>
+  loadPump()?.attach(descriptor, outlet, connection)

@@ -12,13 +12,34 @@
 
 import type { Socket } from 'node:net'
 import type { Passage } from '../../sql/session/passage.ts'
-import { type Format, type MaybePromise, type Session, wrongCount } from '../../sql/session/session.ts'
+import { type Format, type Lendable, type MaybePromise, type Session, wrongCount } from '../../sql/session/session.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
-import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { oid } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { type Pumped, type PumpedSocket, pumpSocket } from '../socket-pump.ts'
 import { clientEncoding } from './client-encoding.ts'
 import { CopySource } from './copy-source.ts'
+import {
+  BIND,
+  CLOSE,
+  COPY_DATA,
+  COPY_DONE,
+  COPY_FAIL,
+  DESCRIBE,
+  EXECUTE,
+  FLUSH,
+  FUNCTION_CALL,
+  NO_FORMATS,
+  PARSE,
+  PORTAL,
+  QUERY,
+  readFormat,
+  readFormats,
+  readOids,
+  STATEMENT,
+  SYNC,
+  TERMINATE,
+} from './frontend.ts'
 import { callFunction } from './function-call.ts'
 import * as messages from './messages.ts'
 import { readInto } from './read-buffer.ts'
@@ -34,29 +55,8 @@ const MESSAGES_PER_TURN = 1000
 /** How long a client may take to read the last message before its socket is destroyed. */
 const FAREWELL_MS = 2000
 
-const BIND = 0x42
-const CLOSE = 0x43
-const COPY_DATA = 0x64
-const COPY_DONE = 0x63
-const COPY_FAIL = 0x66
-const DESCRIBE = 0x44
-const EXECUTE = 0x45
-const FLUSH = 0x48
-const FUNCTION_CALL = 0x46
-const PARSE = 0x50
-const QUERY = 0x51
-const SYNC = 0x53
-const TERMINATE = 0x58
-const STATEMENT = 0x53
-const PORTAL = 0x50
-
 /** Errors of these messages skip to Sync; those of the others are followed by ReadyForQuery. */
 const EXTENDED = new Set([BIND, CLOSE, DESCRIBE, EXECUTE, FLUSH, PARSE])
-
-const NO_FORMATS: readonly Format[] = []
-const TEXT: readonly Format[] = [0]
-const BINARY: readonly Format[] = [1]
-const NO_OIDS: readonly Oid[] = []
 
 export interface Wire {
   readonly socket: Socket
@@ -64,7 +64,7 @@ export interface Wire {
   readonly output: Output
 }
 
-export class Connection implements CopyHost, Pumped {
+export class Connection implements CopyHost, Lendable, Pumped {
   readonly #socket: Socket
   readonly #reader: FrameReader
   readonly #output: Output
@@ -92,6 +92,9 @@ export class Connection implements CopyHost, Pumped {
   #relay: Relay | undefined
   /** In a cluster: so many bytes had come when this node was last known to have the newest state. */
   #confirmedBytes = 0
+  /** Transactions until it is offered to other threads (0: never); and while one has it, what brings it back. */
+  #untilOffer = 0
+  #recall: (() => void) | undefined
 
   constructor(wire: Wire, log: Log, onClose: () => void) {
     this.#socket = wire.socket
@@ -128,6 +131,7 @@ export class Connection implements CopyHost, Pumped {
     this.#socket.pause()
     if (kept && pumped && !ended) this.#pumped = this.#output.pumped = pumpSocket(this.#socket, this)
     if (this.#pumped === undefined) this.#socket.resume()
+    else this.#untilOffer = 1
     this.#ready()
     this.#pump()
   }
@@ -333,13 +337,7 @@ export class Connection implements CopyHost, Pumped {
   #parse(body: Body): MaybePromise<void> {
     const name = body.name()
     const sql = body.string()
-    const count = body.uint16()
-    let types = NO_OIDS
-    if (count > 0) {
-      const list: Oid[] = []
-      for (let i = 0; i < count; i++) list.push(oid(body.int32() >>> 0))
-      types = list
-    }
+    const types = readOids(body)
     body.finish()
     const waiting = this.#session!.parse(name, sql, types)
     if (waiting !== undefined) return waiting.then(() => messages.parseComplete(this.#output.to))
@@ -439,6 +437,7 @@ export class Connection implements CopyHost, Pumped {
     this.#copy = undefined
     messages.readyForQuery(this.#output.to, this.#session!.transactionStatus)
     this.#output.due()
+    if (this.#untilOffer > 0 && --this.#untilOffer === 0) this.#untilOffer = this.#session!.offer?.(this) ?? 0
   }
 
   encodingChanged(name: string): void {
@@ -453,6 +452,39 @@ export class Connection implements CopyHost, Pumped {
     this.#copy = new CopySource(this.#reader, () => this.#unpause())
     if (this.#ended) this.#copy.lose()
     return this.#copy
+  }
+
+  // -- on another thread ---------------------------------------------------------------------------------------
+
+  leave(recall: () => void): number | undefined {
+    const isBetween = !this.#busy && !this.#skipping && this.#reader.backlog === 0 && this.#state === 'open'
+    const isAnswered = (this.#message === SYNC || this.#message === QUERY) && this.#socket.writableLength === 0
+    if (this.#pumped === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined) return undefined
+    this.#output.flush()
+    this.#pumped.hurry()
+    if (this.#socket.writableLength > 0) return undefined
+    const { descriptor } = this.#pumped
+    this.#unpump()
+    this.#busy = true
+    this.#recall = recall
+    return descriptor
+  }
+
+  comeBack(unread: Uint8Array, unsent: Uint8Array): void {
+    this.#recall = undefined
+    if (this.#state !== 'closed') {
+      this.#pumped = this.#output.pumped = pumpSocket(this.#socket, this)
+      if (this.#pumped === undefined) this.#socket.resume()
+      if (unsent.length > 0) this.#socket.write(unsent)
+      if (unread.length > 0) this.#reader.push(Buffer.from(unread))
+    }
+    this.#goOn()
+  }
+
+  lose(error: Error): void {
+    this.#recall = undefined
+    this.terminate(error)
+    this.#goOn()
   }
 
   // -- errors and endings --------------------------------------------------------------------------------------
@@ -503,6 +535,7 @@ export class Connection implements CopyHost, Pumped {
     if (this.#busy) {
       this.#farewell ??= farewell
       if (this.#state === 'open') this.#state = 'closing'
+      this.#recall?.()
     } else this.#end(farewell)
   }
 
@@ -564,22 +597,6 @@ export class Connection implements CopyHost, Pumped {
     }
     this.#onClose()
   }
-}
-
-/** Counts and codes of Bind: none, one for all, or one each. */
-function readFormats(body: Body): readonly Format[] {
-  const count = body.uint16()
-  if (count === 0) return NO_FORMATS
-  if (count === 1) return readFormat(body) === 0 ? TEXT : BINARY
-  const formats: Format[] = []
-  for (let i = 0; i < count; i++) formats.push(readFormat(body))
-  return formats
-}
-
-function readFormat(body: Body): Format {
-  const code = body.uint16()
-  if (code === 0 || code === 1) return code
-  throw new MessageError('22023', `unsupported format code: ${code}`)
 }
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

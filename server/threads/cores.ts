@@ -1,11 +1,38 @@
-/** How many cores the process may use: those it is allowed to run on, and no more than its control group's quota is worth. */
+/** How many cores the process may use: those it is allowed to run on, and no more than its control group's quota is worth. And how many of them are free. */
 import { readFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
+import { availableParallelism, cpus } from 'node:os'
 
 export const THREADS_MAX = 64
 export const AUTO_THREADS_MAX = 16
 
-export const autoThreads = (): number => Math.min(availableParallelism(), coresOfQuota(contentOf), AUTO_THREADS_MAX)
+/** A reading that is older says nothing about now. */
+const READING_MS_MAX = 1000
+
+const ownCores = (): number => Math.min(availableParallelism(), coresOfQuota(contentOf))
+
+export const autoThreads = (): number => Math.min(ownCores(), AUTO_THREADS_MAX)
+
+/** Gives what says how many cores were idle since it was last asked, of the machine's and of the process's own; 0 after a pause. */
+export function freeCoresMeter(): () => number {
+  let cores: number | undefined
+  let last = { at: Number.NEGATIVE_INFINITY, idleMs: 0, usedMs: 0 }
+  return () => {
+    const { user, system } = process.cpuUsage()
+    const before = last
+    last = { at: performance.now(), idleMs: idleMs(), usedMs: (user + system) / 1000 }
+    const ms = last.at - before.at
+    if (ms > READING_MS_MAX) return 0
+    cores ??= ownCores()
+    return Math.min((last.idleMs - before.idleMs) / ms, cores - (last.usedMs - before.usedMs) / ms)
+  }
+}
+
+/** Of all the machine's cores. On Linux `cpus()` would also ask each for its frequency, which can take milliseconds. */
+function idleMs(): number {
+  const ticks = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(contentOf('/proc/stat'))
+  if (ticks === null) return cpus().reduce((sum, { times }) => sum + times.idle, 0)
+  return (Number(ticks[1]) + Number(ticks[2])) * 10
+}
 
 /** The tightest quota of the process's group and those above it, in whole cores; Infinity without one. `read` gives '' for no file. */
 export function coresOfQuota(read: (file: string) => string): number {
@@ -25,7 +52,8 @@ function contentOf(file: string): string {
   try {
     return readFileSync(file, 'utf8')
   } catch (error) {
-    if (!['ENOENT', 'ENOTDIR', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+    if (!['ENOENT', 'ENOTDIR', 'EACCES', 'EMFILE', 'ENFILE'].includes((error as NodeJS.ErrnoException).code ?? ''))
+      throw error
     return ''
   }
 }

@@ -1,9 +1,12 @@
 /** One of the server's other threads: opens the store that the process has open already, and runs what it is sent (workers.ts). */
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { serveFragments } from '../../sql/embedded/fragments.ts'
+import { Mirrors } from '../../sql/embedded/mirrors.ts'
+import type { Order } from '../../sql/executor/exchange/messages.ts'
 import { limitHeap } from '../../sql/types/heap.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { readerAt } from '../../storage/kv/reader.ts'
+import { serveLoans } from './borrower.ts'
 import { packageVersion, type ThreadData } from './workers.ts'
 
 export function serveThread(): void {
@@ -13,14 +16,16 @@ export function serveThread(): void {
   limitHeap(heapBytes)
   const port = parentPort!
   const engine = openRocksEngine({ path })
-  const obey = serveFragments({
+  const mirrors = new Mirrors({
     spillFolder,
     readerAt: (snapshot, ahead) => readerAt(engine, snapshot, ahead),
     report: (report) => port.postMessage(report, report.kind === 'rows' ? [report.rows.buffer as ArrayBuffer] : []),
     answer() {
       while (Atomics.exchange(bell, 0, 0) === 0) Atomics.wait(bell, 0, 0)
-      return receiveMessageOnPort(answers)!.message as string
+      return receiveMessageOnPort(answers)!.message as unknown
     },
   })
-  port.on('message', obey)
+  const [jobs, loans] = [serveFragments(mirrors), serveLoans(mirrors)]
+  port.on('message', (order: Order) => ('loan' in order ? loans(order) : jobs(order)))
+  mirrors.host.report({ kind: 'ready' })
 }

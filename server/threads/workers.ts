@@ -6,9 +6,11 @@
  *     here:    put the answer on the port → ring
  */
 import { createRequire } from 'node:module'
+import { performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
+import { freeCoresMeter } from './cores.ts'
 
 export interface ThreadPlace {
   /** The store's folder. */
@@ -42,6 +44,8 @@ export function workerThreads(count: number, place: ThreadPlace): ThreadOptions 
     workMemBytes: heapMb * MB * WORK_MEM_SHARE,
     idleMs: IDLE_MS,
     start: (events) => start(place, heapMb, events),
+    workedMs: () => performance.eventLoopUtilization().active,
+    freeCores: freeCoresMeter(),
   }
 }
 
@@ -70,8 +74,9 @@ function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
   })
   return {
     order: (order) => worker.postMessage(order),
-    answer(text) {
-      answers.postMessage(text)
+    workedMs: () => worker.performance.eventLoopUtilization().active,
+    answer(answer) {
+      answers.postMessage(answer)
       Atomics.store(bell, 0, 1)
       Atomics.notify(bell, 0)
     },

@@ -26,6 +26,8 @@ import { DESCRIPTOR_KINDS, nextVersion, Objects, type RowOf } from './objects.ts
 import { CatalogView } from './view.ts'
 
 export interface CatalogStore {
+  /** Changes whenever the catalog of any database does. */
+  readonly version: number
   /** The newest committed catalog of a database. Throws 3D000 when there is no such database. */
   catalog(database: Oid): CatalogView
   edit(database: Oid, txn: Txn): Editor
@@ -77,6 +79,10 @@ class LiveCatalogs implements CatalogStore {
     const oids = counter(kv, 'catalog/next-oid', FIRST_USER_OID)
     this.nextOid = () => oid(oids())
     this.nextStorageId = counter(kv, 'catalog/next-storage', 1)
+  }
+
+  get version(): number {
+    return this.#version
   }
 
   isEmpty(): boolean {

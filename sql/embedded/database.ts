@@ -40,6 +40,7 @@ import type { Configuration } from '../session/configuration.ts'
 import { registerControl, setByName } from '../session/control.ts'
 import { activityOf, obey } from '../session/functions/activity-functions.ts'
 import { installSessionFunctions } from '../session/functions/functions.ts'
+import { Lending } from '../session/lending.ts'
 import { PreparedTransactions } from '../session/prepared-transactions.ts'
 import { watchArrivals } from '../session/scheduler.ts'
 import { makeScramVerifier } from '../session/scram-verifier.ts'
@@ -196,6 +197,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly vectors: VectorIndexes
   readonly young = new YoungIndexes()
   readonly threads: Threads | undefined
+  readonly lender: Lending | undefined
   readonly startedAt = clockMicros()
   readonly routines = {
     run: runFunction,
@@ -229,11 +231,13 @@ class Node implements EmbeddedDatabase, Server {
     this.backups = new Backups(kv, options.backups)
     this.prepared = new PreparedTransactions(kv, options.cluster?.isReplica === true)
     this.threads = options.threads && new Threads(options.threads, (message) => options.log.warn({}, message))
+    this.lender = this.threads && new Lending(this.threads, kv, catalogs)
     this.cluster = options.cluster
     this.steering = options.steering
     this.isSnapshot = options.readOnly === true
     this.configuration = options.configuration
     this.#unfollow = this.configuration?.follow(() => {
+      this.lender?.recall()
       settings.reload(options.settings, () => true)
       for (const backend of this.backends.values()) backend.reloadSettings()
     })
@@ -442,6 +446,7 @@ class Node implements EmbeddedDatabase, Server {
 
   enterCluster(cluster: Cluster): void {
     this.cluster = cluster
+    this.lender?.recall()
     for (const backend of this.backends.values()) backend.enterCluster(cluster)
   }
 

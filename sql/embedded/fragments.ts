@@ -1,123 +1,61 @@
 /**
- * What a thread without sessions does: it runs fragments of plans (sql/executor/exchange), a slice of each job in turn. It has
- * the store, the types, and mirrors of catalogs; whatever else a plan turns out to need, the piece is given back for.
+ * Runs fragments of plans (sql/executor/exchange) on a thread without sessions, a slice of each job in turn. A piece that needs more
+ * than the thread has (mirrors.ts) is given back.
  */
-import { LRUCache } from 'lru-cache'
-import type { Timestamp } from '../../storage/keys/brand.ts'
-import type { Reader } from '../../storage/kv/kv.ts'
-import type { Catalog } from '../catalog/catalog.ts'
-import { mirrorOf, type Question } from '../catalog/mirror.ts'
 import { Counters } from '../executor/counters.ts'
-import {
-  type CallAnswer,
-  Claims,
-  type Order,
-  type PieceEvent,
-  type Report,
-  type SessionCall,
-  type Task,
-  WINDOW_BYTES,
-} from '../executor/exchange/messages.ts'
-import { packRows, unpackPlan, unpackRows } from '../executor/exchange/packing.ts'
+import { Claims, type JobOrder, type PieceEvent, type Task, WINDOW_BYTES } from '../executor/exchange/messages.ts'
+import { packRows, unpackRows } from '../executor/exchange/packing.ts'
 import { countsOf, NeedsSession, readerOf } from '../executor/exchange/pieces.ts'
-import { chooseMode, compileEnv, compilePlan, runPlan } from '../executor/executor.ts'
-import { type Execution, Instruments, type Operator, Pause, SLICE_OVER } from '../executor/operator.ts'
-import { registerCompiler } from '../executor/registry.ts'
-import { compileScan, type ScanPlan } from '../executor/scan/scan.ts'
-import { spillTo } from '../executor/spill.ts'
-import { ASKED_FUNCTIONS, type Plan } from '../plan/plan.ts'
-import { type ContextHost, SessionContext } from '../session/call-context.ts'
+import { runPlan } from '../executor/executor.ts'
+import { type Execution, Instruments, Pause, SLICE_OVER } from '../executor/operator.ts'
+import { SessionContext } from '../session/call-context.ts'
 import { setDeadline } from '../types/deadline.ts'
-import { SqlError, sqlError } from '../types/error.ts'
-import { bound, install } from '../types/function.ts'
+import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import { checkHeap } from '../types/heap.ts'
 import { quoteAs } from '../types/text/quote.ts'
-import { registerTypes } from '../types/types.ts'
 import type { Value } from '../types/value.ts'
-
-export interface FragmentHost {
-  readonly spillFolder: string
-  readerAt(snapshot: Timestamp, readsAhead: boolean): Reader
-  report(report: Report): void
-  /** Waits for the answer to the question that was reported last. */
-  answer(): string
-}
+import {
+  type Asker,
+  contextHost,
+  type Mirrors,
+  needsSession,
+  type ThreadExecution,
+  type ThreadHost,
+} from './mirrors.ts'
 
 /** A job keeps the thread so long before orders are heard and the next has its turn. */
 const SLICE_MS = 4
-const CATALOGS_MAX = 8
-const PLANS_MAX = 64
-/** A job that asks for more settings takes their names from rows: it is better off with its session. */
-const ANSWERS_MAX = 100
 
 /** Gives what orders are passed to. */
-export function serveFragments(host: FragmentHost): (order: Order) => void {
-  registerTypes()
-  registerCompiler(['seq-scan', 'index-scan', 'bitmap-scan'], (plan, env) => compileScan(plan as ScanPlan, env))
-  spillTo(host.spillFolder)
-  const worker = new Worker(host)
-  host.report({ kind: 'ready' })
+export function serveFragments(mirrors: Mirrors): (order: JobOrder) => void {
+  const worker = new Worker(mirrors)
   return (order) => worker.obey(order)
 }
 
-interface Job {
-  readonly id: number
+interface Job extends Asker {
   readonly task: Task
   readonly claims: Claims
   readonly deadline: number
-  readonly answers: Map<string, CallAnswer>
   /** Bytes of rows that may still be sent. */
   credit: number
   /** Its work, which yields when its turn is over. */
   turns: Generator<void, void, undefined> | undefined
 }
 
-interface Compiled {
-  readonly nodes: readonly Plan[]
-  readonly operator: Operator
-}
-
 class Worker {
-  readonly #host: FragmentHost
+  readonly #mirrors: Mirrors
+  readonly #host: ThreadHost
   /** The one whose turn is next stands first. */
   readonly #jobs = new Map<number, Job>()
-  readonly #catalogs = new LRUCache<string, Catalog>({ max: CATALOGS_MAX })
-  readonly #plans = new LRUCache<number, Compiled>({ max: PLANS_MAX })
-  #running: Job | undefined
   #sliceEnds = 0
   #isArmed = false
 
-  constructor(host: FragmentHost) {
-    this.#host = host
-    for (const source of ASKED_FUNCTIONS)
-      install({
-        [source]: bound<(string | boolean)[]>(
-          () =>
-            (...args) =>
-              this.#called({ source, args }),
-        ),
-      })
+  constructor(mirrors: Mirrors) {
+    this.#mirrors = mirrors
+    this.#host = mirrors.host
   }
 
-  #ask(question: Question | SessionCall): string {
-    this.#host.report({ kind: 'question', job: this.#running!.id, question })
-    return this.#host.answer()
-  }
-
-  /** These functions are stable: a job asks once. */
-  #called(call: SessionCall): Value {
-    const { answers } = this.#running!
-    const name = `${call.source} ${call.args.join()}`
-    let answer = answers.get(name)
-    if (answer === undefined) {
-      if (answers.size >= ANSWERS_MAX) needsSession()
-      answers.set(name, (answer = JSON.parse(this.#ask(call)) as CallAnswer))
-    }
-    if ('code' in answer) throw sqlError(answer.code, answer.message, answer.fields)
-    return answer.value
-  }
-
-  obey(order: Order): void {
+  obey(order: JobOrder): void {
     if (order.kind === 'start') {
       const { job: id, task } = order
       const deadline = performance.now() + task.session.leftMs
@@ -147,7 +85,7 @@ class Worker {
     const job = [...this.#jobs.values()].find(({ credit, claims }) => credit > 0 || claims.isStopped)
     if (job === undefined) return
     this.#jobs.delete(job.id)
-    this.#running = job
+    this.#mirrors.asker = job
     this.#sliceEnds = performance.now() + SLICE_MS
     setDeadline(job.deadline, () => checkStopped(job))
     quoteAs(job.task.session)
@@ -174,13 +112,17 @@ class Worker {
 
   *#runPiece(job: Job, piece: number, tell: (event: PieceEvent) => void): Generator<void, void, undefined> {
     const { task } = job
-    const catalog = this.#catalogOf(task)
-    const { nodes, operator } = this.#compiled(task, catalog)
+    const catalog = this.#mirrors.catalog(task.database, task.catalogVersion)
+    const { nodes, operator } = this.#mirrors.compiled(task.plan, catalog, false)
     const spilled: [string, number][] = []
-    const own: Omit<Execution, OfSession> = {
+    const told = {
+      notice: (notice: Notice) => tell({ kind: 'notice', notice }),
+      checkInterrupts: () => checkStopped(job),
+    }
+    const own: ThreadExecution = {
       txn: readerOf(task.pieces[piece]!, this.#host.readerAt(task.snapshot, task.readsAhead)),
       catalog,
-      context: new SessionContext(contextHost(job, catalog, tell)),
+      context: new SessionContext(contextHost(task.session, catalog, told)),
       parameters: unpackRows(task.parameters)[0]!,
       outer: new Array<Value>(task.outerSlots).fill(null),
       kept: new Map(),
@@ -225,31 +167,7 @@ class Worker {
       return true
     }
   }
-
-  #catalogOf({ database, catalogVersion }: Task): Catalog {
-    const name = `${database} ${catalogVersion}`
-    let catalog = this.#catalogs.get(name)
-    if (catalog === undefined) {
-      // Whichever job looks into it has this very version at the other end.
-      const ask = (question: Question): string => this.#ask(question)
-      this.#catalogs.set(name, (catalog = mirrorOf(catalogVersion, database, ask)))
-    }
-    return catalog
-  }
-
-  #compiled({ plan }: Task, catalog: Catalog): Compiled {
-    let compiled = this.#plans.get(plan.id)
-    if (compiled === undefined) {
-      const nodes = unpackPlan(plan)
-      compiled = { nodes, operator: compilePlan(nodes[0]!, compileEnv(catalog, chooseMode(nodes[0]!, false))) }
-      this.#plans.set(plan.id, compiled)
-    }
-    return compiled
-  }
 }
-
-/** Only for operators that write, or search graphs: no fragment has them. */
-type OfSession = 'deferred' | 'changes' | 'vectors' | 'vectorSettings'
 
 function checkStopped({ claims }: Job): void {
   if (claims.isStopped) throw sqlError('57014', 'canceling statement due to user request')
@@ -261,29 +179,4 @@ function eventOf(error: unknown): PieceEvent {
   if (!(error instanceof SqlError)) return { kind: 'refused', trouble: (error as Error).stack ?? String(error) }
   const { code, message, fields } = error
   return code === '53200' ? { kind: 'refused', trouble: message } : { kind: 'failed', code, message, fields }
-}
-
-function needsSession(): never {
-  throw new NeedsSession()
-}
-
-function contextHost(job: Job, catalog: Catalog, tell: (event: PieceEvent) => void): ContextHost {
-  const { session } = job.task
-  return {
-    ...session,
-    catalog,
-    isRestricted: false,
-    settings: { live: session.settings, get: needsSession },
-    notice: (notice) => tell({ kind: 'notice', notice }),
-    checkInterrupts: () => checkStopped(job),
-    get kv() {
-      return needsSession()
-    },
-    sequences: { peek: needsSession },
-    sequenceLastValue: needsSession,
-    runFunction: needsSession,
-    callFunction: needsSession,
-    callTrigger: needsSession,
-    suspend: needsSession,
-  }
 }

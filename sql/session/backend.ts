@@ -45,7 +45,7 @@ import type { PreparedTransactions } from './prepared-transactions.ts'
 import type { Progress } from './progress.ts'
 import { startStatement } from './scheduler.ts'
 import { SequenceCache } from './sequences.ts'
-import type { ConnectOptions, Field, LoggedSession, MaybePromise, Sink } from './session.ts'
+import type { ConnectOptions, Field, Lendable, LoggedSession, MaybePromise, Sink } from './session.ts'
 import type { SessionSettings, SettingContext } from './settings.ts'
 import { AGREED_PARAMETER, SESSION_TOKEN } from './settings-cluster.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
@@ -63,6 +63,14 @@ export interface CountedSizes extends TableSizes {
   live(table: Oid): number
 }
 
+/** Lends connections to other threads: lending.ts. */
+export interface Lender {
+  /** As `Session.offer`. */
+  offer(session: Backend, connection: Lendable): number
+  /** From now on no other thread answers for a connection that it has. */
+  recall(): void
+}
+
 /** What all sessions of a process share. */
 export interface Server {
   readonly kv: Kv
@@ -71,6 +79,7 @@ export interface Server {
   readonly young: YoungIndexes
   /** undefined: there is only this one. */
   readonly threads: Threads | undefined
+  readonly lender: Lender | undefined
   readonly sizes: (database: Oid) => CountedSizes
   readonly counters: (database: Oid) => Counters
   readonly statements: StatementStatistics
@@ -267,6 +276,10 @@ export abstract class Backend implements ContextHost {
   queryText = ''
   queryStart = 0
   stateChange = 0
+  /** What the last statement ran, if that was a query. */
+  lastQuery: PreparedQuery | undefined
+  /** The thread that has its connection, if that is not this one. */
+  lentTo: number | undefined
   /** When the statement that runs is to end, by performance.now(). */
   deadline = Number.POSITIVE_INFINITY
   transactionStart = 0
@@ -712,6 +725,7 @@ export abstract class Backend implements ContextHost {
   begin(text: string, sink: Sink): void {
     this.sink = sink
     this.queryText = text
+    this.lastQuery = undefined
     this.log.begin()
     const now = performance.now()
     startStatement(now)

@@ -10,7 +10,7 @@ import { quoteIdent } from '../types/text/quote.ts'
 import { Backend, type Runs } from './backend.ts'
 import { ExtendedQuery } from './extended-query.ts'
 import { Runner } from './run.ts'
-import type { Field, Format, MaybePromise, Session, Sink } from './session.ts'
+import type { Field, Format, Lendable, MaybePromise, Session, Sink } from './session.ts'
 import { SimpleQuery } from './simple-query.ts'
 
 export class ClientSession extends Backend implements Session {
@@ -38,6 +38,10 @@ export class ClientSession extends Backend implements Session {
     this.kv.unlockSessionAll(this.pid)
     this.sequences.discard()
     return true
+  }
+
+  offer(connection: Lendable): number {
+    return this.server.cluster === undefined ? (this.server.lender?.offer(this, connection) ?? 0) : 0
   }
 
   query(sql: string, sink: Sink): MaybePromise<void> {

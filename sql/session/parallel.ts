@@ -5,6 +5,7 @@
  */
 import { rowSpan } from '../access/keys.ts'
 import { compileGather, EXCHANGE, type Exchange } from '../executor/exchange/gather.ts'
+import type { SessionFacts } from '../executor/exchange/messages.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import type { Operator } from '../executor/operator.ts'
@@ -92,13 +93,13 @@ function readsCommitted(session: Backend, { planned, suspends }: PreparedQuery):
   })
 }
 
+/** Other threads that a session may use at once. */
+export const workersOf = (settings: Backend['settings']): number =>
+  Math.min(settings.number('max_parallel_workers_per_gather'), settings.number('max_parallel_workers'))
+
 function optionsOf({ settings }: Backend, threads: Threads): GatherOptions {
   return {
-    workers: Math.min(
-      threads.count,
-      settings.number('max_parallel_workers_per_gather'),
-      settings.number('max_parallel_workers'),
-    ),
+    workers: Math.min(threads.count, workersOf(settings)),
     setupCost: settings.quick.gatherCost,
     rowCost: settings.number('parallel_tuple_cost'),
     blocksMin: settings.number('min_parallel_table_scan_size'),
@@ -118,15 +119,17 @@ function exchangeOf(session: Backend, threads: Threads, plan: Plan): Exchange {
     helps: settings.bool('parallel_leader_participation'),
     isBusy,
     notice: (notice) => session.notice(notice),
-    facts: () => ({
-      settings: settings.live,
-      quotesAll: settings.quick.quotesAll,
-      searchPath: session.searchPath,
-      tempNamespace: session.tempNamespace,
-      userOid: session.userOid,
-      transactionStart: session.transactionStart,
-      statementStart: session.statementStart,
-      leftMs: session.deadline - performance.now(),
-    }),
+    facts: () => factsOf(session),
   }
 }
+
+export const factsOf = (session: Backend): SessionFacts => ({
+  settings: session.settings.live,
+  quotesAll: session.settings.quick.quotesAll,
+  searchPath: session.searchPath,
+  tempNamespace: session.tempNamespace,
+  userOid: session.userOid,
+  transactionStart: session.transactionStart,
+  statementStart: session.statementStart,
+  leftMs: session.deadline - performance.now(),
+})

@@ -308,6 +308,7 @@ export class Runner implements Runs {
       this.#session.requireWritable(planned.command === 'select' ? 'SELECT FOR UPDATE' : planned.command.toUpperCase())
     const { transaction } = this.#session
     this.#session.statementStart = this.#session.queryStart
+    this.#session.lastQuery = portal.prepared
     const { point } = portal.prepared!
     if (
       point !== undefined &&

@@ -96,12 +96,28 @@ export interface Session {
    */
   renew(): boolean
 
+  /**
+   * Its connection keeps asking, and another thread may take it over for a while. Gives after how many more transactions it is to be
+   * offered again; 0: never.
+   */
+  offer?(connection: Lendable): number
+
   /** Ends the running statement with 57014. May be called at any time. */
   cancel(): void
   /** Ends the session: running statement and everything after fail with 57P01. */
   terminate(): void
   /** Rolls back, releases everything. */
   close(): MaybePromise<void>
+}
+
+/** A connection whose socket another thread can read and write. */
+export interface Lendable {
+  /** From a timer: lets the socket be, and gives its descriptor. undefined: it is in the middle of something, or cannot. */
+  leave(recall: () => void): number | undefined
+  /** With what the other thread has read and not answered, and what it has answered and not sent. */
+  comeBack(unread: Uint8Array, unsent: Uint8Array): void
+  /** The other thread has ended; nobody knows what it had read. */
+  lose(error: Error): void
 }
 
 /** Where a session's answers go: the server encodes them, an embedded caller collects them. */

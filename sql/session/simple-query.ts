@@ -7,9 +7,10 @@ import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { SqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
-import { type Lifted, shapeOf } from './lift.ts'
+import type { Lifted } from './lift.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
+import { shapeOf } from './shape.ts'
 import { makeStatement, type PreparedQuery, prepareQuery, type Statement, variantFor } from './statement.ts'
 
 /** Statements that end the implicit transaction wherever they stand in the string. */

@@ -6,6 +6,7 @@
  *     select * from t where id = 9        2 calls  ┴→  select * from t where id = $1      5 calls
  */
 import type { Oid } from '../../storage/keys/brand.ts'
+import type { Runs } from '../executor/exchange/loans.ts'
 import { normalize } from '../parser/parser.ts'
 import { clockMicros } from './call-context.ts'
 
@@ -30,7 +31,7 @@ export class StatementCounts {
     this.database = database
   }
 
-  add(other: StatementCounts): void {
+  add(other: Runs): void {
     this.calls += other.calls
     this.rows += other.rows
     this.totalMs += other.totalMs
@@ -52,7 +53,7 @@ export class StatementStatistics {
   /** By text; in the order of their last use. */
   readonly #texts = new Map<string, StatementCounts[]>()
 
-  record(text: string, user: Oid, database: Oid, ms: number, rows: number): void {
+  of(text: string, user: Oid, database: Oid): StatementCounts {
     let all = this.#texts.get(text)
     if (all === undefined) {
       if (this.#texts.size >= TEXTS_MAX) this.#forget()
@@ -61,6 +62,11 @@ export class StatementStatistics {
     let counts: StatementCounts | undefined
     for (const each of all) if (each.user === user && each.database === database) counts = each
     if (counts === undefined) all.push((counts = new StatementCounts(user, database)))
+    return counts
+  }
+
+  record(text: string, user: Oid, database: Oid, ms: number, rows: number): void {
+    const counts = this.of(text, user, database)
     counts.calls++
     counts.rows += rows
     counts.totalMs += ms

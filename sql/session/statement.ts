@@ -216,12 +216,7 @@ export function prepareQuery(
   peek?: readonly Value[],
 ): PreparedQuery {
   const known = statement.prepared
-  if (
-    known !== undefined &&
-    known.catalogVersion === host.catalog.version &&
-    (statement.reading !== undefined || isReadAsNow(known, host)) &&
-    (known.reader === undefined || isSameReader(known.reader, readerOf(host)))
-  ) {
+  if (known !== undefined && isCurrent(host, statement, known)) {
     checkAccess(host.catalog, host.context.userOid, known, known.query)
     return known
   }
@@ -234,6 +229,12 @@ export function prepareQuery(
     return prepared
   })
 }
+
+/** Whether what the statement was prepared as still holds for this session. */
+export const isCurrent = (host: StatementHost, statement: Statement, known: PreparedQuery): boolean =>
+  known.catalogVersion === host.catalog.version &&
+  (statement.reading !== undefined || isReadAsNow(known, host)) &&
+  (known.reader === undefined || isSameReader(known.reader, readerOf(host)))
 
 const isReadAsNow = ({ once, settingsEpoch }: PreparedQuery, { settings }: StatementHost): boolean =>
   !once && (settingsEpoch === undefined || settingsEpoch === settings.epoch)

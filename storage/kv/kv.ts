@@ -35,6 +35,16 @@ export type { ChangeReader } from './changes.ts'
 export type { RangeState } from './cuts.ts'
 export type { PreparedTxn } from './prepared.ts'
 
+/** Threads that read the newest snapshot on their own, without transactions and locks. */
+export interface OtherThreads {
+  /** A commit has become visible, and nobody has been told yet. */
+  committed(): void
+  /** Somebody is about to ask for a lock that readers have to wait for. */
+  recall(): void
+  /** Garbage collection spares what this snapshot sees. */
+  oldest(): number
+}
+
 export interface Span {
   readonly from: Key
   /** Exclusive. */
@@ -129,6 +139,10 @@ export interface Kv {
   readersBefore(at: Timestamp): readonly number[]
   /** Garbage collection spares what the oldest snapshot of other nodes sees, too; Infinity: there is none. */
   oldestElsewhere: () => number
+  /** While there are some. */
+  otherThreads: OtherThreads | undefined
+  /** Whether anyone holds or awaits a lock that a reader would have to wait for. */
+  excludesReaders(): boolean
   /** Physically removes a span once no snapshot can see it (a dropped table's rows). Survives a restart. */
   scheduleRemoval(txn: Txn, span: Span): void
   /** From now on the follower hears of every commit that writes under the prefix, just before it becomes visible. Returns what ends it. */

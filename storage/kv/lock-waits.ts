@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../keys/clock.ts'
 import { describeWait, findDeadlock } from '../mvcc/deadlock.ts'
-import { OBJECT_MODES, ROW_MODES, type WaitPolicy } from '../mvcc/lock-modes.ts'
+import { OBJECT_MODES, ROW_MODES, TABLE_MODE_NUMBER, type WaitPolicy } from '../mvcc/lock-modes.ts'
 import { type LockOwner, LockTable, Wait, type WaitOutcome } from '../mvcc/locks.ts'
 import { KvError } from '../range/errors.ts'
 import type { LongWait } from './kv.ts'
@@ -17,14 +17,20 @@ export interface WaitLimits {
   readonly onLongWait?: ((wait: LongWait) => void) | undefined
 }
 
+/** No mode of rows has its number. */
+const EXCLUDING = TABLE_MODE_NUMBER['access-exclusive']
+
 export class Locks {
   readonly rows = new LockTable(ROW_MODES, 0)
   readonly objects = new LockTable(OBJECT_MODES, 1)
   readonly #clock: Clock
   readonly #waits = new Set<Wait>()
+  readonly #beforeExcluding: () => void
 
-  constructor(clock: Clock) {
+  /** `beforeExcluding`: called when a lock is asked for that even readers have to wait for. */
+  constructor(clock: Clock, beforeExcluding: () => void = () => {}) {
     this.#clock = clock
+    this.#beforeExcluding = beforeExcluding
   }
 
   /** undefined: granted. false: skipped. A promise of true: it waits. Throws lock-not-available for 'nowait'. */
@@ -37,6 +43,7 @@ export class Locks {
     limits: WaitLimits,
     isVain?: () => boolean,
   ): Promise<boolean> | false | undefined {
+    if (mode === EXCLUDING) this.#beforeExcluding()
     const answer = table.acquire(owner, target, mode, policy)
     if (answer === 'granted') return undefined
     if (answer instanceof Wait) {

@@ -22,7 +22,18 @@ import type { OpenLog } from '../range/log.ts'
 import { kvError, openRange, type Range } from '../range/range.ts'
 import { ChangeReader, Holds } from './changes.ts'
 import { hasDirectory, LocalCuts } from './cuts.ts'
-import type { BeginOptions, Kv, LockRow, LockTarget, Span, TableLockMode, Txn, TxnOutcome, WaitPolicy } from './kv.ts'
+import type {
+  BeginOptions,
+  Kv,
+  LockRow,
+  LockTarget,
+  OtherThreads,
+  Span,
+  TableLockMode,
+  Txn,
+  TxnOutcome,
+  WaitPolicy,
+} from './kv.ts'
 import { Locks } from './lock-waits.ts'
 import { keepRemovalAlone, type PreparedTxn, readRecords, writeRecord } from './prepared.ts'
 import { UnversionedState } from './state.ts'
@@ -81,6 +92,7 @@ export class LocalKv implements Kv {
   /** Owners of session-level locks by process id, and how often each lock was taken. */
   readonly #sessions = new Map<number, { readonly owner: LockOwner; readonly counts: Map<string, number> }>()
   oldestElsewhere = unlimited
+  otherThreads: OtherThreads | undefined
   #flushScheduled = false
 
   constructor(engine: Engine, range: Range, cuts: LocalCuts, options: KvOptions) {
@@ -92,10 +104,11 @@ export class LocalKv implements Kv {
     this.memoryLeft = memoryLeft
     this.#outcomes = new Outcomes(range.lastTxnId + 1)
     this.#clock = clock
-    this.lockTables = new Locks(clock)
+    this.lockTables = new Locks(clock, () => this.otherThreads?.recall())
     this.state = new UnversionedState(engine)
     this.#holds = new Holds(engine, range, clock)
-    const oldest = (): Timestamp => this.#holds.atMost(Math.min(this.watermark(), this.oldestElsewhere()) as Timestamp)
+    const others = (): number => Math.min(this.oldestElsewhere(), this.otherThreads?.oldest() ?? unlimited())
+    const oldest = (): Timestamp => this.#holds.atMost(Math.min(this.watermark(), others()) as Timestamp)
     this.vacuum = new Vacuum(engine, range, clock, oldest, backgroundFailed)
     if (options.readOnly === true) this.vacuum.close()
   }
@@ -124,6 +137,7 @@ export class LocalKv implements Kv {
 
   committed(id: TxnId, at: Timestamp): void {
     this.#outcomes.committed(id, at, this.watermark())
+    this.otherThreads?.committed()
   }
 
   // ---- numbers of transactions
@@ -294,6 +308,11 @@ export class LocalKv implements Kv {
 
   get lockedObjects(): number {
     return this.lockTables.objects.size
+  }
+
+  excludesReaders(): boolean {
+    for (const { mode } of this.lockTables.objects.rows()) if (mode === 'access-exclusive') return true
+    return false
   }
 
   isAwaited(target: LockTarget): boolean {

@@ -11,6 +11,7 @@ import { writeResults } from './results.ts'
 import { proportionalMegabytes, sql, tps } from './steps.ts'
 
 const GROUP_BY = 'select bid, count(*), sum(abalance) from pgbench_accounts group by bid'
+const SHORT_SUMS = new URL('short-sums.pgbench', import.meta.url).pathname
 const ALONE: Readonly<Record<string, string>> = {
   'count, sum': 'select count(*), sum(abalance) from pgbench_accounts',
   'GROUP BY': GROUP_BY,
@@ -48,6 +49,11 @@ function works(seconds: number): Work[] {
       names: [`pgbench -S, ${clients} clients`],
       run: async (server: TestServer) => [await bench(server, clients, '-S')],
     })),
+    {
+      // The clients have little to do for these: a core is left even where there are two.
+      names: ['sums of 300 rows, 8 clients'],
+      run: async (server) => [await bench(server, 8, '-f', SHORT_SUMS)],
+    },
     ...[8, 32].map((clients) => ({
       names: [`TPC-B, ${clients} clients`],
       run: async (server: TestServer) => [await bench(server, clients)],

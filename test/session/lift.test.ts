@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { shapeOf } from '../../sql/session/lift.ts'
 import type { Field, Session, Sink } from '../../sql/session/session.ts'
+import { shapeOf } from '../../sql/session/shape.ts'
 import type { SqlError } from '../../sql/types/error.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 

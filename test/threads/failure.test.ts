@@ -1,31 +1,12 @@
 /** Threads that end, or never begin, under a database in this process. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { workerThreads } from '../../server/threads/workers.ts'
-import { openDatabase } from '../../sql/embedded/database.ts'
 import type { Link, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
 import type { Sink } from '../../sql/session/session.ts'
-import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
-import { systemClock } from '../../storage/keys/clock.ts'
-import { openKv } from '../../storage/kv/open-kv.ts'
-import { openLocalLog } from '../../storage/range/local-log.ts'
+import { openWithThread } from './in-process.ts'
 
 async function open(threadsOf: (real: ThreadOptions) => ThreadOptions) {
-  const path = mkdtempSync(join(tmpdir(), 'alopex-threads-'))
-  const engine = openRocksEngine({ path })
-  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
-  const warnings: string[] = []
-  const log = { info() {}, error() {}, warn: (_: object, message: string) => warnings.push(message) }
-  const threads = threadsOf(workerThreads(1, { path, spillFolder: path }))
-  const database = await openDatabase(kv, { osUser: 'me', settings: [['force_parallel_mode', 'on']], log, threads })
-  onTestFinished(async () => {
-    await database.close(0)
-    await kv.close()
-    await engine.close()
-    rmSync(path, { recursive: true })
-  })
+  const { database, warnings, close } = await openWithThread(threadsOf)
+  onTestFinished(close)
   const connect = async () => {
     const session = await database.connect({
       user: 'me',

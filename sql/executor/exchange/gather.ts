@@ -15,7 +15,7 @@ import { answerOf, type Question } from '../../catalog/mirror.ts'
 import type { CatalogView } from '../../catalog/view.ts'
 import type { Plan, Split } from '../../plan/plan.ts'
 import { type Notice, SqlError, sqlError } from '../../types/error.ts'
-import { functionBodies } from '../../types/function.ts'
+import { type CallContext, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { Counters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
@@ -247,16 +247,7 @@ class Gathering implements Leader {
   }
 
   answer(question: Question | SessionCall): string {
-    if (!('source' in question)) return answerOf(this.#catalog, question)
-    const body = functionBodies.get(question.source)
-    invariant(body?.kind === 'bound', `${question.source} asks its session`)
-    const call = { argTypes: [], argTypmods: [], returnType: OID.text, variadic: false, context: this.#x.context }
-    try {
-      return JSON.stringify({ value: body.bind(call)(...(question.args as never[])) } as CallAnswer)
-    } catch (error) {
-      if (!(error instanceof SqlError)) throw error
-      return JSON.stringify({ code: error.code, message: error.message, fields: error.fields } satisfies CallAnswer)
-    }
+    return 'source' in question ? answerCall(question, this.#x.context) : answerOf(this.#catalog, question)
   }
 
   heard(job: Job, piece: number, event: PieceEvent): void {
@@ -375,6 +366,19 @@ class Gathering implements Leader {
     instruments.forEach((there, i) => {
       if (there !== undefined) addInstrument(instrumentOf(x.instruments!, this.#fragment.sent.nodes[i]!), there)
     })
+  }
+}
+
+/** A CallAnswer. */
+export function answerCall(question: SessionCall, context: CallContext): string {
+  const body = functionBodies.get(question.source)
+  invariant(body?.kind === 'bound', `${question.source} asks its session`)
+  const call = { argTypes: [], argTypmods: [], returnType: OID.text, variadic: false, context: context }
+  try {
+    return JSON.stringify({ value: body.bind(call)(...(question.args as never[])) } as CallAnswer)
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error
+    return JSON.stringify({ code: error.code, message: error.message, fields: error.fields } satisfies CallAnswer)
   }
 }
 

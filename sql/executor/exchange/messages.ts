@@ -15,6 +15,7 @@ import type { Question } from '../../catalog/mirror.ts'
 import type { ErrorFields, Notice } from '../../types/error.ts'
 import type { Settings } from '../../types/settings.ts'
 import type { Instrument } from '../operator.ts'
+import type { LoanOrder, LoanReport, Wanted } from './loans.ts'
 import type { PackedPlan } from './packing.ts'
 import type { Counts, Piece } from './pieces.ts'
 
@@ -52,7 +53,8 @@ export interface Task {
   readonly readsAhead: boolean
 }
 
-export type Order =
+export type Order = JobOrder | LoanOrder
+export type JobOrder =
   | { readonly kind: 'start'; readonly job: number; readonly task: Task }
   | { readonly kind: 'credit'; readonly job: number; readonly bytes: number }
   | { readonly kind: 'stop'; readonly job: number }
@@ -75,10 +77,14 @@ export type CallAnswer =
   | { readonly value: string | null }
   | { readonly code: string; readonly message: string; readonly fields: ErrorFields }
 
+export type Asked = Question | SessionCall | Wanted
+
 export type Report =
+  | LoanReport
   | { readonly kind: 'ready' }
   | (PieceEvent & { readonly job: number; readonly piece: number })
-  | { readonly kind: 'question'; readonly job: number; readonly question: Question | SessionCall }
+  /** `asker`: a job or a loan; they are numbered together. */
+  | { readonly kind: 'question'; readonly asker: number; readonly question: Asked }
   | { readonly kind: 'ended'; readonly job: number }
 
 /** Who claims for the session's own thread; jobs have numbers above 0. */

@@ -1,10 +1,19 @@
 /**
- * The other threads, as the sessions' thread sees them: which jobs each has, and where the next one goes. A thread is started
+ * The other threads, as the sessions' thread sees them: which jobs and loans each has, and where the next job goes. A thread is started
  * when it is needed, takes turns among its jobs, and ends when it has long had none. How threads are made is the host's business
  * (`ThreadOptions`).
  */
 import type { Question } from '../../catalog/mirror.ts'
-import { type Order, type PieceEvent, type Report, type SessionCall, type Task, WINDOW_BYTES } from './messages.ts'
+import type { Tally, Terms } from './loans.ts'
+import {
+  type Asked,
+  type Order,
+  type PieceEvent,
+  type Report,
+  type SessionCall,
+  type Task,
+  WINDOW_BYTES,
+} from './messages.ts'
 
 export interface ThreadOptions {
   /** Beside the sessions' own. */
@@ -14,11 +23,16 @@ export interface ThreadOptions {
   /** A thread ends when it has had nothing to do for so long. */
   readonly idleMs: number
   start(events: LinkEvents): Link
+  /** Milliseconds that the sessions' thread has worked, and has not waited for work. */
+  workedMs(): number
+  /** Since the last call, if that was a moment ago; else 0. */
+  freeCores(): number
 }
 export interface Link {
   order(order: Order): void
   /** To the question that it has reported last. */
-  answer(text: string): void
+  answer(answer: unknown): void
+  workedMs(): number
   close(): Promise<void>
 }
 export interface LinkEvents {
@@ -36,6 +50,14 @@ export interface Leader {
   ended(job: Job, failure: string | undefined): void
 }
 
+/** Whose connection a thread has. Its last call is `returned` or `lost`. */
+export interface Owner {
+  answer(question: Asked): unknown
+  count(tally: Tally): void
+  returned(unread: Uint8Array, unsent: Uint8Array): void
+  lost(why: string): void
+}
+
 /** A thread that ended before it was ready is not tried again for so long. */
 const RETRY_MS = 10_000
 /** A job that was stopped has ended by then, unless it is inside of a function that does not look up. */
@@ -45,48 +67,66 @@ export class Threads {
   /** Gathers that the sessions' thread works on itself. */
   own = 0
   readonly warn: (message: string) => void
-  readonly #threads: readonly Thread[]
+  readonly all: readonly Thread[]
+  readonly freeCores: () => number
+  readonly #options: ThreadOptions
 
   constructor(options: ThreadOptions, warn: (message: string) => void) {
     this.warn = warn
-    this.#threads = Array.from({ length: options.count }, (_, i) => new Thread(i + 1, options, warn))
+    this.freeCores = () => options.freeCores()
+    this.#options = options
+    this.all = Array.from({ length: options.count }, (_, i) => new Thread(i + 1, options, warn))
   }
 
   get count(): number {
-    return this.#threads.length
+    return this.all.length
   }
 
   /** Those without work; the running ones first. `mayStart`: also others. */
   idle(workMemBytes: number, mayStart: boolean): readonly Thread[] {
-    const idle = this.#threads.filter((thread) => thread.load === 0 && thread.takes(workMemBytes, mayStart))
+    const idle = this.all.filter((thread) => thread.load === 0 && thread.takes(workMemBytes, mayStart))
     return [...idle.filter((thread) => thread.isReady), ...idle.filter((thread) => !thread.isReady)]
   }
 
   /** The one with the fewest jobs, if these are no more than `loadMax`. */
   leastLoaded(workMemBytes: number, loadMax: number, mayStart: boolean): Thread | undefined {
-    const able = this.#threads.filter((thread) => thread.load <= loadMax && thread.takes(workMemBytes, mayStart))
+    const able = this.all.filter((thread) => thread.load <= loadMax && thread.takes(workMemBytes, mayStart))
     return able.sort((a, b) => a.load - b.load || Number(b.isReady) - Number(a.isReady))[0]
+  }
+
+  /** Gives what says in which share of the time since now each thread has worked, the sessions' own first. */
+  measure(): () => readonly number[] {
+    const worked = () => [this.#options.workedMs(), ...this.all.map((thread) => thread.workedMs)]
+    const [before, began] = [worked(), performance.now()]
+    return () => worked().map((ms, i) => Math.max(0, ms - before[i]!) / (performance.now() - began))
   }
 
   /** For pg_stat_activity. Threads count from 1. */
   working(): readonly { readonly thread: number; readonly leader: number }[] {
-    return this.#threads.flatMap(({ number, jobs }) =>
+    return this.all.flatMap(({ number, jobs }) =>
       Array.from(jobs.values(), (job) => ({ thread: number, leader: job.leader.pid })),
     )
   }
 
   /** Afterwards none has the store open. */
   async close(): Promise<void> {
-    await Promise.all(this.#threads.map((thread) => thread.close()))
+    await Promise.all(this.all.map((thread) => thread.close()))
   }
 }
 
-let lastJob = 0
+/** Of jobs and loans. */
+let lastId = 0
+const nextId = (): number => (lastId = (lastId % (2 ** 31 - 1)) + 1)
 
 export class Thread {
   readonly number: number
   readonly jobs = new Map<number, Job>()
   isReady = false
+  /** Its loans keep it busy. */
+  isAnswering = false
+  readonly #owners = new Map<number, Owner>()
+  /** The loans that are not recalled. */
+  readonly #kept = new Set<number>()
   readonly #options: ThreadOptions
   readonly #warn: (message: string) => void
   #link: Link | undefined
@@ -102,11 +142,25 @@ export class Thread {
     this.#warn = warn
   }
 
-  /** Jobs that neither wait for a slow client nor are about to end. */
+  /** Jobs that neither wait for a slow client nor are about to end; and one for its loans. */
   get load(): number {
-    let load = 0
+    let load = this.isAnswering && this.loans > 0 ? 1 : 0
     for (const job of this.jobs.values()) if (job.isLoad) load++
     return load
+  }
+
+  get loans(): number {
+    return this.#kept.size
+  }
+  get isRunning(): boolean {
+    return this.#link !== undefined
+  }
+  /** For loans, whose queries would wait for the turns of jobs. */
+  get isAvailable(): boolean {
+    return this.jobs.size === 0 && performance.now() >= this.#startsFrom
+  }
+  get workedMs(): number {
+    return this.isReady ? this.#link!.workedMs() : 0
   }
 
   takes(workMemBytes: number, mayStart: boolean): boolean {
@@ -118,17 +172,44 @@ export class Thread {
 
   /** undefined: the system gives no thread. */
   start(task: Task, leader: Leader): Job | undefined {
+    const link = this.#started()
+    if (link === undefined) return undefined
+    this.recall(this.loans)
+    const job = new Job(nextId(), this, link, leader, task.workMemBytes)
+    link.order({ kind: 'start', job: job.id, task })
+    this.jobs.set(job.id, job)
+    return job
+  }
+
+  /** Starts it, unless it runs; whether it is ready. */
+  wake(): boolean {
+    this.#started()
+    this.#retireLater()
+    return this.isReady
+  }
+
+  /** It has to be ready. */
+  lend(terms: Terms, owner: Owner): void {
+    const loan = nextId()
+    this.#owners.set(loan, owner)
+    this.#kept.add(loan)
+    this.#link!.order({ kind: 'lend', loan, terms })
+  }
+
+  recall(count: number): void {
+    for (const loan of [...this.#kept].slice(0, count)) {
+      this.#kept.delete(loan)
+      this.#link!.order({ kind: 'recall', loan })
+    }
+  }
+
+  #started(): Link | undefined {
     try {
       this.#link ??= this.#open()
     } catch (error) {
       this.#ended((error as Error).message)
-      return undefined
     }
-    lastJob = (lastJob % (2 ** 31 - 1)) + 1
-    const job = new Job(lastJob, this, this.#link, leader, task.workMemBytes)
-    this.#link.order({ kind: 'start', job: job.id, task })
-    this.jobs.set(job.id, job)
-    return job
+    return this.#link
   }
 
   #open(): Link {
@@ -140,31 +221,56 @@ export class Thread {
     return link
   }
 
+  #retireLater(): void {
+    clearTimeout(this.#idleTimer)
+    this.#idleTimer = setTimeout(() => this.#retire(), this.#options.idleMs).unref()
+  }
+
   #retire(): void {
-    if (this.jobs.size > 0) return
+    if (this.jobs.size + this.#owners.size > 0) return
     this.#retiring = Promise.all([this.#retiring, this.#link?.close()]).then(() => undefined)
     this.#link = undefined
     this.isReady = false
   }
 
   #hear(report: Report): void {
-    if (report.kind === 'ready') {
-      this.isReady = true
-      return
+    switch (report.kind) {
+      case 'ready':
+        this.isReady = true
+        return
+      case 'question': {
+        const asked: Pick<Owner, 'answer'> = this.#owners.get(report.asker) ?? this.jobs.get(report.asker)!.leader
+        this.#link!.answer(asked.answer(report.question))
+        return
+      }
+      case 'tally':
+        this.#owners.get(report.loan)!.count(report.tally)
+        return
+      case 'returned':
+        if (report.trouble !== undefined) this.#warn(`thread ${this.number} gave a query back: ${report.trouble}`)
+        this.#endLoan(report.loan).returned(report.unread, report.unsent)
+        return
+      case 'ended':
+        this.#end(this.jobs.get(report.job)!, undefined)
+        return
+      default:
+        this.jobs.get(report.job)!.hear(report.piece, report)
     }
-    const job = this.jobs.get(report.job)!
-    if (report.kind === 'question') this.#link!.answer(job.leader.answer(report.question))
-    else if (report.kind === 'ended') this.#end(job, undefined)
-    else job.hear(report.piece, report)
   }
 
   #end(job: Job, failure: string | undefined): void {
     this.jobs.delete(job.id)
     job.isOver = true
     job.leader.ended(job, failure)
-    if (this.jobs.size > 0) return
-    clearTimeout(this.#idleTimer)
-    this.#idleTimer = setTimeout(() => this.#retire(), this.#options.idleMs).unref()
+    this.#retireLater()
+  }
+
+  #endLoan(loan: number): Owner {
+    const owner = this.#owners.get(loan)!
+    this.#owners.delete(loan)
+    this.#kept.delete(loan)
+    this.#retireLater()
+    return owner
   }
 
   #ended(why: string): void {
@@ -174,7 +280,9 @@ export class Thread {
     }
     this.#link = undefined
     this.isReady = false
+    this.#kept.clear()
     for (const job of [...this.jobs.values()]) this.#end(job, why)
+    for (const loan of [...this.#owners.keys()]) this.#endLoan(loan).lost(why)
   }
 
   async close(): Promise<void> {

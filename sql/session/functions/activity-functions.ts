@@ -38,6 +38,8 @@ const WAIT_EVENTS = {
 const IDLE_WAIT = ['Client', 'ClientRead'] as const
 
 function waitOf(backend: Backend): readonly [string, string] | undefined {
+  if (backend.lentTo !== undefined && backend.settings.get('force_parallel_mode') !== 'regress')
+    return ['Client', `Thread${backend.lentTo}`]
   if (!backend.running) return IDLE_WAIT
   return backend.waits.waiting === undefined ? undefined : WAIT_EVENTS[backend.waits.waiting]
 }
