@@ -147,6 +147,7 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   expect(outcome(await choose(b, 'cp'))).toEqual([409, expect.stringMatching(/dead letters/)])
   await expect.poll(async () => (await query(b, `update notes set code = 8 where title = 'new of b'`)).status).toBe(200)
   expect(outcome(await choose(c, 'cp'))).toEqual([200, { consistency: 'cp', previous: 'ap' }])
+  for (const at of [a, b, c]) expect((await query(at, 'select')).status).toBe(200)
   await sql(b, `create table later (); insert into events (node) values ('x'), ('y'); delete from notes where id = 3`)
   for (const at of [a, b, c]) {
     await expect

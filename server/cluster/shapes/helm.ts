@@ -181,14 +181,18 @@ export class Helm {
 
   /** Until all nodes have the shape, as this one sees them. Throws 57014. */
   async settled({ consistency, previous, nodes }: Switched): Promise<void> {
-    const isSettled = (): boolean => {
+    const isSettled = async (): Promise<boolean> => {
       if (this.#steering.writes === 'none') return false
       if (consistency === 'ap') return this.#peers?.others.every((peer) => this.#peers!.isApart(peer)) === true
-      const there = this.#node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming')
-      return there?.length === nodes
+      const node = this.#node
+      if (node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming').length !== nodes)
+        return false
+      // One follows the log before it lets clients in.
+      const asked = node.members().map((each) => askOnce(each, node.identity.secret, { kind: 'state' }))
+      return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled')
     }
-    for (let waited = 0; consistency !== previous && !isSettled(); waited += 50) {
-      if (waited > SETTLE_MS)
+    for (const end = performance.now() + SETTLE_MS; consistency !== previous && !(await isSettled()); ) {
+      if (performance.now() > end)
         throw sqlError('57014', `the consistency becomes "${consistency}", but not all nodes have come so far`)
       await sleep(50)
     }
