@@ -9,6 +9,9 @@ import { SyncError } from './result.ts'
 
 const AGAIN_MS = 50
 const CALL_AGAIN_MS = 250
+/** While batches follow each other by themselves, asking only holds them up. */
+const FLOWING_MS = 300
+const FLOWING_ROWS = 512
 
 /** Throws `timeout`, or `unapplied` when all has arrived but not all is in the tables. */
 export async function waitForPeers(
@@ -37,6 +40,7 @@ export async function waitForPeers(
             continue
           }
           if (levels.own.busy + levels.other.busy > 0) pause ||= AGAIN_MS
+          if ([levels.own, levels.other].some(({ sent, latest }) => latest - sent > FLOWING_ROWS)) pause ||= FLOWING_MS
           unapplied.set('this node', levels.own.unapplied).set(id, levels.other.unapplied)
           const hasArrived = [own.hasArrived(levels.own), other.hasArrived(levels.other)]
           if (!hasArrived.includes(false)) late = late.filter((each) => each !== id)

@@ -18,6 +18,8 @@ const REASON_LENGTH_MAX = 300
 
 interface Connection extends Remote {
   readonly line: Line
+  /** Somebody waits, here or there: until all is sent, each answer brings the next batch. */
+  isAwaited: boolean
   /** Who waits for an answer to `ask`, oldest first. undefined: the line has ended. */
   readonly asking: ((level: Level | undefined) => void)[]
 }
@@ -138,7 +140,7 @@ export class Exchange {
   }
 
   #serve(line: Line, remote: Remote): void {
-    const connection: Connection = { ...remote, line, asking: [] }
+    const connection: Connection = { ...remote, line, asking: [], isAwaited: false }
     this.#connections.add(connection)
     this.errors.delete(remote.node)
     this.#missed.delete(remote.node)
@@ -168,14 +170,20 @@ export class Exchange {
         if (message.isLast) await retryBlocked(ledger)
         return
       }
-      case 'ack':
-        await ledger.step((step) => takeAck(step, connection, message.upTo))
-        if (this.#options.syncIntervalMs > 0) await this.#send([connection])
+      case 'ack': {
+        const goesOn = this.#options.syncIntervalMs > 0 || connection.isAwaited
+        const batch = await ledger.step(async (step) => {
+          await takeAck(step, connection, message.upTo)
+          return goesOn ? (await prepareBatch(step, connection)).batch : undefined
+        })
+        if (batch !== undefined) connection.line.send(batch)
+        if (batch?.isLast !== false) connection.isAwaited = false
         return
+      }
       case 'ask':
         await this.#catchUp()
         await this.#send([connection])
-        connection.line.send(await ledger.step((step) => levelWith(step, connection)))
+        connection.line.send(await this.#levelWith(connection))
         return
       case 'level':
         connection.asking.shift()?.(message)
@@ -247,7 +255,13 @@ export class Exchange {
       connection.asking.push(resolve)
       connection.line.send({ type: 'ask' })
     })
-    return other && { other, own: await this.#ledger.step((step) => levelWith(step, connection)) }
+    return other && { other, own: await this.#levelWith(connection) }
+  }
+
+  async #levelWith(connection: Connection): Promise<Level> {
+    const level = await this.#ledger.step((step) => levelWith(step, connection))
+    connection.isAwaited = level.sent < level.latest
+    return level
   }
 
   /** Closing waits for it. */

@@ -45,6 +45,7 @@ export class Step {
   /** The last sequence number that a row was given, and all retries so far; saved with the step. */
   sequence: number
   retries: number
+  #isHopeful = false
   #tables: Promise<ReadonlyMap<string, Table>> | undefined
 
   constructor(sql: Runner, policy: RetryPolicy, node: { writer: string; sequence: string; retries: string }) {
@@ -56,12 +57,31 @@ export class Step {
   }
 
   tables(): Promise<ReadonlyMap<string, Table>> {
-    this.#tables ??= readTables(this.sql)
+    this.#tables ??= readTables(this)
     return this.#tables
+  }
+
+  /** Within `hopefully`. */
+  get isHopeful(): boolean {
+    return this.#isHopeful
+  }
+
+  /** One attempt for all that `work` attempts: the first error undoes all of it. Says whether there was none. */
+  async hopefully(work: () => Promise<void>): Promise<boolean> {
+    const { sequence } = this
+    const outcome = await this.attempt(() => {
+      this.#isHopeful = true
+      return work().finally(() => {
+        this.#isHopeful = false
+      })
+    })
+    if (outcome instanceof SyncError) this.sequence = sequence
+    return !(outcome instanceof SyncError)
   }
 
   /** What `work` gives, or the database's error; then all that it did is undone. */
   async attempt<T>(work: () => Promise<T>): Promise<T | SyncError> {
+    if (this.#isHopeful) return await work()
     await this.sql.execute('SAVEPOINT attempt')
     try {
       const result = await work()

@@ -10,9 +10,10 @@ import {
   nextBatch,
 } from '../../replication/sync/delivery.ts'
 import { BATCH_ROWS_MAX, type Level, type Message } from '../../replication/sync/message.ts'
+import { idOf, OF_ROWS, overRows, type RowName, readCopies } from './books.ts'
 import type { Step } from './ledger.ts'
 import type { Peer } from './options.ts'
-import { BUSY, type RowName } from './row.ts'
+import { BUSY } from './row.ts'
 
 /** A peer as it has said hello. */
 export interface Remote {
@@ -52,7 +53,7 @@ export function forget(step: Step, id: string): Promise<boolean> {
 }
 
 export async function prepareBatch(step: Step, remote: Remote): Promise<Sending> {
-  const { sql, now, policy } = step
+  const { now, policy } = step
   for (let link = await linkTo(step, remote); link !== undefined && maySend(link, now, policy); ) {
     const candidates = await candidatesAfter(step, link.acknowledged)
     if (candidates.length === 0) break
@@ -62,14 +63,11 @@ export async function prepareBatch(step: Step, remote: Remote): Promise<Sending>
     await saveLink(step, remote, link)
     if (next.rows.length === 0) continue
     if (isRetry) step.retries += next.rows.length
-    const rows = []
-    for (const { table, key } of next.rows) {
-      const [row] = await sql.query<{ history: string }>(
-        'SELECT history FROM alopex_sync.rows WHERE table_name = $1 AND key = $2',
-        [table, key],
-      )
-      rows.push({ table, key, history: JSON.parse(row!.history) as unknown })
-    }
+    const copies = await readCopies(step, next.rows)
+    const rows = next.rows.map(({ table, key }) => {
+      const { history } = copies.get(idOf({ table, key }))![0]!
+      return { table, key, history: JSON.parse(history) as unknown }
+    })
     const batch = { type: 'batch', upTo: link.sent, isLast: link.sent === step.sequence, rows } as const
     return { batch, isRetry }
   }
@@ -138,10 +136,10 @@ async function advancing<T>(step: Step, change: () => Promise<T>): Promise<T> {
     'SELECT table_name AS "table", key FROM alopex_sync.rows WHERE sequence > $1 AND sequence <= $2 AND bytes <= $3',
     [from, to, HISTORY_BYTES_MAX],
   )
-  for (const { table, key } of rows)
-    await step.sql.execute(
-      "UPDATE alopex_sync.outbox SET stage = 'acknowledged' WHERE table_name = $1 AND key = $2 AND stage = 'recorded'",
-      [table, key],
-    )
+  await overRows(
+    step,
+    `UPDATE alopex_sync.outbox SET stage = 'acknowledged' WHERE ${OF_ROWS} AND stage = 'recorded'`,
+    rows,
+  )
   return result
 }

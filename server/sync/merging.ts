@@ -4,9 +4,12 @@
  */
 import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
+import { Entries, idOf, type RowName } from './books.ts'
 import { untie } from './knots.ts'
 import type { Ledger, Step } from './ledger.ts'
-import { BUSY, type RowName, SyncedRow } from './row.ts'
+import { SyncError } from './result.ts'
+import { BUSY, SyncedRow } from './row.ts'
+import { OWN_PATH } from './table.ts'
 
 const STEP_ROWS = 256
 /** Rows that are applied together, at most. */
@@ -14,7 +17,6 @@ const KNOT_ROWS_MAX = 1024
 /** Dead letters that get another chance after each change, in turns. */
 const DEAD_LETTERS_TRIED = 64
 const NAME = 'table_name AS "table", key'
-const idOf = ({ table, key }: RowName): string => `${table}\0${key}`
 
 /** Takes in all that the program has done so far. Says whether that was anything. */
 export async function recordLocal(ledger: Ledger): Promise<boolean> {
@@ -33,11 +35,41 @@ export async function recordLocal(ledger: Ledger): Promise<boolean> {
         `SELECT ${NAME}, id FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 ORDER BY id LIMIT ${STEP_ROWS}`,
         [from],
       )
-      for (const name of new Map(entries.map((entry) => [idOf(entry), entry])).values()) await settle(step, name)
+      await settleAll(step, [...new Map(entries.map((entry) => [idOf(entry), entry])).values()])
       return Number(entries.at(-1)?.id ?? last)
     })
   }
   return last > 0 || hasDecided
+}
+
+/**
+ * Together where nothing goes wrong and no row's write changes another row; that is so nearly always, and several times quicker.
+ * Else one by one.
+ */
+async function settleAll<N extends RowName>(
+  step: Step,
+  names: readonly N[],
+  change?: (row: SyncedRow, name: N) => void,
+): Promise<void> {
+  const together = async (): Promise<void> => {
+    const [first] = await step.sql.query<{ id: string }>("SELECT nextval('alopex_sync.outbox_id_seq') AS id")
+    const rows = await SyncedRow.loadAll(step, names)
+    for (const [i, row] of rows.entries()) {
+      change?.(row, names[i]!)
+      await row.apply()
+    }
+    await step.sql.execute(OWN_PATH)
+    // Of entries that came after it, the snapshot shows only this step's own.
+    const later = "SELECT FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 LIMIT 1"
+    if ((await step.sql.query(later, [first!.id])).length > 0)
+      throw new SyncError('40001', 'a row was changed after it was read')
+    const entries = new Entries()
+    for (const row of rows) await row.saveWith(entries)
+    await entries.write(step)
+  }
+  const areSeveral = names.length > 1 && new Set(names.map(idOf)).size === names.length
+  if (areSeveral && (await step.hopefully(together))) return
+  for (const name of names) await settle(step, name, (row) => change?.(row, name))
 }
 
 async function settle(step: Step, name: RowName, change?: (row: SyncedRow) => void): Promise<void> {
@@ -82,9 +114,7 @@ export function receiveRows(
   rows: readonly (RowName & { readonly history: History })[],
   source: string,
 ): Promise<void> {
-  return ledger.step(async (step) => {
-    for (const each of rows) await settle(step, each, (row) => row.merge(each.history, source))
-  })
+  return ledger.step((step) => settleAll(step, rows, (row, { history }) => row.merge(history, source)))
 }
 
 /** Those whose time has come. Gives how many, without those that only waited for the program. */

@@ -12,26 +12,27 @@ import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts
 import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
 import { printHistory, readHistory } from '../../replication/sync/message.ts'
 import { areEqual, isThere, type Values } from '../../replication/sync/values.ts'
+import {
+  Entries,
+  idOf,
+  OF_ROWS,
+  overRows,
+  type RowName,
+  readCopies,
+  readNotes,
+  type StoredCopy,
+  type StoredNote,
+} from './books.ts'
 import type { Step } from './ledger.ts'
 import { SyncError } from './result.ts'
 import type { Table } from './table.ts'
 
-export interface RowName {
-  readonly table: string
-  readonly key: string
-}
-
 /** The program has the row or its table just now. That is no failure: the next tick tries again. */
 export const BUSY: readonly string[] = ['55P03', '40001', '40P01']
 const MESSAGE_LENGTH_MAX = 1000
+/** Of rows that are held together. */
+const TOGETHER_CHARS_MAX = 16 * 2 ** 20
 const OF_ROW = 'table_name = $1 AND key = $2'
-
-interface StoredNote {
-  readonly operation: Note['operation']
-  readonly columns: string[] | null
-  readonly found: Record<string, string | null> | null
-  readonly at: number
-}
 
 export class SyncedRow {
   readonly key: string
@@ -58,24 +59,43 @@ export class SyncedRow {
   }
 
   static async load(step: Step, name: RowName): Promise<SyncedRow> {
-    const row = new SyncedRow(step, name, (await step.tables()).get(name.table))
-    await row.#loadCopy()
-    await row.#record()
-    return row
+    return (await SyncedRow.loadAll(step, [name]))[0]!
   }
 
-  async #loadCopy(): Promise<void> {
-    const [stored] = await this.#step.sql.query<{ history: string; shown: string | null }>(
-      `SELECT history, shown FROM alopex_sync.rows WHERE ${OF_ROW}`,
-      this.#name,
-    )
+  /** Throws 54000 where several are too large to be held together. */
+  static async loadAll(step: Step, names: readonly RowName[]): Promise<readonly SyncedRow[]> {
+    let chars = 0
+    const hold = (more: number): void => {
+      if ((chars += more) > TOGETHER_CHARS_MAX) throw new SyncError('54000', 'the rows are too large to go together')
+    }
+    if (names.length > 1) {
+      const sizes = await overRows<{ bytes: number }>(
+        step,
+        `SELECT key, bytes FROM alopex_sync.rows WHERE ${OF_ROWS}`,
+        names,
+      )
+      for (const [stored] of sizes.values()) hold(stored!.bytes)
+    }
+    const [tables, copies, notes] = [await step.tables(), await readCopies(step, names), await readNotes(step, names)]
+    const rows: SyncedRow[] = []
+    for (const name of names) {
+      const row = new SyncedRow(step, name, tables.get(name.table))
+      row.#takeCopy(copies.get(idOf(name))?.[0])
+      await row.#record(notes.get(idOf(name)) ?? [])
+      if (names.length > 1) for (const value of row.current?.values() ?? []) hold(value?.length ?? 0)
+      rows.push(row)
+    }
+    return rows
+  }
+
+  #takeCopy(stored: StoredCopy | undefined): void {
     if (stored === undefined) return
     const history = readHistory(JSON.parse(stored.history))
     this.#before = { history, shown: (stored.shown === null ? history : readHistory(JSON.parse(stored.shown))).writes }
     this.#copy = this.#before
   }
 
-  async #record(): Promise<void> {
+  async #record(notes: readonly StoredNote[]): Promise<void> {
     const { table } = this
     if (table === undefined) return
     const current = await this.#step.attempt(() => table.read(this.key))
@@ -83,11 +103,6 @@ export class SyncedRow {
       this.problem = current
       return
     }
-    const notes = await this.#step.sql.query<StoredNote>(
-      `SELECT operation, columns, found, floor(date_part('epoch', written_at) * 1000) AS at
-       FROM alopex_sync.outbox WHERE ${OF_ROW} AND stage = 'new' ORDER BY id`,
-      this.#name,
-    )
     if (current === undefined && (await this.#hasJustVanished(notes))) {
       this.problem = new SyncError('40001', `table ${table.name} was emptied or rewritten just now`)
       return
@@ -182,7 +197,15 @@ export class SyncedRow {
 
   /** `isRetry`: a failure counts as an attempt. */
   async save(isRetry = false): Promise<void> {
+    const entries = new Entries()
+    await this.saveWith(entries, isRetry)
+    await entries.write(this.#step)
+  }
+
+  /** What most rows need is left to `entries`. */
+  async saveWith(entries: Entries, isRetry = false): Promise<void> {
     const { sql } = this.#step
+    const name = { table: this.#name[0], key: this.key }
     const { history, shown } = this.#copy
     const isNoted = this.#notes.some(({ operation }) => operation !== 'check')
     const text = printHistory(history)
@@ -191,27 +214,19 @@ export class SyncedRow {
     if (isNoted || !isSame(history, this.#before.history)) {
       const source =
         this.#incoming !== undefined && isSame(history, this.#incoming.history) ? this.#incoming.source : null
-      await sql.execute(
-        `INSERT INTO alopex_sync.rows AS r (table_name, key, sequence, bytes, source, history, shown) VALUES ($1, $2, $3, $4, $5, $6, $7)
-         ON CONFLICT (table_name, key) DO UPDATE SET sequence = $3, bytes = $4, source = $5, history = $6, shown = $7`,
-        [...this.#name, ++this.#step.sequence, bytes, source, text, shownText],
-      )
+      entries.copies.push({ ...name, sequence: ++this.#step.sequence, bytes, source, history: text, shown: shownText })
       await this.#saveConflicts()
     } else if (!areSame(shown, this.#before.shown))
       await sql.execute(`UPDATE alopex_sync.rows SET shown = $3 WHERE ${OF_ROW}`, [...this.#name, shownText])
-    if (this.#notes.some(({ operation }) => operation === 'check'))
-      await sql.execute(`DELETE FROM alopex_sync.outbox WHERE ${OF_ROW} AND operation = 'check'`, this.#name)
-    if (isNoted)
-      await sql.execute(
-        `UPDATE alopex_sync.outbox SET stage = 'recorded', found = NULL WHERE ${OF_ROW} AND stage = 'new'`,
-        this.#name,
-      )
+    if (this.#notes.some(({ operation }) => operation === 'check')) entries.checked.push(name)
+    if (isNoted) entries.recorded.push(name)
     if (bytes > HISTORY_BYTES_MAX)
       this.problem = new SyncError(
         'too_large',
         `the row takes ${bytes} bytes; at most ${HISTORY_BYTES_MAX} can be sent`,
       )
-    await this.#saveProblem(isRetry)
+    if (this.problem === undefined) entries.applied.push(name)
+    else await this.#saveProblem(this.problem, isRetry)
   }
 
   async #saveConflicts(): Promise<void> {
@@ -237,13 +252,8 @@ export class SyncedRow {
     }
   }
 
-  async #saveProblem(isRetry: boolean): Promise<void> {
+  async #saveProblem({ code, message }: SyncError, isRetry: boolean): Promise<void> {
     const { sql, now, policy } = this.#step
-    if (this.problem === undefined) {
-      await sql.execute(`DELETE FROM alopex_sync.unapplied WHERE ${OF_ROW}`, this.#name)
-      return
-    }
-    const { code, message } = this.problem
     const [before] = await sql.query<{ attempts: number; due_at: string; code: string }>(
       `SELECT attempts, due_at, code FROM alopex_sync.unapplied WHERE ${OF_ROW}`,
       this.#name,

@@ -47,9 +47,15 @@ const TABLES = `
   WHERE t.tgname = $1 AND t.tgfoid = 'alopex_sync.note()'::regprocedure
   GROUP BY 1, 2, 3`
 
+interface Work {
+  readonly sql: Runner
+  /** Rows are written one after the other, and who writes them puts OWN_PATH back after the last. */
+  readonly isHopeful: boolean
+}
+
 /** By their names among peers. */
-export async function readTables(sql: Runner): Promise<ReadonlyMap<string, Table>> {
-  const tables = (await sql.query<Described>(TABLES, [SYNC_TRIGGER])).map((each) => new Table(sql, each))
+export async function readTables(work: Work): Promise<ReadonlyMap<string, Table>> {
+  const tables = (await work.sql.query<Described>(TABLES, [SYNC_TRIGGER])).map((each) => new Table(work, each))
   return new Map(tables.map((table) => [table.name, table]))
 }
 
@@ -63,6 +69,7 @@ export class Table {
   readonly referenced: readonly string[]
   /** Changes with its columns and its declaration. */
   readonly shape: string
+  readonly #work: Work
   readonly #sql: Runner
   readonly #relation: string
   readonly #key: readonly string[]
@@ -73,12 +80,13 @@ export class Table {
   readonly #texts: string
   readonly #where: string
 
-  constructor(sql: Runner, { relation, trigger, args, columns, types, referenced, schemas }: Described) {
+  constructor(work: Work, { relation, trigger, args, columns, types, referenced, schemas }: Described) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
     const ruleOf = (column: string): Rule =>
       counters.includes(column) ? 'counter' : sets.includes(column) ? 'set' : 'last writer'
-    this.#sql = sql
+    this.#work = work
+    this.#sql = work.sql
     this.#relation = relation
     this.#key = key
     this.#columns = columns.filter((column) => !key.includes(column))
@@ -142,7 +150,7 @@ export class Table {
     await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
     const row = await this.#row(key, text, parameters)
     // After an error of the database, the rollback does it.
-    await this.#sql.execute(OWN_PATH)
+    if (!this.#work.isHopeful) await this.#sql.execute(OWN_PATH)
     if (row === undefined) throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
     return row
   }

@@ -130,6 +130,25 @@ test('however a table is written; triggers run once, where the write was made', 
   expect(await after(asClerk)).toBe('(5,,0)')
 })
 
+test('many rows go together; one that fails, or changes another, costs the others nothing', async () => {
+  const table = 'CREATE TABLE t (id int PRIMARY KEY, n int, seen int) WITH (alopex.sync = on)'
+  const picky = `${table}; ALTER TABLE t ADD CHECK (n <> 100);
+    CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE t SET seen = 1 WHERE id = 201; RETURN NULL; END';
+    CREATE TRIGGER mark AFTER UPDATE ON t FOR EACH ROW WHEN (new.id = 200) EXECUTE FUNCTION mark();
+    ALTER TABLE t ENABLE ALWAYS TRIGGER mark`
+  const [a, b] = await pair(table, picky)
+  await a.sql('INSERT INTO t SELECT i, i FROM generate_series(1, 220) i')
+  expect(await failure(a.wait({ timeoutMs: 100_000 }))).toMatch(/^unapplied: .*1 on b$/)
+  expect(await b.sql('SELECT count(*)::int FROM t')).toEqual([{ count: 219 }])
+  await a.sql('UPDATE t SET n = -id WHERE id BETWEEN 100 AND 210')
+  await inSync(a)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT count(*)::int, count(*) FILTER (WHERE n < 0)::int AS changed FROM t')).toEqual([
+    [220, 111],
+  ])
+  expect(await agreed([a, b], 'SELECT id, n FROM t WHERE seen = 1')).toEqual([[201, -201]])
+})
+
 test('rows that keep each other out are applied together', async () => {
   const [a, b] =
     await pair(`${synced('teams (id int PRIMARY KEY, head int)', 'people (id int PRIMARY KEY, team int REFERENCES teams, desk int UNIQUE)')};
