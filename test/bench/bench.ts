@@ -10,6 +10,7 @@
  *     npm run bench -- threads        one thread beside one a core, and PostgreSQL (threads.ts)
  *     npm run bench -- shop …         an analyst's 60 queries, before and after ANALYZE (shop/shop.ts says what may follow)
  *     npm run bench -- doors          HTTP, keys and values, and gRPC beside fastify with pg, Redis and COPY (doors.ts)
+ *     npm run bench -- before=FOLDER  beside an earlier checkout, instead of PostgreSQL (before.ts)
  *     npm run bench -- only-alopex …  without PostgreSQL
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -17,6 +18,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { isPgvectorInstalled } from '../support/target.ts'
+import { benchBefore } from './before.ts'
 import { contest, type Result } from './contest.ts'
 import { benchDoors } from './doors.ts'
 import { benchEmbedded } from './embedded/embedded.ts'
@@ -61,7 +63,8 @@ async function bench(words: readonly string[]): Promise<void> {
 }
 
 const words = process.argv.slice(2)
-if (words.includes('replicated')) await benchReplicated(words)
+if (words.some((word) => word.startsWith('before='))) await benchBefore(words)
+else if (words.includes('replicated')) await benchReplicated(words)
 else if (words.includes('threads')) await benchThreads(words)
 else if (words.includes('shop')) await benchShop(words)
 else if (words.includes('doors')) await benchDoors(words)

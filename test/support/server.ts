@@ -41,12 +41,14 @@ export interface StartOptions {
   readonly args?: readonly string[]
   /** A command that becomes Alopex's, such as nsenter. */
   readonly launcher?: readonly string[]
+  /** Another checkout than this one, whose server runs. */
+  readonly checkout?: string
 }
 
 /** These end what hangs; a busy machine takes its time. */
 const READY_MS_MAX = 300_000
 const STOP_MS_MAX = 120_000
-const SERVER = new URL('../../server/bin/alopex-server.js', import.meta.url).pathname
+const ROOT = new URL('../..', import.meta.url).pathname
 
 /** Settings under which every query that can is handed to other threads, in pieces where it has some. */
 const FORCED = [
@@ -228,7 +230,8 @@ class Alopex extends Child {
   }
 
   async #launch(): Promise<void> {
-    const args = [SERVER, '--port', String(this.port), '--data', this.folder, ...THREADS, ...(this.options.args ?? [])]
+    const server = join(this.options.checkout ?? ROOT, 'server/bin/alopex-server.js')
+    const args = [server, '--port', String(this.port), '--data', this.folder, ...THREADS, ...(this.options.args ?? [])]
     const [program, ...words] = [...(this.options.launcher ?? []), process.execPath, ...args]
     const child = this.launch(program!, words)
     return await new Promise((resolve, reject) => {

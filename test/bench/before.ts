@@ -1,0 +1,101 @@
+/**
+ * `npm run bench -- before=FOLDER [NAME …] [-NAME …]`: this checkout beside an earlier one, in which `npm ci` has run. A shared
+ * machine varies more from day to day than releases do, and not alike for us and for PostgreSQL: so both run at once, in many
+ * short turns, and a step's speed is the median of the turns' ratios. Steps that the earlier one cannot do are left out.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { startAlopex, type TestServer } from '../support/server.ts'
+import { median, type Step, show } from './contest.ts'
+import { writeResults } from './results.ts'
+import { type Plan, steps, vectorSteps } from './steps.ts'
+
+const ROUNDS = 9
+/** Of a step that takes seconds and that the other benchmark runs once. */
+const LONG_ROUNDS = 3
+/** Compiled code is slow at first. */
+const WARM_UPS_OF_RATES = 2
+
+interface Compared {
+  readonly step: Step
+  readonly before: number
+  readonly now: number
+  /** Above 1: better now. */
+  readonly speed: number
+}
+
+export async function benchBefore(words: readonly string[]): Promise<void> {
+  const checkout = resolve(words.find((word) => word.startsWith('before='))!.slice('before='.length))
+  const names = words.filter((word) => !word.startsWith('before=')).map((word) => word.toLowerCase())
+  const wanted = names.filter((word) => !word.startsWith('-'))
+  const unwanted = names.filter((word) => word.startsWith('-')).map((word) => word.slice(1))
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-bench-'))
+  const plan: Plan = { scale: 10, seconds: 1, rounds: ROUNDS, folder }
+  const chosen = [...steps(plan), ...vectorSteps(plan, false)].filter(({ name }) => {
+    const has = (word: string) => name.toLowerCase().includes(word)
+    return name.startsWith('pgbench -i') || ((wanted.length === 0 || wanted.some(has)) && !unwanted.some(has))
+  })
+  const servers: TestServer[] = []
+  const all: Compared[] = []
+  try {
+    servers.push(await startAlopex({ checkout }))
+    servers.push(await startAlopex())
+    for (const step of chosen) {
+      const compared = await compare(step, servers[0]!, servers[1]!)
+      if (compared === undefined) continue
+      console.log(line(compared))
+      all.push(compared)
+    }
+  } finally {
+    for (const server of servers) await server.dispose()
+    rmSync(folder, { recursive: true })
+  }
+  const text = summary(checkout, all, unwanted)
+  console.log(`\n${text}`)
+  if (wanted.length === 0) writeResults('performance', 'beside an earlier release', text)
+}
+
+/** Undefined: the earlier one fails. */
+async function compare(step: Step, earlier: TestServer, present: TestServer): Promise<Compared | undefined> {
+  const isLong = step.rounds === 1 && step.unit === 'ms'
+  const warmUps = step.warmUps ?? (step.better === 'more' ? WARM_UPS_OF_RATES : 0)
+  const before: number[] = []
+  const now: number[] = []
+  for (let round = -warmUps; round < (isLong ? LONG_ROUNDS : step.rounds); round++) {
+    const isFirst = round === -warmUps
+    for (const server of isFirst || round % 2 === 0 ? [earlier, present] : [present, earlier]) {
+      try {
+        if (isFirst || isLong) await step.prepare?.({ server, contestant: 'alopex' })
+        const value = await step.run({ server, contestant: 'alopex' })
+        if (round >= 0) (server === earlier ? before : now).push(value)
+      } catch (error) {
+        if (server === present) throw error
+        console.log(`${step.name}: left out; before: ${(error as Error).message.trim().split('\n')[0]}`)
+        return undefined
+      }
+    }
+  }
+  const speeds = now.map((value, i) => (step.better === 'more' ? value / before[i]! : before[i]! / value))
+  return { step, before: median(before), now: median(now), speed: median(speeds) }
+}
+
+function line({ step, before, now, speed }: Compared): string {
+  const [then, today] = [before, now].map((value) => show({ kind: 'value', value }, step))
+  return `| ${step.name} | ${then} | ${today} | ${speed.toFixed(2)} |`
+}
+
+function summary(checkout: string, all: readonly Compared[], unwanted: readonly string[]): string {
+  const commit = execFileSync('git', ['log', '-1', '--format=%h of %cs'], { cwd: checkout, encoding: 'utf8' }).trim()
+  const mean = Math.exp(all.reduce((sum, { speed }) => sum + Math.log(speed), 0) / all.length)
+  const worst = all.toSorted((a, b) => a.speed - b.speed).slice(0, 5)
+  const without = unwanted.length === 0 ? '' : ` (without ${unwanted.map((word) => `“${word}”`).join(', ')})`
+  return [
+    `${new Date().toISOString().slice(0, 10)}, beside commit ${commit}: ${all.length} rows${without}, geometric mean ${mean.toFixed(2)} (floor 1).`,
+    '',
+    '| the worst rows (floor 0.9) | before | now | speed |',
+    '| --- | ---: | ---: | ---: |',
+    ...worst.map(line),
+  ].join('\n')
+}
