@@ -39,6 +39,7 @@ interface NativePump {
   /** Not in an addon that was compiled before there was such a question: then nobody is seen to wait. */
   arrived?(): boolean
   readNow?(): boolean
+  linger?(): void
 }
 interface NativeModule extends Partial<TextMemory> {
   open(control: Buffer, outbox: Buffer, onReads: () => void, onLeftOver: () => void): NativePump
@@ -283,6 +284,9 @@ export const hasArrivals = (): boolean => loadPump()?.arrived === true
 
 /** Answers what clients have sent from the middle of another's work; who has to wait goes on when that is over. */
 export const serveArrivals = (): void => loadPump()?.serveNow()
+
+/** There is a core to spare: the thread stays awake a moment for a lone client that keeps asking (native/lingering.h). */
+export const lingerForLoneClients = (): void => loadPump()?.native.linger?.()
 
 /** Takes over the reading and writing of a plain socket, which must be paused; undefined where that cannot be. */
 export function pumpSocket(socket: Socket, connection: Pumped): PumpedSocket | undefined {

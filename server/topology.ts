@@ -33,7 +33,7 @@ import { connectForeign } from './foreign-link.ts'
 import type { Log } from './log.ts'
 import { memoryLeft } from './memory.ts'
 import { readTls, type Topology } from './serve.ts'
-import { hasArrivals, serveArrivals } from './socket-pump.ts'
+import { hasArrivals, lingerForLoneClients, serveArrivals } from './socket-pump.ts'
 import { workerThreads } from './threads/workers.ts'
 import { PASSING, writingTeller } from './writing.ts'
 
@@ -47,6 +47,7 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     nodeOptions: () => nodeOptions(config, log, configuration, steering),
     openAlone: () => openSingleNode(config, log, configuration, steering),
   })
+  if (config.threads > 1) lingerForLoneClients()
   // A folder remembers its cluster, whatever it is started with.
   const identity = readIdentity(resolve(config.data))
   if (identity?.apart !== undefined) await (await steering.helm()).resume(identity)

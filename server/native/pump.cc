@@ -31,6 +31,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "lingering.h"
 #include "text.h"
 
 namespace {
@@ -141,6 +142,8 @@ struct Pump {
   uint32_t handles = 2;  // of libuv, not closed yet
   bool closing = false;
   Submission submission;
+  bool may_linger = false;
+  alopex::Lingering lingering;
 };
 
 bool IsClosing(const Peer* peer) { return uv_is_closing(reinterpret_cast<const uv_handle_t*>(&peer->poll)); }
@@ -223,15 +226,32 @@ void SendAndTell(Pump* pump) {
 
 void AfterPoll(uv_check_t* handle) {
   auto* pump = static_cast<Pump*>(handle->data);
+  if (pump->lingering.IsWatching()) pump->lingering.Woke(uv_hrtime());
   if (pump->control[kReads] == 0) return;
+  if (pump->may_linger) pump->lingering.Read(pump->control[kReads], pump->control[kReadsAt]);
   Call(pump, pump->on_reads);
   SendAndTell(pump);
+}
+
+// Whether the event loop would have something to serve now. Its own descriptor tells, as any does that is polled.
+bool HasArrivals(const Pump* pump) {
+  pollfd loop = {uv_backend_fd(pump->loop), POLLIN, 0};
+  return poll(&loop, 1, 0) > 0;
+}
+
+void Linger(Pump* pump) {
+  if (!pump->lingering.IsWatching() || uv_backend_timeout(pump->loop) == 0) return;
+  const uint64_t began = uv_hrtime();
+  pump->lingering.Rests(began);
+  if (!pump->lingering.IsWanted()) return;
+  while (!HasArrivals(pump) && uv_hrtime() - began < alopex::Lingering::kNanoseconds);
 }
 
 void BeforePoll(uv_prepare_t* handle) {
   auto* pump = static_cast<Pump*>(handle->data);
   pump->stack = reinterpret_cast<const char*>(&pump);
   SendAndTell(pump);
+  Linger(pump);
 }
 
 // ── what JavaScript calls ──────────────────────────────────────────────────────────────────────────────────────────
@@ -372,14 +392,19 @@ napi_value Slab(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
-// arrived(): whether the event loop would have something to serve now. Its own descriptor tells, as any does that is polled.
+// linger(): from now on a lone client is waited for (lingering.h).
+napi_value MayLinger(napi_env env, napi_callback_info info) {
+  Arguments(env, info).pump->may_linger = true;
+  return nullptr;
+}
+
+// arrived(): whether the event loop would have something to serve now.
 napi_value Arrived(napi_env env, napi_callback_info info) {
   void* data = nullptr;
   size_t count = 0;
   napi_get_cb_info(env, info, &count, nullptr, nullptr, &data);
-  pollfd loop = {uv_backend_fd(static_cast<Pump*>(data)->loop), POLLIN, 0};
   napi_value result;
-  napi_get_boolean(env, poll(&loop, 1, 0) > 0, &result);
+  napi_get_boolean(env, HasArrivals(static_cast<Pump*>(data)), &result);
   return result;
 }
 
@@ -448,7 +473,7 @@ napi_value Open(napi_env env, napi_callback_info info) {
     napi_callback function;
   } functions[] = {{"attach", Attach}, {"detach", Detach},       {"read", Read},
                    {"send", Send},     {"sendBytes", SendBytes}, {"slab", Slab},
-                   {"arrived", Arrived}, {"readNow", ReadNow}};
+                   {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger}};
   for (const auto& f : functions) {
     napi_value function;
     napi_create_function(env, f.name, NAPI_AUTO_LENGTH, f.function, pump, &function);
