@@ -80,6 +80,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   readonly #depths = new Depths()
   /** Some stored row may have been replaced or removed: garbage collection wants to know. */
   #supersedes = false
+  #replaced: Map<Key, Timestamp> | undefined
   #removals: ScheduledRemoval[] | undefined
   #moves: OwnMoves | undefined
   /** Undefined until so many rows are locked that the buffered writes stand for the locks. */
@@ -330,7 +331,15 @@ export class KvTxn extends SnapshotHolder implements Txn {
       if (own !== undefined) return found(this.#writes, own)
     }
     if (this.#reads !== undefined) this.#reads.add(key)
-    return this.#store.engine.get(key, this.snapshot)
+    return this.#noted(key, this.#store.engine.get(key, this.snapshot))
+  }
+
+  /** A row that is read right after it was locked is about to be replaced: garbage collection need not look that version up. */
+  #noted(key: Key, row: Found | undefined): Found | undefined {
+    const locked = this.owner.held[0]
+    if (row === undefined || locked.length === 0 || locked.length > NOTED_MAX) return row
+    if (locked[locked.length - 1] === key) (this.#replaced ??= new Map()).set(key, row.timestamp)
+    return row
   }
 
   getNewest(key: Key): Found | undefined {
@@ -338,7 +347,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       const own = this.#writes.lookup(key)
       if (own !== undefined) return found(this.#writes, own)
     }
-    return this.#store.engine.get(key, this.#store.range.visible)
+    return this.#noted(key, this.#store.engine.get(key, this.#store.range.visible))
   }
 
   getSeen(key: Key): Found | undefined {
@@ -711,7 +720,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       } else {
         if (stateWritten > 0) store.state.written(stateWritten)
         if (removed !== undefined) store.vacuum.removalsCommitted(removed, at)
-        if (this.#supersedes && writes !== undefined) store.vacuum.committed(writes, at)
+        if (this.#supersedes && writes !== undefined) store.vacuum.committed(writes, at, this.#replaced)
         store.committed(this.id, at)
         if (this.#moves !== undefined) {
           // Its own snapshot asks for nothing any more.
@@ -876,6 +885,8 @@ class BulkLocks implements Bulk {
   }
 }
 
+/** Of so many locked rows the versions are remembered. */
+const NOTED_MAX = 32
 /** A transaction may have so much anyway; then it asks for more in steps. */
 const FREE_BYTES = 32 << 20
 const ROOM_STEP = 4 << 20

@@ -102,14 +102,15 @@ export class Vacuum {
     if (this.#removals.length > 0) this.#schedule(DELAY_MS)
   }
 
-  /** A commit that replaced or removed rows is visible. */
-  committed(writes: WriteBuffer, at: Timestamp): void {
+  /** A commit that replaced or removed rows is visible. `replaced`: of some keys, the version before. */
+  committed(writes: WriteBuffer, at: Timestamp, replaced?: ReadonlyMap<Key, Timestamp>): void {
     const position = { leaf: 0, slot: 0 }
     if (writes.count > REMEMBERED_MAX) {
       this.#rememberIndexes(writes, at)
     } else {
       for (let entry = writes.entryAt(position); entry !== undefined; entry = writes.next(position)) {
-        if (!this.#queue.add(writes.keyOf(entry), at, writes.isRemoval(entry))) {
+        const key = writes.keyOf(entry)
+        if (!this.#queue.add(key, at, writes.isRemoval(entry), replaced?.get(key))) {
           this.#rememberIndexes(writes, at)
           break
         }

@@ -25,6 +25,8 @@ interface Superseded {
   readonly key: Key
   readonly at: Timestamp
   readonly removed: boolean
+  /** The version before, where it is known. */
+  readonly previous: Timestamp | undefined
 }
 
 /** Keys whose older versions can go one day, oldest commit first. */
@@ -37,9 +39,9 @@ export class GarbageQueue {
   }
 
   /** False when the queue is full: a sweep has to find it. */
-  add(key: Key, at: Timestamp, removed: boolean): boolean {
+  add(key: Key, at: Timestamp, removed: boolean, previous?: Timestamp): boolean {
     if (this.size >= QUEUE_MAX) return false
-    this.#queue.push({ key, at, removed })
+    this.#queue.push({ key, at, removed, previous })
     return true
   }
 
@@ -66,10 +68,10 @@ export class GarbageQueue {
 }
 
 /** An update: the one version before it (the versions before that one had their own updates in the queue). */
-function purgePrevious(engine: Engine, batch: Batch, { key, at }: Superseded): number {
-  const previous = engine.get(key, timestamp(at - 1))
-  if (previous === undefined) return 0
-  batch.purge(key, previous.timestamp)
+function purgePrevious(engine: Engine, batch: Batch, { key, at, previous }: Superseded): number {
+  const version = previous ?? engine.get(key, timestamp(at - 1))?.timestamp
+  if (version === undefined) return 0
+  batch.purge(key, version)
   return 1
 }
 

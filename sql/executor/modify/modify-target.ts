@@ -121,24 +121,30 @@ export function* lockAndRead(
   if (txn.isolation !== 'read-committed' && isLost() && point.read(x) !== undefined) throw txn.conflict(key)
   const mark = txn.savepoint()
   const granted = txn.lock(key, point.strength, 'skip')
+  let isThere = false
   if (granted === false) {
     // Someone else is at it; one that is only being inserted is not waited for.
     if (txn.getSeen(key) === undefined) return undefined
+    isThere = !txn.hasWritten(key)
     const promise = txn.lock(key, point.strength, 'wait', changes)
     if (promise instanceof Promise) yield new Pause(promise)
   } else if (granted instanceof Promise) yield new Pause(granted)
-  const row = point.read(x)
+  // Whoever has waited mostly wants the newer version, and then need not read the old one again.
+  const isOvertaken = isThere && txn.isolation === 'read-committed' && isLost()
+  const row = isOvertaken ? undefined : point.read(x)
   /** Nobody has to wait for a row that is not there. A statement that runs again after its wait had the lock before the mark. */
   const letGo = () => {
     txn.rollbackTo(mark)
     if (txn.getNewest(key) === undefined && !txn.hasWritten(key)) txn.unlock(key)
   }
-  if (row === undefined) letGo()
-  else if (isLost()) {
+  if (row === undefined && !isOvertaken) letGo()
+  else if (isOvertaken || isLost()) {
     const conflict = txn.conflict(key)
     if (conflict !== undefined) throw conflict
     const place = placeNow(txn, key)
-    if (place === key && txn.getNewest(key) !== undefined) return point.read(x, (at) => txn.getNewest(at))
+    let newest: Found | undefined
+    const changed = place === key ? point.read(x, (at) => (newest = txn.getNewest(at))) : undefined
+    if (newest !== undefined) return changed
     letGo()
     // The row stays locked where it is now, as PostgreSQL has it, although it is none of the statement's.
     if (place !== undefined && place !== key) yield* newestPlace(txn, key, point.strength)
