@@ -198,6 +198,7 @@ Status Store::Open(const OpenOptions& options, std::shared_ptr<Store>* store) {
   std::shared_ptr<Store> opened(new Store(options));
   Status status = opened->OpenDatabase();
   if (!status.ok()) return status;
+  ReturnMemory();  // of the logs that were read
   slot = opened;
   *store = opened;
   return Status::OK();
