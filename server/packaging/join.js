@@ -64,6 +64,7 @@ function signature(maps) {
 /** The script's text, and the files it is made of. `root` is a JavaScript expression for the folder that holds `server/`. */
 export async function joined(entry, { root, maps = false, isCheckout = false, isLibrary = false }) {
   const { build, stop } = await import('esbuild')
+  const isOurs = entry.endsWith('.ts')
   const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
     entryPoints: [entry],
@@ -74,9 +75,14 @@ export async function joined(entry, { root, maps = false, isCheckout = false, is
     target: 'node20',
     format: 'cjs',
     charset: 'ascii',
+    // The text stays in memory. Names are kept, for stack traces.
+    minifyWhitespace: true,
+    lineLimit: 200,
     external: APART,
     banner: {
-      js: `const alopexRoot = require('node:url').pathToFileURL(require('node:path').join(${root}, '/'))
+      // Node's globals are behind getters, which would be called at each use.
+      js: `${isOurs ? "'use strict'\nconst { Buffer, performance, process } = globalThis" : ''}
+const alopexRoot = require('node:url').pathToFileURL(require('node:path').join(${root}, '/'))
 const alopexUrl = (file) => new URL(file, alopexRoot).href
 const alopexPath = require('node:url').fileURLToPath`,
     },
