@@ -13,7 +13,7 @@ export function requireNotInUse({ session }: Ddl, table: RelationRow, command: s
   const target = `relation ${table.oid}`
   const readsIt = (portal: Portal) =>
     isReading(portal) && portal.prepared?.planned.locks.some((lock) => lock.target === target)
-  if (session.tablesInUse.has(table.oid) || [...session.portals.values()].some(readsIt))
+  if (session.tablesInUse.has(table.oid) || session.portals.values().some(readsIt))
     throw refusal(command, table, IN_USE)
   if (session.deferred.isAbout(table.oid)) throw refusal(command, table, 'it has pending trigger events')
 }

@@ -122,7 +122,7 @@ export class TableChange {
 
 /** What a transaction has done to tables' rows, in this order: forgotten with it or its savepoint. */
 export class RowChanges {
-  readonly #changes: TableChange[] = []
+  #changes: TableChange[] = []
   readonly #round: () => number
 
   constructor(round: () => number) {
@@ -141,11 +141,11 @@ export class RowChanges {
     return this.#changes.length
   }
   undoTo(mark: number): void {
-    if (this.#changes.length > mark) this.#changes.length = mark
+    if (this.#changes.length > mark) this.#changes = this.#changes.slice(0, mark)
   }
   committed(): void {
     for (const change of this.#changes) change.keep(this.#round())
-    this.#changes.length = 0
+    this.undoTo(0)
   }
 }
 

@@ -21,14 +21,7 @@ import { parse } from '../parser/parser.ts'
 import type { Query } from '../plan/query.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Sink } from '../session/session.ts'
-import {
-  bindContext,
-  isQueryNode,
-  makeStatement,
-  type PreparedQuery,
-  planQuery,
-  type Statement,
-} from '../session/statement.ts'
+import { bindContext, makeStatement, type PreparedQuery, planQuery, type Statement } from '../session/statement.ts'
 import { withInterludes } from '../types/deadline.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
@@ -144,7 +137,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
     checkStatement(node)
     const statement = statementOf(row, node, source, types)
     const isLast = i === nodes.length - 1
-    if (!isQueryNode(statement.node)) {
+    if (!statement.isQuery) {
       if (isLast) bindRoutineResult(routineContext(session, row, source, types), row, types, returns, undefined)
       return { statement, prepared: undefined }
     }
@@ -366,7 +359,7 @@ export async function runSqlProcedure(
       const rows: Row[] = []
       const sink: Sink = { ...silentSink(session), row: (values) => void rows.push([...values]) }
       session.transaction.refreshCatalog()
-      if (!isQueryNode(statement.node)) {
+      if (!statement.isQuery) {
         // A utility statement begins within the scope and may go on outside of it only where none was asked for.
         if (row.securityDefiner || (row.config?.length ?? 0) > 0)
           throw notSupported(`${words(statement.tag)} in a procedure with SECURITY DEFINER or SET`)

@@ -40,7 +40,7 @@ import { FunctionCalls } from './function-calls.ts'
 import { Leftovers } from './leftovers.ts'
 import { Passage } from './passage.ts'
 import type { PointRead } from './point.ts'
-import type { Portal } from './portal.ts'
+import { type Portal, Portals } from './portal.ts'
 import type { PreparedTransactions } from './prepared-transactions.ts'
 import type { Progress } from './progress.ts'
 import { startStatement } from './scheduler.ts'
@@ -51,7 +51,7 @@ import { AGREED_PARAMETER, SESSION_TOKEN } from './settings-cluster.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
 import { type PreparedQuery, type Statement, type StatementCache, statementCache } from './statement.ts'
 import { StatementLog } from './statement-log.ts'
-import type { StatementStatistics } from './statement-statistics.ts'
+import { rowsOfTag, type StatementStatistics } from './statement-statistics.ts'
 import { StatisticsSeen } from './statistics-seen.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
@@ -270,7 +270,7 @@ export abstract class Backend implements ContextHost {
   abstract readonly extended: NamedQueries
   readonly sequences: SequenceCache
   readonly prepared = new Map<string, Named>()
-  readonly portals = new Map<string, Portal>()
+  readonly portals = new Portals()
   /** For pg_stat_activity. */
   readonly startedAt = clockMicros()
   queryText = ''
@@ -807,12 +807,10 @@ export abstract class Backend implements ContextHost {
     return known
   }
 
-  /** A statement that ended well, for pg_stat_statements. Its tag says how many rows: 'SELECT 3', 'INSERT 0 3'. */
+  /** A statement that ended well, for pg_stat_statements. */
   count(text: string, began: number, tag: string): void {
     this.transaction.statementEnded()
-    const last = tag.charCodeAt(tag.length - 1)
-    const rows = last >= 48 && last <= 57 ? Number(tag.slice(tag.lastIndexOf(' ') + 1)) : 0
-    this.server.statements.record(text, this.userOid, this.databaseOid, performance.now() - began, rows)
+    this.server.statements.record(text, this.userOid, this.databaseOid, performance.now() - began, rowsOfTag(tag))
   }
 
   /** As PostgreSQL does it: between statements. */
@@ -930,7 +928,7 @@ export abstract class Backend implements ContextHost {
     this.#closed = true
     clearTimeout(this.#statementTimer)
     clearTimeout(this.#idleTimer)
-    for (const portal of [...this.portals.values()]) this.extended.closePortalNow(portal)
+    for (const portal of this.portals.values()) this.extended.closePortalNow(portal)
     if (this.transaction.block !== 'idle' || this.transaction.txn !== undefined) this.transaction.rollback()
     this.counters.sessionMs += (clockMicros() - this.startedAt) / 1000
     if (this.#terminated !== undefined) this.counters.killed++

@@ -22,15 +22,14 @@ export class ClientSession extends Backend implements Session {
   readonly #firstVersion = this.catalog.version
 
   renew(): boolean {
-    const hasNames = (kept: ReadonlyMap<string, unknown>): boolean => kept.size > (kept.has('') ? 1 : 0)
     const isUsed =
       this.transaction.block !== 'idle' ||
       this.isInterrupted ||
       this.catalog.version !== this.#firstVersion ||
       !this.settings.isUntouched ||
       this.tempNamespace !== 0 ||
-      hasNames(this.prepared) ||
-      hasNames(this.portals) ||
+      this.prepared.size > (this.prepared.has('') ? 1 : 0) ||
+      this.portals.named.size > 0 ||
       this.onDiscard.length + this.onEnd.length > 0 ||
       this.context.isSeeded ||
       this.server.backups.isUsedBy(this.pid)

@@ -173,7 +173,7 @@ export function registerControl(): void {
     switch (node.target!) {
       case 'DISCARD_ALL':
         preventInBlock(session, call, 'DISCARD ALL')
-        for (const portal of [...session.portals.values()]) session.extended.closePortalNow(portal)
+        for (const portal of session.portals.values()) session.extended.closePortalNow(portal)
         setOne(session, 'session_authorization', undefined, false, true)
         session.settings.resetAll()
         session.prepared.clear()

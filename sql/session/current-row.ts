@@ -16,7 +16,7 @@ import { ROW_KEY } from '../planner/layout.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { Row } from '../types/value.ts'
-import type { CursorState, KeyColumn, Portal } from './portal.ts'
+import type { CursorState, KeyColumn, Portals } from './portal.ts'
 
 /** The query with the keys of its tables' rows as further columns; undefined when its rows are not rows of tables. */
 export function withRowKeys(
@@ -84,13 +84,7 @@ const keyTarget = (relation: number, column: number): Target => ({
 })
 
 /** Undefined: no row of the table (an outer join's empty side). Throws 34000, 24000. */
-export function currentRow(
-  portals: ReadonlyMap<string, Portal>,
-  name: string,
-  table: Oid,
-  catalog: Catalog,
-  txn: Txn,
-): Key | undefined {
+export function currentRow(portals: Portals, name: string, table: Oid, catalog: Catalog, txn: Txn): Key | undefined {
   const refuse = (what: string) => sqlError('24000', `cursor "${name}" ${what}`)
   const shown = `table "${catalog.relation(table)?.name}"`
   const portal = portals.get(name)

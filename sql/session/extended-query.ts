@@ -45,7 +45,7 @@ export class ExtendedQuery implements NamedQueries {
       const keep = (statement: Statement): void => {
         this.#session.checkFailed(statement)
         let fields: readonly Field[] | undefined
-        if (isQueryNode(statement.node)) {
+        if (statement.isQuery) {
           this.#session.ensureTransaction()
           fields = prepareQuery(this.#session, statement, true).fields
         }
@@ -150,7 +150,7 @@ export class ExtendedQuery implements NamedQueries {
         throw sqlError('42P03', `cursor "${portal}" already exists`)
       let parameters: Value[] = []
       let prepared: PreparedQuery | undefined
-      if (isQueryNode(statement.node)) {
+      if (statement.isQuery) {
         this.#session.ensureTransaction()
         prepared = this.preparedQuery(name)
         parameters = this.#parameters(prepared.parameterTypes, formats, values, name)
@@ -201,7 +201,7 @@ export class ExtendedQuery implements NamedQueries {
   describeStatement(name: string): MaybePromise<{ parameters: readonly Oid[]; fields: readonly Field[] | undefined }> {
     return this.#session.guard(() => {
       const { statement } = this.#named(name)
-      if (!isQueryNode(statement.node))
+      if (!statement.isQuery)
         return {
           parameters: statement.givenTypes,
           fields: utilityFor(statement.tag)?.fields?.(this.#session, statement),
@@ -217,7 +217,7 @@ export class ExtendedQuery implements NamedQueries {
     return this.#session.guard(() => {
       const portal = this.#portal(name)
       const { statement } = portal
-      const isRun = isQueryNode(statement.node) || portal.cursor !== undefined
+      const isRun = statement.isQuery || portal.cursor !== undefined
       const fields = isRun ? portal.fields : utilityFor(statement.tag)?.fields?.(this.#session, statement)
       return { fields, formats: portal.formats }
     })

@@ -11,7 +11,7 @@ export const LEFTOVERS = 'alopex.leftovers'
 interface Watched {
   readonly settings: SessionSettings
   readonly tempNamespace: number
-  readonly portals: ReadonlyMap<string, unknown>
+  readonly portals: { readonly named: ReadonlyMap<string, unknown> }
 }
 
 export class Leftovers {
@@ -27,7 +27,7 @@ export class Leftovers {
     const { settings, tempNamespace, portals } = this.#session
     // SET LOCAL of a custom setting leaves an empty one.
     const lasting = [...settings.ofSession()].filter(([name, value]) => value !== '' || !name.includes('.'))
-    const state = JSON.stringify([lasting, tempNamespace, [...portals.keys()].filter((name) => name !== '')])
+    const state = JSON.stringify([lasting, tempNamespace, [...portals.named.keys()]])
     if (state !== this.#known) sink?.parameterStatus(LEFTOVERS, 'on')
     this.#known = state
   }

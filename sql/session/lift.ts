@@ -14,6 +14,7 @@
 import type { Node } from '@pgsql/types'
 import { LRUCache } from 'lru-cache'
 import type { Places, Taken } from '../executor/exchange/loans.ts'
+import { catalogEditOf } from '../parser/catalog-edit.ts'
 import { tagOf } from '../parser/parser.ts'
 import type { Value } from '../types/value.ts'
 import { fixedText, literalAt, type Shape, valuesAt } from './shape.ts'
@@ -70,6 +71,7 @@ export class ShapeCache {
     const statement: Statement = {
       node: replaced,
       tag: tagOf(replaced),
+      isQuery: catalogEditOf(replaced) === undefined,
       text: sql,
       source: sql,
       givenTypes: types,

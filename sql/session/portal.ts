@@ -99,3 +99,29 @@ export interface CursorState {
   /** For pg_cursors. */
   readonly definition: string
 }
+
+/** A session's portals. The one without a name comes and goes with each statement, which would have a Map rebuilt each time. */
+export class Portals {
+  readonly named = new Map<string, Portal>()
+  #unnamed: Portal | undefined
+
+  get(name: string): Portal | undefined {
+    return name === '' ? this.#unnamed : this.named.get(name)
+  }
+  has(name: string): boolean {
+    return this.get(name) !== undefined
+  }
+  set(name: string, portal: Portal): void {
+    if (name === '') this.#unnamed = portal
+    else this.named.set(name, portal)
+  }
+  delete(name: string): void {
+    if (name === '') this.#unnamed = undefined
+    else this.named.delete(name)
+  }
+  /** Those that there are now. */
+  values(): readonly Portal[] {
+    const unnamed = this.#unnamed === undefined ? [] : [this.#unnamed]
+    return this.named.size === 0 ? unnamed : [...unnamed, ...this.named.values()]
+  }
+}

@@ -36,7 +36,6 @@ import { crowded, sliceOver } from './scheduler.ts'
 import type { Format, MaybePromise, Sink } from './session.ts'
 import {
   changedResult,
-  isQueryNode,
   type PreparedQuery,
   prepareQuery,
   refuseFailed,
@@ -141,7 +140,7 @@ export class Runner implements Runs {
     this.#session.checkFailed(statement)
     this.#session.ensureTransaction(statement.tag)
     this.#session.transaction.refreshCatalog()
-    if (isQueryNode(statement.node)) {
+    if (statement.isQuery) {
       const prepared = prepareQuery(this.#session, statement, parameters.length > 0)
       if (prepared.parameterTypes.length > parameters.length)
         throw sqlError('42P02', `there is no parameter $${parameters.length + 1}`)

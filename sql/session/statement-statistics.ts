@@ -111,3 +111,14 @@ export class StatementStatistics {
 }
 
 const normalized = (text: string): string => normalize(text.trim()).replace(/\s*;$/, '')
+
+/** The number that a command's tag ends with: 'SELECT 3', 'INSERT 0 3'. 0 without one. */
+export function rowsOfTag(tag: string): number {
+  let rows = 0
+  for (let at = tag.length - 1, weight = 1; at >= 0; at--, weight *= 10) {
+    const digit = tag.charCodeAt(at) - 0x30
+    if (digit < 0 || digit > 9) break
+    rows += digit * weight
+  }
+  return rows
+}

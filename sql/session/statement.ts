@@ -87,6 +87,8 @@ export type Reading = Pick<TypeContext, 'settings' | 'transactionTimestamp'>
 export interface Statement {
   readonly node: Node
   readonly tag: string
+  /** It is bound and planned; else a utility runs it. */
+  readonly isQuery: boolean
   /** For pg_stat_activity, logs and positions. */
   readonly text: string
   /** The whole string the locations in `node` count from. */
@@ -154,7 +156,16 @@ export function statementCache(database: Oid, path: readonly Oid[], planning: st
 
 export function makeStatement(parsed: Node, text: string, source: string, types: readonly Oid[]): Statement {
   const node = selectInto(parsed)
-  return { node, tag: tagOf(node), text, source, givenTypes: types, prepared: undefined, uses: 0 }
+  return {
+    node,
+    tag: tagOf(node),
+    isQuery: isQueryNode(node),
+    text,
+    source,
+    givenTypes: types,
+    prepared: undefined,
+    uses: 0,
+  }
 }
 
 /**

@@ -138,6 +138,8 @@ export class Transaction {
     this.startedAt = now
     const { quick } = settings
     if (quick.defaultIsolation !== this.isolationName) this.setIsolation(quick.defaultIsolation)
+    // The very same string is compared at once the next time.
+    this.isolationName = quick.defaultIsolation
     this.readOnly = quick.defaultReadOnly || this.#host.isReadOnly
     this.deferrable = quick.defaultDeferrable
   }

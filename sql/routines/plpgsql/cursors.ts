@@ -4,7 +4,7 @@
  */
 import type { FetchStmt, Node } from '@pgsql/types'
 import { selectInto } from '../../session/select-into.ts'
-import { isQueryNode, makeStatement, type Statement as Prepared } from '../../session/statement.ts'
+import { makeStatement, type Statement as Prepared } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
@@ -139,8 +139,8 @@ function* open(
   const given = frame.values[variable.slot] as string | null
   if (given !== null && portals.has(given)) throw sqlError('42P03', `cursor "${given}" already in use`)
   if (given === null && variable.constant) throw sqlError('22005', `variable "${variable.name}" is declared CONSTANT`)
-  const name = given ?? freeName(portals)
-  if (!isQueryNode(inner.node)) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
+  const name = given ?? freeName(portals.named)
+  if (!inner.isQuery) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
   yield* utilityRows(frame, declaring(inner, name, scroll), parameters)
   frame.values[variable.slot] = name
   return next
@@ -150,7 +150,7 @@ function declaring(inner: Prepared, name: string, scroll: boolean | undefined): 
   const options = scroll === undefined ? 0 : scroll ? OPTION.scroll : OPTION.noScroll
   const node: Node = { DeclareCursorStmt: { portalname: name, options, query: selectInto(inner.node) } }
   return {
-    utility: { ...inner, node, tag: 'DeclareCursorStmt' },
+    utility: { ...inner, node, tag: 'DeclareCursorStmt', isQuery: false },
     fragment: { text: inner.text, at: 0, kind: 'statement' },
   }
 }

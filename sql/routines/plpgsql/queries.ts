@@ -139,7 +139,7 @@ export function* dynamic<F extends Asking>(
     yield inText(
       fragment,
       (): Ready<F> =>
-        isQueryNode(made.node) ? make() : (executed(frame, made, fragment, values) ?? { utility: made, fragment }),
+        made.isQuery ? make() : (executed(frame, made, fragment, values) ?? { utility: made, fragment }),
     )
   }
 }
@@ -154,7 +154,7 @@ function executed<F extends Asking>(
   const { node } = statement
   if (!('ExecuteStmt' in node)) return undefined
   const name = node.ExecuteStmt.name!
-  if (!isQueryNode(preparedStatement(session, name).node)) return undefined
+  if (!preparedStatement(session, name).isQuery) return undefined
   const make = (): Planned<F> => {
     const prepared = session.extended.preparedQuery(name)
     const parameters = executeParameters(session, node.ExecuteStmt, prepared.parameterTypes, statement, values)

@@ -7,7 +7,6 @@ import type { Backend } from '../backend.ts'
 import { mayExamine, setByName, settingsShown, showByName } from '../control.ts'
 import { settingEffect } from '../setting-effects.ts'
 import { printed } from '../settings.ts'
-import { isQueryNode } from '../statement.ts'
 import { cursorRows } from '../utilities/cursors.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
@@ -94,7 +93,7 @@ function* effectRows(session: Backend): Iterable<readonly Value[]> {
 function* preparedRows(session: Backend): Iterable<readonly Value[]> {
   for (const [name, { statement, fromSql, at, text }] of session.prepared) {
     if (name === '') continue
-    const types = isQueryNode(statement.node)
+    const types = statement.isQuery
       ? (statement.prepared?.parameterTypes ?? statement.givenTypes)
       : statement.givenTypes
     yield [name, text, at, ArrayValue.of([...types]), fromSql, statement.uses, 0]

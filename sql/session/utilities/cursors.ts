@@ -29,7 +29,7 @@ import { requireBlock } from '../control.ts'
 import { withRowKeys } from '../current-row.ts'
 import { type CursorState, type KeyColumn, newPortal, type Portal } from '../portal.ts'
 import type { Field, Format, MaybePromise, Sink } from '../session.ts'
-import { bindContext, isQueryNode, type PreparedQuery, planOnly, readerOf, type Statement } from '../statement.ts'
+import { bindContext, type PreparedQuery, planOnly, readerOf, type Statement } from '../statement.ts'
 import type { Marked } from '../transaction.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { innerQuery, rowSink } from './query.ts'
@@ -42,8 +42,7 @@ export function registerCursors(): void {
   define('FetchStmt', fetch, (session, node) => (node.ismove ? undefined : cursorOf(session, node.portalname!).fields))
   define('ClosePortalStmt', (session, node) => {
     if (node.portalname === undefined || node.portalname === '') {
-      for (const portal of [...session.portals.values()])
-        if (portal.name !== '') session.extended.closePortalNow(portal)
+      for (const portal of session.portals.values()) if (portal.name !== '') session.extended.closePortalNow(portal)
       return 'CLOSE CURSOR ALL'
     }
     session.extended.closePortalNow(cursorOf(session, node.portalname))
@@ -71,7 +70,7 @@ class Cursors implements Marked {
     return this.last
   }
   undoTo(mark: number): void {
-    for (const portal of [...this.#session.portals.values()]) {
+    for (const portal of this.#session.portals.values()) {
       const { cursor } = portal
       if (cursor !== undefined && !cursor.held && cursor.sequence > mark) this.#session.extended.closePortalNow(portal)
     }
@@ -363,7 +362,7 @@ const ALL = Number.MAX_SAFE_INTEGER
 async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Promise<string> {
   const portal = cursorOf(session, node.portalname!)
   if (portal.cursor === undefined) {
-    if (!isQueryNode(portal.statement.node)) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+    if (!portal.statement.isQuery) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
     portal.cursor = {
       hold: false,
       held: false,
@@ -552,7 +551,8 @@ class Reader {
 
 /** Rows of pg_cursors. */
 export function cursorRows(session: Backend): Row[] {
-  return [...session.portals.values()]
+  return session.portals
+    .values()
     .filter((portal) => portal.name !== '')
     .map((portal) => [
       portal.name,

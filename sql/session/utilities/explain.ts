@@ -102,7 +102,7 @@ interface Explained {
 function planned(session: Backend, node: Node, statement: Statement, call: UtilityCall): Explained | undefined {
   if ('ExecuteStmt' in node) {
     const inner = preparedStatement(session, node.ExecuteStmt.name!)
-    if (!isQueryNode(inner.node)) return undefined
+    if (!inner.isQuery) return undefined
     const prepared = session.extended.preparedQuery(node.ExecuteStmt.name!)
     return {
       prepared,

@@ -19,7 +19,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import type { Field } from '../session.ts'
-import { bindContext, isQueryNode, makeStatement, prepareQuery, type Statement } from '../statement.ts'
+import { bindContext, makeStatement, prepareQuery, type Statement } from '../statement.ts'
 import { define, utilityFor } from '../utility.ts'
 
 export function registerPrepare(): void {
@@ -42,7 +42,7 @@ export function registerPrepare(): void {
     'ExecuteStmt',
     (session, node, call, statement) => {
       const inner = preparedStatement(session, node.name!)
-      if (!isQueryNode(inner.node)) return session.runner.runStatement(inner, [], call.sink, call.simple)
+      if (!inner.isQuery) return session.runner.runStatement(inner, [], call.sink, call.simple)
       const prepared = session.extended.preparedQuery(node.name!)
       const parameters = executeParameters(session, node, prepared.parameterTypes, statement, call.parameters)
       return session.runner.runQuery(inner, prepared, parameters, call.sink, call.simple)
@@ -80,7 +80,7 @@ export function preparedStatement(session: Backend, name: string): Statement {
 
 function executeFields(session: Backend, node: ExecuteStmt): readonly Field[] | undefined {
   const inner = preparedStatement(session, node.name!)
-  if (isQueryNode(inner.node)) return session.extended.preparedQuery(node.name!).fields
+  if (inner.isQuery) return session.extended.preparedQuery(node.name!).fields
   return utilityFor(inner.tag)?.fields?.(session, inner)
 }
 

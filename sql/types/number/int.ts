@@ -136,8 +136,24 @@ export const trimSpace = (text: string): string => text.replace(WHITE, '')
 
 const INTEGER = /^[+-]?[0-9]+$/
 
+const INT2_BOUND = 2n ** 15n
+
+/** Of up to nine digits and nothing else, as most parameters are; -1 of any other text. */
+function fewDigits(text: string): number {
+  if (text.length === 0 || text.length > 9) return -1
+  let n = 0
+  for (let i = 0; i < text.length; i++) {
+    const digit = text.charCodeAt(i) - 0x30
+    if (digit < 0 || digit > 9) return -1
+    n = n * 10 + digit
+  }
+  return n
+}
+
 /** Reads an integer's text as PostgreSQL's int input functions do: 22P02, 22003. */
 export function parseInteger(text: string, typeName: string, min: bigint, max: bigint): Int64 {
+  const small = fewDigits(text)
+  if (small >= 0 && (small < 2 ** 15 || max > INT2_BOUND)) return small
   const trimmed = INTEGER.test(text) ? text : trimSpace(text)
   if (!INTEGER.test(trimmed)) throw sqlError('22P02', `invalid input syntax for type ${typeName}: "${text}"`)
   if (trimmed.length < 16) {

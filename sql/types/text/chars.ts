@@ -93,6 +93,15 @@ export const badSequence = (bytes: Uint8Array, at = badSequenceAt(bytes)): strin
 /** Up to so many bytes are looked at one by one: quicker than two calls (20 bytes 85 ns; from about 90 bytes on calls win). */
 const SHORT_BYTES = 90
 
+const FEW_BYTES = 8
+
+/** Without a call out of JavaScript, which takes three times as long. */
+function fewCharacters(b: Uint8Array, at: number, end: number): string {
+  const last = end - 1
+  const code = (i: number): number => b[Math.min(at + i, last)]!
+  return String.fromCharCode(code(0), code(1), code(2), code(3), code(4), code(5), code(6), code(7)).slice(0, end - at)
+}
+
 /** Checked UTF-8 to text: 22021 for bad sequences and for NUL. */
 export function decodeUtf8(from: Uint8Array, start = 0, end = from.length): string {
   if (start === end) return ''
@@ -100,7 +109,7 @@ export function decodeUtf8(from: Uint8Array, start = 0, end = from.length): stri
   if (end - start <= SHORT_BYTES) {
     let at = start
     while (at < end && bytes[at]! < 0x80 && bytes[at] !== 0) at++
-    if (at === end) return bytes.latin1Slice(start, end)
+    if (at === end) return end - start <= FEW_BYTES ? fewCharacters(bytes, start, end) : bytes.latin1Slice(start, end)
   }
   const part = bytes.subarray(start, end)
   if (!isUtf8(part) || part.includes(0)) throw sqlError('22021', badSequence(part))
