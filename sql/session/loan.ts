@@ -38,7 +38,8 @@ export function isLendable(session: Backend): boolean {
     (quick.statementTimeoutMs > 0 && !outlasts(quick.statementTimeoutMs)) ||
     quick.idleSessionMs > 0
   // Who listens for notifications or changes is told of them here.
-  const hasTies = session.onDiscard.length > 0 || session.portals.size > 0 || session.server.cluster !== undefined
+  const hasTies =
+    session.onDiscard.length > 0 || session.portals.values().length > 0 || session.server.cluster !== undefined
   if (isWatched || hasTies || session.running || session.isInterrupted || transaction.block !== 'idle') return false
   if (quick.defaultIsolation === 'serializable' || workersOf(settings) === 0) return false
   return lastQuery?.catalogVersion === session.catalog.version && shortPlan(lastQuery, session) !== undefined

@@ -7,7 +7,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
 import { median, type Step, show } from './contest.ts'
 import { writeResults } from './results.ts'
 import { type Plan, steps, vectorSteps } from './steps.ts'
@@ -17,6 +18,7 @@ const ROUNDS = 9
 const LONG_ROUNDS = 3
 /** Compiled code is slow at first. */
 const WARM_UPS_OF_RATES = 2
+const CODE_KEPT_MS = 11_000
 
 interface Compared {
   readonly step: Step
@@ -40,6 +42,7 @@ export async function benchBefore(words: readonly string[]): Promise<void> {
   const servers: TestServer[] = []
   const all: Compared[] = []
   try {
+    await Promise.all([firstStart({ checkout }), firstStart({})])
     servers.push(await startAlopex({ checkout }))
     servers.push(await startAlopex())
     for (const step of chosen) {
@@ -55,6 +58,13 @@ export async function benchBefore(words: readonly string[]): Promise<void> {
   const text = summary(checkout, all, unwanted)
   console.log(`\n${text}`)
   if (wanted.length === 0) writeResults('performance', 'beside an earlier release', text)
+}
+
+/** A checkout's first start joins its sources, and keeps V8's code for them some seconds later. */
+async function firstStart(options: StartOptions): Promise<void> {
+  const server = await startAlopex(options)
+  await sleep(CODE_KEPT_MS)
+  await server.dispose()
 }
 
 /** Undefined: the earlier one fails. */
