@@ -2,6 +2,7 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
@@ -18,6 +19,7 @@ import {
 import { bindPlaces, type Places, placesOf } from './family.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { CHANGED, isDone } from './modify-rows.ts'
+import { tableWriter } from './modify-table.ts'
 import { beginModification, maySeeAgain, type Target, targetRows } from './modify-target.ts'
 import { type Again, compileRecheck } from './recheck.ts'
 
@@ -38,7 +40,7 @@ export function compileDelete(plan: DeletePlan, env: CompileEnv): Operator {
   const compiled: Delete = {
     env,
     table,
-    target: targetRows(plan.input, table, 'update', env),
+    target: targetRows(plan.input, table, 'update', { ...env, ...readOf(plan, table, env) }),
     returning: plan.returning && compileRow(plan.returning, env),
     recheck: compileRecheck(plan.recheck, [{ table, key: plan.input.columns.length - 1, strength: 'update' }], env),
     places: plan.inherited === true ? placesOf(table, env) : undefined,
@@ -48,6 +50,19 @@ export function compileDelete(plan: DeletePlan, env: CompileEnv): Operator {
       return deleted(compiled, x)
     },
   }
+}
+
+/** Where nobody is shown the rows, only the columns that their index entries are made of are decoded. */
+function readOf({ input, returning, inherited }: DeletePlan, table: RelationRow, env: CompileEnv) {
+  const isShown = returning !== undefined || (table.triggers?.length ?? 0) > 0
+  const hasFamily = inherited === true || table.parents !== undefined
+  if (isShown || hasFamily || (input.kind !== 'seq-scan' && input.kind !== 'index-scan')) return {}
+  const { indexes, referencing } = tableWriter(table, env)
+  const isComputed = indexes.some(({ source, predicate }) => source !== undefined || predicate !== undefined)
+  if (isComputed || referencing.length > 0) return {}
+  const places = [...indexes.flatMap(({ positions }) => positions), input.columns.length - 1]
+  const by = places.map((index): Expression => ({ kind: 'column', index, type: input.columns[index]!.type, typmod: -1 }))
+  return { projected: { plan: input, by } }
 }
 
 function* deleted({ env, table, target, returning, recheck, places }: Delete, x: Execution): Steps {
