@@ -307,6 +307,8 @@ class ScanSource {
   readonly table: RelationRow
   readonly layout: RowLayout
   readonly index: IndexSource | undefined
+  /** Of an index scan, from its first run on. */
+  bounds: ((x: Execution) => BoundValues) | undefined
   readonly #env: CompileEnv
   readonly #often: CompileEnv
   #code: ((x: Execution) => PageReader) | undefined
@@ -694,7 +696,7 @@ function* indexPages(
   const index = source.index!
   const counted = source.counted(x)
   counted.scans++
-  const values = boundsOf(plan, env)(x)
+  const values = (source.bounds ??= boundsOf(plan, env))(x)
   const steps = equalPrefixSteps(index, bounds, values)
   let step = steps.next()
   for (; !step.done; step = steps.next()) if (x.sliceOver()) yield SLICE_OVER

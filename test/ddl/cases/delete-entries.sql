@@ -1,0 +1,14 @@
+create table thing(id int primary key, unread text, code text unique, tags int[], a int, b int, last text);
+create index on thing using gin (tags);
+create index on thing (b, a);
+insert into thing select i, 'u' || i, 'c' || i, array[i % 5, i], i % 7, i % 3, 'l' || i from generate_series(1, 2000) i;
+delete from thing where last like '%0';
+delete from thing where id between 100 and 1500 and unread like '%1';
+set enable_seqscan = off;
+select count(*) from thing where code > 'c';
+select count(*) from thing where b = 1 and a = 2;
+select count(*) from thing where tags @> '{1}';
+insert into thing (id, code) values (-1, 'c1990'), (-2, 'c1401');
+create index on thing (lower(last)) where unread > 'u5';
+delete from thing where id % 2 = 0 and a = 1;
+select count(*) from thing where lower(last) > 'l' and unread > 'u5';
