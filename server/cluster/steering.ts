@@ -7,21 +7,11 @@
  */
 import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../sql/session/cluster.ts'
 import type { Log } from '../log.ts'
-import type { Topology } from '../serve.ts'
-import type { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
 import type { Card } from './roster.ts'
+import type { Shape } from './shape.ts'
 import type { Helm } from './shapes/helm.ts'
 import type { Switchboard } from './switchboard.ts'
-
-export interface Shape extends Topology {
-  /** undefined: it is in no Raft group. */
-  readonly node: Node | undefined
-  /** Its node, which becomes the first of a new group where there is none. */
-  found(): Promise<Node>
-  /** Nobody has made anything here. Also known after `close`. */
-  isEmpty(): boolean
-}
 
 export interface SteeringOptions {
   readonly switchboard: Switchboard
@@ -31,15 +21,6 @@ export interface SteeringOptions {
   nodeOptions(): NodeOptions
   openAlone(): Promise<Shape>
 }
-
-export const shapeOf = (node: Node): Shape => ({
-  database: node.database,
-  node,
-  tls: node.credentials,
-  found: () => Promise.resolve(node),
-  isEmpty: () => false,
-  close: (graceMs) => node.close(graceMs),
-})
 
 export class Steering implements ForSessions {
   readonly options: SteeringOptions

@@ -30,7 +30,7 @@ export class Front extends Duplex implements Pumped {
   #beginning = ''
   #bytes = 0
   /** What has come while a repeat was answered. */
-  #held: Buffer[] = []
+  readonly #held: Buffer[] = []
   #timer: NodeJS.Timeout | undefined
   #hasRepeated = false
 
