@@ -120,7 +120,9 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const rows = rowsOfEach > 0 ? rowsOfEach * threads : estimate.rows
   const pays = shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
   const isFree = options.setupCost === 0 && options.rowCost === 0
-  return pays || isFree ? { ...steps, scans, piecesMax: (shared * REPEATED_SHARE) / ofEach } : undefined
+  // A scan that is not split has its blocks read ahead on a second core: two threads gain only where the rest is most of the work.
+  const isBetter = threads > 2 || shared > 2 * scans.reduce((sum, scan) => sum + costOf(scan), 0)
+  return (pays && isBetter) || isFree ? { ...steps, scans, piecesMax: (shared * REPEATED_SHARE) / ofEach } : undefined
 }
 
 /** The scans whose rows each make rows of their own, in their order; undefined: rows depend on one another. */
