@@ -16,6 +16,7 @@ import type { Expression } from '../plan/expression.ts'
 import { rewrite, withoutImplicit } from '../plan/walk.ts'
 import { bindContext } from '../session/statement.ts'
 import { sqlError } from '../types/error.ts'
+import { OID } from '../types/oids.ts'
 import type { Row, Value } from '../types/value.ts'
 import { addConstraintToAll, childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
 import { requireColumn, withColumn } from './alter-target.ts'
@@ -32,7 +33,7 @@ import { inChild } from './inherit.ts'
 import { parseOne, quoted } from './query.ts'
 import { sequenceOptions } from './sequence-options.ts'
 import { changeSequence } from './sequences.ts'
-import { rewriteTable } from './storage.ts'
+import { reorderTable, rewriteTable } from './storage.ts'
 import { refuseRowUses } from './type-uses.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 import { isVolatile } from './volatility.ts'
@@ -236,7 +237,10 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
     convert: bound(ddl, toPositions(conversion, live)),
   }))
   await tableRewritten(ddl, 'ALTER TABLE', table.oid, REWRITTEN.type)
-  await rewriteTable(ddl, table, current(ddl, table.oid), (old): MutableRow => {
+  const isInPlaceThere = changes.every(({ number, target }) =>
+    [table.columns[number - 1]!.type, target.type].every((type) => type === OID.timestamp || type === OID.timestamptz),
+  )
+  await (isInPlaceThere ? reorderTable : rewriteTable)(ddl, table, current(ddl, table.oid), (old): MutableRow => {
     const row = [...old]
     for (const { at, convert } of conversions) row[at] = convert(old, x)
     return row
@@ -313,10 +317,30 @@ function using(
 function needsRewrite(catalog: Catalog, before: ColumnRow, after: ColumnRow, conversion: Expression): boolean {
   if (before.type === after.type && before.typmod === after.typmod) return conversion.kind !== 'var'
   let e = conversion
-  while (e.kind === 'relabel' && !hasDomainRules(catalog, e.type)) e = e.arg
+  for (;;) {
+    if (e.kind === 'relabel' && !hasDomainRules(catalog, e.type)) e = e.arg
+    else if (e.kind === 'call' && isWidening(e)) e = e.args[0]!
+    else break
+  }
   const same = e.kind === 'var' && e.column === before.number
   // Entries of indexes on the column are the same too: the type's bytes and order are.
   return !same
+}
+
+const isLonger = (from: number, to: number): boolean => to >= from
+/** The functions that apply a type's modifier, by pg_proc.oid: whether a change of it leaves each value as it is. */
+const WIDENS: ReadonlyMap<number, (from: number, to: number) => boolean> = new Map([
+  [669, isLonger], // varchar
+  [1687, isLonger], // varbit
+  [1961, isLonger], // timestamp
+  [1967, isLonger], // timestamptz
+  [1968, isLonger], // time
+  [1969, isLonger], // timetz
+  [1703, (from, to) => to >= from && (to - from) % 2 ** 16 === 0], // numeric: more digits, the same scale
+])
+
+function isWidening({ function: applied, args: [value], typmod }: Extract<Expression, { kind: 'call' }>): boolean {
+  return value !== undefined && value.typmod >= 0 && WIDENS.get(applied)?.(value.typmod, typmod) === true
 }
 
 const FIXED_USES: ReadonlyMap<Oid, string> = new Map([

@@ -31,7 +31,7 @@ import { findColumn, includeColumns, keyOfColumn, putIndex } from './index-make.
 import { replaceConstraint } from './inherit.ts'
 import { chooseConstraintName, chooseRelationName, nameAddition } from './names.ts'
 import { optionList } from './options.ts'
-import { fillIndex, rewriteTable } from './storage.ts'
+import { fillIndex, reorderTable } from './storage.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
 export const addConstraint = (
@@ -210,7 +210,7 @@ async function addKey(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Adding)
   }
   append(ddl, tableOid, row)
   if (adding.fresh) return row
-  if (index.index!.clustered) await rewriteTable(ddl, before, current(ddl, tableOid))
+  if (index.index!.clustered) await reorderTable(ddl, before, current(ddl, tableOid))
   else await fillIndex(ddl, current(ddl, tableOid), index)
   return row
 }

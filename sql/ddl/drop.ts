@@ -47,7 +47,7 @@ import { forgetMember, ownPublication, publicationNamed } from './publications.t
 import { findRoutine, type RoutineKind, requireRoutine } from './routine-names.ts'
 import { tableOfRule, withoutRule } from './rules.ts'
 import { findStatistics, statisticsOf, withoutStatistics } from './statistics.ts'
-import { removeSequenceState, removeStorage, rewriteTable } from './storage.ts'
+import { removeSequenceState, removeStorage, reorderTable } from './storage.ts'
 import { withoutTrigger } from './triggers.ts'
 import { removeType } from './types.ts'
 
@@ -101,7 +101,7 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
     for (const { address } of list.filter((item) => !isType(item))) remove(ddl, graph, address, rewritten)
     for (const [table, before] of rewritten) {
       const now = ddl.editor.relation(table)
-      if (now !== undefined) await rewriteTable(ddl, before, now, withoutDropped(before, now))
+      if (now !== undefined) await reorderTable(ddl, before, now, withoutDropped(before, now))
     }
     for (const { address } of list.filter(isType)) remove(ddl, graph, address, rewritten)
     return

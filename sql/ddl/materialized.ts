@@ -1,6 +1,7 @@
 /**
  * CREATE and REFRESH MATERIALIZED VIEW: a view that keeps its rows. It is filled as a plain table, under storage that nobody
- * has seen, and only then becomes what it is; so REFRESH is all or nothing, and readers of older snapshots keep the old rows.
+ * has seen, and only then becomes what it is; so REFRESH is all or nothing. CONCURRENTLY deletes and inserts instead, and readers of older
+ * snapshots keep the old rows.
  *
  *     CREATE     table of the query's columns ─► rows ─► kind m, with the query
  *     REFRESH    new storage, kind r ─► rows of the query, for its owner ─► kind m ─► indexes
@@ -15,7 +16,7 @@ import type { Expression } from '../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../plan/query.ts'
 import { asOwner } from '../routines/rights.ts'
 import { bindContext, planQuery } from '../session/statement.ts'
-import { sqlError } from '../types/error.ts'
+import { SqlError, sqlError } from '../types/error.ts'
 import {
   bindLocked,
   current,
@@ -28,7 +29,7 @@ import {
 } from './context.ts'
 import { optionList } from './options.ts'
 import { firstRow, fullName, ownQuery } from './query.ts'
-import { fillIndex, replaceStorage } from './storage.ts'
+import { fillIndex, refuseOlderReaders, replaceStorage } from './storage.ts'
 import { newRelation, putTable } from './table-create.ts'
 import { columnsFrom, settled } from './views.ts'
 
@@ -75,19 +76,47 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
     throw sqlError('0A000', `"${shownName(node.relation!)}" is not a materialized view`)
   const { query } = row.view
   const keeps = node.skipData !== true
-  if (concurrently) checkConcurrent(ddl, row, keeps)
-  const { view: _, populated: __, ...rest } = replaceStorage(ddl, row)
-  const table = update(ddl, { ...rest, kind: 'r', indexes: [] })
-  if (keeps) {
-    await asOwner(ddl.session, row.owner, async () => {
-      const b = bindContext(ddl.session, '', [], true)
-      await fill(ddl, b, table, readView(b, row))
-      if (concurrently) await refuseDuplicates(ddl, table)
-    })
+  if (concurrently) {
+    checkConcurrent(ddl, row, keeps)
+    await asOwner(ddl.session, row.owner, () => replaceRows(ddl, row))
+    become(ddl, current(ddl, row.oid), query, true)
+    return
   }
+  const table = asTable(ddl, { ...replaceStorage(ddl, row), indexes: [] })
+  refuseOlderReaders(ddl, table)
+  if (keeps) await asOwner(ddl.session, row.owner, () => fillFromView(ddl, table, row))
   const { indexes } = row
   const filled = become(ddl, { ...current(ddl, table.oid), indexes }, query, keeps)
   for (const each of indexes) await fillIndex(ddl, filled, current(ddl, each))
+}
+
+const asTable = (ddl: Ddl, { view: _, populated: __, ...rest }: RelationRow): RelationRow =>
+  update(ddl, { ...rest, kind: 'r' })
+
+function fillFromView(ddl: Ddl, table: RelationRow, view: RelationRow): Promise<number> {
+  const b = bindContext(ddl.session, '', [], true)
+  return fill(ddl, b, table, readView(b, view))
+}
+
+/** Where they lie, so that older snapshots keep theirs. */
+async function replaceRows(ddl: Ddl, view: RelationRow): Promise<void> {
+  const { session } = ddl
+  const mark = session.transaction.statementMark()
+  try {
+    const table = asTable(ddl, view)
+    const all = ownQuery(ddl, `DELETE FROM ${fullName(ddl, table)}`)
+    const deletion = planQuery(session, bindContext(session, '', [], true), all, false)
+    await session.runner.runQuery(ddl.statement, deletion, [], ddl.call.sink, false)
+    await fillFromView(ddl, table, view)
+  } catch (error) {
+    if (!(error instanceof SqlError) || error.code !== '23505') throw error
+    // Rows that are equal as a whole have an error of their own.
+    session.transaction.takeBack(mark)
+    const table = asTable(ddl, { ...replaceStorage(ddl, view), indexes: [] })
+    await fillFromView(ddl, table, view)
+    await refuseDuplicates(ddl, table)
+    throw error
+  }
 }
 
 function checkConcurrent(ddl: Ddl, row: RelationRow, keeps: boolean): void {

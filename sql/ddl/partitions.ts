@@ -17,7 +17,7 @@ import { inChild } from './inherit.ts'
 import { chooseConstraintName, nameAddition } from './names.ts'
 import { boundOf } from './partition-bounds.ts'
 import { checkDefault } from './partition-rows.ts'
-import { fillIndex, rewriteTable } from './storage.ts'
+import { fillIndex, reorderTable } from './storage.ts'
 import { validateForeignKey, validateNotNull } from './validate.ts'
 
 /** PARTITION OF … (column …): what the partition has beside what its parent says of the column. */
@@ -77,7 +77,7 @@ export async function shareIndex(ddl: Ddl, parentIndex: Oid, tableOid: Oid, fres
   attachIndex(ddl, part.oid, parentIndex)
   if (whole.index!.primary) await requirePresent(ddl, tableOid, part.index!.keys, fresh)
   if (own === undefined && !fresh) {
-    if (part.index!.clustered) await rewriteTable(ddl, table, current(ddl, tableOid))
+    if (part.index!.clustered) await reorderTable(ddl, table, current(ddl, tableOid))
     else await fillIndex(ddl, current(ddl, tableOid), current(ddl, part.oid))
   }
   if (own === undefined)

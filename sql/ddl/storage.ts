@@ -101,6 +101,18 @@ export async function rewriteTable(
   return current(ddl, after.oid)
 }
 
+/** The same for what leaves rows where they are in PostgreSQL, so that programs expect older snapshots to see them. */
+export async function reorderTable(...[ddl, ...rest]: Parameters<typeof rewriteTable>): Promise<void> {
+  refuseOlderReaders(ddl, await rewriteTable(ddl, ...rest))
+}
+
+/** See session/young-indexes.ts. */
+export function refuseOlderReaders({ session }: Ddl, { storageId }: RelationRow): void {
+  session.hooks.ended.push((committed) => {
+    if (committed) session.server.young.moved(storageId, session.kv.now())
+  })
+}
+
 /** TRUNCATE: the table and its indexes under new, empty storage. */
 export function replaceStorage(ddl: Ddl, table: RelationRow): RelationRow {
   ddl.session.changes.of(ddl.session.counters.relation(table.oid)).empty()

@@ -180,6 +180,8 @@ export interface Named {
   cache: StatementCache
   /** What the client was told its rows are. */
   fields: readonly Field[] | undefined
+  /** And what its parameters are. */
+  readonly types: readonly Oid[]
   readonly fromSql: boolean
   /** Microseconds since 2000-01-01 UTC. */
   readonly at: number

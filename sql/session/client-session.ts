@@ -68,8 +68,7 @@ export class ClientSession extends Backend implements Session {
     return this.parse(name, `SELECT ${quoteIdent(schema)}.${quoteIdent(row.name)}(${parameters})`, row.argTypes)
   }
   parameterCount(name: string): number | undefined {
-    const statement = this.prepared.get(name)?.statement
-    return (statement?.prepared?.parameterTypes ?? statement?.givenTypes)?.length
+    return this.prepared.get(name)?.types.length
   }
   describeStatement(name: string): MaybePromise<{ parameters: readonly Oid[]; fields: readonly Field[] | undefined }> {
     return this.extended.describeStatement(name)

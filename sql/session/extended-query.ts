@@ -23,6 +23,7 @@ import {
   sameFields,
   searchesVectors,
   variantFor,
+  withParameterTypes,
 } from './statement.ts'
 import { aborted } from './transaction.ts'
 import { rowSink } from './utilities/query.ts'
@@ -97,7 +98,8 @@ export class ExtendedQuery implements NamedQueries {
   ): void {
     const { cache } = this.#session.path()
     const kept = name === '' ? statement : readOnce(this.#session, statement)
-    this.#session.prepared.set(name, { statement: kept, cache, fields, fromSql, at: clockMicros(), text })
+    const types = statement.prepared?.parameterTypes ?? statement.givenTypes
+    this.#session.prepared.set(name, { statement: kept, cache, fields, types, fromSql, at: clockMicros(), text })
   }
 
   /** Throws 26000. A statement bound under another search_path is bound anew under the present one. */
@@ -119,7 +121,8 @@ export class ExtendedQuery implements NamedQueries {
 
   preparedQuery(name: string): PreparedQuery {
     const known = this.#named(name)
-    const prepared = prepareQuery(this.#session, known.statement, true)
+    known.statement = withParameterTypes(this.#session, known.statement, known.types)
+    const prepared = known.statement.prepared!
     if (prepared.fields !== known.fields) {
       if (!sameFields(prepared.fields, known.fields)) throw changedResult()
       known.fields = prepared.fields
@@ -143,7 +146,8 @@ export class ExtendedQuery implements NamedQueries {
     resultFormats: readonly Format[],
   ): MaybePromise<void> {
     return this.#session.guard(() => {
-      let { statement } = this.#named(name)
+      const named = this.#named(name)
+      let { statement } = named
       this.#session.queryText = statement.text
       this.#session.checkFailed(statement)
       if (portal !== '' && this.#session.portals.has(portal))
@@ -153,6 +157,7 @@ export class ExtendedQuery implements NamedQueries {
       if (statement.isQuery) {
         this.#session.ensureTransaction()
         prepared = this.preparedQuery(name)
+        statement = named.statement
         parameters = this.#parameters(prepared.parameterTypes, formats, values, name)
         refuseFailed(prepared)
         if (prepared.peeks.length > 0 && searchesVectors(this.#session.catalog, prepared)) {

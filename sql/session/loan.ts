@@ -19,7 +19,7 @@ import type { Backend } from './backend.ts'
 import { workersOf } from './parallel.ts'
 import type { Field } from './session.ts'
 import { shapeOf } from './shape.ts'
-import { isCurrent, type PreparedQuery, type Statement, sameFields, searchesVectors } from './statement.ts'
+import { hasTypes, isCurrent, type PreparedQuery, type Statement, sameFields, searchesVectors } from './statement.ts'
 
 /** A plan that costs more is not short. */
 const COST_MAX = 1000
@@ -90,7 +90,8 @@ export class Loan {
     if (statement === undefined || prepared?.fields === undefined) return undefined
     if (!isCurrent(session, statement, prepared) || !this.#isAllowed(prepared)) return undefined
     const { fields, parameterTypes, point } = prepared
-    if (wanted.by === 'name' && !sameFields(fields, session.prepared.get(wanted.name)!.fields)) return undefined
+    const named = wanted.by === 'name' ? session.prepared.get(wanted.name) : undefined
+    if (named !== undefined && !(sameFields(fields, named.fields) && hasTypes(prepared, named.types))) return undefined
     // Other plans with lifted literals are chosen by their values.
     if (wanted.by === 'query' && (places === undefined ? parameterTypes.length > 0 : point === undefined))
       return undefined

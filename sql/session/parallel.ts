@@ -84,7 +84,7 @@ function readsCommitted(session: Backend, { planned, suspends }: PreparedQuery):
   if (planned.command !== 'select' || planned.writes.length > 0 || suspends) return false
   if (session.mustAnswer || session.callers.length > 0) return false
   const isWatched = transaction.isolation === 'serializable' && !(transaction.readOnly && transaction.deferrable)
-  if (isWatched || transaction.hasCatalogChanges) return false
+  if (isWatched || transaction.hasCatalogChanges || session.server.young.hasMoved(session.kv)) return false
   const { txn } = transaction
   if (txn === undefined || txn.written === 0) return true
   return planned.reads.every((oid) => {

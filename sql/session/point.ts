@@ -4,7 +4,7 @@
  * that can be read in portions. What cannot be answered so takes the usual way, with the same result.
  */
 
-import type { Key } from '../../storage/keys/brand.ts'
+import type { Key, Oid } from '../../storage/keys/brand.ts'
 import type { Found, Kv, Txn } from '../../storage/kv/kv.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Counters, RowChanges } from '../executor/counters.ts'
@@ -46,7 +46,7 @@ interface PointHost {
   readonly catalog: Catalog
   readonly context: CallContext
   readonly deferred: DeferredChecks
-  readonly transaction: { ensure(): Txn }
+  readonly transaction: { ensure(): Txn; refuseMoved(table: Oid): void }
   readonly server: { readonly vectors: VectorIndexes }
   readonly settings: { readonly vector: VectorSettings }
   readonly tracked: Counters
@@ -74,6 +74,9 @@ export class PointExecution implements Execution {
     this.get = (key: Key): Found | undefined => kv.get(key)
   }
 
+  refuseMoved(table: Oid): void {
+    this.#host.transaction.refuseMoved(table)
+  }
   get counters(): Counters {
     return this.#host.tracked
   }

@@ -43,6 +43,7 @@ import {
   type Statement,
   sameFields,
   waitsInPlace,
+  withParameterTypes,
 } from './statement.ts'
 import { Suspensions } from './suspend.ts'
 import { utilityFor } from './utility.ts'
@@ -243,9 +244,9 @@ export class Runner implements Runs {
   }
 
   #prepareAgain(portal: Portal, announce: boolean): void {
-    const { again, fields } = portal.prepared!
+    const { again, fields, parameterTypes } = portal.prepared!
     if (again === undefined && portal.statement.prepared === undefined) return
-    const prepared = again?.() ?? prepareQuery(this.#session, portal.statement, true)
+    const prepared = again?.() ?? withParameterTypes(this.#session, portal.statement, parameterTypes).prepared!
     if (!announce && again === undefined && !sameFields(prepared.fields, fields)) throw changedResult()
     portal.prepared = prepared
     portal.fields = prepared.fields
@@ -380,6 +381,7 @@ export class Runner implements Runs {
       vectorSettings: this.#session.settings.vector,
       counters: this.#session.tracked,
       changes: this.#session.changes,
+      refuseMoved: session.transaction.refuseMoved,
     }
   }
 

@@ -241,6 +241,21 @@ export function prepareQuery(
   })
 }
 
+/**
+ * The statement, ready to run with parameters of the types that were found for them once. The client writes them so, whatever has
+ * become of the columns since. Others who share the statement have it with today's types, so this may be a copy.
+ */
+export function withParameterTypes(host: StatementHost, statement: Statement, types: readonly Oid[]): Statement {
+  if (hasTypes(prepareQuery(host, statement, true), types)) return statement
+  const { variants: _, ...same } = statement
+  const own: Statement = { ...same, givenTypes: types, prepared: undefined }
+  prepareQuery(host, own, true)
+  return own
+}
+
+export const hasTypes = ({ parameterTypes }: PreparedQuery, types: readonly Oid[]): boolean =>
+  parameterTypes === types || parameterTypes.every((type, i) => type === types[i])
+
 /** Whether what the statement was prepared as still holds for this session. */
 export const isCurrent = (host: StatementHost, statement: Statement, known: PreparedQuery): boolean =>
   known.catalogVersion === host.catalog.version &&

@@ -108,6 +108,12 @@ export class Transaction {
     if (this.isolation === 'read-committed' || this.txn?.hasBegun !== true) return newest
     return this.#atSnapshot.of(newest, this.txn.snapshot, young)
   }
+  /** Before a table is read: see young-indexes.ts. */
+  readonly refuseMoved = (table: Oid): void => {
+    const { kv, young } = this.#host
+    const row = this.txn !== undefined && young.hasMoved(kv) ? this.catalog.relation(table) : undefined
+    if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot)
+  }
   /**
    * A replica is about to show the primary's DDL, which no lock here could hold up. Tables and indexes that it fills are empty to an
    * older snapshot, so whoever has one goes on with the old ones.

@@ -5,18 +5,45 @@
  *     snapshot 5 …        CREATE INDEX commits at 9        snapshot 5 asks again: the table is read
  *
  * In the same way a snapshot keeps a partition whose concurrent detach began after it.
+ *
+ * Rows that were moved where PostgreSQL leaves them (a new primary key) are all of the commit that moved them. An older snapshot would
+ * find the table empty: it gets 40001 instead.
  */
 import type { Timestamp } from '../../storage/keys/brand.ts'
+import type { Kv } from '../../storage/kv/kv.ts'
+import type { RelationRow } from '../catalog/catalog.ts'
 import type { CatalogView, Unseen } from '../catalog/view.ts'
+import { sqlError } from '../types/error.ts'
 
 export class YoungIndexes {
   /** The commit that brought each. */
   readonly #filled = new Map<Unseen, Timestamp>()
+  readonly #moved = new Map<number, Timestamp>()
 
   /** `oldest`: no snapshot in use is older. */
   filled(what: Unseen, at: Timestamp, oldest: Timestamp): void {
     for (const [each, when] of this.#filled) if (when <= oldest) this.#filled.delete(each)
     if (at > oldest) this.#filled.set(what, at)
+  }
+
+  moved(storageId: number, at: Timestamp): void {
+    this.#moved.set(storageId, at)
+  }
+
+  /** Whether some snapshot in use may be older than a move. */
+  hasMoved(kv: Pick<Kv, 'watermark'>): boolean {
+    if (this.#moved.size === 0) return false
+    const oldest = kv.watermark()
+    for (const [storageId, at] of this.#moved) if (at <= oldest) this.#moved.delete(storageId)
+    return this.#moved.size > 0
+  }
+
+  refuseMoved(table: RelationRow, snapshot: Timestamp): void {
+    if ((this.#moved.get(table.storageId) ?? 0) <= snapshot) return
+    throw sqlError('40001', `could not serialize access due to concurrent rewrite of "${table.name}"`, {
+      detail: 'Its rows were written anew after the snapshot was taken.',
+      hint: 'The transaction might succeed if retried.',
+    })
   }
 
   /** What came after a snapshot; undefined: nothing. */

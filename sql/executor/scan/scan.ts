@@ -327,8 +327,9 @@ class ScanSource {
     this.#env = plan.wanted.some(isVersionColumn) ? this.#often : env
   }
 
-  /** Of the index it reads, or of the table. */
+  /** Asked when a scan begins: the counters of the index it reads, or of the table. */
   counted(x: Execution): RelationCounters {
+    x.refuseMoved?.(this.plan.table)
     if (this.#counters !== x.counters) {
       this.#counters = x.counters
       this.#counted = x.counters.relation(this.plan.kind === 'index-scan' ? this.plan.index : this.plan.table)

@@ -124,6 +124,7 @@ function* nearest(site: Site, x: Execution): Steps {
     read: 0,
     instrument: x.instruments?.get(plan),
   }
+  x.refuseMoved?.(plan.table)
   const index = x.vectors.open(spec)
   x.counters.relation(spec.index).scans++
   const fits = query !== null && (spec.dimensions < 0 || dimensionsOf(query as VectorValue) === spec.dimensions)

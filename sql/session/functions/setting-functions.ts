@@ -91,11 +91,8 @@ function* effectRows(session: Backend): Iterable<readonly Value[]> {
 
 /** Named ones; counts of generic and custom plans: every plan here is generic. */
 function* preparedRows(session: Backend): Iterable<readonly Value[]> {
-  for (const [name, { statement, fromSql, at, text }] of session.prepared) {
+  for (const [name, { statement, types, fromSql, at, text }] of session.prepared) {
     if (name === '') continue
-    const types = statement.isQuery
-      ? (statement.prepared?.parameterTypes ?? statement.givenTypes)
-      : statement.givenTypes
     yield [name, text, at, ArrayValue.of([...types]), fromSql, statement.uses, 0]
   }
 }
