@@ -178,13 +178,16 @@ function writeGaps(rows: Uint32Array, from: number, end: number): number {
 
 export const hasPacks = (txn: Txn, directory: Key): boolean => txn.get(numbered(directory, 0)) !== undefined
 
-/** Adds the numbers of the rows in a page of packs. */
-export function unpack({ buffer, bytes }: Page, rows: number[]): void {
+/** Adds the numbers of the rows in a page of packs, or only those `among` these ascending ones. Answers how many it has. */
+export function unpack({ buffer, bytes }: Page, rows: number[], among: readonly number[] | undefined): number {
+  let count = 0
+  let next = 0
+  let wanted = among === undefined ? 0 : (among[0] ?? Number.POSITIVE_INFINITY)
   for (let o = 0; o < bytes; ) {
     let at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
     o = at + buffer.readUInt32LE(o + 4)
     let row = buffer.readUIntBE(at - NUMBER_BYTES, NUMBER_BYTES)
-    while (at < o) {
+    for (; at < o; count++) {
       let byte = buffer[at++]!
       let gap = byte & 0x7f
       for (let shift = 7; byte > 0x7f; shift += 7) {
@@ -192,9 +195,15 @@ export function unpack({ buffer, bytes }: Page, rows: number[]): void {
         gap |= (byte & 0x7f) << shift
       }
       row += gap
+      if (row < wanted) continue
+      if (among !== undefined) {
+        while (wanted < row) wanted = ++next < among.length ? among[next]! : Number.POSITIVE_INFINITY
+        if (wanted !== row) continue
+      }
       rows.push(row)
     }
   }
+  return count
 }
 
 /** Blocks of directories that searches have read, as latin1 strings. All are forgotten when they have grown too many. */

@@ -26,7 +26,8 @@ export interface Part<T extends RowName> {
   readonly pageRecords: number
   /** Reading so many rows of a list costs as much as fetching and checking one. */
   readonly checkCost: number
-  addRows(page: Page, rows: T[], prefixLength: number): void
+  /** Answers how many the page has. It may leave out those that are not `among` these. */
+  addRows(page: Page, rows: T[], among: readonly T[] | undefined, prefixLength: number): number
   sorted(rows: T[]): ArrayLike<T>
   /** Each part has a loop of its own: one that compares both strings and numbers is several times slower. */
   inBoth(short: readonly T[], long: readonly T[]): T[]
@@ -35,7 +36,7 @@ export interface Part<T extends RowName> {
 export const LOOSE: Part<string> = {
   pageRecords: 256,
   checkCost: 4,
-  addRows({ buffer, bytes }, rows, prefixLength) {
+  addRows({ buffer, bytes, count }, rows, _, prefixLength) {
     const view = viewOf(buffer)
     for (let o = 0; o < bytes; ) {
       const from = o + PAGE_HEADER_BYTES
@@ -43,6 +44,7 @@ export const LOOSE: Part<string> = {
       o = at + view.getUint32(o + 4, true)
       rows.push(buffer.latin1Slice(from + prefixLength + buffer[at]!, at))
     }
+    return count
   },
   sorted: (rows) => rows.sort(),
   inBoth(short, long) {
@@ -75,16 +77,27 @@ export const PACKED: Part<number> = {
   },
 }
 
-/** `column`: the prefix of one column's terms in that part. */
-export function* searchTerms<T extends RowName>(txn: Txn, part: Part<T>, column: string, search: Search): Searching<T> {
-  const each = (parts: readonly Search[]) => parts.map((one) => searchTerms(txn, part, column, one))
+/** What the lists of an `and` that have ended have in common. */
+interface Common<T> {
+  rows: readonly T[] | undefined
+}
+
+/** `column`: the prefix of one column's terms in that part. `common`: of the `and` that the search is a part of. */
+export function* searchTerms<T extends RowName>(
+  txn: Txn,
+  part: Part<T>,
+  column: string,
+  search: Search,
+  common?: Common<T>,
+): Searching<T> {
+  const each = (parts: readonly Search[], of?: Common<T>) => parts.map((one) => searchTerms(txn, part, column, one, of))
   switch (search.kind) {
     case 'all':
       return undefined
     case 'none':
       return []
     case 'term':
-      return yield* rowsIn(txn, part, prefixSpan((column + search.term) as Key), column.length)
+      return yield* rowsIn(txn, part, prefixSpan((column + search.term) as Key), column.length, common)
     case 'span': {
       const span = { from: (column + search.from) as Key, to: (column + search.to) as Key }
       return span.from < span.to ? repeated(part.sorted(yield* rowsIn(txn, part, span, column.length)), 1) : []
@@ -93,8 +106,10 @@ export function* searchTerms<T extends RowName>(txn: Txn, part: Part<T>, column:
       return yield* inSome(part, each(search.parts), search.count)
     case 'or':
       return yield* inSome(part, each(search.parts), 1)
-    case 'and':
-      return yield* inAll(part, each(search.parts))
+    case 'and': {
+      const own: Common<T> = { rows: undefined }
+      return yield* inAll(part, each(search.parts, own), own)
+    }
   }
 }
 
@@ -103,14 +118,19 @@ function* rowsIn<T extends RowName>(
   part: Part<T>,
   span: Span,
   prefixLength: number,
+  common?: Common<T>,
 ): Generator<number, T[], undefined> {
   const rows: T[] = []
   const scanner = txn.scan(span)
+  let [records, read] = [0, 0]
   try {
     for (let page = scanner.next(part.pageRecords); page !== undefined; page = scanner.next(part.pageRecords)) {
-      const before = rows.length
-      part.addRows(page, rows, prefixLength)
-      yield rows.length - before
+      records += page.count
+      read += part.addRows(page, rows, common?.rows, prefixLength)
+      // A short list of an `and` ends in one turn: the next ones need keep only its rows.
+      if (common !== undefined && records < part.pageRecords) continue
+      yield read
+      records = read = 0
     }
   } finally {
     scanner.close()
@@ -122,7 +142,11 @@ function* rowsIn<T extends RowName>(
 const OPEN_MAX = 32
 
 /** The rows that all searches find, and perhaps more. */
-export function* inAll<T extends RowName>(part: Part<T>, searches: readonly Searching<T>[]): Searching<T> {
+export function* inAll<T extends RowName>(
+  part: Part<T>,
+  searches: readonly Searching<T>[],
+  common: Common<T> = { rows: undefined },
+): Searching<T> {
   const waiting = searches.map((steps) => ({ steps, read: 0 }))
   const open = waiting.splice(0, OPEN_MAX)
   let found: readonly T[] | undefined
@@ -134,6 +158,8 @@ export function* inAll<T extends RowName>(part: Part<T>, searches: readonly Sear
       if (done) {
         open.splice(open.indexOf(least), 1, ...waiting.splice(-1))
         if (value !== undefined) found = found === undefined ? value : part.inBoth(found, value)
+        common.rows = found
+        yield value?.length ?? 0
       } else {
         least.read += value
         yield value
