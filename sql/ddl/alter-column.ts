@@ -173,9 +173,13 @@ export async function alterTypes(ddl: Ddl, table: RelationRow, commands: readonl
   for (const change of changes) {
     const now = current(ddl, table.oid)
     await changeType(ddl, now, now.columns[change.number - 1]!, change.target)
-    const next = current(ddl, table.oid).columns[change.number - 1]!
-    if (table.kind !== 'c' && needsRewrite(ddl.editor, table.columns[change.number - 1]!, next, change.conversion))
+    if (table.kind === 'c') continue
+    const after = current(ddl, table.oid)
+    const [before, next] = [table.columns[change.number - 1]!, after.columns[change.number - 1]!]
+    if (changesValues(ddl.editor, before, change.conversion) || before.collation !== next.collation)
       rewritten.push(change)
+    // Rows from before the column was added still lack it.
+    else if (before.missing !== undefined) update(ddl, withColumn(after, { ...next, missing: before.missing }))
   }
   if (rewritten.length > 0) await convertRows(ddl, table, rewritten)
 }
@@ -237,9 +241,11 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
     convert: bound(ddl, toPositions(conversion, live)),
   }))
   await tableRewritten(ddl, 'ALTER TABLE', table.oid, REWRITTEN.type)
-  const isInPlaceThere = changes.every(({ number, target }) =>
-    [table.columns[number - 1]!.type, target.type].every((type) => type === OID.timestamp || type === OID.timestamptz),
-  )
+  const isInPlaceThere = changes.every(({ number, target, conversion }) => {
+    const before = table.columns[number - 1]!
+    const isOfZone = [before.type, target.type].every((type) => type === OID.timestamp || type === OID.timestamptz)
+    return isOfZone || !changesValues(ddl.editor, before, conversion)
+  })
   await (isInPlaceThere ? reorderTable : rewriteTable)(ddl, table, current(ddl, table.oid), (old): MutableRow => {
     const row = [...old]
     for (const { at, convert } of conversions) row[at] = convert(old, x)
@@ -314,8 +320,7 @@ function using(
 }
 
 /** False when rows need not change: the same value under another type or a wider limit. */
-function needsRewrite(catalog: Catalog, before: ColumnRow, after: ColumnRow, conversion: Expression): boolean {
-  if (before.type === after.type && before.typmod === after.typmod) return conversion.kind !== 'var'
+function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expression): boolean {
   let e = conversion
   for (;;) {
     if (e.kind === 'relabel' && !hasDomainRules(catalog, e.type)) e = e.arg

@@ -70,6 +70,7 @@ export class Loan {
   readonly catalog: CatalogView
   transactions = 0
   readonly #session: Backend
+  /** Copies: as they were prepared then. */
   readonly #offered: { readonly statement: Statement; readonly fields: readonly Field[] }[] = []
 
   constructor(session: Backend) {
@@ -98,7 +99,7 @@ export class Loan {
     const plan = shortPlan(prepared, session)
     if (plan === undefined) return undefined
     return {
-      number: this.#offered.push({ statement, fields }) - 1,
+      number: this.#offered.push({ statement: { ...statement }, fields }) - 1,
       text: statement.text,
       plan,
       outerSlots: prepared.planned.outerSlots,

@@ -30,7 +30,7 @@ import { some } from '../plan/walk.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { plan } from '../planner/planner.ts'
 import { passNode, withInterludes } from '../types/deadline.ts'
-import { type SqlError, sqlError } from '../types/error.ts'
+import { SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
@@ -246,7 +246,12 @@ export function prepareQuery(
  * become of the columns since. Others who share the statement have it with today's types, so this may be a copy.
  */
 export function withParameterTypes(host: StatementHost, statement: Statement, types: readonly Oid[]): Statement {
-  if (hasTypes(prepareQuery(host, statement, true), types)) return statement
+  try {
+    if (hasTypes(prepareQuery(host, statement, true), types)) return statement
+  } catch (error) {
+    // Types may no longer be found from the text. Any other mistake comes again below.
+    if (!(error instanceof SqlError) || !error.code.startsWith('42')) throw error
+  }
   const { variants: _, ...same } = statement
   const own: Statement = { ...same, givenTypes: types, prepared: undefined }
   prepareQuery(host, own, true)
