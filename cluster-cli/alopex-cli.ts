@@ -20,7 +20,7 @@
 
 import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import pg from 'pg'
+import type pg from 'pg'
 import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
 import { forgetChanges } from './backup/changes.ts'
@@ -28,6 +28,7 @@ import { restoreBackup, verifyBackup } from './backup/restore.ts'
 import { takeBackup } from './backup/take.ts'
 import { enableReplicas } from './enable.ts'
 import { verifyLedger } from './ledger.ts'
+import { explained, size } from './printing.ts'
 import {
   addNode,
   lostChanges,
@@ -340,25 +341,5 @@ function count(text: string): number {
   return Number(text)
 }
 
-const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'] as const
-function size(bytes: number): string {
-  let unit = 0
-  let value = bytes
-  for (; value >= 1000 && unit < UNITS.length - 1; unit++) value /= 1000
-  return `${unit === 0 ? value : value.toFixed(1)} ${UNITS[unit]}`
-}
-
 /** For a shell. */
 const quoted = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
-
-/** For whoever typed the command: a line, or one for each mistake. */
-function explained(error: unknown): string {
-  if (error instanceof BackupError) return error.message
-  const { code, message, errors } = error as { code?: string; message?: string; errors?: readonly Error[] }
-  const text = message !== undefined && message !== '' ? message : (errors?.[0]?.message ?? String(error))
-  if (error instanceof pg.DatabaseError) {
-    const { detail, hint } = error
-    return [text, ...(detail ? [`DETAIL: ${detail}`] : []), ...(hint ? [`HINT: ${hint}`] : [])].join('\n')
-  }
-  return code === 'ECONNREFUSED' ? `${text}. Is the server running there? (-h, -p)` : text
-}

@@ -1,13 +1,17 @@
 /**
- * The command `alopex-cluster`: what a cluster needs before its servers run.
+ * The command `alopex-cluster`: a distributed cluster, and the certificates of any.
  *
+ *     alopex-cluster init | start | stop                   its nodes on this machine
+ *     alopex-cluster status | ranges | split               asked of any node
  *     alopex-cluster cert create-ca                        an authority
  *     alopex-cluster cert create-node HOST [HOST…]         a server's certificate
  *     alopex-cluster cert create-client ROLE               a client's
  */
 import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError } from 'commander'
-import { CertificateError, createAuthority, createCertificate } from './certificates.ts'
+import { createAuthority, createCertificate } from './certificates.ts'
+import { addClusterCommands } from './cluster-commands.ts'
+import { explained } from './printing.ts'
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string }
 
@@ -16,12 +20,13 @@ interface Where {
   readonly days: number
 }
 
-export function main(args: readonly string[]): void {
+export async function main(args: readonly string[]): Promise<void> {
   const program = new Command('alopex-cluster')
-    .description('Prepares a cluster of Alopex servers. Running ones: alopex-cli replication.')
+    .description('Runs a distributed cluster of Alopex servers. A primary and its replicas: alopex-cli replication.')
     .version(version)
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(text.replace(/^error: /, 'alopex-cluster: ')) })
+  addClusterCommands(program)
   const cert = program.command('cert').description('Certificates of an authority that you keep.')
   const making = (command: Command, days: string): Command =>
     command
@@ -39,13 +44,11 @@ export function main(args: readonly string[]): void {
     .argument('<role>')
     .action((role: string, { dir, days }: Where) => say(createCertificate(dir, { role }, days)))
   try {
-    program.parse(args.length === 0 ? ['--help'] : args, { from: 'user' })
+    await program.parseAsync(args.length === 0 ? ['--help'] : args, { from: 'user' })
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode
     else {
-      const isExpected = error instanceof CertificateError || (error as NodeJS.ErrnoException).code !== undefined
-      if (!isExpected) throw error
-      process.stderr.write(`alopex-cluster: ${(error as Error).message}\n`)
+      for (const line of explained(error).split('\n')) process.stderr.write(`alopex-cluster: ${line}\n`)
       process.exitCode = 1
     }
   }

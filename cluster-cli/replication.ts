@@ -1,6 +1,7 @@
 /** What `alopex-cli replication` asks of a node: who is in the cluster, and who is to lead it. */
 import pg from 'pg'
 import { freePortFrom } from './free-port.ts'
+import { printTable } from './printing.ts'
 
 const PROMOTED_TRIES = 600
 
@@ -64,7 +65,7 @@ export async function statusOfPrimary(connection: pg.ClientConfig): Promise<Stat
   return replicationStatus(connection)
 }
 
-async function readStatus(client: pg.Client): Promise<Status> {
+export async function readStatus(client: pg.Client): Promise<Status> {
   const { rows } = await client.query<{ cluster: string; term: string; policy: string }>(
     'select * from alopex_replication',
   )
@@ -98,14 +99,7 @@ export function printStatus({ cluster, term, policy, nodes }: Status): string {
       lag === null ? '' : `${lag} bytes`,
     ]),
   ]
-  const widths = table[0]!.map((_, column) => Math.max(...table.map((row) => row[column]!.length)))
-  const lines = table.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column]!))
-      .join('  ')
-      .trimEnd(),
-  )
-  return [`cluster ${cluster}, term ${term}, ${policy}`, ...lines].join('\n')
+  return `cluster ${cluster}, term ${term}, ${policy}\n${printTable(table)}`
 }
 
 /** Resolves when another node leads. The connection ends on the way: the old primary opens its database anew. */

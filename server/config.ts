@@ -94,7 +94,7 @@ const OPTIONS = [
     name: 'mode',
     kind: 'mode',
     argument: 'mode',
-    help: 'primary: takes replicas; replica, read-replica: has what a primary has; witness: votes alone',
+    help: 'primary: takes replicas; replica, read-replica: has what a primary has; witness: votes alone; cluster: begins a cluster of ranges',
   },
   { name: 'primary', kind: 'text', argument: 'host:port', help: 'where a new replica finds its primary' },
   {
@@ -121,7 +121,7 @@ const OPTIONS = [
   { name: 'insecure-listen', kind: 'flag', help: 'listen beyond this machine without TLS' },
 ] as const satisfies readonly OptionRow[]
 
-const MODES = ['primary', 'replica', 'read-replica', 'witness'] as const
+const MODES = ['primary', 'replica', 'read-replica', 'witness', 'cluster'] as const
 
 export interface Config {
   readonly port: number
@@ -551,6 +551,8 @@ function flag(said: Said | undefined): boolean {
 
 function mode(said: Said | undefined, primaryAt: Said | undefined): Config['mode'] {
   if (said === undefined && primaryAt !== undefined) throw new ConfigError(`${primaryAt.origin} wants --mode replica`)
+  if (said?.value === 'cluster' && primaryAt !== undefined)
+    throw new ConfigError(`${primaryAt.origin} wants --mode replica: --mode cluster begins a new cluster`)
   const found = MODES.find((each) => each === said?.value)
   if (said !== undefined && found === undefined)
     throw new ConfigError(`${said.origin} must be ${MODES.join(', ')}, not "${said.value}"`)

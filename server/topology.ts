@@ -1,9 +1,10 @@
 /**
  * The only place that names a topology. A single node is one range with a log of one; a primary and its replicas keep the
- * range's log together:
+ * range's log together; a distributed cluster keeps a log for each of its ranges:
  *
  *     engine (RocksDB) → log of one, range → kv → database → (serve.ts) listener
  *     engine (RocksDB) → Raft group, range → kv → database → (serve.ts) listener
+ *     engine (RocksDB) → a Raft group for each range, router, range → kv → database → (serve.ts) listener
  */
 
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
@@ -82,11 +83,12 @@ function databaseOpener(
   return async (kv, cluster, foundCluster) => {
     // For the project's tests alone: every table is cut as it is written.
     const rangeRows = Number(process.env.ALOPEX_TEST_RANGE_ROWS ?? 0)
-    if (rangeRows > 0 && cluster === undefined)
+    if (rangeRows > 0 && (cluster === undefined || (cluster.distribution !== undefined && !cluster.isReplica)))
       (await import('../storage/kv/tiny-ranges.ts')).cutAsWritten(kv, rangeRows)
     return await openDatabase(kv, {
       osUser: systemUser(),
-      settings: cluster?.isReplica === true ? ofReplica(configuration) : configuration,
+      settings:
+        cluster?.isReplica === true && cluster.distribution === undefined ? ofReplica(configuration) : configuration,
       configuration,
       firstPassword: config.firstPassword,
       spillFolder,
@@ -115,7 +117,7 @@ const ofReplica = (configuration: ServerConfiguration): Iterable<Layer> => ({
 
 function openMember(config: Config, log: Log, configuration: ServerConfiguration, steering: Steering): Promise<Node> {
   const path = resolve(config.data)
-  const isReplica = config.mode !== undefined && config.mode !== 'primary'
+  const isReplica = config.mode !== undefined && config.mode !== 'primary' && config.mode !== 'cluster'
   if (isReplica && config.primary === undefined && !isClusterFolder(path))
     throw new ConfigError('a new replica wants to know its primary: --primary host:port')
   return openClusterNode(nodeOptions(config, log, configuration, steering))
@@ -136,6 +138,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
     primary: config.mode === 'primary' ? undefined : config.primary,
     isForReads: config.mode === 'read-replica',
     isWitness: config.mode === 'witness',
+    isDistributed: config.mode === 'cluster',
     replication: config.replication,
     timing: config.timing,
     log,

@@ -2,4 +2,4 @@
 import { load } from '../../server/bin/run.js'
 
 const { main } = await load('cluster-cli/alopex-cluster.ts')
-main(process.argv.slice(2))
+await main(process.argv.slice(2))

@@ -8,10 +8,12 @@
  *     ahead      there once something was applied that was not agreed yet
  *     loading    the index of the last load that was begun before it was agreed
  *
+ * So lies the group of range 1; those of a cut store's other ranges have `g<range>/` before each key.
+ *
  * What is kept is in memory too, so that members which lag a little cost no reads.
  */
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
-import { type Key, key, type NodeId, nodeId } from '../../storage/keys/brand.ts'
+import { type Key, key, type NodeId, nodeId, type RangeId, rangeId } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { entryBytes, type LogStore, within } from '../raft/log.ts'
 import { everyone, NO_MEMBERS } from '../raft/members.ts'
@@ -19,7 +21,7 @@ import { type Entry, type HardState, type Members, NO_DATA, type Position, type 
 import { decodeFrame, encodeFrame } from '../transport/frames.ts'
 
 /** When entries that are applied take more, the oldest go; who lacks them gets a copy of everything. */
-const KEPT_BYTES = 64 << 20
+export const KEPT_BYTES = 64 << 20
 /** Those that are on their way to a member stay longer: a large commit is applied here before the slowest has it. */
 const KEPT_FOR_MEMBERS_BYTES = 512 << 20
 /** So much goes at a time: more would hold up the commit that it is written with. */
@@ -31,11 +33,24 @@ const SCRATCH_BYTES = (1 << 20) + 4096
 /** Elections raise the term by one. */
 const PROMOTION_TERMS = 1 << 20
 
-const STATE = key('state')
-const START = key('start')
-const MEMBERS = key('members')
-const AHEAD = key('ahead')
-const LOADING = key('loading')
+const FIRST_RANGE = rangeId(1)
+
+function keysOf(range: RangeId) {
+  const prefix = range === FIRST_RANGE ? '' : `g${range}/`
+  const named = (name: string): Key => key(prefix + name)
+  return {
+    state: named('state'),
+    start: named('start'),
+    members: named('members'),
+    ahead: named('ahead'),
+    loading: named('loading'),
+    first: named('e'),
+    last: named('f'),
+    entry: (index: number): Key => named(`e${index.toString(16).padStart(14, '0')}`),
+    all: { from: named('a'), to: named('z') },
+  }
+}
+const FIRST_KEYS = keysOf(FIRST_RANGE)
 
 /** What came with the change that made a node a member: how it can be reached. Under CLUSTER: what they have all agreed on. */
 export type Contacts = ReadonlyMap<NodeId, Uint8Array>
@@ -53,11 +68,13 @@ interface Start extends Position {
 /** More elections than two histories have between them. */
 const ENDS_MAX = 1000
 const NOTED = Buffer.from([1])
-const FIRST = key('e')
-const LAST = key('f')
-const entryKey = (index: number): Key => key(`e${index.toString(16).padStart(14, '0')}`)
+/** One for all logs of the thread. */
+let scratch: Buffer | undefined
 
 const encode = (value: object): Buffer => Buffer.concat(encodeFrame(value)).subarray(4)
+
+const membersBytes = (members: Members, contacts: Contacts): Buffer =>
+  encode({ members, contacts: [...contacts] } satisfies StoredMembers)
 
 /** What goes with a snapshot. */
 export const contactsBytes = (contacts: Contacts): Uint8Array => encode({ contacts: [...contacts] })
@@ -70,7 +87,9 @@ export class EntryStore implements LogStore {
   /** When each was saved or read, by the steady clock. */
   readonly #times: number[] = []
   #bytes = 0
-  readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES)
+  readonly #keys: ReturnType<typeof keysOf>
+  /** Of applied entries; logs that share a node keep less. */
+  keptBytes = KEPT_BYTES
   readonly state: HardState
   members: Members
   contacts: Contacts
@@ -84,40 +103,44 @@ export class EntryStore implements LogStore {
   readonly loading: number
 
   /** undefined: there is no group in this store. */
-  static open(engine: Engine, applied: number): EntryStore | undefined {
-    const start = engine.getRaw('raft', START)
-    return start === undefined ? undefined : new EntryStore(engine, decodeFrame(start) as Start, applied)
+  static open(engine: Engine, applied: number, range = FIRST_RANGE): EntryStore | undefined {
+    const start = engine.getRaw('raft', keysOf(range).start)
+    return start === undefined ? undefined : new EntryStore(engine, decodeFrame(start) as Start, applied, range)
   }
 
-  private constructor(engine: Engine, start: Start, applied: number) {
+  private constructor(engine: Engine, start: Start, applied: number, range: RangeId) {
+    this.#keys = keysOf(range)
     this.#start = start
     this.applied = applied
-    const state = engine.getRaw('raft', STATE)
-    const members = engine.getRaw('raft', MEMBERS)
+    const state = engine.getRaw('raft', this.#keys.state)
+    const members = engine.getRaw('raft', this.#keys.members)
     invariant(state !== undefined && members !== undefined, 'the log of this node has no state')
     this.state = decodeFrame(state) as HardState
     const stored = decodeFrame(members) as StoredMembers
-    this.hasRunAhead = engine.getRaw('raft', AHEAD) !== undefined
-    this.loading = Number(engine.getRaw('raft', LOADING)?.toString() ?? 0)
+    this.hasRunAhead = engine.getRaw('raft', this.#keys.ahead) !== undefined
+    this.loading = Number(engine.getRaw('raft', this.#keys.loading)?.toString() ?? 0)
     this.agreed = this.hasRunAhead ? Math.min(applied, Math.max(this.state.commit, start.index)) : applied
     this.members = stored.members
     this.contacts = new Map(stored.contacts)
-    for (const [, value] of engine.scanRaw('raft', FIRST, LAST)) this.#push(decodeFrame(value) as Entry)
+    for (const [, value] of engine.scanRaw('raft', this.#keys.first, this.#keys.last))
+      this.#push(decodeFrame(value) as Entry)
     this.#lastPut = this.lastIndex()
   }
 
-  /** Removes the log of another group, as a store that was restored from a backup holds it. */
-  static forget(batch: Batch, engine: Engine): void {
-    for (const [stored] of engine.scanRaw('raft', key('a'), key('z'))) batch.deleteRaw('raft', stored)
+  /** Removes the log of another group, as a store that was restored from a backup holds it. With that of range 1 go all others. */
+  static forget(batch: Batch, engine: Engine, range = FIRST_RANGE): void {
+    const { from, to } = keysOf(range).all
+    for (const [stored] of engine.scanRaw('raft', from, to)) batch.deleteRaw('raft', stored)
   }
 
   /** A new group, whose history begins with what the store holds. */
-  static found(batch: Batch, members: Members, contacts: Contacts): void {
+  static found(batch: Batch, members: Members, contacts: Contacts, range = FIRST_RANGE): void {
+    const keys = keysOf(range)
     const start: Position = { index: 1, term: 1 }
     const state: HardState = { term: 1, votedFor: undefined, commit: start.index }
-    batch.putRaw('raft', START, encode(start))
-    batch.putRaw('raft', STATE, encode(state))
-    EntryStore.putMembers(batch, members, contacts)
+    batch.putRaw('raft', keys.start, encode(start))
+    batch.putRaw('raft', keys.state, encode(state))
+    batch.putRaw('raft', keys.members, membersBytes(members, contacts))
   }
 
   /**
@@ -125,20 +148,20 @@ export class EntryStore implements LogStore {
    * on.
    */
   static beginBehind(batch: Batch, { index, term, members, data }: Snapshot, engine: Engine): void {
-    for (const [entry] of engine.scanRaw('raft', FIRST, LAST)) batch.deleteRaw('raft', entry)
-    const known = engine.getRaw('raft', STATE)
+    for (const [entry] of engine.scanRaw('raft', FIRST_KEYS.first, FIRST_KEYS.last)) batch.deleteRaw('raft', entry)
+    const known = engine.getRaw('raft', FIRST_KEYS.state)
     const promised = known === undefined ? undefined : (decodeFrame(known) as HardState)
     const isLater = promised === undefined || promised.term < term
     const state: HardState = isLater ? { term, votedFor: undefined, commit: index } : { ...promised, commit: index }
     const start: Position = { index, term }
-    batch.putRaw('raft', START, encode(start))
-    batch.putRaw('raft', STATE, encode(state))
-    EntryStore.putMembers(batch, members, new Map((decodeFrame(Buffer.from(data)) as StoredMembers).contacts))
+    batch.putRaw('raft', FIRST_KEYS.start, encode(start))
+    batch.putRaw('raft', FIRST_KEYS.state, encode(state))
+    const { contacts } = decodeFrame(Buffer.from(data)) as StoredMembers
+    batch.putRaw('raft', FIRST_KEYS.members, membersBytes(members, new Map(contacts)))
   }
 
-  static putMembers(batch: Batch, members: Members, contacts: Contacts): void {
-    const stored: StoredMembers = { members, contacts: [...contacts] }
-    batch.putRaw('raft', MEMBERS, encode(stored))
+  putMembers(batch: Batch, members: Members, contacts: Contacts): void {
+    batch.putRaw('raft', this.#keys.members, membersBytes(members, contacts))
   }
 
   /**
@@ -148,12 +171,13 @@ export class EntryStore implements LogStore {
   promote(batch: Batch, self: NodeId, agreed: Uint8Array): void {
     const learners = new Set(everyone(this.members).filter((node) => node !== self))
     const state: HardState = { term: this.state.term + PROMOTION_TERMS, votedFor: undefined, commit: this.lastIndex() }
-    batch.putRaw('raft', STATE, encode(state))
+    batch.putRaw('raft', this.#keys.state, encode(state))
     // All its entries count from now on; changes of members among them would undo this one.
     const changes = this.#entries.filter(({ index, change }) => index > this.applied && change !== undefined)
-    for (const { index, term } of changes) batch.putRaw('raft', entryKey(index), encode({ index, term, data: NO_DATA }))
+    for (const { index, term } of changes)
+      batch.putRaw('raft', this.#keys.entry(index), encode({ index, term, data: NO_DATA }))
     const members: Members = { ...NO_MEMBERS, voters: new Set([self]), learners }
-    EntryStore.putMembers(batch, members, new Map([...this.contacts, [CLUSTER, agreed]]))
+    this.putMembers(batch, members, new Map([...this.contacts, [CLUSTER, agreed]]))
   }
 
   // ── What the group reads ───────────────────────────────────────────────────────────────────────────────────────
@@ -198,12 +222,12 @@ export class EntryStore implements LogStore {
 
   /** Call `saved` with the same once the batch is written. */
   put(batch: Batch, entries: readonly Entry[], state: HardState | undefined): void {
-    if (state !== undefined) batch.putRaw('raft', STATE, encode(state))
-    for (const entry of entries) batch.putRaw('raft', entryKey(entry.index), this.#encoded(entry))
+    if (state !== undefined) batch.putRaw('raft', this.#keys.state, encode(state))
+    for (const entry of entries) batch.putRaw('raft', this.#keys.entry(entry.index), this.#encoded(entry))
     const last = entries.at(-1)?.index
     if (last === undefined) return
     // Those that are replaced lie at the same keys; what was behind them is of an older term.
-    while (this.#lastPut > last) batch.deleteRaw('raft', entryKey(this.#lastPut--))
+    while (this.#lastPut > last) batch.deleteRaw('raft', this.#keys.entry(this.#lastPut--))
     this.#lastPut = last
   }
 
@@ -211,7 +235,7 @@ export class EntryStore implements LogStore {
   #encoded(entry: Entry): Buffer {
     const pieces = encodeFrame(entry)
     const bytes = pieces.reduce((sum, { length }) => sum + length, 0)
-    const to = bytes > SCRATCH_BYTES ? Buffer.allocUnsafe(bytes) : this.#scratch
+    const to = bytes > SCRATCH_BYTES ? Buffer.allocUnsafe(bytes) : (scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES))
     let at = 0
     for (const piece of pieces) at += piece.copy(to, at)
     return to.subarray(4, at)
@@ -237,14 +261,14 @@ export class EntryStore implements LogStore {
     if (this.hasRunAhead) return
     this.hasRunAhead = true
     const batch = engine.createBatch()
-    batch.putRaw('raft', AHEAD, NOTED)
+    batch.putRaw('raft', this.#keys.ahead, NOTED)
     batches.push(batch)
   }
 
   /** Before a load that is not agreed yet: its rows reach the disk before the note that it is applied. */
   noteLoading(index: number, engine: Engine): Promise<void> {
     const batch = engine.createBatch()
-    batch.putRaw('raft', LOADING, Buffer.from(String(index)))
+    batch.putRaw('raft', this.#keys.loading, Buffer.from(String(index)))
     return engine.write(batch, 'synced')
   }
 
@@ -264,14 +288,14 @@ export class EntryStore implements LogStore {
 
   /** Lets old entries go, when there are many that are applied. `neededFrom`: the first that a member is waiting for. */
   trim(batch: Batch, neededFrom: number): void {
-    if (this.#bytes <= KEPT_BYTES) return
+    if (this.#bytes <= this.keptBytes) return
     let count = 0
-    for (; count < this.#entries.length && this.#bytes > KEPT_BYTES - TRIMMED_BYTES; count++) {
+    for (; count < this.#entries.length && this.#bytes > this.keptBytes - TRIMMED_BYTES; count++) {
       const entry = this.#entries[count]!
       if (entry.index > Math.min(this.applied, this.agreed)) break
       if (entry.index >= neededFrom && this.#bytes <= KEPT_FOR_MEMBERS_BYTES) break
       this.#bytes -= entryBytes(entry)
-      batch.deleteRaw('raft', entryKey(entry.index))
+      batch.deleteRaw('raft', this.#keys.entry(entry.index))
       const { ends = [], ...before } = this.#start
       this.#start = {
         index: entry.index,
@@ -282,6 +306,6 @@ export class EntryStore implements LogStore {
     if (count === 0) return
     this.#entries.splice(0, count)
     this.#times.splice(0, count)
-    batch.putRaw('raft', START, encode(this.#start))
+    batch.putRaw('raft', this.#keys.start, encode(this.#start))
   }
 }

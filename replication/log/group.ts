@@ -34,7 +34,7 @@ import { Raft, type Ready, type Refusal, type Role } from '../raft/raft.ts'
 import { SERVER_TIMING, type Ticks, type Timing, ticksOf } from '../raft/timing.ts'
 import { LOADS_VERSION, VERSION } from '../transport/version.ts'
 import { Commits, type Done, notLeader } from './commits.ts'
-import { CLUSTER, type Contacts, EntryStore } from './entry-store.ts'
+import { CLUSTER, type Contacts, type EntryStore } from './entry-store.ts'
 import { type LeaseMessage, Leases, type Promised } from './leases.ts'
 
 /** One that dies closes its connections, and then nobody waits for an election's time. */
@@ -88,6 +88,10 @@ export interface GroupOptions {
   aloneMs?(): number
   /** It votes and keeps the log for the others, and has no rows: what is agreed is applied nowhere. */
   readonly isWitness?: boolean | undefined
+  /** One of many beside the group of range 1 (range-groups.ts): that one's lease speaks for it, and all share a turn's fsync. */
+  readonly isBeside?: boolean
+  /** Entries were applied. */
+  applied?(): void
   /** Clients have sent something that is not read yet: perhaps more commits. */
   hasArrivals?(): boolean
   /** A change of members was applied. */
@@ -171,7 +175,7 @@ export class Group {
     this.#machine = options.machine
     this.#saveBatch = options.engine.createBatch()
     const isAlone = store.members.voters.size === 1 && store.members.voters.has(options.id)
-    this.#leases = new Leases(options.id, store.state.term, !isAlone)
+    this.#leases = new Leases(options.id, store.state.term, !isAlone && options.isBeside !== true)
     this.#handed = this.#passed = store.applied
     this.#ticks = ticksOf(options.timing ?? SERVER_TIMING, options.clock.random)
     this.#raft = new Raft({
@@ -307,6 +311,11 @@ export class Group {
     this.#answer()
   }
 
+  /** That member is about to take a copy of the store: the log is kept for it from here on. */
+  keepFor(node: NodeId): void {
+    if (this.#leads) this.#copying.set(node, this.#store.applied)
+  }
+
   /** Alone in its group, a node need not wait for anybody. */
   campaign(): void {
     this.#raft.campaign()
@@ -373,9 +382,9 @@ export class Group {
   }
 
   #askForTime(): void {
-    const { id, send, version } = this.#options
+    const { id, send, version, isBeside } = this.#options
     // A leader that knows nothing of promises would not wait for their end.
-    if (!this.#leads || version() < 2) return
+    if (!this.#leads || isBeside === true || version() < 2) return
     const round = this.#leases.ask()
     const { voters, outgoing } = this.#raft.members
     for (const to of new Set([...voters, ...outgoing]))
@@ -554,7 +563,7 @@ export class Group {
     batch.clear()
     this.#store.put(batch, entries, state)
     this.#store.trim(batch, this.#neededFrom())
-    batch.isUrgent = true
+    batch.isUrgent = this.#options.isBeside !== true
     engine.writeThen(batch, mustSync ? 'synced' : 'buffered', (error) => {
       if (this.#isClosed) return
       if (error !== undefined) {
@@ -677,6 +686,7 @@ export class Group {
       if (changes.length > 0) this.#leases.renew(this.#raft.members)
       this.#applied(entries)
       if (changes.length > 0) membersChanged?.()
+      this.#options.applied?.()
     }
     this.#machine.apply(logIndex(upTo), batches, done, load)
   }
@@ -691,7 +701,7 @@ export class Group {
       for (const node of contacts.keys()) if (!members.includes(node) && node !== CLUSTER) contacts.delete(node)
     }
     const batch = this.#options.engine.createBatch()
-    EntryStore.putMembers(batch, this.#raft.members, contacts)
+    this.#store.putMembers(batch, this.#raft.members, contacts)
     batches.push(batch)
     return contacts
   }
@@ -805,6 +815,10 @@ export class Group {
       },
       takesLoads: () => this.#options.version() >= LOADS_VERSION,
       readBarrier: () => this.readBarrier(),
+      members: () => {
+        const { voters, learners, nextLearners } = this.members
+        return { voters: [...voters], learners: [...learners, ...nextLearners] }
+      },
       changeReplicas: () => Promise.reject(notLeader(undefined, 'members are changed through the group')),
       close: async () => {
         this.#machine = this.#options.machine

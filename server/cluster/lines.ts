@@ -45,7 +45,9 @@ export class Lines {
       const waited = performance.now() - began
       if (waited >= SILENCE_MS && !roster.canElect)
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {
-          hint: 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
+          hint: roster.agreement.isDistributed
+            ? 'Start the nodes that are missing.'
+            : 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
         })
       if (waited >= this.#options.clusterTimeoutMs())
         throw sqlError('57P03', 'there is no primary that could be asked', {

@@ -9,7 +9,7 @@ import { everyone } from '../../replication/raft/members.ts'
 import { type MembersStep, NO_DATA } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { versionOf } from '../../replication/transport/version.ts'
-import { sqlError } from '../../sql/types/error.ts'
+import { notSupported, sqlError } from '../../sql/types/error.ts'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { type Contact, contactBytes } from './contact.ts'
@@ -125,6 +125,9 @@ export class Membership {
   // ── What a person asks for ─────────────────────────────────────────────────────────────────────────────────────
 
   async agree(change: Partial<Agreement>): Promise<void> {
+    const { replication = 'semi-sync', needsAll = false } = change
+    if (this.#roster.agreement.isDistributed && (replication !== 'semi-sync' || needsAll))
+      throw notSupported('a distributed cluster whose commits wait for anything but a majority')
     const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...change })
     await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>
       wanted().equals(agreementBytes(this.#roster.agreement)),
@@ -164,6 +167,8 @@ export class Membership {
       throw sqlError('0A000', 'the nodes of this cluster are of a later release', {
         hint: 'Upgrade the new one first.',
       })
+    if (this.#roster.agreement.isDistributed && (isWitness || isForReads))
+      throw notSupported(`a ${isWitness ? 'witness' : 'read replica'} in a distributed cluster`)
     if (host !== undefined) {
       if (user === undefined || !this.#options.entrance.joins(user))
         throw sqlError('42501', 'a node of another machine needs a token', {

@@ -5,6 +5,9 @@
  *
  *     primary   ranges' commits ─▶ group ─▶ the others' disks
  *     replica   the primary's commits ─▶ store ─▶ catalogs, indexes, readers
+ *
+ * In a distributed cluster that group is the system range's, and the other ranges have groups beside it (range-groups.ts). The primary
+ * leads them all, and a replica only keeps their logs and rows.
  */
 
 import { statfs } from 'node:fs/promises'
@@ -13,17 +16,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER, contactsBytes, EntryStore } from '../../replication/log/entry-store.ts'
 import { Group, type GroupMessage } from '../../replication/log/group.ts'
-import { NO_MEMBERS } from '../../replication/raft/members.ts'
+import type { RangeGroups, RangeMessage } from '../../replication/log/range-groups.ts'
+import { everyone, NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import { type Credentials, memberCredentials } from '../../replication/transport/certificate.ts'
 import { Mesh } from '../../replication/transport/mesh.ts'
-import { VERSION } from '../../replication/transport/version.ts'
+import { OBJECTS_VERSION, VERSION } from '../../replication/transport/version.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import type {
   Activity,
   Caller,
   Cluster,
   ClusterNode,
+  Distribution,
   Line,
   LostChange,
   ReplicationPolicy,
@@ -59,6 +64,7 @@ import {
   awaitedBy,
   FIRST_AGREEMENT,
   policyInForce,
+  readAgreement,
   replicasOf,
   runsAhead,
 } from './policy.ts'
@@ -75,6 +81,8 @@ const FAREWELL_MS = 200
 const REMOVED = 'this node was removed from its cluster'
 /** With less room, a node whose disk was full would fail again at once. */
 const ROOM_BYTES = 16 << 20
+
+const loadRangeGroups = () => import('../../replication/log/range-groups.ts')
 
 /** A server on its own. */
 export interface Running {
@@ -106,6 +114,7 @@ export class Node implements Cluster {
   #openedIn = 0
   /** Openings and closings, one after the other. */
   #turn: Promise<void> = Promise.resolve()
+  #hasMetLeader = false
   #isClosing = false
   #isCopying = false
   /** Commits go through the group. A primary without others writes as a server on its own does. */
@@ -131,8 +140,11 @@ export class Node implements Cluster {
       cluster: identity.cluster,
       secret: this.#secret,
       self: nodeId(identity.id),
-      received: (message, from) => this.#received(message as NodeMessage | SessionsMessage, from),
-      lost: (node) => this.#group.lost(node),
+      received: (message, from) => this.#received(message as NodeMessage | SessionsMessage | RangeMessage, from),
+      lost: (node) => {
+        this.#group.lost(node)
+        this.#ranges?.lost(node)
+      },
     })
     this.#mesh = mesh
     const { log, syncTimeoutMs, clusterTimeoutMs } = options
@@ -234,6 +246,9 @@ export class Node implements Cluster {
   get #group(): Group {
     return this.#roster.group
   }
+  get #ranges(): RangeGroups | undefined {
+    return this.#roster.ranges
+  }
 
   /** A witness's log, in place of the one that it has. */
   #beginBehind(snapshot: Snapshot): Promise<void> {
@@ -249,6 +264,7 @@ export class Node implements Cluster {
   async #openGroup(founds = false): Promise<void> {
     const engine = this.#engine
     const machine = openMachine(engine, 'range/1', () => {})
+    const { isDistributed } = this.#options
     let store = founds ? undefined : EntryStore.open(engine, machine.appliedIndex())
     if (store === undefined && !founds)
       throw new ConfigError(
@@ -257,11 +273,14 @@ export class Node implements Cluster {
     if (store === undefined) {
       const batch = engine.createBatch()
       const { replication = FIRST_AGREEMENT.replication } = this.#options
+      if (isDistributed && replication !== 'semi-sync')
+        throw new ConfigError(`${replication} replication in a distributed cluster is not supported`)
       const contacts = new Map([
         [this.#self, contactBytes(this.#contact)],
-        [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication })],
+        [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...(isDistributed && { isDistributed }) })],
       ])
       EntryStore.forget(batch, engine)
+      if (isDistributed) (await loadRangeGroups()).foundRanges(batch, engine, this.#self)
       EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set([this.#self]) }, contacts)
       await new Promise<void>((resolve, reject) => {
         machine.apply(logIndex(1), [batch], (error) => (error === undefined ? resolve() : reject(error)))
@@ -269,6 +288,11 @@ export class Node implements Cluster {
       await engine.write(engine.createBatch(), 'synced')
       store = EntryStore.open(engine, machine.appliedIndex())!
     }
+    const ranges = readAgreement(store.contacts.get(CLUSTER)).isDistributed && (await loadRangeGroups())
+    if (isDistributed && ranges === undefined)
+      throw new ConfigError(
+        `${this.#options.folder} belongs to a primary and its replicas: making a distributed cluster of them is not supported`,
+      )
     this.#failure = undefined
     this.#roster.group = new Group(
       {
@@ -301,12 +325,37 @@ export class Node implements Cluster {
         },
         failed: (error) => this.#failed(error),
         mayApply: (batches) => this.#readersGone(batches),
+        applied: () => this.#ranges?.systemApplied(),
         hasArrivals,
       },
       store,
     )
+    this.#roster.ranges = ranges && new ranges.RangeGroups(this.#rangeOptions)
     this.#connect()
     this.#await()
+  }
+
+  get #rangeOptions(): ConstructorParameters<typeof RangeGroups>[0] {
+    return {
+      id: this.#self,
+      engine: this.#engine,
+      clock: systemClock,
+      system: this.#group,
+      timing: this.#options.timing,
+      send: (to, message) => this.#mesh.send(to, message),
+      awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),
+      lostLead: () => {
+        this.#openedIn = 0
+        void this.#reopen()
+      },
+      copyNeeded: () => this.#group.leader !== this.#self && this.#copyAnew(),
+      failed: (error) => this.#failure === undefined && this.#failed(error),
+    }
+  }
+
+  #closeGroups(): void {
+    this.#group.close()
+    this.#ranges?.close()
   }
 
   #await(): void {
@@ -319,6 +368,7 @@ export class Node implements Cluster {
       awaitedBy(agreement, holders, this.#self),
       this.#identity.isWitness !== true && runsAhead(agreement, members),
     )
+    this.#ranges?.systemChanged()
   }
 
   get #contact(): Contact {
@@ -343,6 +393,8 @@ export class Node implements Cluster {
       this.#handOver()
       return
     }
+    this.#hasMetLeader ||= leader !== undefined
+    this.#ranges?.systemChanged()
     if (leads) this.#readers.begin()
     if (leads) this.#membership.begin()
     if (leads) log.info(`this node is the primary (term ${this.#group.term})`)
@@ -379,7 +431,7 @@ export class Node implements Cluster {
       this.#openedIn = this.#group.term
       this.#isShared = role === 'replica' || this.#hasOthers
       this.#kv = await openKv(this.#engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
-      this.#kv.oldestElsewhere = role === 'primary' ? this.#readers.oldest : () => 0
+      this.#kv.oldestElsewhere = role === 'primary' ? this.#oldestElsewhere : () => 0
       this.#openedAs = role
       this.#opened = await this.#options.openDatabase(this.#kv, this)
       this.database.current = this.#opened
@@ -395,13 +447,18 @@ export class Node implements Cluster {
     return this.#turn
   }
 
-  /** Other nodes are members, or may be about to become so. */
+  /** Replicas of a distributed cluster have no readers. */
+  get #oldestElsewhere(): () => number {
+    return this.#ranges === undefined ? this.#readers.oldest : () => Number.POSITIVE_INFINITY
+  }
+
+  /** Other nodes are members, or may be about to become so. A distributed cluster keeps its groups also without them. */
   get #hasOthers(): boolean {
     const group = this.#group
-    return this.#joining > 0 || group.progress().size > 1 || group.isChangingMembers
+    return this.#ranges !== undefined || this.#joining > 0 || group.progress().size > 1 || group.isChangingMembers
   }
   get #openLog(): OpenLog {
-    return this.#isShared ? this.#group.openLog : openLocalLog(this.#engine)
+    return this.#isShared ? (this.#ranges ?? this.#group).openLog : openLocalLog(this.#engine)
   }
 
   /** Before the first replica joins, and after the last has left. */
@@ -429,7 +486,7 @@ export class Node implements Cluster {
   #retire(): void {
     this.#options.log.warn(`${REMOVED}: it answers nobody, and can be stopped`)
     this.database.absence = sqlError('57P03', REMOVED, { severity: 'FATAL' })
-    this.#group.close()
+    this.#closeGroups()
     this.#turn = this.#turn.then(() => sleep(FAREWELL_MS)).then(() => this.#closeDatabase())
   }
 
@@ -438,6 +495,7 @@ export class Node implements Cluster {
     const { log } = this.#options
     const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
     this.#failure = error
+    if (this.#ranges !== undefined) this.#closeGroups()
     void this.#reopen()
     if (passing === undefined) log.fatal(`this node takes no part any more: ${error.message}`)
     else {
@@ -481,6 +539,7 @@ export class Node implements Cluster {
   }
 
   #send(message: GroupMessage): void {
+    if (message.kind === 'snapshot') this.#ranges?.keepFor(message.to)
     const tells = message.kind === 'heartbeat-answer' && this.#identity.isWitness !== true
     // A database that is still being opened may come to read at any snapshot.
     const kv = tells && this.isReplica ? this.#kv : undefined
@@ -508,7 +567,11 @@ export class Node implements Cluster {
 
   // ── Promotions by force ────────────────────────────────────────────────────────────────────────────────────────
 
-  #received(message: NodeMessage | SessionsMessage, from: NodeId): void {
+  #received(message: NodeMessage | SessionsMessage | RangeMessage, from: NodeId): void {
+    if ('range' in message) {
+      this.#ranges?.receive(message, from)
+      return
+    }
     if (isAboutSessions(message)) {
       this.#sessions.receive(message, from)
       return
@@ -570,11 +633,11 @@ export class Node implements Cluster {
     const { folder, log, openEngine } = this.#options
     log.warn(`this node takes a new copy from ${primary.name}: ${why}`)
     // Commits that are under way are not to be answered any more.
-    this.#group.close()
+    this.#closeGroups()
     this.#turn = this.#turn
       .then(async () => {
         await this.#closeDatabase()
-        this.#group.close()
+        this.#closeGroups()
         await this.#engine.close()
         await this.#copyFrom(primary, folder, asideIn)
         this.#engine = openEngine()
@@ -642,7 +705,7 @@ export class Node implements Cluster {
   #beginAnew(snapshot: Snapshot): void {
     if (this.#isCopying || this.#isClosing) return
     this.#isCopying = true
-    this.#group.close()
+    this.#closeGroups()
     this.#turn = this.#turn
       .then(() => this.#beginBehind(snapshot))
       .then(() => this.#openGroup())
@@ -663,6 +726,8 @@ export class Node implements Cluster {
     this.#roster.look(LOOK_MS)
     this.#lines.endDead()
     this.#leadAlone()
+    // Nodes that are started together need not wait for a leader's silence. Where there is one, the others say no.
+    if (this.#ranges !== undefined && !this.#hasMetLeader && this.#group.role !== 'leader') this.#group.campaign()
     if (this.#group.logRole.kind !== 'leader') return
     if (this.#identity.isWitness === true) this.#handOver()
     else this.#membership.look()
@@ -706,8 +771,21 @@ export class Node implements Cluster {
   nodes(): readonly ClusterNode[] {
     return this.#roster.nodes()
   }
+  get distribution(): Distribution | undefined {
+    const ranges = this.#ranges
+    return (
+      ranges && {
+        isFull: ranges.isFull,
+        nodesOf: (range) => {
+          const { leader, members = NO_MEMBERS } = ranges.groupOf(range) ?? {}
+          const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
+          return { leader: leader && nameOf(leader), members: everyone(members).map(nameOf) }
+        },
+      }
+    )
+  }
   get hasOlderNodes(): boolean {
-    return this.#roster.version < VERSION
+    return this.#roster.version < OBJECTS_VERSION
   }
 
   get firstPid(): number {
@@ -723,7 +801,7 @@ export class Node implements Cluster {
     return lostChanges(this.#options.folder)
   }
   async join(newcomer: string): Promise<string> {
-    if (this.#kv?.cuts.isCut === true) throw cutStore()
+    if (this.#ranges === undefined && this.#kv?.cuts.isCut === true) throw cutStore()
     this.#joining++
     try {
       await this.#fitLog()
@@ -814,12 +892,13 @@ export class Node implements Cluster {
 
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true
+    this.#ranges?.stopWaiting()
     clearInterval(this.#looking)
     await this.#turn
     await this.#reporting
     await this.database.close(graceMs)
     await this.#closeDatabase()
-    this.#group.close()
+    this.#closeGroups()
     await this.#mesh.close()
     await this.#engine.close()
   }

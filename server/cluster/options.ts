@@ -29,6 +29,8 @@ export interface NodeOptions {
   readonly isForReads: boolean
   /** A new replica votes, and has no rows. */
   readonly isWitness: boolean
+  /** A new cluster keeps a Raft group for each range. */
+  readonly isDistributed: boolean
   /** What a new cluster begins with. */
   readonly replication: ReplicationPolicy | undefined
   readonly timing: Timing | undefined

@@ -28,6 +28,8 @@ export interface Agreement {
   readonly needsAll?: boolean
   /** The group ends: there are no more commits. */
   readonly apart?: Apart
+  /** The store is cut, and each range has a group of its own. Said when the cluster is founded. */
+  readonly isDistributed?: true
 }
 
 export const FIRST_AGREEMENT: Agreement = { replication: 'semi-sync', inStep: [], promotion: 0, lastRemoved: 0 }

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { GroupMessage } from '../../replication/log/group.ts'
 import type { Position } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
-import { sqlError } from '../../sql/types/error.ts'
+import { notSupported, sqlError } from '../../sql/types/error.ts'
 import type { NodeId, Timestamp } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { replicasOf } from './policy.ts'
@@ -132,6 +132,7 @@ export class Promotions {
 
   /** Those who can be promoted, and have not been heard of since the start. */
   get unheard(): readonly NodeId[] {
+    if (this.#roster.agreement.isDistributed) return []
     return replicasOf(this.#roster.holders, this.#roster.self).filter((node) => !this.#heard.has(node))
   }
 
@@ -157,6 +158,7 @@ export class Promotions {
 
   /** Rejects where there is another way, or a better node. Gives the new promotion's number, and what it may lose. */
   async force(isForced: boolean): Promise<{ readonly promotion: number; readonly loss: string }> {
+    if (this.#roster.agreement.isDistributed) throw notSupported('promoting a node of a distributed cluster by force')
     const { leader } = this.#roster.group
     if (leader === this.#roster.self) throw sqlError('55000', 'this node is the primary')
     if (this.#roster.contacts().get(this.#roster.self)?.isForReads)

@@ -2,6 +2,7 @@
 
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import type { Group } from '../../replication/log/group.ts'
+import type { RangeGroups } from '../../replication/log/range-groups.ts'
 import type { Members } from '../../replication/raft/message.ts'
 import { countVotes } from '../../replication/raft/quorum.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
@@ -41,6 +42,8 @@ export class Roster {
   readonly self: NodeId
   /** Another one whenever the store is opened. */
   group!: Group
+  /** Of a distributed cluster: the groups beside it. */
+  ranges: RangeGroups | undefined
   /** On the primary, as of the last look; elsewhere, as it has last told. */
   reports: readonly Report[] = []
   readonly #mesh: Mesh
@@ -132,7 +135,7 @@ export class Roster {
       const isPrimary = node === group.leader && isWitness !== true
       const told = leads || node === group.leader ? undefined : this.reports.find((report) => report.node === node)
       const { state, lagBytes, lagMs, lastContactMs } = told ?? this.#reportOf(node)
-      const votes = group.members.voters.has(node)
+      const votes = group.members.voters.has(node) && this.ranges?.votes(node) !== false
       return {
         name,
         address,
@@ -159,7 +162,10 @@ export class Roster {
   #reportOf(node: NodeId): Report {
     const { group } = this
     const isPrimary = node === group.leader && this.contacts().get(node)?.isWitness !== true
-    const lagBytes = group.logRole.kind === 'leader' && !isPrimary ? group.lagBytes(node) : undefined
+    const lagBytes =
+      group.logRole.kind === 'leader' && !isPrimary
+        ? group.lagBytes(node) + (this.ranges?.lagBytes(node) ?? 0)
+        : undefined
     const silence = node === this.self ? 0 : this.#mesh.silence(node)
     return {
       node,

@@ -282,7 +282,8 @@ export class Relay {
       const { leavesState, sets, deallocates } = found
       if (prepared === undefined) this.#deallocates = deallocates
       else prepared.deallocates = deallocates
-      if (!this.#passage.isOfPrimary && (leavesState || (sets && this.#isPassing))) this.#isForGood = true
+      if (!this.#passage.isOfPrimary && (leavesState || (sets && (this.#isPassing || this.#passage.passesAll))))
+        this.#isForGood = true
       return found
     }
     const reach = this.#passage.reach(sql)

@@ -170,11 +170,15 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
     catalogs.reload()
   }
   if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, reload)
-  if (node.isSnapshot) return node
+  if (node.isSnapshot || passesAll(options.cluster)) return node
   node.vectors.start(vectorSpecs(catalogs))
   await followRules(node)
   return node
 }
+
+/** Such a node only lets clients in: its tables are at no one moment, and nothing may be derived from them. */
+const passesAll = (cluster: Cluster | undefined): boolean =>
+  cluster?.isReplica === true && cluster.distribution !== undefined
 
 async function giveFirstPassword(kv: Kv, catalogs: CatalogStore, options: DatabaseOptions): Promise<void> {
   const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 0, lockTimeoutMs: () => 0 })
@@ -222,6 +226,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly #autoanalyze: Autoanalyze | undefined
   #nextPid = FIRST_PID
   #closing = false
+  #catalogAt = 0
 
   constructor(kv: Kv, catalogs: CatalogStore, settings: SessionSettings, options: DatabaseOptions) {
     this.kv = kv
@@ -244,7 +249,7 @@ class Node implements EmbeddedDatabase, Server {
     this.vectors = openVectorIndexes({
       kv,
       graphs: this.isSnapshot ? undefined : (options.vectorGraphs ?? openGraphs()),
-      folder: options.vectorFolder,
+      folder: passesAll(options.cluster) ? undefined : options.vectorFolder,
       warn: (message, fields = {}) => options.log.warn(fields, message),
     })
     this.#autoanalyze = this.isSnapshot ? undefined : startAutoanalyze(this, settings)
@@ -287,12 +292,20 @@ class Node implements EmbeddedDatabase, Server {
   expect(user: string, database: string): Promise<void> | undefined {
     const { cluster } = this
     if (cluster?.isReplica !== true) return undefined
+    if (passesAll(cluster)) return cluster.catchUp().then(() => this.#followCatalog())
     const isHere =
       this.#role(user) !== undefined &&
       this.catalogs.catalog(POSTGRES_DATABASE).databaseByName(database) !== undefined &&
       cluster.toldAt < cluster.caughtUpAt
     if (isHere) return undefined
     return cluster.catchUp()
+  }
+
+  /** In a distributed cluster descriptors arrive before the word that they may be shown. */
+  #followCatalog(): void {
+    if (this.#closing || this.#catalogAt === this.kv.now()) return
+    this.#catalogAt = this.kv.now()
+    this.catalogs.reload()
   }
 
   role(name: string): Role | undefined {

@@ -1,7 +1,7 @@
 /** What a session may ask of the nodes around its own. A database on its own has no cluster. */
 
 import type { Duplex } from 'node:stream'
-import type { Oid } from '../../storage/keys/brand.ts'
+import type { Oid, RangeId } from '../../storage/keys/brand.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 
 export const alone = (): SqlError =>
@@ -9,7 +9,7 @@ export const alone = (): SqlError =>
 
 export const cutStore = (): SqlError =>
   sqlError('0A000', 'replicas of a store that is cut into ranges are not supported', {
-    hint: "alopex_merge('table') takes a table's cuts away.",
+    hint: "alopex_merge('table') takes a table's cuts away. A server that is started with --mode cluster takes other nodes.",
   })
 
 export const changingShape = (): SqlError =>
@@ -121,12 +121,25 @@ export interface LostChange {
   readonly sql: string
 }
 
+/** The ranges of a distributed cluster, each with a Raft group of its own. */
+export interface Distribution {
+  /** There is no room for another one. */
+  readonly isFull: boolean
+  /** By their names. */
+  nodesOf(range: RangeId): { readonly leader: string | undefined; readonly members: readonly string[] }
+}
+
 export interface Cluster {
   /** The cluster's name, and how often it has elected a primary. */
   readonly id: string
   readonly term: number
   /** This node shows what another one writes. */
   readonly isReplica: boolean
+  /**
+   * Undefined: all is one range. Otherwise a replica's ranges are each at a moment of their own: it answers no statement, and passes
+   * all on.
+   */
+  readonly distribution?: Distribution | undefined
   /** And takes no writes for it either. */
   readonly isForReads: boolean
   /** Up to which entry of the log all is here. */

@@ -7,6 +7,8 @@
  *     select …              here                   begin … commit     there, unless READ ONLY
  *     insert, create, call  there                  listen, prepare    there, and all that follows
  *
+ * In a distributed cluster it passes on everything.
+ *
  * The primary has a replica answer queries outside of transactions where alopex.read_from says so.
  */
 import type { Node } from '@pgsql/types'
@@ -31,7 +33,9 @@ interface PassageHost {
   readonly tempNamespace: Oid
   readonly catalog: Catalog
   readonly settings: SessionSettings
-  readonly identity: { readonly options: { readonly user: string; readonly database: string } }
+  readonly identity: {
+    readonly options: { readonly user: string; readonly database: string; readonly isPassedOn?: boolean | undefined }
+  }
 }
 
 export class Passage {
@@ -39,6 +43,8 @@ export class Passage {
   readonly #cluster: Cluster
   /** This node is the primary: what is passed on are queries, and each leaves nothing behind. A session ends with its node's role. */
   readonly isOfPrimary: boolean
+  /** Nothing is answered here. Another node that calls for its client only asks whether this one is the primary. */
+  readonly passesAll: boolean
   /** By text, for one version of the catalog. */
   readonly #known = new Map<string, Reach>()
   #version = 0
@@ -51,9 +57,12 @@ export class Passage {
     this.#host = host
     this.#cluster = cluster
     this.isOfPrimary = !cluster.isReplica
+    this.passesAll =
+      cluster.isReplica && cluster.distribution !== undefined && host.identity.options.isPassedOn !== true
   }
 
   get #readsFrom(): string {
+    if (this.#cluster.distribution !== undefined) return this.passesAll ? 'primary' : 'nearest'
     return this.#host.settings.get('alopex.read_from')
   }
   /** There is something to decide. */
@@ -61,6 +70,7 @@ export class Passage {
     return !this.isOfPrimary || this.#readsFrom === 'replica'
   }
   get passesWrites(): boolean {
+    if (this.#cluster.distribution !== undefined) return this.passesAll
     return !this.isOfPrimary && !this.#cluster.isForReads && this.#host.settings.bool('alopex.pass_writes')
   }
 
@@ -134,7 +144,7 @@ export class Passage {
 
   /** Before what is here is shown: a promise when it is older than this session may see. */
   refresh(): Promise<void> | undefined {
-    if (this.isOfPrimary) return undefined
+    if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
     const oldest = this.#host.settings.number('alopex.max_staleness')
     const isFresh = !this.isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
     return isFresh ? undefined : this.#catchUp()

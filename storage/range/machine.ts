@@ -21,13 +21,15 @@ const NEWEST = Number.MAX_SAFE_INTEGER as Timestamp
 /** Unversioned keys that belong to the range and travel with it. */
 const STATE_SPANS = [systemSpan(''), sequenceSpan()]
 
+export const appliedKeyOf = (rangeName: string): Key => systemKey(`${rangeName}/applied`)
+
 /** `applied` is called after every apply with its batches, and after a restore with none. */
 export function openMachine(
   engine: Engine,
   rangeName: string,
   applied: (batches: readonly Batch[], load?: Load) => void,
 ): RangeMachine {
-  const appliedKey = systemKey(`${rangeName}/applied`)
+  const appliedKey = appliedKeyOf(rangeName)
 
   const write = (
     batch: Batch,

@@ -93,6 +93,8 @@ export async function openRange(options: RangeOptions): Promise<Range> {
 }
 
 const clockKeyOf = (id: RangeId): Key => systemKey(`range/${id}/clock`)
+/** Up to there followers may show everything. */
+export const commitKeyOf = (id: RangeId): Key => systemKey(`range/${id}/commit`)
 
 /** Every version in the range is older, or as old. */
 export const clockMark = (engine: Engine, id: RangeId): number =>
@@ -129,7 +131,7 @@ export class Range {
     this.#engine = engine
     this.#batch = engine.createBatch()
     this.#clockKey = clockKeyOf(id)
-    this.#commitKey = systemKey(`range/${id}/commit`)
+    this.#commitKey = commitKeyOf(id)
     this.#clock = clock
     this.#timestamps = createTimestamps(clock)
     const stored = engine.getRaw('state', this.#clockKey)

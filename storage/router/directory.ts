@@ -97,12 +97,15 @@ export const unite = ({ lastId }: Directory): Directory => ({ ranges: [WHOLE], l
 export function readDirectory(engine: Engine): Directory {
   const ranges = readEntries(engine).filter(({ endedAt }) => endedAt === undefined)
   ranges.sort((a, b) => (a.from < b.from ? -1 : 1))
-  const lastId = engine.getRaw('state', LAST_ID)?.readDoubleLE(0) ?? SYSTEM_RANGE
+  const lastId = readLastId(engine)
   if (ranges.length === 0) return { ranges: [WHOLE], lastId }
   const isClosed = ranges.every(({ from }, place) => from === (ranges[place - 1]?.to ?? FIRST_KEY))
   invariant(isClosed && ranges.at(-1)!.to === LAST_KEY, 'the ranges of the directory do not cover the keys')
   return { ranges, lastId }
 }
+
+/** It grows with every split and merge. */
+export const readLastId = (engine: Engine): number => engine.getRaw('state', LAST_ID)?.readDoubleLE(0) ?? SYSTEM_RANGE
 
 /** Those that have ended too, in no order. */
 export function readEntries(engine: Engine): RangeEntry[] {

@@ -3,10 +3,13 @@ import { forEachOperation, splitStored, WriteBatch } from '../engine/batch.ts'
 import { type Batch, COLUMN_FAMILIES } from '../engine/engine.ts'
 import type { Key } from '../keys/brand.ts'
 import { type KeySpan, overlap } from '../keys/map.ts'
-import { type Directory, placeOf, type RangeEntry, rangesIn } from './directory.ts'
+import { commitKeyOf } from '../range/range.ts'
+import { type Directory, placeOf, type RangeEntry, rangesIn, SYSTEM_RANGE } from './directory.ts'
 
 /** A range's share is one piece up to so many bytes: no entry of a log grows with its commit. */
 const PIECE_BYTES = 1 << 20
+
+const COMMIT_MARK = commitKeyOf(SYSTEM_RANGE)
 
 /** Writes of one range. */
 export interface Piece {
@@ -20,6 +23,8 @@ export interface Sorted {
   readonly pieces: readonly Piece[]
   /** What is unversioned: it belongs to the system range. */
   readonly state: WriteBatch
+  /** What tells followers that the commit is there, where the store has some: no part of `state`, for it must not go ahead. */
+  readonly mark: WriteBatch
   /** They only remove old versions, and each key's in one piece: any of them may be written without the others. */
   readonly areIndependent: boolean
 }
@@ -27,6 +32,7 @@ export interface Sorted {
 export function sortByRange(batch: Batch, directory: Directory): Sorted {
   const shares = new Map<RangeEntry, WriteBatch>()
   const state = new WriteBatch()
+  const mark = new WriteBatch()
   let onlyPurges = true
   const share = (range: RangeEntry): WriteBatch => shares.get(range) ?? shares.set(range, new WriteBatch()).get(range)!
   const shareOf = (key: Key): WriteBatch => share(directory.ranges[placeOf(directory, key)]!)
@@ -39,7 +45,8 @@ export function sortByRange(batch: Batch, directory: Directory): Sorted {
       onlyPurges = false
     } else if (operation.family !== 0) {
       const family = COLUMN_FAMILIES[operation.family]!
-      if (operation.kind === 'put') state.putRaw(family, operation.key, operation.value)
+      if (operation.kind === 'put')
+        (operation.key === COMMIT_MARK ? mark : state).putRaw(family, operation.key, operation.value)
       else state.deleteRaw(family, operation.key)
     } else {
       const { user, timestamp } = splitStored(operation.key)
@@ -54,7 +61,7 @@ export function sortByRange(batch: Batch, directory: Directory): Sorted {
     .flatMap(([range, all]) =>
       (all.bytes > PIECE_BYTES ? all.split(PIECE_BYTES) : [all]).map((batch) => ({ range, batch, bytes: batch.bytes })),
     )
-  return { pieces, state, areIndependent: onlyPurges && pieces.length === shares.size }
+  return { pieces, state, mark, areIndependent: onlyPurges && pieces.length === shares.size }
 }
 
 /** The spans that a batch removes for good: those of dropped tables. */

@@ -53,6 +53,7 @@ interface Answer {
   readonly done: Done
   isSettled: boolean
   error: Error | undefined
+  becameFirst?: () => void
 }
 
 /** `system`: the log of range 1, which this node leads. Resolves when nothing is left of earlier coordinators' commits. */
@@ -119,7 +120,7 @@ export class Router implements RangeLog {
     const parts = batches.map(asWriteBatch)
     const answer: Answer = { done, isSettled: false, error: undefined }
     this.#answers.push(answer)
-    const commit = (): Promise<void> => this.#commit(parts, () => this.#settle(answer, undefined))
+    const commit = (): Promise<void> => this.#commit(parts, answer)
     const failed = (error: Error): void => {
       if (answer.isSettled || !isRefusal(error)) throw error
       if (isUnknown(error)) this.#end()
@@ -138,7 +139,7 @@ export class Router implements RangeLog {
     this.#running.add(running)
   }
 
-  async #commit(parts: WriteBatch[], applied: () => void): Promise<void> {
+  async #commit(parts: WriteBatch[], answer: Answer): Promise<void> {
     if (this.#ended !== undefined) throw this.#ended
     const { makesRoom } = parts[0]!
     if (isWhole(this.#directory)) {
@@ -146,18 +147,31 @@ export class Router implements RangeLog {
       await this.#state.write(new WriteBatch(), makesRoom)
       for (const part of parts.slice(1)) parts[0]!.append(part)
       await this.#system.append(parts[0]!, makesRoom)
-      return applied()
+      return this.#settle(answer, undefined)
     }
     const first = sortByRange(parts.shift()!, this.#directory)
     await this.#state.write(first.state, makesRoom)?.catch((error: unknown) => {
       throw notCommitted(error)
     })
+    const isShown = first.mark.count > 0 && (first.pieces[0]?.range.id ?? SYSTEM_RANGE) === SYSTEM_RANGE
+    const applied = (): void => (isShown ? void this.#show(first.mark, answer) : this.#settle(answer, undefined))
     if (parts.length > 0 || (first.pieces.length > 1 && !first.areIndependent))
       return this.#coordinator.commit(this.#piecesOf(first, parts), makesRoom, applied)
     await all(
       first.pieces.map(({ range, batch }) => this.#services.get(range.id)!.write(range.epoch, batch, makesRoom)),
     )
     applied()
+  }
+
+  /**
+   * Followers read the system range alone, to know who may log in. They are told of a commit there when it is applied, and all
+   * before it are.
+   */
+  async #show(mark: WriteBatch, answer: Answer): Promise<void> {
+    if (this.#answers[0] !== answer) await new Promise<void>((resolve) => (answer.becameFirst = resolve))
+    // The commit stands without it: a log that refuses gets a new leader, who begins with a mark.
+    if (this.#unknown === undefined) await Promise.allSettled([this.#state.write(mark, false)])
+    this.#settle(answer, undefined)
   }
 
   /** A part is sorted when its turn comes, and its memory given back. */
@@ -178,6 +192,7 @@ export class Router implements RangeLog {
       if (isUnknown(own)) this.#unknown = own
       done(own ?? this.#unknown, logIndex(++this.#answered))
     }
+    this.#answers[0]?.becameFirst?.()
   }
 
   #end(): void {

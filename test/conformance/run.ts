@@ -42,16 +42,27 @@ async function withServers<T>(
   run: (servers: TestServer[]) => Promise<T>,
 ): Promise<T> {
   const servers: TestServer[] = []
+  const others: TestServer[] = []
   try {
     for (const kind of kinds) {
       if (kind === 'postgres' && postgresBin() === undefined)
         throw new Error('PostgreSQL 15 is not installed: it is the oracle')
-      servers.push(kind === 'postgres' ? await startPostgres() : await startAlopex())
+      servers.push(kind === 'postgres' ? await startPostgres() : await startTried(others))
     }
     return await run(servers)
   } finally {
-    for (const server of servers) await server.dispose()
+    for (const server of [...servers, ...others]) await server.dispose()
   }
+}
+
+/** With TEST_NODES=3: the last node of a distributed cluster, whose other nodes are put into `others`. */
+async function startTried(others: TestServer[]): Promise<TestServer> {
+  const nodes = Number(process.env.TEST_NODES ?? 1)
+  if (nodes === 1) return await startAlopex()
+  others.push(await startAlopex({ args: ['--mode', 'cluster'] }))
+  const args = ['--mode', 'replica', '--primary', `127.0.0.1:${others[0]!.port}`]
+  while (others.length < nodes - 1) others.push(await startAlopex({ args }))
+  return await startAlopex({ args })
 }
 
 function report(score: FileScore, milliseconds: number): void {

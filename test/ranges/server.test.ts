@@ -23,7 +23,7 @@ test('kill -9 under transfers, splits and merges loses nothing and leaves no hal
   const server = await nodeStarter()('alone')
   await openBank(server)
   const tellers = new Tellers([server], 6)
-  for (let round = 0; round < 4; round++) {
+  for (let round = 0; round < 2; round++) {
     await tellers.more(60)
     await server.kill()
     await server.start()

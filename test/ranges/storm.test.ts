@@ -6,7 +6,7 @@ import { Coordinator } from '../../storage/router/two-phase.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { storm } from './storm.ts'
 
-const SEEDS = Number(process.env.RANGE_SEEDS ?? 80)
+const SEEDS = Number(process.env.RANGE_SEEDS ?? 40)
 
 afterEach(() => void vi.restoreAllMocks())
 

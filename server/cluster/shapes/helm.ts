@@ -288,6 +288,8 @@ export class Helm {
     const node = this.#node
     if (node === undefined || node.members().length < 2) throw alone()
     if (node.agreement.apart !== undefined) throw changingShape()
+    if (node.agreement.isDistributed)
+      throw sqlError('0A000', 'the consistency "ap" in a distributed cluster is not supported')
     const { id, name, secret } = node.identity
     const members = node.members().toSorted((a, b) => Number(b.id === id) - Number(a.id === id))
     const other = members.find(({ isWitness, isForReads }) => isWitness ?? isForReads)

@@ -80,6 +80,8 @@ BEGIN
   IF there < nodes THEN
     RAISE SQLSTATE 'AX002' USING MESSAGE = format('the quorum is %s nodes, and %s can be reached', nodes, there);
   END IF;
+  -- Fails before anything is written, where it would afterwards.
+  IF nodes > 1 THEN PERFORM pg_current_wal_lsn(); END IF;
 END $f$;
 
 CREATE OR REPLACE FUNCTION alopex.kv_await_quorum(nodes integer) RETURNS void

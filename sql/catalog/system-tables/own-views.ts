@@ -173,6 +173,16 @@ export const CLUSTER_FUNCTION_OIDS = {
 } as const
 
 export const RANGE_FUNCTION_OIDS = { split: 15_955, merge: 15_956, mergeAll: 15_957, list: 15_958 } as const
+const RANGE_COLUMNS: readonly ViewColumn[] = [
+  ['range', 'int8'],
+  ['start_key', 'text'],
+  ['end_key', 'text'],
+  ['leader', 'text'],
+  ['members', 'text[]'],
+  ['rows', 'int8'],
+  ['bytes', 'int8'],
+  ['requests', 'int8'],
+]
 const AT_KEY = {
   arguments: [
     ['relation', 'regclass'],
@@ -263,17 +273,9 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     oid: RANGE_FUNCTION_OIDS.list,
     name: 'alopex_ranges',
     arguments: [['relation', 'regclass']],
-    output: [
-      ['range', 'int8'],
-      ['start_key', 'text'],
-      ['end_key', 'text'],
-      ['leader', 'text'],
-      ['members', 'text[]'],
-      ['rows', 'int8'],
-      ['bytes', 'int8'],
-      ['requests', 'int8'],
-    ],
+    output: RANGE_COLUMNS,
   },
+  { oid: 15_959, name: 'alopex_ranges', output: RANGE_COLUMNS },
   { oid: BACKUP_FUNCTION_OIDS.end, name: 'alopex_backup_end' },
   { oid: 15_935, name: 'alopex_follow', arguments: [['statement', 'text']] },
   { oid: 15_964, name: 'pg_stat_statements_reset', acl: '{postgres=X/postgres}' },

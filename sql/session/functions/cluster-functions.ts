@@ -20,7 +20,7 @@ const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)
 function takeIn(session: Backend, how: (cluster: Cluster) => string | Promise<string>): string {
   // A node learns the cluster's secret, with which it acts as any user.
   if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to add a node to a cluster')
-  if (session.server.kv.cuts.isCut) throw cutStore()
+  if (session.server.cluster === undefined && session.server.kv.cuts.isCut) throw cutStore()
   return session.suspend(() => session.server.foundCluster().then(how), 'IPC') as string
 }
 
@@ -74,6 +74,10 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
   ),
   pg_current_wal_lsn: ofSession(({ server: { cluster } }) => {
     if (cluster === undefined) throw notSupported('pg_current_wal_lsn of a server on its own')
+    if (cluster.distribution !== undefined)
+      throw notSupported('waiting for a position in the log of a distributed cluster', {
+        detail: 'Each range has a log of its own.',
+      })
     if (!cluster.isReplica) return positionOf(cluster.applied)
     throw sqlError('55000', 'recovery is in progress', {
       hint: 'WAL control functions cannot be executed during recovery.',

@@ -3,8 +3,8 @@
  * makes it, and belongs to the table's rows as they lie: it goes when they are dropped, truncated or written anew.
  */
 import { type Key, oid } from '../../../storage/keys/brand.ts'
-import { type KeySpan, overlap } from '../../../storage/keys/map.ts'
-import { printColumns } from '../../../storage/keys/print.ts'
+import { FIRST_KEY, type KeySpan, LAST_KEY, overlap } from '../../../storage/keys/map.ts'
+import { printColumns, printKey } from '../../../storage/keys/print.ts'
 import type { Kv, RangeState } from '../../../storage/kv/kv.ts'
 import { clusteredIndex, keyColumn, keyWriter, rowPrefix, rowSpan } from '../../access/keys.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
@@ -14,6 +14,7 @@ import { bound, type CallInfo, type FunctionTable } from '../../types/function.t
 import { ArrayValue, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import type { SessionCallContext } from '../call-context.ts'
+import type { Cluster } from '../cluster.ts'
 import { rowsOfSession } from './session-function.ts'
 
 /** Each has a log, and every split looks at all of them. */
@@ -39,14 +40,16 @@ export const RANGE_FUNCTIONS: FunctionTable = {
     const span = key === undefined ? rowSpan(session.databaseOid, table) : { from: key, to: `${key}\0` as Key }
     return session.suspend(() => session.server.kv.cuts.merge(span), 'IPC') as boolean
   }),
-  ...rowsOfSession('alopex_ranges', (session, relation: number) => {
+  ...rowsOfSession('alopex_ranges', (session, ...[relation]: number[]) => {
+    if (relation === undefined) return describeAll(session)
     const span = rowSpan(session.databaseOid, ownTable(session, relation))
     return session.suspend(() => describe(session, span), 'IPC') as readonly Value[][]
   }),
 }
 
 function split({ server, databaseOid }: Backend, table: RelationRow, key: Key, label: string): Promise<boolean> {
-  if (server.cluster !== undefined || server.steering?.consistency === 'ap')
+  const distribution = server.cluster?.distribution
+  if ((server.cluster !== undefined && distribution === undefined) || server.steering?.consistency === 'ap')
     throw notSupported('cutting a store that has replicas into ranges')
   // A rollback would leave the cut behind, where no table is.
   if (server.catalogs.catalog(databaseOid).relation(table.oid)?.storageId !== table.storageId)
@@ -54,8 +57,12 @@ function split({ server, databaseOid }: Backend, table: RelationRow, key: Key, l
       hint: 'Commit first.',
     })
   const ranges = server.kv.cuts.ranges()
-  if (ranges.length >= RANGES_MAX && !ranges.some(({ from }) => from === key))
-    throw sqlError('54000', `a store has at most ${RANGES_MAX} ranges`)
+  if ((distribution?.isFull ?? ranges.length >= RANGES_MAX) && !ranges.some(({ from }) => from === key))
+    throw sqlError('54000', `there is no room for more than ${ranges.length} ranges`, {
+      ...(distribution && {
+        detail: 'Those that were merged while a node was away count until it is back, or removed.',
+      }),
+    })
   return server.kv.cuts.split(key, label)
 }
 
@@ -112,17 +119,40 @@ async function describe({ server: { kv, cluster } }: Backend, span: KeySpan): Pr
     range === undefined || range.from <= span.from
       ? null
       : (range.label ?? printColumns(range.from.slice(span.from.length)).join(', '))
-  const nodes = cluster?.nodes().filter(({ role }) => role !== 'witness') ?? []
   return ranges.map((range, i) => [
     range.id,
     startOf(range),
     startOf(ranges[i + 1]),
-    nodes.find(({ role }) => role === 'primary')?.name ?? null,
-    ArrayValue.of(nodes.map(({ name }) => name)),
+    ...nodesOf(cluster, range),
     counts[i]!,
     kv.approximateBytes(parts[i]!),
     range.requests ?? null,
   ])
+}
+
+/** Of all databases, by the store's own keys. Rows are not counted. */
+function describeAll({ server: { kv, cluster }, isSuperuser }: Backend): readonly Value[][] {
+  if (!isSuperuser) throw sqlError('42501', 'must be superuser to see all ranges: they are of all databases')
+  return kv.cuts
+    .ranges()
+    .map((range) => [
+      range.id,
+      range.from === FIRST_KEY ? null : printKey(range.from),
+      range.to === LAST_KEY ? null : printKey(range.to),
+      ...nodesOf(cluster, range),
+      null,
+      kv.approximateBytes(range),
+      range.requests ?? null,
+    ])
+}
+
+function nodesOf(cluster: Cluster | undefined, { id }: RangeState): readonly [leader: Value, members: Value] {
+  const nodes = cluster?.nodes().filter(({ role }) => role !== 'witness') ?? []
+  const { leader, members } = cluster?.distribution?.nodesOf(id) ?? {
+    leader: nodes.find(({ role }) => role === 'primary')?.name,
+    members: nodes.map(({ name }) => name),
+  }
+  return [leader ?? null, ArrayValue.of(members)]
 }
 
 /** What is committed, at one moment. */

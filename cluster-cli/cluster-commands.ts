@@ -1,0 +1,136 @@
+/** The commands of `alopex-cluster` that start, stop and ask the nodes of a distributed cluster. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Command, InvalidArgumentError } from 'commander'
+import type pg from 'pg'
+import { LocalCluster, type LocalNode, NODES_MAX } from './local-cluster.ts'
+import { explained } from './printing.ts'
+import { clusterStatus, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
+import { connected } from './replication.ts'
+
+const FOLDER = './cluster'
+
+interface Place {
+  readonly data?: string
+  readonly host?: string
+  readonly port?: number
+  readonly username?: string
+  readonly dbname?: string
+  readonly json?: true
+}
+interface InitOptions {
+  readonly nodes: number
+  readonly data: string
+  readonly port: number
+  readonly clusterPort: number
+}
+
+export function addClusterCommands(program: Command): void {
+  const local = (name: string): Command =>
+    program.command(name).option('--data <folder>', "the cluster's folder", FOLDER)
+  local('init')
+    .description('Makes a distributed cluster on this machine, and leaves it running.')
+    .option('--nodes <number>', 'how many', upTo(NODES_MAX), 3)
+    .option('--port <port>', 'for clients of the first node; the others have the next ones', upTo(65_535), 5432)
+    .option('--cluster-port <port>', 'the same for the nodes among themselves', upTo(65_535), 7000)
+    .action(async ({ data, nodes, port, clusterPort }: InitOptions) => {
+      const cluster = await LocalCluster.init(data, nodes, port, clusterPort)
+      sayStarted(cluster, cluster.nodes)
+    })
+  local('start')
+    .description('Starts those of its nodes that do not run.')
+    .action(async ({ data }: { readonly data: string }) => {
+      const cluster = new LocalCluster(data)
+      sayStarted(cluster, await cluster.start())
+    })
+  local('stop')
+    .description('Stops the nodes that init or start have started.')
+    .action(async ({ data }: { readonly data: string }) => {
+      const stopped = await new LocalCluster(data).stop()
+      say(stopped.length === 0 ? 'no node was running' : `stopped ${stopped.map(({ name }) => name).join(', ')}`)
+    })
+  addQuestions(program)
+}
+
+function addQuestions(program: Command): void {
+  const asking = (name: string, database: string): Command =>
+    program
+      .command(name)
+      .helpOption('--help', 'show this')
+      .option('--data <folder>', `ask a node of the cluster in this folder (${FOLDER}, if there is one)`)
+      .option('-h, --host <host>', 'or this one (PGHOST, localhost)')
+      .option('-p, --port <port>', 'its port (PGPORT, 5432)', upTo(65_535))
+      .option('-U, --username <name>', 'as whom (PGUSER, postgres); the password: PGPASSWORD or ~/.pgpass')
+      .option('-d, --dbname <name>', `database (PGDATABASE, ${database})`)
+  asking('status', 'postgres')
+    .description('The nodes, their ranges, and who leads them.')
+    .option('--json', 'for programs')
+    .option('--watch', 'again every second')
+    .action(async (options: Place & { readonly watch?: true }) => {
+      const look = async (): Promise<string> => {
+        const status = await ofAnyNode(options, 'postgres', clusterStatus)
+        return options.json ? JSON.stringify(status) : printClusterStatus(status)
+      }
+      if (options.watch !== true) return say(await look())
+      const clear = process.stdout.isTTY && !options.json ? '\u001b[H\u001b[J' : ''
+      for (; ; await sleep(1000))
+        say(clear + (await look().catch((error: unknown) => `alopex-cluster: ${explained(error)}`)))
+    })
+  asking('ranges', 'alopex')
+    .description("A table's ranges, or all.")
+    .argument('[table]')
+    .option('--json', 'for programs')
+    .action(async (table: string | undefined, options: Place) => {
+      const ranges = await ofAnyNode(options, 'alopex', (at) => connected(at, (client) => readRanges(client, table)))
+      say(options.json ? JSON.stringify(ranges) : printRanges(ranges))
+    })
+  asking('split', 'alopex')
+    .description('Cuts a table, so that a range begins at this key.')
+    .argument('<table>')
+    .argument('<key...>', 'the columns of its primary key, or the first ones')
+    .action(async (table: string, key: readonly string[], options: Place) => {
+      const isMade = await ofAnyNode(options, 'alopex', (at) =>
+        connected(at, (client) => splitTable(client, table, key)),
+      )
+      say(isMade ? 'a range begins there now' : 'a range begins there already')
+    })
+}
+
+/** Of a folder's nodes, the first that is there is asked. */
+async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientConfig) => Promise<T>): Promise<T> {
+  const { PGHOST, PGPORT, PGUSER = 'postgres', PGDATABASE = database } = process.env
+  const as = { user: place.username ?? PGUSER, database: place.dbname ?? PGDATABASE }
+  const isNamed = (place.host ?? place.port) !== undefined
+  if (isNamed && place.data !== undefined) throw new Error('either --data, or -h and -p')
+  if (place.data === undefined && (isNamed || (PGHOST ?? PGPORT) !== undefined || !LocalCluster.isIn(FOLDER)))
+    return await ask({ ...as, host: place.host ?? PGHOST ?? 'localhost', ...(place.port && { port: place.port }) })
+  const cluster = new LocalCluster(place.data ?? FOLDER)
+  let failure: unknown = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)
+  for (const node of cluster.nodes) {
+    try {
+      return await ask({ ...as, ...cluster.addressOf(node) })
+    } catch (error) {
+      const { code } = error as { code?: string }
+      if (code === '57P03') failure = error
+      else if (code !== 'ECONNREFUSED') throw error
+    }
+  }
+  throw failure
+}
+
+function sayStarted(cluster: LocalCluster, started: readonly LocalNode[]): void {
+  if (started.length === 0) say('all nodes run already')
+  for (const node of started) {
+    const { host, port } = cluster.addressOf(node)
+    say(`${node.name} runs as process ${cluster.pidOf(node)}: psql -h ${host} -p ${port} -U alopex -d alopex`)
+  }
+}
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`)
+
+const upTo =
+  (most: number) =>
+  (text: string): number => {
+    if (!/^[1-9]\d*$/.test(text) || Number(text) > most)
+      throw new InvalidArgumentError(`It must be a number from 1 to ${most}.`)
+    return Number(text)
+  }

@@ -1,0 +1,249 @@
+/**
+ * Three nodes with the product's transactions, router, and a Raft group for each range. They begin as one node, which the others join.
+ * Messages are lost, doubled and late, networks are cut, nodes stand still or lose power, and single ranges get other leaders.
+ * Meanwhile clients write, read, split and merge. When all has healed, the nodes must hold the same versions, and no log too many.
+ */
+import { EntryStore } from '../../replication/log/entry-store.ts'
+import { Group, type GroupMessage } from '../../replication/log/group.ts'
+import { foundRanges, RangeGroups, type RangeMessage } from '../../replication/log/range-groups.ts'
+import { NO_MEMBERS } from '../../replication/raft/members.ts'
+import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
+import { VERSION } from '../../replication/transport/version.ts'
+import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory.ts'
+import { rowsOf } from '../../storage/engine/page.ts'
+import { key, logIndex, type NodeId, nodeId, timestamp } from '../../storage/keys/brand.ts'
+import type { Clock } from '../../storage/keys/clock.ts'
+import { FIRST_KEY, LAST_KEY, rangeSpan } from '../../storage/keys/map.ts'
+import { loadRouter } from '../../storage/kv/cuts.ts'
+import { openKv } from '../../storage/kv/open-kv.ts'
+import { KvError } from '../../storage/range/errors.ts'
+import { openMachine } from '../../storage/range/machine.ts'
+import { readDirectory, readEntries } from '../../storage/router/directory.ts'
+import { World } from '../sim/world.ts'
+import { Clients, type Opened } from './clients.ts'
+import type { Course } from './storm.ts'
+
+const STORM_MS = 8000
+const HEALED_MS = 30_000
+const CLIENTS = 4
+const TIMING = { electionMinMs: 600, electionMaxMs: 1200, heartbeatMs: 150 }
+const IDS = [1, 2, 3].map(nodeId)
+
+interface Node {
+  readonly id: NodeId
+  engine: MemoryEngine
+  /** Undefined while it is down. */
+  life: { readonly system: Group; readonly ranges: RangeGroups; opened: Opened | undefined } | undefined
+}
+
+export async function clusterStorm(seed: number): Promise<Course> {
+  await loadRouter()
+  const world = new World(seed)
+  const { chance } = world
+  const clients = new Clients(world)
+  let isStormy = false
+  let isCut: (from: NodeId, to: NodeId) => boolean = () => false
+  let failure: unknown
+  const fail = (error: unknown): void => {
+    failure ??= error
+  }
+  const nodes = IDS.map((id): Node => {
+    const schedule = (run: () => void) =>
+      void world.after(chance.below(isStormy && chance.percent(1) ? 300 : 2), run, id)
+    return { id, engine: openMemoryEngine({ crashable: true, schedule }), life: undefined }
+  })
+
+  function send(from: NodeId, to: NodeId, message: GroupMessage | RangeMessage): void {
+    if (isCut(from, to) || (isStormy && chance.percent(1))) return
+    const bytes = Buffer.concat(encodeFrame(message)).subarray(4)
+    const arrive = (): void => {
+      const { life } = nodes[to - 1]!
+      const arrived = decodeFrame(bytes) as typeof message
+      if ('range' in arrived) life?.ranges.receive(arrived, from)
+      else life?.system.receive(arrived)
+    }
+    for (let copies = isStormy && chance.percent(1) ? 2 : 1; copies > 0; copies--)
+      world.after(1 + chance.below(isStormy && chance.percent(1) ? 500 : 2), arrive, to)
+  }
+
+  /** As server/cluster/node.ts puts them together. */
+  function start(node: Node): void {
+    const { id, engine } = node
+    const isAlive = (): boolean => node.life === life
+    const clock: Clock = {
+      now: world.wall,
+      after: (milliseconds, then) => world.after(milliseconds, () => isAlive() && then(), id),
+      random: world.random,
+    }
+    let turn = Promise.resolve()
+    let wanted = 0
+    const reopen = (): void => {
+      const own = ++wanted
+      const closing = life.opened
+      life.opened = undefined
+      const open = async (): Promise<void> => {
+        await closing?.kv.close()
+        if (!isAlive() || own !== wanted || system.logRole.kind !== 'leader') return
+        const kv = await openKv(engine, { clock, openLog: life.ranges.openLog })
+        const confirm = async (): Promise<void> => {
+          if (!system.surelyLeads) await system.readBarrier()
+          if (own !== wanted) throw new KvError({ kind: 'not-leader', leader: undefined })
+        }
+        if (own === wanted) life.opened = { kv, confirm }
+        else await kv.close()
+      }
+      turn = turn.then(open).catch((error: unknown) => {
+        if (error instanceof KvError) clock.after(100, () => own === wanted && reopen())
+        else if (isAlive()) fail(error)
+      })
+    }
+    const unexpected = (): void => fail(new Error('no log is cut short here'))
+    const machine = openMachine(engine, 'range/1', () => {})
+    const common = { id, engine, clock, timing: TIMING, copyNeeded: unexpected, failed: fail }
+    const system: Group = new Group(
+      {
+        ...common,
+        machine,
+        version: () => VERSION,
+        send: (message) => isAlive() && send(id, message.to, message),
+        roleChanged() {
+          life.ranges.systemChanged()
+          reopen()
+        },
+        applied: () => life.ranges.systemApplied(),
+        replaced: unexpected,
+      },
+      EntryStore.open(engine, machine.appliedIndex())!,
+    )
+    const ranges = new RangeGroups({
+      ...common,
+      system,
+      send: (to, message) => isAlive() && send(id, to, message),
+      awaited: () => new Set(),
+      lostLead: reopen,
+    })
+    const life: NonNullable<Node['life']> = { system, ranges, opened: undefined }
+    node.life = life
+  }
+
+  function crash(node: Node): void {
+    const { life } = node
+    if (life === undefined) return
+    node.life = undefined
+    life.system.close()
+    life.ranges.close()
+    // Once those who waited there have heard that their groups are closed.
+    world.after(0, () => (node.engine = node.engine.crash()), 0)
+    for (const other of nodes)
+      world.after(1, () => [other.life?.system, other.life?.ranges].map((each) => each?.lost(node.id)), other.id)
+    world.after(1 + chance.below(1500), () => start(node), node.id)
+  }
+
+  const coordinating = (): readonly Node[] => nodes.filter(({ life }) => life?.opened !== undefined)
+
+  function strike(): void {
+    if (!isStormy) return
+    const node = (chance.percent(40) ? coordinating()[0] : undefined) ?? chance.pick(nodes)
+    const cut = (how: typeof isCut) => () => {
+      isCut = how
+      world.after(chance.below(1500), () => (isCut = () => false), 0)
+    }
+    chance.pick([
+      () => crash(node),
+      () => crash(node),
+      () => world.standStill(node.id, chance.below(2000)),
+      cut((from, to) => from === node.id || to === node.id),
+      cut((from) => from === node.id),
+      () => world.setClock(node.id, chance.below(20_000) - 10_000),
+      () => node.life?.system.transfer(chance.pick(IDS)),
+      () => node.life?.ranges.groupOf(chance.pick(readDirectory(node.engine).ranges).id)?.transfer(chance.pick(IDS)),
+    ])()
+    world.after(200 + chance.below(1500), strike, 0)
+  }
+
+  function client(): void {
+    if (!isStormy) return
+    let isWaiting = true
+    const next = (): void => {
+      if (isWaiting) world.after(20 + chance.below(150), client, 0)
+      isWaiting = false
+    }
+    // Who dies never answers.
+    world.after(1500, next, 0)
+    const node = chance.pick(coordinating()) as Node | undefined
+    const act = (): void =>
+      void (node?.life?.opened === undefined ? next() : clients.act(node.life.opened).then(next, fail))
+    world.after(1, act, node?.id ?? 0)
+  }
+
+  // Each begins with a copy of the first node's store. All vote in the system range; in the tables' they have yet to join.
+  let founded = 0
+  for (const { engine } of nodes) {
+    const batch = engine.createBatch()
+    foundRanges(batch, engine, IDS[0]!)
+    EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set(IDS) }, new Map())
+    openMachine(engine, 'range/1', () => {}).apply(logIndex(1), [batch], () => {
+      void engine.write(engine.createBatch(), 'synced').then(() => founded++)
+    })
+  }
+  await world.run(() => founded === nodes.length, 1000)
+  for (const node of nodes) world.after(0, () => start(node), node.id)
+  world.after(
+    1,
+    () => {
+      isStormy = true
+      for (let number = 0; number < CLIENTS; number++) client()
+      world.after(1000 + chance.below(1500), strike, 0)
+    },
+    0,
+  )
+  await world.run(() => failure !== undefined, STORM_MS)
+
+  isStormy = false
+  isCut = () => false
+  let broken: readonly string[] | undefined
+  const judge = (): void => {
+    const [node] = coordinating()
+    const again = (error?: unknown): void =>
+      error === undefined || error instanceof KvError ? void world.after(200, judge, 0) : fail(error)
+    if (node === undefined) again()
+    else clients.judge(node.life!.opened!).then((found) => (broken = found), again)
+  }
+  world.after(3000, judge, 0)
+  await world.run(() => broken !== undefined || failure !== undefined, HEALED_MS)
+  let unrest = 'somebody waits for ever' as string | undefined
+  for (let tries = 0; tries < 20 && broken !== undefined && unrest !== undefined; tries++) {
+    await world.run(() => failure !== undefined, 500)
+    unrest = unrestOf(nodes)
+  }
+  for (const { life } of nodes) for (const each of [life?.system, life?.ranges]) each?.close()
+  const { acknowledged, reshapes } = clients
+  const found =
+    failure === undefined
+      ? [...(broken ?? []), ...(unrest === undefined ? [] : [unrest])]
+      : [String((failure as Error).stack)]
+  return { events: world.events, acknowledged, reshapes, broken: found }
+}
+
+/** What is not as it must be when all has come to rest. */
+function unrestOf(nodes: readonly Node[]): string | undefined {
+  if (new Set(nodes.map(({ engine }) => versionsOf(engine))).size > 1) return 'the nodes differ'
+  for (const { engine, life } of nodes) {
+    const { from, to } = rangeSpan('')
+    if ([...engine.scanRaw('raft', from, to)].length > 0) return 'something is left of a commit'
+    const logs = new Set(Array.from(engine.scanRaw('raft', key('g'), key('h')), ([name]) => name.split('/')[0]))
+    const { ranges } = readDirectory(engine)
+    if (readEntries(engine).length > ranges.length || logs.size !== ranges.length - 1)
+      return 'a merged range is still there'
+    if (!IDS.every((id) => life?.ranges.votes(id))) return 'a range lacks a voter'
+  }
+  return undefined
+}
+
+function versionsOf(engine: MemoryEngine): string {
+  const scanner = engine.scan({ from: FIRST_KEY, to: LAST_KEY, at: timestamp(Number.MAX_SAFE_INTEGER), versions: true })
+  const versions: string[] = []
+  for (let page = scanner.next(1024); page !== undefined; page = scanner.next(1024))
+    for (const row of rowsOf(page)) versions.push(`${row.key}@${row.timestamp}`)
+  return versions.join()
+}

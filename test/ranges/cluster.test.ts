@@ -1,0 +1,117 @@
+/** A distributed cluster as `alopex-cluster` makes it: three processes, of which each is killed once while all are used. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePortFrom } from '../../cluster-cli/free-port.ts'
+import type { ClusterStatus } from '../../cluster-cli/ranges.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, until } from '../support/cluster.ts'
+import { freePort, type TestServer } from '../support/server.ts'
+import { audit, BALANCED, openBank, Tellers } from './bank.ts'
+
+const COMMAND = new URL('../../cluster-cli/bin/alopex-cluster.js', import.meta.url).pathname
+const env = { ...process.env, ALOPEX_HTTP_PORT: 'off', ALOPEX_GRPC_PORT: 'off', ALOPEX_THREADS: '1' }
+const folder = mkdtempSync(join(tmpdir(), 'alopex-distributed-'))
+let nodes: readonly TestServer[]
+
+/** In the folder where `./cluster` is. */
+const cluster = (...args: string[]): Promise<{ code: number; text: string }> =>
+  new Promise((resolve) => {
+    execFile(process.execPath, [COMMAND, ...args], { cwd: folder, env }, (error, out, err) =>
+      resolve({ code: error === null ? 0 : Number(error.code), text: out + err }),
+    )
+  })
+const status = async () => JSON.parse((await cluster('status', '--json')).text) as ClusterStatus
+const pidOf = (name: string): number => Number(readFileSync(join(folder, 'cluster', `${name}.pid`), 'utf8'))
+
+/** Six in a row, below those that the kernel lends to connections. */
+async function freePorts(): Promise<number> {
+  for (let first = 10_000 + ((await freePort()) % 20_000); ; first += 6) {
+    const ports = [0, 1, 2, 3, 4, 5].map((next) => first + next)
+    if ((await Promise.all(ports.map(freePortFrom))).join() === ports.join()) return first
+  }
+}
+
+beforeAll(async () => {
+  const port = await freePorts()
+  nodes = [0, 1, 2].map((next) => ({ host: '127.0.0.1', port: port + next }) as TestServer)
+  expect(await cluster('init', '--nodes', '3', '--port', `${port}`, '--cluster-port', `${port + 3}`)).toEqual({
+    code: 0,
+    text: expect.stringContaining(`psql -h 127.0.0.1 -p ${port + 2}`),
+  })
+  await openBank(nodes[1]!)
+}, LIMIT_MS)
+
+afterAll(async () => {
+  await cluster('stop')
+  rmSync(folder, { recursive: true })
+}, LIMIT_MS)
+
+test('the commands show ranges and cut them', async () => {
+  expect((await cluster('split', 'accounts', '90', '-d', 'postgres')).text).toBe('a range begins there now\n')
+  expect(JSON.parse((await cluster('ranges', 'accounts', '-d', 'postgres', '--json')).text)).toMatchObject(
+    [25, 25, 25, 15, 10].map((rows) => ({ rows, leader: 'node1', members: ['node1', 'node2', 'node3'] })),
+  )
+  expect((await cluster('status')).text).toMatch(
+    /: 6 ranges, 0 under-replicated\n.*\nnode1 .* leading +6 +6\nnode2 .* streaming +6 +0\n/,
+  )
+  expect(await cluster('split', 'nothing', '1')).toEqual({
+    code: 1,
+    text: 'alopex-cluster: relation "nothing" does not exist\n',
+  })
+  expect(await cluster('init')).toEqual({ code: 1, text: expect.stringContaining('holds a cluster already') })
+})
+
+test('every node has the newest rows and roles at once, whatever a session sets', async () => {
+  const [first, second, third] = nodes as [TestServer, TestServer, TestServer]
+  const reader = await connect(third)
+  await reader.query("set alopex.pass_writes = off; set alopex.read_from = 'replica'")
+  await ask(second, 'create table fresh (n int); insert into fresh values (0); create role newcomer login')
+  for (let n = 1; n <= 10; n++) {
+    await ask(first, `update fresh set n = ${n}`)
+    expect((await reader.query('select n from fresh where n > $1', [0])).rows).toEqual([{ n }])
+  }
+  const as = ['-h', third.host, '-p', `${third.port}`, '-U', 'newcomer']
+  expect((await cluster('ranges', ...as)).text).toContain('must be superuser to see all ranges')
+})
+
+test('what a distributed cluster cannot do yet is refused by name', { timeout: LIMIT_MS }, async () => {
+  for (const sql of [
+    "alter system set alopex.replication = 'async'",
+    'select alopex_promote(true)',
+    'select pg_current_wal_lsn()',
+    "select alopex_set_consistency('ap')",
+    "select alopex_set_consistency('cp', 'all')",
+  ])
+    await expect(ask(nodes[2]!, sql)).rejects.toMatchObject({ code: '0A000' })
+  await expect(nodeStarter()('witness', '--mode', 'witness', ...following(nodes[0]!))).rejects.toThrow(
+    'a witness in a distributed cluster is not supported',
+  )
+})
+
+test('transfers go on through all nodes while the leader and another are killed, and after all were stopped', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const tellers = new Tellers(nodes, 6)
+  for (const isLeader of [true, false]) {
+    await tellers.more(30)
+    let victim: string | undefined
+    await until(async () => {
+      victim = (await status()).nodes.find(({ state }) => (state === 'leading') === isLeader)?.name
+      return victim !== undefined
+    })
+    process.kill(pidOf(victim!), 'SIGKILL')
+    await tellers.more(40)
+    expect((await cluster('start')).text).toMatch(new RegExp(`^${victim} runs as process \\d+: .*\\n$`))
+  }
+  await tellers.more(20)
+  await tellers.stop()
+  expect((await cluster('stop')).text).toBe('stopped node1, node2, node3\n')
+  // A number that is another process's now.
+  writeFileSync(join(folder, 'cluster', 'node1.pid'), `${process.pid}\n`)
+  expect((await cluster('stop')).text).toBe('no node was running\n')
+  expect((await cluster('status')).text).toContain('no node of the cluster runs')
+  expect((await cluster('start')).code).toBe(0)
+  for (const node of nodes) expect(await ask(node, audit(tellers.acknowledged))).toEqual(BALANCED)
+})
