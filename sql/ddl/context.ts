@@ -46,15 +46,18 @@ type BodyOf<K extends TagOf> = Parameters<typeof define<K>>[1] extends (
 
 /**
  * Registers a statement that changes the catalog. `command`: what a read-only transaction refuses, by name. Where another
- * transaction is changing the same object, the statement waits and begins anew with what that one has left.
+ * transaction is changing the same object, or a function meets a lock, the statement waits and begins anew.
  */
 export function defineDdl<K extends TagOf>(
   tag: K,
   command: string | ((node: BodyOf<K>) => string),
   run: (ddl: Ddl, node: BodyOf<K>) => Promise<string> | string,
 ): void {
-  define(tag, async (session, node, call, statement) => {
-    const body = node as BodyOf<K>
+  define(tag, (session, node, call, statement) =>
+    session.runner.restartable(() => whenFree(session, node as BodyOf<K>, call, statement), true),
+  )
+
+  async function whenFree(session: Backend, body: BodyOf<K>, call: UtilityCall, statement: Statement): Promise<string> {
     session.requireWritable(typeof command === 'string' ? command : command(body))
     for (;;) {
       const txn = session.transaction.ensure()
@@ -79,7 +82,7 @@ export function defineDdl<K extends TagOf>(
         if (waiting !== undefined) await session.waits.interruptible(waiting, 'Lock')
       }
     }
-  })
+  }
 }
 
 export function beginDdl(session: Backend, call: UtilityCall, statement: Statement): Ddl {

@@ -17,6 +17,7 @@ import type { Txn } from '../../storage/kv/kv.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { compileEnv } from '../executor/executor.ts'
 import { addMissing, catchUp } from '../executor/modify/index-catch-up.ts'
+import type { Pause } from '../executor/operator.ts'
 import { asOwner } from '../routines/rights.ts'
 import type { Backend } from '../session/backend.ts'
 import { sqlError } from '../types/error.ts'
@@ -121,8 +122,8 @@ async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => v
     const now = beginDdl(ddl.session, ddl.call, ddl.statement)
     const env = compileEnv(now.editor, 'often')
     const [table, index] = [current(now, tableOid), current(now, indexOid)]
-    const { next, held: left } = await asOwner(now.session, table.owner, () =>
-      drivePauses(now, catchUp(execution(now), env, table, index, from, isUpgraded(now))),
+    const { next, held: left } = await batch(now, table, () =>
+      catchUp(execution(now), env, table, index, from, isUpgraded(now)),
     )
     held.push(...left)
     from = next
@@ -133,12 +134,14 @@ async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => v
     const now = beginDdl(ddl.session, ddl.call, ddl.statement)
     const env = compileEnv(now.editor, 'often')
     const [table, index] = [current(now, tableOid), current(now, indexOid)]
-    await asOwner(now.session, table.owner, () =>
-      drivePauses(now, addMissing(execution(now), env, table, index, [key], true)),
-    )
+    await batch(now, table, () => addMissing(execution(now), env, table, index, [key], true))
     await nextTransaction(now)
   }
 }
+
+/** The statement has committed: where a function in the index meets a lock, only the batch begins anew. */
+const batch = <T>(ddl: Ddl, table: RelationRow, steps: () => Generator<Pause, T, undefined>): Promise<T> =>
+  asOwner(ddl.session, table.owner, async () => ddl.session.runner.restartable(() => drivePauses(ddl, steps()), true))
 
 const execution = (ddl: Ddl) => ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
 

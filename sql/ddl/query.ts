@@ -63,9 +63,8 @@ async function drive(ddl: Ddl, steps: Steps, visit: (row: Row) => boolean | unde
   }
 }
 
-async function paused({ session }: Ddl, { promise }: Pause): Promise<void> {
-  if (promise === undefined) await session.waits.turn()
-  else await session.waits.interruptible(promise, 'Lock')
+async function paused({ session }: Ddl, pause: Pause): Promise<void> {
+  await session.waits.pause(pause)
   session.checkInterrupts()
   startSlice()
 }

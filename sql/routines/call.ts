@@ -30,6 +30,7 @@ export function answered(session: Backend, start: () => Answering): unknown {
   const { mustAnswer } = session
   const calls = retry === undefined || mustAnswer ? undefined : (retry.calls ??= new Calls())
   if (calls?.isKnown) return calls.take()
+  if (retry === undefined && !mustAnswer) session.runner.beforeCall()
   const answering = (calls?.running as Answering | undefined) ?? start()
   if (calls !== undefined) {
     const { failure } = calls

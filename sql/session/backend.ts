@@ -19,7 +19,7 @@ import { Counters, RowChanges } from '../executor/counters.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
 import type { Execution, Instruments, MutableRow, Pause } from '../executor/operator.ts'
-import type { Wait } from '../executor/suspend.ts'
+import { unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
@@ -53,6 +53,7 @@ import { type PreparedQuery, type Statement, type StatementCache, statementCache
 import { StatementLog } from './statement-log.ts'
 import { rowsOfTag, type StatementStatistics } from './statement-statistics.ts'
 import { StatisticsSeen } from './statistics-seen.ts'
+import type { Suspensions } from './suspend.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
 import { Waits } from './waits.ts'
@@ -222,6 +223,17 @@ export interface Runs {
   lookUp(point: PointRead, txn: Txn, parameters: readonly Value[]): MutableRow | undefined
   newExecution(txn: Txn, outerSlots: number, parameters: readonly Value[], instruments?: Instruments): Execution
   suspend(start: () => unknown, wait: Wait): unknown
+  /** What `suspend` has waited for in the present statement. */
+  readonly suspensions: Suspensions
+  /**
+   * Does work in which a function may throw Suspend: then it waits, takes back what was written, and does the work again. `writes`: the
+   * work writes by itself; else only what functions wrote is taken back, and no transaction is begun for it.
+   */
+  restartable<T>(work: () => MaybePromise<T>, writes?: boolean): MaybePromise<T>
+  /** A function that may throw Suspend is about to be called. */
+  beforeCall(): void
+  /** Whether the present restartable work has called one. */
+  readonly hasCalled: boolean
   /**
    * For functions that lock a relation. When somebody is in the way it throws: the row is evaluated again, or the statement run
    * again, once the lock is there.
@@ -800,7 +812,7 @@ export abstract class Backend implements ContextHost {
   }
 
   #failed(error: unknown): unknown {
-    const known = toSqlError(error, this.databaseOid)
+    const known = toSqlError(unlessSuspend(error), this.databaseOid)
     if (known instanceof SqlError && known.code === '40P01') this.counters.deadlocks++
     this.#interrupt = undefined
     this.log.failed(known)

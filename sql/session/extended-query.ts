@@ -36,9 +36,14 @@ export class ExtendedQuery implements NamedQueries {
     this.#session = session
   }
 
+  /** Reading a literal or a parameter calls the checks of its domain, which may meet a lock. */
+  #binding<T>(work: () => MaybePromise<T>): MaybePromise<T> {
+    return this.#session.guard(() => this.#session.runner.restartable(work))
+  }
+
   parse(name: string, sql: string, parameterTypes: readonly Oid[]): MaybePromise<void> {
     this.#session.queryText = sql
-    return this.#session.guard(() => {
+    return this.#binding(() => {
       if (name !== '' && this.#session.prepared.has(name))
         throw sqlError('42P05', `prepared statement "${name}" already exists`)
       this.#session.tellOfLongNames(sql)
@@ -145,7 +150,7 @@ export class ExtendedQuery implements NamedQueries {
     values: readonly (Buffer | null)[],
     resultFormats: readonly Format[],
   ): MaybePromise<void> {
-    return this.#session.guard(() => {
+    return this.#binding(() => {
       const named = this.#named(name)
       let { statement } = named
       this.#session.queryText = statement.text
@@ -204,7 +209,7 @@ export class ExtendedQuery implements NamedQueries {
   }
 
   describeStatement(name: string): MaybePromise<{ parameters: readonly Oid[]; fields: readonly Field[] | undefined }> {
-    return this.#session.guard(() => {
+    return this.#binding(() => {
       const { statement } = this.#named(name)
       if (!statement.isQuery)
         return {
@@ -219,7 +224,7 @@ export class ExtendedQuery implements NamedQueries {
   }
 
   describePortal(name: string): MaybePromise<{ fields: readonly Field[] | undefined; formats: readonly Format[] }> {
-    return this.#session.guard(() => {
+    return this.#binding(() => {
       const portal = this.#portal(name)
       const { statement } = portal
       const isRun = statement.isQuery || portal.cursor !== undefined

@@ -4,6 +4,8 @@
  *     lock tables → snapshot → steps ─┬─ rows                → sink, as the client takes them
  *                                     ├─ Pause               → wait for its promise, go on
  *                                     └─ Suspend             → wait, take the statement back, run again
+ *
+ * Binding and utility statements call functions too (a domain's check, an index's expression): `restartable` does the same for them.
  */
 
 import type { Oid } from '../../storage/keys/brand.ts'
@@ -20,7 +22,7 @@ import {
   type Steps,
 } from '../executor/operator.ts'
 import { RowStore } from '../executor/row-store.ts'
-import { Suspend, type Wait } from '../executor/suspend.ts'
+import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
 import type { TableLock } from '../plan/plan.ts'
 import { Calls } from '../types/calls.ts'
 import { withInterludes } from '../types/deadline.ts'
@@ -36,6 +38,7 @@ import { crowded, sliceOver } from './scheduler.ts'
 import type { Format, MaybePromise, Sink } from './session.ts'
 import {
   changedResult,
+  isCurrent,
   type PreparedQuery,
   prepareQuery,
   refuseFailed,
@@ -46,6 +49,7 @@ import {
   withParameterTypes,
 } from './statement.ts'
 import { Suspensions } from './suspend.ts'
+import type { Level } from './transaction.ts'
 import { utilityFor } from './utility.ts'
 
 const NO_FORMATS: readonly Format[] = []
@@ -58,6 +62,20 @@ const UNRESTRICTED: Readonly<Record<string, string>> = {
   UnlistenStmt: 'UNLISTEN',
   DiscardStmt: 'DISCARD',
   ClosePortalStmt: 'CLOSE',
+}
+
+/**
+ * Utility statements that evaluate expressions, besides DDL (ddl/context.ts) and COPY FROM, which see to it themselves. True: it writes
+ * by itself, and not only through the functions that it calls.
+ */
+const RESTARTABLE: Readonly<Record<string, boolean>> = {
+  CallStmt: true,
+  DoStmt: true,
+  VacuumStmt: true,
+  DeclareCursorStmt: false,
+  ExecuteStmt: false,
+  ExplainStmt: false,
+  PrepareStmt: false,
 }
 
 /** Class 57: cancelled, or the session ends. */
@@ -83,9 +101,57 @@ export class Runner implements Runs {
   #pointExecution: PointExecution | undefined
   /** How many statements of functions run inside others. */
   #inside = 0
+  /** The transaction before the first call of a function that cannot wait where it stands. */
+  #beforeCalls: Level | undefined
 
   constructor(session: Backend) {
     this.#session = session
+  }
+
+  get suspensions(): Suspensions {
+    return this.#suspensions
+  }
+  get hasCalled(): boolean {
+    return this.#beforeCalls !== undefined
+  }
+  beforeCall(): void {
+    this.#beforeCalls ??= this.#session.transaction.statementMark()
+  }
+
+  restartable<T>(work: () => MaybePromise<T>, writes = false): MaybePromise<T> {
+    const { transaction, mustAnswer } = this.#session
+    // The statement around it is the one to run again.
+    if (mustAnswer) return work()
+    const mark = writes ? transaction.statementMark() : undefined
+    return this.#attempt(work, new Suspensions(), transaction.txn, mark)
+  }
+
+  #attempt<T>(
+    work: () => MaybePromise<T>,
+    suspensions: Suspensions,
+    txn: Txn | undefined,
+    mark: Level | undefined,
+  ): MaybePromise<T> {
+    this.#suspensions = suspensions
+    this.#beforeCalls = undefined
+    const again = (error: unknown): Promise<T> => {
+      const { transaction, waits } = this.#session
+      // What has committed on its way cannot begin anew.
+      if (!(error instanceof Suspend) || (txn !== undefined && transaction.txn !== txn)) throw unlessSuspend(error)
+      const before = mark ?? this.#beforeCalls
+      return waits.interruptible(error.promise, error.wait).then(() => {
+        if (before !== undefined) transaction.restart(before)
+        transaction.refreshCatalog()
+        suspensions.rewind()
+        return this.#attempt(work, suspensions, txn, mark)
+      })
+    }
+    try {
+      const result = work()
+      return result instanceof Promise ? result.catch(again) : result
+    } catch (error) {
+      return again(error)
+    }
   }
 
   suspend(start: () => unknown, wait: Wait): unknown {
@@ -142,10 +208,14 @@ export class Runner implements Runs {
     this.#session.ensureTransaction(statement.tag)
     this.#session.transaction.refreshCatalog()
     if (statement.isQuery) {
-      const prepared = prepareQuery(this.#session, statement, parameters.length > 0)
-      if (prepared.parameterTypes.length > parameters.length)
-        throw sqlError('42P02', `there is no parameter $${parameters.length + 1}`)
-      return this.runQuery(statement, prepared, parameters, sink, simple)
+      const known = statement.prepared
+      const prepared =
+        known !== undefined && isCurrent(this.#session, statement, known)
+          ? prepareQuery(this.#session, statement, parameters.length > 0)
+          : this.restartable(() => prepareQuery(this.#session, statement, parameters.length > 0))
+      return prepared instanceof Promise
+        ? prepared.then((ready) => this.#runGiven(statement, ready, parameters, sink, simple))
+        : this.#runGiven(statement, prepared, parameters, sink, simple)
     }
     const utility = utilityFor(statement.tag)
     if (utility === undefined)
@@ -158,20 +228,32 @@ export class Runner implements Runs {
       )
     const unrestricted = UNRESTRICTED[statement.tag]
     if (unrestricted !== undefined) refuseRestricted(this.#session, `execute ${unrestricted}`)
-    return utility.run(this.#session, statement, {
-      parameters,
-      sink,
-      simple,
-      several: this.#session.severalStatements && simple,
-      nested,
-    })
+    const call = { parameters, sink, simple, several: this.#session.severalStatements && simple, nested }
+    const writes = RESTARTABLE[statement.tag]
+    return writes === undefined
+      ? utility.run(this.#session, statement, call)
+      : this.restartable(() => utility.run(this.#session, statement, call), writes)
+  }
+
+  #runGiven(
+    statement: Statement,
+    prepared: PreparedQuery,
+    parameters: readonly Value[],
+    sink: Sink,
+    simple: boolean,
+  ): MaybePromise<string> {
+    if (prepared.parameterTypes.length > parameters.length)
+      throw sqlError('42P02', `there is no parameter $${parameters.length + 1}`)
+    return this.runQuery(statement, prepared, parameters, sink, simple)
   }
 
   runInside(statement: Statement, parameters: readonly Value[], sink: Sink): MaybePromise<string> {
     const suspensions = this.#suspensions
+    const beforeCalls = this.#beforeCalls
     this.#inside++
     const done = (): void => {
       this.#suspensions = suspensions
+      this.#beforeCalls = beforeCalls
       this.#inside--
     }
     let tag: MaybePromise<string>
@@ -229,18 +311,23 @@ export class Runner implements Runs {
     // A snapshot that will be kept is older than what is waited for.
     if (transaction.isolation !== 'read-committed' && !transaction.deferrable) transaction.ensure().beginStatement()
     // The catalog may have changed between Bind and Execute.
-    if (portal.prepared!.catalogVersion !== this.#session.catalog.version) this.#prepareAgain(portal, announce)
-    const waiting = this.#lockTables(portal.prepared!)
+    const isStale = portal.prepared!.catalogVersion !== this.#session.catalog.version
+    const waiting = isStale ? this.#lockAnew(portal, announce) : this.#lockTables(portal.prepared!)
     if (waiting === undefined) return start()
     const waited = (): MaybePromise<T> => {
       this.#session.transaction.refreshCatalog()
       if (portal.prepared!.catalogVersion === this.#session.catalog.version) return start()
       // Whoever held the lock has changed something: perhaps other tables are meant now, or other columns.
-      this.#prepareAgain(portal, announce)
-      const more = this.#lockTables(portal.prepared!)
+      const more = this.#lockAnew(portal, announce)
       return more === undefined ? start() : more.then(waited)
     }
     return waiting.then(waited)
+  }
+
+  #lockAnew(portal: Portal, announce: boolean): Promise<void> | undefined {
+    const binding = this.restartable(() => this.#prepareAgain(portal, announce))
+    const lock = () => this.#lockTables(portal.prepared!)
+    return binding instanceof Promise ? binding.then(lock) : lock()
   }
 
   #prepareAgain(portal: Portal, announce: boolean): void {
@@ -415,8 +502,9 @@ export class Runner implements Runs {
     }
     // It has changed nothing: without a row sent it simply begins anew.
     const again = (error: unknown): MaybePromise<string | undefined> => {
-      if (!(error instanceof Suspend) || portal.sent > 0) return broken(error)
+      if (!(error instanceof Suspend) || portal.sent > 0) return broken(unlessSuspend(error))
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
+        this.#suspensions.rewind()
         portal.steps = this.#steps(portal)
         return go()
       })

@@ -16,6 +16,12 @@ import { makeStatement, type PreparedQuery, prepareQuery, type Statement, varian
 /** Statements that end the implicit transaction wherever they stand in the string. */
 const IMPLICIT_END = new Set(['TransactionStmt'])
 
+/** A statement and the values of its lifted literals; undefined: it has to run as it was written. */
+interface Read {
+  readonly statement: Statement
+  readonly parameters: readonly Value[] | undefined
+}
+
 export class SimpleQuery {
   readonly #session: Backend
 
@@ -75,9 +81,16 @@ export class SimpleQuery {
   /** A statement whose literals became parameters. A literal that cannot be read fails as it stands in the text. */
   #runLifted(lifted: Lifted, sql: string, sink: Sink): MaybePromise<void> {
     this.#session.severalStatements = false
+    this.#session.checkFailed(lifted.statement)
+    this.#session.ensureTransaction(lifted.statement.tag)
+    const read = this.#session.runner.restartable(() => this.#readLifted(lifted))
+    return read instanceof Promise
+      ? read.then((ready) => this.#runRead(ready, sql, sink))
+      : this.#runRead(read, sql, sink)
+  }
+
+  #readLifted(lifted: Lifted): Read {
     let { statement } = lifted
-    this.#session.checkFailed(statement)
-    this.#session.ensureTransaction(statement.tag)
     let parameters: Value[] | undefined
     try {
       const prepared = prepareQuery(this.#session, statement, true)
@@ -91,6 +104,10 @@ export class SimpleQuery {
       // Class 57 is an order to stop, which is heard only once.
       if (!(error instanceof SqlError) || error.code.startsWith('57')) throw error
     }
+    return { statement, parameters }
+  }
+
+  #runRead({ statement, parameters }: Read, sql: string, sink: Sink): MaybePromise<void> {
     if (parameters === undefined) {
       const known = this.#session.path().cache.simple.get(sql)
       if (known !== undefined) return this.#only(known, sink)

@@ -324,7 +324,8 @@ export function planQuery(
     hasConstantError = true
   })
   const views = viewLocks(host.catalog, b)
-  const planned = views.length === 0 ? plan : { ...plan, locks: [...views, ...plan.locks] }
+  const unread = unreadLocks(host.catalog, b, plan)
+  const planned = views.length + unread.length === 0 ? plan : { ...plan, locks: [...views, ...plan.locks, ...unread] }
   const env = compileEnv(host.catalog, chooseMode(planned.plan, repeated))
   const columns = outputColumns(query)
   const calls = callsRoutine(query, host.catalog)
@@ -368,6 +369,20 @@ function viewLocks(catalog: Catalog, { relationsUsed, accesses, viewAccesses }: 
       ...viewAccesses.map((each) => (each.relation === oid ? each.letters : '')),
     ].join('')
     locks.push({ target: `relation ${oid}`, mode: /[awd]/.test(letters) ? 'row-exclusive' : 'access-share' })
+  }
+  return locks
+}
+
+/** A table that is named is locked, even where the plan does without it (WHERE false, a WITH query that nothing uses). */
+function unreadLocks(
+  catalog: Catalog,
+  { relationsUsed }: BindContext,
+  { reads, writes }: PlannedStatement,
+): TableLock[] {
+  const locks: TableLock[] = []
+  for (const oid of relationsUsed) {
+    if (oid < FIRST_USER_OID || reads.includes(oid) || writes.includes(oid)) continue
+    if (catalog.relation(oid)?.kind !== 'v') locks.push({ target: `relation ${oid}`, mode: 'access-share' })
   }
   return locks
 }

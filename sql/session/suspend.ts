@@ -9,9 +9,13 @@ export class Suspensions {
   readonly #results: unknown[] = []
   #next = 0
 
-  /** A new run of the statement: calls are counted from the beginning again. */
-  rewind(): void {
-    this.#next = 0
+  /** How many calls have answered in this run. */
+  get position(): number {
+    return this.#next
+  }
+  /** A new run of the statement, or of the part that began at `position`: calls are counted from there again. */
+  rewind(position = 0): void {
+    this.#next = position
   }
   get any(): boolean {
     return this.#results.length > 0

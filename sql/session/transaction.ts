@@ -17,7 +17,7 @@ import { CatalogAtSnapshot, type YoungIndexes } from './young-indexes.ts'
 
 export type BlockState = 'idle' | 'implicit' | 'block' | 'failed'
 
-interface Level {
+export interface Level {
   readonly name: string
   readonly kv: Savepoint
   readonly catalog: number

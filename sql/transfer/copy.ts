@@ -23,6 +23,7 @@ import { columnAllows, memberships, securable } from '../catalog/privileges.ts'
 import { compileEnv } from '../executor/executor.ts'
 import { type BulkInserter, createBulkInserter } from '../executor/modify/copy.ts'
 import type { MutableRow } from '../executor/operator.ts'
+import { unlessSuspend } from '../executor/suspend.ts'
 import type { Expression } from '../plan/expression.ts'
 import { some } from '../plan/walk.ts'
 import type { Backend } from '../session/backend.ts'
@@ -48,6 +49,7 @@ import {
   type TextRecord,
   withLine,
 } from './csv-and-binary.ts'
+import { Replay } from './replay.ts'
 import { type CopyColumn, CopyTextReader } from './text-format.ts'
 
 export function registerCopy(): void {
@@ -56,7 +58,9 @@ export function registerCopy(): void {
     const b = contextOf(session, statement, [])
     const options = copyOptions(b, node)
     if (node.filename !== undefined) checkFile(session, node)
-    return node.is_from ? copyFrom(session, node, call, b, options) : copyTo(session, node, call, statement, b, options)
+    return node.is_from
+      ? copyFrom(session, node, call, b, options)
+      : session.runner.restartable(() => copyTo(session, node, call, statement, b, options))
   })
 }
 
@@ -384,7 +388,8 @@ async function copyFrom(
   if (session.catalog.version !== version)
     return await copyFrom(session, node, call, { ...b, catalog: session.catalog }, options)
   txn.beginStatement()
-  const target = new Target(session, table, columns, b, node.whereClause)
+  const newTarget = () => new Target(session, table, columns, b, node.whereClause)
+  let target = newTarget()
   const { filename } = node
   const isParquet = options.format === 'parquet'
   const source =
@@ -402,10 +407,14 @@ async function copyFrom(
   let bytes = 0
   let isUtf16 = false
   let rowsRead = 0
-  const next = (): Promise<IteratorResult<Buffer, unknown>> =>
-    session.waits.interruptible(chunks.next(), 'Client').catch((error: unknown) => {
-      throw filename === undefined ? error : fileError(error, filename, 'reading')
-    })
+  const data = new Replay(
+    () =>
+      session.waits.interruptible(chunks.next(), 'Client').catch((error: unknown) => {
+        throw filename === undefined ? error : fileError(error, filename, 'reading')
+      }),
+    () => session.runner.hasCalled,
+  )
+  const next = (): Promise<IteratorResult<Buffer, unknown>> => data.next()
   const insert = async (rows: Rows): Promise<void> => {
     rowsRead += rows.rows.length
     await target.insert(rows)
@@ -440,8 +449,17 @@ async function copyFrom(
     }
   }
   const load = async (): Promise<void> => {
-    await (isParquet ? loadParquet() : loadChunks())
-    await target.finish()
+    if (data.rewind()) {
+      txn.beginStatement()
+      target = newTarget()
+      bytes = rowsRead = 0
+    }
+    try {
+      await (isParquet ? loadParquet() : loadChunks())
+      await target.finish()
+    } catch (error) {
+      throw data.isWhole ? error : unlessSuspend(error)
+    }
   }
   const total = node.filename === undefined ? 0 : sizeOf(node.filename)
   const progress = copyProgress(node, table.oid, () => ({
@@ -452,7 +470,7 @@ async function copyFrom(
   }))
   const release = session.tablesInUse.begin({ reads: [], writes: [table, ...partitions].map(({ oid }) => oid) })
   try {
-    await reporting(session, progress, load)
+    await reporting(session, progress, async () => session.runner.restartable(load, true))
   } catch (error) {
     await chunks.return?.()
     if (isUtf16 && error instanceof SqlError && error.code === '22021')

@@ -222,6 +222,8 @@ export function* queryRows<F extends Asking>(
     session.requireWritable(command === 'select' ? 'SELECT FOR UPDATE' : command.toUpperCase())
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
+  const { suspensions } = session.runner
+  const { position } = suspensions
   for (;;) {
     const x = session.runner.newExecution(txn, outerSlots, parameters)
     const steps = runPlan(prepared.operator, x, session.tablesInUse.begin(prepared.planned))
@@ -248,10 +250,11 @@ export function* queryRows<F extends Asking>(
       }
       return prepared.fields === undefined ? x.affected : count
     } catch (thrown) {
-      if (!(thrown instanceof Suspend) || mark === undefined) throw thrown
+      if (!(thrown instanceof Suspend) || (mark === undefined && count > 0)) throw thrown
       // Something waits where nothing can: the statement runs again afterwards.
       yield* waitFor(session, thrown.promise)
-      session.transaction.restart(mark)
+      if (mark !== undefined) session.transaction.restart(mark)
+      suspensions.rewind(position)
     } finally {
       steps.return(undefined)
     }

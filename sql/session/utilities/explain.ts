@@ -2,6 +2,7 @@
 import type { ExplainStmt, Node } from '@pgsql/types'
 import { survivors } from '../../catalog/prune.ts'
 import { type BufferUse, type Instrument, Instruments, type TriggerCalls, usedSince } from '../../executor/operator.ts'
+import { Suspend } from '../../executor/suspend.ts'
 import { effortText } from '../../executor/vector/vector-effort.ts'
 import { explainTree } from '../../planner/explain.ts'
 import { explainText, explainTreeAs, noPlanAs, type TreeFormat } from '../../planner/explain-format.ts'
@@ -120,6 +121,14 @@ function planned(session: Backend, node: Node, statement: Statement, call: Utili
   return { ...innerQuery(session, statement, node, call.parameters), statement, creates: false }
 }
 
+/** As running it would. After a wait the statement begins anew, and is planned for what is there then. */
+function lockTables({ transaction }: Backend, { planned }: PreparedQuery): void {
+  for (const { target, mode } of planned.locks) {
+    const granted = transaction.ensure().lockTarget(target, mode, 'wait')
+    if (granted instanceof Promise) throw new Suspend(granted, 'Lock')
+  }
+}
+
 const BLOCK_BYTES = 8192
 
 async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, statement: Statement): Promise<string> {
@@ -153,7 +162,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
     if (explained.creates) throw notSupported('EXPLAIN ANALYZE of CREATE TABLE AS')
     prepared = await analyze(session, explained, instruments, call)
     executionMs = performance.now() - started
-  }
+  } else lockTables(session, prepared)
   const tree = explainTree(
     { catalog: session.catalog, searchPath: session.searchPath },
     shownPlan(session, prepared),

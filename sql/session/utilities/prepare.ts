@@ -100,7 +100,10 @@ export function executeParameters(
   }
   if (params.length === 0) return []
   const b: BindContext = bindContext(session, statement.source, statement.givenTypes, outer.length === 0)
-  const x = session.runner.newExecution(session.transaction.ensure(), 0, outer)
+  const txn = session.transaction.ensure()
+  // A stable function in the list does not read at the snapshot of the statement before.
+  if (txn.hasBegun) txn.beginStatement()
+  const x = session.runner.newExecution(txn, 0, outer)
   const env = compileEnv(session.catalog, 'once')
   return params.map((param, i) => {
     const type = types[i]!
