@@ -6,14 +6,17 @@
  *
  * A change takes the lock of its descriptor's key and of its name. Both are asked for without waiting: where another has them
  * it throws Busy, and the statement may wait and begin anew. `lockName` waits for a concurrent CREATE of the same name before.
+ *
+ * A new index is the one change that several transactions may make to a table at once: it is kept as an addition to whatever the table
+ * is by then, and the table's descriptor is written only at the commit.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { catalogKey, statisticsKey } from '../../storage/keys/map.ts'
 import type { Txn, WaitPolicy } from '../../storage/kv/kv.ts'
 import { SqlError, sqlError } from '../types/error.ts'
-import type { CatalogEditor, CommentRow, Descriptor, DescriptorKind } from './catalog.ts'
+import type { CatalogEditor, CommentRow, Descriptor, DescriptorKind, RelationRow } from './catalog.ts'
 import { CLASS_OF, isShared, isSharedClass } from './classes.ts'
-import { encodeDescriptor } from './codec.ts'
+import { decodeDescriptor, encodeDescriptor } from './codec.ts'
 import { refuseOfForeign } from './foreign.ts'
 import { commentName, nextVersion, type Objects, qualified, type RowOf } from './objects.ts'
 import { CatalogView } from './view.ts'
@@ -21,8 +24,10 @@ import { CatalogView } from './view.ts'
 export interface Change {
   readonly kind: DescriptorKind
   readonly oid: Oid
-  readonly row: Descriptor | undefined
+  row: Descriptor | undefined
   readonly shared: boolean
+  /** Only this index is added to the table: `row` follows from `old`. */
+  readonly addedIndex?: Oid | undefined
   old: Descriptor | undefined
 }
 
@@ -112,6 +117,50 @@ export class Editor extends CatalogView implements CatalogEditor {
     this.#change(kind, row.oid, row)
   }
 
+  /** Adds an index to its table's list. `writeAddedIndexes` must come before the commit. */
+  addIndex(table: Oid, index: Oid): void {
+    this.rebase()
+    if (this.#isWritten(table)) {
+      this.put('relation', withIndexes(this.relation(table)!, [index]))
+      return
+    }
+    this.#granted((policy) => this.#txn.lockTarget(`descriptor ${table}`, 'row-exclusive', policy))
+    const change: Change = {
+      kind: 'relation',
+      oid: table,
+      row: undefined,
+      shared: false,
+      old: undefined,
+      addedIndex: index,
+    }
+    this.#apply(change)
+    this.#changes.push(change)
+  }
+
+  /** Whether this transaction has written the relation's whole descriptor, and so has it to itself. */
+  #isWritten(relation: Oid): boolean {
+    return this.#changes.some(
+      ({ kind, oid, addedIndex }) => oid === relation && kind === 'relation' && addedIndex === undefined,
+    )
+  }
+
+  /** Waits only for others who are committing indexes of the same tables; in the order of the tables, so that none waits for ever. */
+  async writeAddedIndexes(wait: (lock: Promise<unknown>) => Promise<unknown>): Promise<void> {
+    const added = new Map<Oid, Oid[]>()
+    for (const { kind, oid, addedIndex } of this.#changes) {
+      if (addedIndex !== undefined) added.set(oid, [...(added.get(oid) ?? []), addedIndex])
+      else if (kind === 'relation') added.delete(oid)
+    }
+    for (const [table, indexes] of [...added].sort(([a], [b]) => a - b)) {
+      const key = catalogKey(this.databaseOid, CLASS_OF.relation, table)
+      const granted = this.#txn.lock(key, 'no-key-update', 'wait')
+      if (granted instanceof Promise) await wait(granted)
+      const { buffer, start, end } = this.#txn.getNewest(key)!
+      const newest = decodeDescriptor(buffer.subarray(start, end)) as RelationRow
+      this.#txn.put(key, encodeDescriptor(withIndexes(newest, indexes)))
+    }
+  }
+
   /** Takes the object away with its comments and statistics. */
   remove(kind: DescriptorKind, oid: Oid): void {
     this.#change(kind, oid, undefined)
@@ -139,6 +188,9 @@ export class Editor extends CatalogView implements CatalogEditor {
     const database = shared ? 0 : this.databaseOid
     const key = kind === 'statistics' ? statisticsKey(database, oid) : catalogKey(database, CLASS_OF[kind], oid)
     const lock = (policy: WaitPolicy) => this.#txn.lock(key, row === undefined ? 'update' : 'no-key-update', policy)
+    // Who is adding an index ends first: its commit must not wait for this transaction.
+    if (kind === 'relation' && this.#committed.local.get(kind, oid) !== undefined)
+      this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid}`, 'share', policy))
     this.#granted(lock)
     if (row !== undefined) this.#granted((policy) => this.lockName(kind, row, policy))
     if (!this.current) {
@@ -162,6 +214,8 @@ export class Editor extends CatalogView implements CatalogEditor {
 
   #apply(change: Change): void {
     const objects = change.shared ? this.shared : this.local
+    if (change.addedIndex !== undefined)
+      change.row = withIndexes(objects.get('relation', change.oid)!, [change.addedIndex])
     change.old = objects.set(change.kind, change.oid, change.row as RowOf[typeof change.kind] | undefined)
     this.#version = nextVersion()
     this.invalidate(change.kind)
@@ -222,10 +276,15 @@ export class Editor extends CatalogView implements CatalogEditor {
   undo(mark: number): void {
     while (this.#changes.length > mark) {
       const change = this.#changes.pop()!
-      this.#apply({ ...change, row: change.old })
+      this.#apply({ ...change, row: change.old, addedIndex: undefined })
     }
   }
 }
+
+const withIndexes = (table: RelationRow, added: readonly Oid[]): RelationRow => ({
+  ...table,
+  indexes: [...table.indexes, ...added],
+})
 
 function nameOf(row: Descriptor): string {
   const { name, namespace } = row as { name: string; namespace?: Oid }

@@ -214,6 +214,9 @@ function checkPartitionKey({ name, partitioning, columns }: RelationRow, { prima
   }
 }
 
+/** Of transactions whose commit will write the tables that they have added indexes to. */
+const committing = new WeakSet<Ddl['editor']>()
+
 /** Puts the index and adds it to its table; no entries are made. */
 export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow {
   const table = current(ddl, tableOid)
@@ -279,7 +282,12 @@ export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow 
     ...(table.session === undefined ? {} : { session: table.session }),
   }
   update(ddl, row)
-  update(ddl, { ...table, indexes: [...table.indexes, row.oid] })
+  const { editor, session } = ddl
+  editor.addIndex(tableOid, row.oid)
+  if (!committing.has(editor)) {
+    committing.add(editor)
+    session.hooks.beforeCommit.push(() => editor.writeAddedIndexes((lock) => session.waits.interruptible(lock, 'Lock')))
+  }
   return row
 }
 

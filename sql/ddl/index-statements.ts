@@ -111,8 +111,8 @@ export function registerIndexes(): void {
 }
 
 /**
- * Indexes of one table are made one after the other: its lock lets several in (pg_restore -j), but each of them changes what
- * the catalog has of the table. Before that lock is taken, so that whoever waits here holds nothing.
+ * Indexes of one table are rebuilt one after the other: its lock lets several in, but they may change the same index in
+ * the catalog. Before that lock is taken, so that whoever waits here holds nothing.
  */
 async function inTurn(ddl: Ddl, table: Oid | undefined): Promise<void> {
   if (table !== undefined) await lockObject(ddl, `indexes of ${table}`, 'exclusive')
@@ -195,7 +195,7 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
   if (concurrently && lookUpRelation(ddl, node.relation!)?.partitioning !== undefined)
     throw sqlError('0A000', `cannot create index on partitioned table "${node.relation!.relname}" concurrently`)
   const method = node.accessMethod === undefined || node.accessMethod === '' ? 'btree' : node.accessMethod
-  const table = await openInTurn(ddl, node.relation!, concurrently, mayHaveIndex)
+  const table = await requireOpen(ddl, node.relation!, concurrently ? 'share-update-exclusive' : 'share', mayHaveIndex)
   requireNotInUse(ddl, table, 'CREATE INDEX')
   if (table.session !== undefined && table.session !== ddl.session.pid)
     throw sqlError('0A000', 'cannot create indexes on temporary tables of other sessions')
@@ -215,11 +215,16 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
     'IndexElem' in each ? each.IndexElem.name || undefined : undefined,
   )
   const names = indexColumnNames([...keys.map((key) => key.name), ...including])
-  const name =
+  const chosen = (): string =>
     node.idxname === undefined || node.idxname === ''
       ? chooseRelationName(ddl.editor, table.namespace, table.name, nameAddition(names), 'idx')
       : node.idxname
-  await lockName(ddl, 'relation', { name, namespace: table.namespace })
+  let name: string
+  // Whoever is waited for may have chosen the same.
+  do {
+    name = chosen()
+    await lockName(ddl, 'relation', { name, namespace: table.namespace })
+  } while (name !== chosen())
   if (ddl.editor.relationByName(table.namespace, name) !== undefined) {
     if (node.if_not_exists !== true) throw sqlError('42P07', `relation "${name}" already exists`)
     notice(ddl, `relation "${name}" already exists, skipping`, '42P07')

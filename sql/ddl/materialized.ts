@@ -87,7 +87,9 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
   if (keeps) await asOwner(ddl.session, row.owner, () => fillFromView(ddl, table, row))
   const { indexes } = row
   const filled = become(ddl, { ...current(ddl, table.oid), indexes }, query, keeps)
-  for (const each of indexes) await fillIndex(ddl, filled, current(ddl, each))
+  // A function that waits in an index does not have the query run again.
+  for (const each of indexes)
+    await ddl.session.runner.restartable(() => fillIndex(ddl, filled, current(ddl, each)), true)
 }
 
 const asTable = (ddl: Ddl, { view: _, populated: __, ...rest }: RelationRow): RelationRow =>

@@ -736,7 +736,7 @@ export abstract class Backend implements ContextHost {
 
   // ── Around a statement ───────────────────────────────────────────────────────────────────────────────────────
 
-  begin(text: string, sink: Sink): void {
+  begin(text: string, sink: Sink | undefined): void {
     this.sink = sink
     this.queryText = text
     this.lastQuery = undefined

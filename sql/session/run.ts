@@ -139,6 +139,8 @@ export class Runner implements Runs {
       // What has committed on its way cannot begin anew.
       if (!(error instanceof Suspend) || (txn !== undefined && transaction.txn !== txn)) throw unlessSuspend(error)
       const before = mark ?? this.#beforeCalls
+      // At Parse or Bind: from now on it shows as active, and can be cancelled.
+      if (!this.#session.running) this.#session.begin(this.#session.queryText, this.#session.sink)
       return waits.interruptible(error.promise, error.wait).then(() => {
         if (before !== undefined) transaction.restart(before)
         transaction.refreshCatalog()

@@ -48,15 +48,6 @@ export const ACCEPTED: readonly Accepted[] = [
     covers: ({ expected, got }) => expected.startsWith('… waits') && got.startsWith(expected.split('\n')[0]!),
   },
   {
-    reason: 'Indexes of one table are made one after the other, since each changes what the catalog has of the table',
-    covers: ({ statement, expected, got }, text) =>
-      /^\d> create (unique )?index/.test(statement)
-        ? /^(CREATE INDEX|ERROR 55006|… waits)/.test(expected) && /^(… waits|ERROR 40P01)/.test(got)
-        : /\n\d> create (unique )?index .*\n… waits/.test(text) &&
-          /^… waits.*$/.test(expected) &&
-          /^… waits.*$/.test(got),
-  },
-  {
     reason:
       'FOR KEY SHARE gives the row that the statement’s snapshot has when its key is still the same; PostgreSQL the newest one when whoever changed it had locked it FOR UPDATE',
     covers: ({ expected, got }, text) =>

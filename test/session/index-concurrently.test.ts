@@ -143,7 +143,7 @@ test('a session whose statement ends is ended when it was told to meanwhile', as
   expect(said).toContain('terminating connection due to administrator command')
 })
 
-test('indexes of one table that are made at once are made one after the other', async () => {
+test('indexes of one table that are made and rebuilt at once are all there', async () => {
   await db.ask('insert into t select i, i % 50, i::text from generate_series(1, 3000) i')
   const asked = [
     'create index on t (v)',

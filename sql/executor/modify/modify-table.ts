@@ -441,7 +441,7 @@ function seesKeys(catalog: Catalog, role: Oid, table: RelationRow, keys: IndexRo
 function keyDescription(catalog: Catalog, index: RelationRow, key: Row, context: TypeContext): string {
   const scope = { catalog, searchPath: context.searchPath ?? SYSTEM_PATH }
   const { keys } = index.index!
-  const names = keys.map((_, i) => indexText(scope, index, i + 1))
+  const names = keys.map((_, i) => indexText(scope, index, i + 1, true))
   const values = keys.map(({ type }, i) => (key[i] === null ? 'null' : context.type(type).output(key[i]!, context)))
   return `(${names.join(', ')})=(${values.join(', ')})`
 }

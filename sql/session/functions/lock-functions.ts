@@ -92,6 +92,8 @@ const awaitedForSafety = (session: Backend, pid: number): readonly number[] =>
 
 function* lockRows(session: Backend): Iterable<readonly Value[]> {
   for (const { pid, target, mode, granted } of session.kv.locks()) {
+    // The catalog's own business, unless somebody waits for it.
+    if (granted && target.startsWith('descriptor ')) continue
     const backend = session.server.backends.get(pid)
     const database = backend?.databaseOid ?? null
     const row: Value[] = [
