@@ -29,7 +29,7 @@ provideContainers({ subquery: (b, scope, node) => bindQuery(b, scope, node), cal
 provideQueryBinders({ modify: bindModify, view: bindView })
 
 export { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './coerce.ts'
-export type { BindContext, Mention, Variables, ViewAccess } from './context.ts'
+export type { BindContext, MeantColumn, Mention, Sense, Variables, ViewAccess } from './context.ts'
 export { baseType, errorAt, findRelation, typeName } from './context.ts'
 export { findCollation } from './expression.ts'
 export { outputColumns, requireRelation } from './from.ts'

@@ -8,6 +8,7 @@
  *   text         anything ↔ text         through output and input functions, explicit (to text: on assignment too)
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import type { Display, Expression } from '../plan/expression.ts'
 import { passNode } from '../types/deadline.ts'
@@ -168,6 +169,8 @@ export function coerceType(
         : readLiteral(b, e.value as string | null, target, typmod, place)
       if (target === OID.regclass && read.kind === 'const' && typeof read.value === 'number')
         mention(b, 'regclass', read.value as Oid, placeOf(e))
+      if (target >= FIRST_USER_OID && read.kind === 'const')
+        b.mentions?.push({ kind: 'literal', location: placeOf(e) ?? -1, type: target, value: read.value })
       return located(read, place)
     }
     if (e.kind === 'param') {

@@ -10,8 +10,8 @@ import { containers } from './containers.ts'
 import { type BindContext, errorAt, located, mention, routineParameter } from './context.ts'
 import { bindField, noteShape, rowFields } from './row.ts'
 import { findColumn, findItem, missingColumn, missingItem, raise, type Scope, wholeRow } from './scope.ts'
+import { meantColumn } from './senses.ts'
 import { namesOf } from './typename.ts'
-import { relationOf } from './view-options.ts'
 
 export function bindColumn(b: BindContext, scope: Scope, node: ColumnRef): Expression {
   const e = located({ ...findReference(b, scope, node) }, node.location)
@@ -24,13 +24,11 @@ function mentionColumn(b: BindContext, scope: Scope, { fields, location }: Colum
   const names = namesOf(fields)
   if (e.kind === 'param' && names.length === 2 && b.routine?.oid !== undefined && names[0] === b.routine.name)
     mention(b, 'routine', b.routine.oid, location)
-  if (e.kind !== 'var') return
-  let holder = scope
-  for (let i = 0; i < e.level; i++) holder = holder.parent!
-  const entry = holder.relations[holder.relations[e.relation]?.kind === 'excluded' ? 0 : e.relation]
-  const relation = entry && relationOf(entry)
-  if (relation !== undefined && b.catalog.relation(relation)?.columns[e.column - 1]?.name === names.at(-1))
-    mention(b, 'column', relation, location, { column: e.column, isLast: true })
+  const meant = meantColumn(scope, names.at(-1)!, e)
+  b.mentions!.push({ kind: 'reference', location: location ?? -1, columns: [meant] })
+  const { relation, number, name } = meant
+  if (relation !== undefined && b.catalog.relation(relation)?.columns[number - 1]?.name === name)
+    mention(b, 'column', relation, location, { column: number, isLast: true })
 }
 
 function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expression {

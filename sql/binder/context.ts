@@ -12,6 +12,7 @@ import { forEachChild } from '../plan/walk.ts'
 import { type ErrorFields, type SqlError, sqlError } from '../types/error.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
 import type { TypeContext } from '../types/type.ts'
+import type { Value } from '../types/value.ts'
 
 export interface BindContext {
   readonly catalog: Catalog
@@ -36,7 +37,7 @@ export interface BindContext {
   /** The statement's `viewAccesses`, where this context's own are not asked (rule-context.ts). */
   readonly checked?: ViewAccess[]
   /** Asks where the text names what. It is then bound as it is written: without rules, and not moved beneath views. */
-  readonly mentions?: Mention[] | undefined
+  readonly mentions?: (Mention | Sense)[] | undefined
   /** The statement stands in this function's body: a name that is no column may be one of its parameters. */
   readonly routine?: { readonly oid?: Oid; readonly name: string; readonly parameters: readonly (string | undefined)[] }
   /** PL/pgSQL's variables, where the statement stands among some. */
@@ -64,6 +65,22 @@ export function mention(
   more?: Pick<Mention, 'column' | 'isLast' | 'isAliased'>,
 ): void {
   if (location !== undefined && location >= 0) b.mentions?.push({ kind, object, location, ...more })
+}
+
+/** What a place in the text was taken for, where the catalog decides it (senses.ts). `location` is -1 where nothing is written. */
+export type Sense = { readonly location: number } & (
+  | { readonly kind: 'reference' | 'star' | 'implied'; readonly columns: readonly MeantColumn[] }
+  /** Of a user's type. */
+  | { readonly kind: 'literal'; readonly type: Oid; readonly value: Value }
+)
+export interface MeantColumn {
+  readonly name: string
+  /** Which item of which FROM, or what else gives the value. */
+  readonly source: string
+  readonly number: number
+  readonly alias?: string | undefined
+  /** The table or view that it is a column of. */
+  readonly relation?: Oid | undefined
 }
 
 /** Names that are no columns: each a parameter, or a field of one. */

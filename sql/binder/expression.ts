@@ -68,6 +68,7 @@ import { bindBinary, bindPrefix, type OperatorName } from './resolve.ts'
 import { expandRow, type StarColumn } from './row.ts'
 import type { OwnExpression } from './rule-context.ts'
 import { findItem, missingItem, raise, type Scope } from './scope.ts'
+import { meantColumn } from './senses.ts'
 import { namesOf, resolveTypeName, warnOfPrecision } from './typename.ts'
 import { bindXml, bindXmlSerialize } from './xml.ts'
 
@@ -296,6 +297,16 @@ export function starOf(node: Node): Star | undefined {
 }
 
 export function expandStar(b: BindContext, scope: Scope, star: Star): StarColumn[] {
+  const columns = starColumns(b, scope, star)
+  b.mentions?.push({
+    kind: 'star',
+    location: star.location ?? -1,
+    columns: columns.map(({ name, expression }) => meantColumn(scope, name, expression)),
+  })
+  return columns
+}
+
+function starColumns(b: BindContext, scope: Scope, star: Star): StarColumn[] {
   if (star.expression !== undefined) return expandRow(b, bindExpression(b, scope, star.expression), star.location)
   if (star.qualifier.length > 0) {
     const alias = star.qualifier.at(-1)!

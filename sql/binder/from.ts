@@ -562,6 +562,11 @@ function bindJoin(b: BindContext, scope: Scope, node: JoinExpr, binders: FromBin
     using = visibleColumns(left.names)
       .map((column) => column.name)
       .filter((name) => rightNames.has(name))
+    b.mentions?.push({
+      kind: 'implied',
+      location: -1,
+      columns: using.map((name) => ({ name, source: `natural ${name}`, number: 0 })),
+    })
   }
   const merged: { name: string; expression: Expression }[] = []
   const equalities: Expression[] = []

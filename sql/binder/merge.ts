@@ -29,6 +29,7 @@ import {
 } from './modify.ts'
 import { createScope, type Item, type Scope, within } from './scope.ts'
 import { WITH_BINDERS } from './select.ts'
+import { noteFilled } from './senses.ts'
 import { bindWith, finishCte } from './with.ts'
 
 const KINDS: Readonly<Record<string, string>> = { v: 'views', m: 'materialized views', S: 'sequences', i: 'indexes' }
@@ -173,5 +174,6 @@ function bindInsertValues(
     const column = listed[i]?.part?.column ?? columns[i]!
     return assignTo(b, column, checkGenerated(b, column, e, overriding), locationOf(nodes[i]!), listed[i]?.part)
   })
+  if (listed.length === 0) noteFilled(b, row, columns.slice(0, values.length))
   return valuesByColumn(columns, listed, values)
 }

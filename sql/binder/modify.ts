@@ -34,6 +34,7 @@ import { bindFrom, columnsOf, type FromBinders, outputColumns, requireRelation }
 import { rowFields } from './row.ts'
 import { createScope, itemOf, type Scope, within } from './scope.ts'
 import { bindQuery, bindSelect, outputTargets, TargetList, viewQuery, WITH_BINDERS } from './select.ts'
+import { noteFilled } from './senses.ts'
 import { overBase, throughViews, withBaseColumns } from './updatable.ts'
 import { bindWith, finishCte } from './with.ts'
 
@@ -296,6 +297,7 @@ export function bindInsert(b: BindContext, parent: Scope | undefined, node: Inse
           overriding,
         )
   const used = (listed.length > 0 ? listed.map((each) => each.column) : live).slice(0, source.values.length)
+  if (listed.length === 0) noteFilled(b, row, used)
   const values = valuesByColumn(used, listed, source.values)
   if (row.kind === 'v') {
     // A view's own defaults; the table's are its own business.

@@ -18,9 +18,9 @@ import { parse } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Query } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
-import { PG_CATALOG } from '../types/oids.ts'
+import { OID, PG_CATALOG } from '../types/oids.ts'
 import { type BindContext, errorAt, findRelation } from './context.ts'
-import { bindExpression, bindWithStars } from './expression.ts'
+import { bindExpression, bindWithStars, starOf } from './expression.ts'
 import { checkedApart, itself, ownersContext, ownQuery, unchecked } from './rule-context.ts'
 import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withItems } from './rules-beneath.ts'
 import type { Scope } from './scope.ts'
@@ -409,11 +409,33 @@ class Happening {
     })
     if (select === undefined) return { ...node, selectStmt: source([])! }
     if (only === undefined)
-      return { ...node, selectStmt: source([target(star(ACTION))], subselect(ACTION, select, true))! }
+      return {
+        ...node,
+        selectStmt: source([target(star(ACTION))], subselect(ACTION, this.#withTypedLiterals(node, select), true))!,
+      }
     // DEFAULT is no value that a SELECT could give: its column is not listed.
     const isGiven = only.map((each) => !('SetToDefault' in each))
     const cols = isGiven.includes(false) ? { cols: this.#listed(node).filter((_, i) => isGiven[i]) } : {}
     return { ...node, ...cols, selectStmt: source(only.filter((_, i) => isGiven[i]).map((each) => target(each)))! }
+  }
+  /** In a subquery a literal would become a text; as INSERT's own it has its column's type. */
+  #withTypedLiterals(node: InsertStmt, select: SelectStmt): SelectStmt {
+    if (select.targetList === undefined) return select
+    const row = findRelation(this.#b, node.relation!.schemaname, node.relation!.relname!)
+    const listed = this.#listed(node).map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
+    const given = select.targetList.map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
+    const firstStar = given.findIndex(({ val }) => starOf(val!) !== undefined)
+    const targetList = given.map(({ val, name }, i) => {
+      const to = row?.columns.find((each) => !each.dropped && each.name === listed[i]?.name)
+      const isPlaced = to !== undefined && listed[i]!.indirection === undefined && (firstStar < 0 || i < firstStar)
+      if (!isPlaced || !('A_Const' in val!)) return select.targetList![i]!
+      const typed = itself((b, scope) => {
+        const e = bindExpression(b, scope, val)
+        return e.type === OID.unknown ? this.#assign(b, scope, to, val) : e
+      })
+      return target(typed, name)
+    })
+    return { ...select, targetList }
   }
   #listed({ cols = [], relation }: InsertStmt): Node[] {
     if (cols.length > 0) return cols

@@ -272,6 +272,15 @@ export class Editor extends CatalogView implements CatalogEditor {
     return this.#changes.length
   }
 
+  /** The catalog as it would be without the changes after the mark. */
+  before(mark: number): CatalogView {
+    const { local, shared } = this.#committed
+    const objects = { local: local.fork(), shared: shared.fork() }
+    for (const change of this.#changes.slice(0, mark))
+      this.#objects(change.shared, objects).set(change.kind, change.oid, change.row as RowOf[typeof change.kind])
+    return new CatalogView(nextVersion(), this.databaseOid, objects.local, objects.shared)
+  }
+
   /** Forgets changes after the mark; what they wrote into the transaction is undone by its own savepoint. */
   undo(mark: number): void {
     while (this.#changes.length > mark) {

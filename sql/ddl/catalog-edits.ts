@@ -99,9 +99,9 @@ async function setLengths(ddl: Ddl, rows: readonly Row[]): Promise<void> {
   }
 }
 
-function renameLabels(ddl: Ddl, rows: readonly Row[]): void {
+async function renameLabels(ddl: Ddl, rows: readonly Row[]): Promise<void> {
   for (const [type, from, to] of rows as readonly (readonly [Oid, string, string])[])
-    if (from !== to) changeLabel(ddl, ddl.editor.typeRow(type)!, from, to)
+    if (from !== to) await changeLabel(ddl, ddl.editor.typeRow(type)!, from, to)
 }
 
 /** PostgreSQL would leave rows with the label unreadable; here a column that still holds it keeps it from going. */

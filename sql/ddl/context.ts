@@ -25,7 +25,9 @@ import { type ErrorFields, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import { grantDefaults } from './default-acl.ts'
 import { committedCatalog, lockDependencies } from './dependency-locks.ts'
+import { lockLabels } from './enum-labels.ts'
 import { commandEnds, commandStarts } from './event-firing.ts'
+import { holdTexts } from './kept-texts.ts'
 
 export interface Ddl {
   readonly session: Backend
@@ -69,7 +71,11 @@ export function defineDdl<K extends TagOf>(
         await commandStarts(ddl, name)
         const mark = ddl.editor.mark()
         const result = await run(ddl, body)
-        if (session.transaction.txn === txn) await lockDependencies(ddl, mark, committed)
+        if (session.transaction.txn === txn) {
+          holdTexts(ddl, mark)
+          await lockDependencies(ddl, mark, committed)
+          await lockLabels(ddl, mark, committed)
+        }
         grantDefaults(ddl.editor, mark)
         await ddl.editor.settled()
         await commandEnds(ddl, body, name, mark)

@@ -30,6 +30,7 @@ import {
   warning,
 } from './context.ts'
 import { committedCatalog, lockDependencies } from './dependency-locks.ts'
+import { lockLabels } from './enum-labels.ts'
 import { requireNotInUse, requireNotWritten } from './in-use.ts'
 import { buildConcurrently, holdingTable, reindexConcurrently, untilLetGo } from './index-concurrently.ts'
 import { bindPredicate, includeColumns, keyOfElement, putIndex } from './index-make.ts'
@@ -248,6 +249,7 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
   })
   // Before the build, which may be long, and commits on its way when it is concurrent.
   await lockDependencies(ddl, mark, committed)
+  await lockLabels(ddl, mark, committed)
   if (index.index!.valid) await fillIndex(ddl, current(ddl, table.oid), index)
   else await holdingTable(ddl.session, table.oid, () => buildConcurrently(ddl, table.oid, index.oid))
   if (table.partitioning === undefined) return

@@ -1,28 +1,51 @@
 /**
- * Statements that the catalog keeps as texts: a rule's actions, and a BEGIN ATOMIC body that changes data. The binder tells where such a
- * text names what; those places are written anew, with schemas when it is stored and with the new name when something is renamed.
+ * Statements that the catalog keeps as texts: a rule's actions, and a BEGIN ATOMIC body that changes data. They go on meaning what they
+ * meant when they were made. The binder tells where such a text names what, and what it took the rest for. A statement that may change
+ * either reads the text before and after itself, and writes it anew (text-edits.ts) until both agree; where they will not, it is refused.
  *
- *     insert into log (a) values (currval('s'))    →    insert into public.log (a) values (currval('public.s'))
+ *     when it is stored         insert into log select * from t     →    insert into public.log select * from public.t
+ *     alter table t add b int                                       →    insert into public.log select t.a from public.t
  */
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
-import { type BindContext, bind, bindRuleAction, type Mention } from '../binder/binder.ts'
+import { type BindContext, bind, bindRuleAction, type MeantColumn, type Mention, type Sense } from '../binder/binder.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { Catalog, FunctionRow, RelationRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
-import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
-import { isStandard } from '../catalog/print/routine-text.ts'
+import { isPrintable, isStandard } from '../catalog/print/routine-text.ts'
+import type { ObjectAddress } from '../catalog/system-tables/virtual-depend.ts'
+import type { CatalogView } from '../catalog/view.ts'
 import { parse } from '../parser/parser.ts'
-import { type Token, tokensOf } from '../parser/tokens.js'
 import { bodyStatements, routineContext } from '../routines/sql-language.ts'
+import { bindContext } from '../session/statement.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
-import { binder, current, type Ddl, update } from './context.ts'
+import type { Value } from '../types/value.ts'
+import type { Ddl } from './context.ts'
+import {
+  argumentEdits,
+  columnEdits,
+  type Edit,
+  edited,
+  literalEdit,
+  type Name,
+  type Named,
+  nameEdit,
+  type Placed,
+  wordsOf,
+} from './text-edits.ts'
 
-/** A mention, with the schema and name that its object had then, and its place in the text in UTF-16 units. */
-type Named = Mention & { readonly schema: string | undefined; readonly name: string; readonly at: number }
+// ── Reading ────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function nameOf(catalog: Catalog, { kind, object, column }: Mention): Pick<Named, 'schema' | 'name'> {
+interface Meaning {
+  readonly names: readonly Named[]
+  readonly columns: readonly Placed<Extract<Sense, { columns: unknown }>>[]
+  readonly literals: readonly Placed<Extract<Sense, { kind: 'literal' }>>[]
+}
+/** What a text is read under, in place of the session's. */
+type Under = Partial<Pick<BindContext, 'catalog' | 'searchPath'>>
+
+function nameOf(catalog: Catalog, { kind, object, column }: Mention): Name {
   const row = ROWS[kind](catalog, object)!
   if (column !== undefined) return { schema: undefined, name: catalog.relation(object)!.columns[column - 1]!.name }
   const isBare = kind === 'routine' || (row.namespace === PG_CATALOG && kind !== 'relation')
@@ -39,199 +62,295 @@ const ROWS: Record<Mention['kind'], (c: Catalog, object: Oid) => { name: string;
 }
 
 /** `b.source` ends with `text`. */
-function mentioned(b: BindContext, text: string, work: (b: BindContext) => void): Named[] {
-  const mentions: Mention[] = []
+function meaningOf(b: BindContext, text: string, work: (b: BindContext) => void): Meaning {
+  const mentions: (Mention | Sense)[] = []
   work({ ...b, mentions })
   const bytes = Buffer.from(b.source)
-  return mentions
-    .filter(({ kind, object }) => ROWS[kind](b.catalog, object) !== undefined)
-    .map((each) => {
-      const at = bytes.toString('utf8', 0, each.location).length - (b.source.length - text.length)
-      return { ...each, ...nameOf(b.catalog, each), at }
-    })
+  const placed = mentions.map((each) => {
+    const before = each.location < 0 ? -1 : bytes.toString('utf8', 0, each.location).length
+    return { ...each, at: before - (b.source.length - text.length) }
+  })
+  return {
+    names: placed
+      .filter((each) => 'object' in each)
+      .filter(({ kind, object }) => ROWS[kind](b.catalog, object) !== undefined)
+      .map((each) => ({ ...each, ...nameOf(b.catalog, each) })),
+    columns: placed.filter((each) => 'columns' in each),
+    literals: placed.filter((each) => each.kind === 'literal'),
+  }
 }
 
 const isChange = (node: Node): boolean => 'InsertStmt' in node || 'UpdateStmt' in node || 'DeleteStmt' in node
 
-function inAction(ddl: Ddl, table: RelationRow, text: string): Named[] {
+function inAction(ddl: Ddl, table: RelationRow, text: string, under: Under = {}): Meaning {
   const parsed = parse(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
-  return mentioned({ ...binder(ddl), source: text }, text, (b) => {
+  return meaningOf({ ...bindContext(ddl.session, text, [], true), ...under }, text, (b) => {
     for (const { node } of parsed) if (isChange(node)) bindRuleAction(b, table, node)
   })
 }
 
-function inBody(ddl: Ddl, row: FunctionRow, body: string): Named[] {
+function inBody(ddl: Ddl, row: FunctionRow, body: string, under: Under = {}): Meaning {
   const { nodes, source } = bodyStatements(body)
-  return mentioned(routineContext(ddl.session, row, source, row.argTypes), body, (b) => {
+  return meaningOf({ ...routineContext(ddl.session, row, source, row.argTypes), ...under }, body, (b) => {
     for (const node of nodes) bind({ ...b, routine: { ...b.routine!, oid: row.oid } }, node)
   })
 }
 
-// ── Writing names anew ─────────────────────────────────────────────────────────────────────────────────────────
+// ── Storing ────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** These bind otherwise inside OPERATOR(). */
-const OWN_PRECEDENCE = new Set(['+', '-', '*', '/', '%', '^', '<', '>', '=', '<=', '>=', '<>'])
-
-const spelled = ({ text, kind }: Token): string | undefined =>
-  kind === 'word'
-    ? text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
-    : text.startsWith('"')
-      ? text.slice(1, -1).replaceAll('""', '"')
-      : undefined
-const endOf = (token: Token): number => token.at + token.text.length
-
-interface Edit {
-  readonly from: number
-  readonly to: number
-  readonly text: string
+function nameEdits(catalog: Catalog, text: string, names: readonly Named[]): Edit[] {
+  const tokens = wordsOf(text)
+  return names.flatMap((each) => nameEdit(text, tokens, each, nameOf(catalog, each)) ?? [])
 }
 
-/** undefined: something else stands there than the name. */
-function editOf(
-  text: string,
-  tokens: readonly Token[],
-  was: Named,
-  now: Pick<Named, 'schema' | 'name'>,
-): Edit | undefined {
-  const first = tokens.findIndex(({ at }) => at === was.at)
-  if (first < 0) return undefined
-  let last = first
-  while (tokens[last + 1]?.text === '.' && tokens[last + 2] !== undefined) last += 2
-  const put = (token: Token | undefined, written: string, from = token?.at): Edit | undefined =>
-    token && { from: from!, to: endOf(token), text: written }
-  const isName = (token: Token): boolean => spelled(token) === was.name
-  const whole = quoteQualified(now.schema, now.name)
-  switch (was.kind) {
-    case 'routine':
-      return put(tokens[first], whole)
-    case 'column':
-      return put(tokens.slice(was.isLast === true ? last : first).find(isName), whole)
-    case 'regclass':
-      return tokens[first]!.text.startsWith("'") ? put(tokens[first], `'${whole.replaceAll("'", "''")}'`) : undefined
-    case 'operator':
-      return now.schema === undefined || OWN_PRECEDENCE.has(was.name) || !text.startsWith(was.name, was.at)
-        ? undefined
-        : { from: was.at, to: was.at + was.name.length, text: ` OPERATOR(${quoteIdentifier(now.schema)}.${now.name}) ` }
-    case 'function':
-      return isName(tokens[last]!) && tokens[last + 1]?.text === '(' ? put(tokens[last], whole, was.at) : undefined
-    case 'type':
-      return isName(tokens[last]!) ? put(tokens[last], whole, was.at) : undefined
-    case 'relation': {
-      // Where columns are called by the table's name, that stays as its alias.
-      const isCalled = tokens.some((token, i) => isName(token) && tokens[i - 1]?.text !== '.')
-      const alias =
-        now.name !== was.name && was.isAliased !== true && isCalled ? ` AS ${quoteIdentifier(was.name)}` : ''
-      return put(tokens[last], whole + alias, was.at)
-    }
-  }
+function qualified(ddl: Ddl, text: string, { names }: Meaning): string {
+  const inSchemas = names.filter(({ schema }) => schema !== undefined)
+  return edited(text, nameEdits(ddl.editor, text, inSchemas))
 }
 
-function rewritten(catalog: Catalog, text: string, mentions: readonly Named[]): string {
-  const tokens = [...tokensOf(text)].filter((token) => token.text.trim() !== '' && !token.text.startsWith('--'))
-  const edits = mentions.flatMap((each) => editOf(text, tokens, each, nameOf(catalog, each)) ?? [])
-  let result = text
-  let done = text.length
-  for (const edit of edits.sort((a, b) => b.from - a.from)) {
-    if (edit.to > done) continue
-    result = result.slice(0, edit.from) + edit.text + result.slice(edit.to)
-    done = edit.from
-  }
-  return result
+/** Bound statements have tables in the place of the views that they change, and do not name the columns that they write. */
+function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]): ObjectAddress[] {
+  const named = meanings.flatMap(({ names, columns }) => [
+    ...names
+      .filter(({ kind }) => kind === 'relation' || kind === 'column')
+      .map(({ object, column = 0 }) => ({ object, sub: column })),
+    ...columns
+      .flatMap((each) => each.columns)
+      .flatMap(({ relation, number }) =>
+        relation !== undefined && number > 0 ? { object: relation, sub: number } : [],
+      ),
+  ])
+  const all = [
+    ...bound,
+    ...named.filter(({ object }) => object >= FIRST_USER_OID).map((each) => ({ classOid: CLASS.relation, ...each })),
+  ]
+  // A column stands for its table.
+  const withColumns = new Set(all.filter(({ sub }) => sub !== 0).map(({ object }) => object))
+  const needed = all.filter(({ object, sub }) => sub !== 0 || !withColumns.has(object))
+  return [...new Map(needed.map((each) => [`${each.classOid} ${each.object} ${each.sub}`, each])).values()]
 }
-
-const qualified = (ddl: Ddl, text: string, mentions: readonly Named[]): string =>
-  rewritten(
-    ddl.editor,
-    text,
-    mentions.filter(({ schema }) => schema !== undefined),
-  )
 
 export const actionWithSchemas = (ddl: Ddl, table: RelationRow, text: string): string =>
   qualified(ddl, text, inAction(ddl, table, text))
 
-/** `uses`: what its bound statements use, which have tables in the place of the views that they change. */
+/** `bound`: what a statement with the rule in it uses. */
+export function usesOfActions(
+  ddl: Ddl,
+  table: RelationRow,
+  actions: readonly string[],
+  bound: readonly ObjectAddress[],
+): ObjectAddress[] {
+  const meanings = actions.map((text) => inAction(ddl, table, text))
+  return withNamed(bound, meanings).filter(({ object, sub }) => object !== table.oid || sub !== 0)
+}
+
+/** `bound`: what its bound statements use. */
 export function keptBody(
   ddl: Ddl,
   row: FunctionRow,
-  uses: NonNullable<FunctionRow['uses']>,
+  bound: readonly ObjectAddress[],
 ): Required<Pick<FunctionRow, 'body' | 'uses'>> {
-  const mentions = inBody(ddl, row, row.body!)
-  const named = new Set(mentions.filter(({ kind }) => kind === 'relation').map(({ object }) => object))
-  const missing = [...named]
-    .filter((object) => object >= FIRST_USER_OID)
-    .filter((object) => !uses.some((use) => use.classOid === CLASS.relation && use.object === object))
-    .map((object) => ({ classOid: CLASS.relation, object, sub: 0 }))
-  return { body: qualified(ddl, row.body!, mentions), uses: [...uses, ...missing] }
+  const meaning = inBody(ddl, row, row.body!)
+  return { body: qualified(ddl, row.body!, meaning), uses: withNamed(bound, [meaning]) }
 }
 
-// ── Renaming ───────────────────────────────────────────────────────────────────────────────────────────────────
+// ── Following ──────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** What a value is after a label of an enum has been renamed. */
+export type Relabel = (type: Oid, value: Value) => Value
+
+/** Renames or moves something, in the kept texts too. One that would not mean the same afterwards stops it. */
+export async function followedInTexts(ddl: Ddl, change: () => Promise<void> | void, relabel?: Relabel): Promise<void> {
+  const { editor } = ddl
+  const before = new Map([...keptTexts(ddl, editor)].map((kept) => [kept.key, tryReading(kept, kept.text, {})]))
+  const mark = editor.mark()
+  await change()
+  const { names } = touchedSince(ddl, mark)
+  // While it waited for a lock, others may have dropped or replaced some.
+  for (const kept of [...keptTexts(ddl, editor)]) {
+    const meant = before.get(kept.key)
+    if (meant !== undefined && !follow(ddl, kept, meant, { under: {}, relabel, isTouched: (name) => names.has(name) }))
+      throw notSupported(`a change of name that ${kept.what} cannot follow`)
+  }
+}
+
+/** After any statement: what it has added or dropped since `mark` leaves the kept texts their meaning, or stops it. */
+export function holdTexts(ddl: Ddl, mark: number): void {
+  const { editor, session } = ddl
+  const { names, reshaped, rivals, hasCast } = touchedSince(ddl, mark)
+  if (reshaped.length === 0 && rivals.length === 0 && !hasCast) return
+  const words = [...reshaped, ...rivals].map(({ name }) => name.replaceAll('"', '""').toLowerCase())
+  const objects = new Set(reshaped.flatMap(({ oid, rowType }) => [oid, rowType]))
+  const concerned = [...keptTexts(ddl, editor)].filter(({ text, uses }) => {
+    const lower = text.toLowerCase()
+    return hasCast || words.some((word) => lower.includes(word)) || uses.some((object) => objects.has(object))
+  })
+  if (concerned.length === 0) return
+  const catalog = editor.before(mark)
+  const earlier = new Map([...keptTexts(ddl, catalog)].map((kept) => [kept.key, kept]))
+  // Whoever calls may have the newcomer's schema in the path.
+  const searchPath = [...new Set([...session.searchPath, ...rivals.map(({ namespace }) => namespace)])]
+  const isTouched = (name: string): boolean => hasCast || names.has(name)
+  for (const kept of concerned) {
+    const was = earlier.get(kept.key)
+    const meant = was && tryReading(was, was.text, { catalog, searchPath })
+    if (meant !== undefined && !follow(ddl, kept, meant, { under: { searchPath }, isTouched }))
+      throw notSupported(`a change that ${kept.what} cannot follow`, { hint: 'Drop it first, and create it again.' })
+  }
+}
+
+interface Touched {
+  /** Of columns, functions and operators that have come, gone or been renamed. */
+  readonly names: Set<string>
+  /** Relations that have gained or lost columns. */
+  readonly reshaped: RelationRow[]
+  /** Functions and operators that a call may now take for another of their name. */
+  readonly rivals: { readonly name: string; readonly namespace: Oid }[]
+  hasCast: boolean
+}
+
+function touchedSince({ editor }: Ddl, mark: number): Touched {
+  const touched: Touched = { names: new Set(), reshaped: [], rivals: [], hasCast: false }
+  for (const { kind, row, old } of editor.changes.slice(mark)) {
+    if (row === undefined) continue
+    if (kind === 'cast') touched.hasCast ||= old === undefined
+    else if (kind === 'function' || kind === 'operator') {
+      const [now, was] = [row as FunctionRow, old as FunctionRow | undefined]
+      touched.names.add(now.name).add((was ?? now).name)
+      if (was === undefined || was.argDefaults !== now.argDefaults) touched.rivals.push(now)
+    } else if (kind === 'relation' && old !== undefined) {
+      const [now, was] = [row as RelationRow, old as RelationRow]
+      for (const [i, { name, dropped }] of now.columns.entries()) {
+        const before = was.columns[i]
+        if (before?.name !== name) touched.names.add(name).add(before?.name ?? name)
+        if (before?.dropped !== dropped) touched.reshaped.push(now)
+      }
+    }
+  }
+  return touched
+}
 
 interface Kept {
   readonly key: string
   readonly what: string
   readonly text: string
-  read(text: string): Named[]
+  /** The function whose body it is. */
+  readonly routine?: string
+  readonly uses: readonly Oid[]
+  read(text: string, under: Under): Meaning
   store(text: string): void
 }
 
-function* keptTexts(ddl: Ddl): Generator<Kept> {
-  for (const table of ddl.editor.ownAll('relation'))
+function* keptTexts(ddl: Ddl, catalog: CatalogView): Generator<Kept> {
+  const { editor } = ddl
+  for (const table of catalog.ownAll('relation'))
     for (const rule of table.rules ?? [])
       for (const [i, text] of rule.actions.entries())
         yield {
           key: `${rule.oid} ${i} ${text}`,
           what: `rule "${rule.name}" on "${table.name}"`,
           text,
-          read: (now) => inAction(ddl, current(ddl, table.oid), now),
+          uses: [table.oid, ...rule.uses.map(({ object }) => object)],
+          read: (now, under) => inAction(ddl, table, now, under),
           store(now) {
-            const row = current(ddl, table.oid)
+            const row = editor.relation(table.oid)!
             const rules = row.rules!.map((each) =>
               each.oid === rule.oid ? { ...each, actions: each.actions.map((old, j) => (i === j ? now : old)) } : each,
             )
-            update(ddl, { ...row, rules })
+            editor.put('relation', { ...row, rules })
           },
         }
-  for (const row of ddl.editor.ownAll('function'))
-    if (isStandard(row) && row.uses !== undefined)
+  for (const row of catalog.ownAll('function'))
+    if (isStandard(row) && (row.uses !== undefined || row.statements?.every(isPrintable) === false))
       yield {
         key: `${row.oid} ${row.body!}`,
         what: `the body of "${row.name}"`,
         text: row.body!,
-        read: (now) => inBody(ddl, ddl.editor.function(row.oid)!, now),
-        store: (body) => ddl.editor.put('function', { ...ddl.editor.function(row.oid)!, body }),
+        routine: row.name,
+        uses: [...row.argTypes, ...(row.uses ?? []).map(({ object }) => object)],
+        read: (now, under) => inBody(ddl, row, now, under),
+        store: (body) => editor.put('function', { ...editor.function(row.oid)!, body }),
       }
 }
 
 /** undefined: the text names something that is not there. */
-function tryReading(kept: Kept, text: string): Named[] | undefined {
+function tryReading(kept: Kept, text: string, under: Under): Meaning | undefined {
   try {
-    return kept.read(text)
+    return kept.read(text, under)
   } catch (error) {
     if (error instanceof SqlError && /^(42|3F|0A|22)/.test(error.code)) return undefined
     throw error
   }
 }
-const meaning = (mentions: readonly Named[]): string =>
-  mentions.map(({ kind, object, column }) => `${kind} ${object} ${column}`).join()
 
-/** Renames or moves something, in the kept texts too. One that would not mean the same afterwards stops it. */
-export async function followedInTexts(ddl: Ddl, change: () => Promise<void>): Promise<void> {
-  const before = [...keptTexts(ddl)].map((kept) => ({ kept, mentions: tryReading(kept, kept.text) }))
-  await change()
-  // While it waited for a lock, others may have dropped or replaced some.
-  const present = new Set([...keptTexts(ddl)].map(({ key }) => key))
-  for (const { kept, mentions } of before) {
-    if (mentions === undefined || !present.has(kept.key)) continue
-    const changed = mentions.filter((each) => {
-      const { schema, name } = nameOf(ddl.editor, each)
-      return schema !== each.schema || name !== each.name
+interface Following {
+  readonly under: Under
+  readonly relabel?: Relabel | undefined
+  isTouched(name: string): boolean
+}
+
+/** Stores the first wording that means what was meant: with new names and labels, then more and more spelled out. False: none does. */
+function follow(ddl: Ddl, kept: Kept, meant: Meaning, { under, relabel, isTouched }: Following): boolean {
+  const { editor, session } = ddl
+  const tokens = wordsOf(kept.text)
+  const printed = (type: Oid, value: Value): string =>
+    value === null ? '' : editor.type(type).output(value, session.context)
+  const renamed = meant.names.filter((each) => {
+    const { schema, name } = nameOf(editor, each)
+    return schema !== each.schema || name !== each.name
+  })
+  const labels = meant.literals.flatMap(({ at, type, value }) => {
+    const next = relabel === undefined ? value : relabel(type, value)
+    return next === value ? [] : literalEdit(kept.text, at, printed(type, next))
+  })
+  const hasLabels = ({ literals }: Meaning): boolean =>
+    relabel === undefined ||
+    meant.literals.every(({ type, value }, i) => {
+      const now = literals[i]
+      return now?.type === type && printed(type, now.value) === printed(type, relabel(type, value))
     })
-    // A new name may also take the place of another one, a parameter's for instance.
-    const text = rewritten(ddl.editor, kept.text, changed)
-    const after = tryReading(kept, text)
-    if (after === undefined || meaning(after) !== meaning(mentions))
-      throw notSupported(`a change of name that ${kept.what} cannot follow`)
-    if (text !== kept.text) kept.store(text)
+  const references = meant.columns
+    .filter(({ kind, columns }) => kind === 'reference' && isTouched(columns[0]!.name))
+    .flatMap((each) => columnEdits(tokens, each, kept.routine))
+  const stars = meant.columns
+    .filter(({ kind }) => kind === 'star')
+    .flatMap((each) => columnEdits(tokens, each, undefined))
+  const calls = meant.names
+    .filter(({ name }) => isTouched(name))
+    .flatMap((each) => {
+      if (each.kind === 'function') return argumentEdits(editor, tokens, each.at, editor.function(each.object)!)
+      if (each.kind !== 'operator' || each.schema !== undefined) return []
+      return nameEdit(kept.text, tokens, each, { schema: 'pg_catalog', name: each.name }) ?? []
+    })
+  const needed = [...nameEdits(editor, kept.text, renamed), ...labels]
+  const wordings = [[], references, [...references, ...stars], calls].map((more) =>
+    edited(kept.text, [...needed, ...more]),
+  )
+  const text = [...new Set(wordings)].find((each) => {
+    const now = tryReading(kept, each, under)
+    return now !== undefined && hasSameNames(meant, now) && hasSameColumns(meant, now) && hasLabels(now)
+  })
+  if (text !== undefined && text !== kept.text) kept.store(text)
+  return text !== undefined
+}
+
+/** What is spelled out names more: columns for `*`, types for arguments. */
+function hasSameNames(meant: Meaning, now: Meaning): boolean {
+  let found = 0
+  for (const { kind, object, column } of now.names) {
+    const next = meant.names[found]
+    if (next?.kind === kind && next.object === object && next.column === column) found++
   }
+  return found === meant.names.length
+}
+
+function hasSameColumns(meant: Meaning, now: Meaning): boolean {
+  const before = meant.columns.flatMap(({ columns }) => columns)
+  const after = now.columns.flatMap(({ columns }) => columns)
+  // Only tables and views keep their columns' numbers.
+  const isSame = (a: MeantColumn, b: MeantColumn): boolean =>
+    a.source === b.source &&
+    (a.number === b.number || (a.relation === undefined && a.number !== 0 && a.name === b.name))
+  return before.length === after.length && before.every((each, i) => isSame(each, after[i]!))
 }

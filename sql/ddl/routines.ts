@@ -24,6 +24,7 @@ import {
   typeName,
 } from '../binder/binder.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { isPrintable } from '../catalog/print/routine-text.ts'
 import { allows, securable } from '../catalog/privileges.ts'
 import { references } from '../catalog/system-tables/virtual-depend.ts'
 import { compileEnv } from '../executor/executor.ts'
@@ -156,11 +157,11 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
     // Every statement of the body is bound in a context of its own; what they name is gathered.
     const [queries] = await bindLocked(ddl, ({ relationsUsed }) => checkBody(ddl, row, node, relationsUsed))
     if (node.sql_body !== undefined) {
-      // Trees of INSERT, UPDATE and DELETE do not say all that was written (DEFAULT, a view's name): those bodies stay texts.
-      const select = queries.every((query) => query.command === 'select')
       editor.put('function', {
         ...row,
-        ...(select ? { statements: queries } : keptBody(ddl, row, references(editor, queries, undefined))),
+        ...(queries.every(isPrintable)
+          ? { statements: queries }
+          : keptBody(ddl, row, references(editor, queries, undefined))),
       })
     }
   } else editor.put('function', row)

@@ -14,7 +14,7 @@ import { tokensOf } from '../parser/tokens.js'
 import type { Query } from '../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { binder, bindLocked, type Ddl, defineDdl, requireOpen, requireRelationOwner, update } from './context.ts'
-import { actionWithSchemas } from './kept-texts.ts'
+import { actionWithSchemas, usesOfActions } from './kept-texts.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -61,7 +61,8 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const path = binder(ddl).searchPath.map((object) => ({ classOid: CLASS.namespace, object, sub: 0 }))
   update(ddl, { ...table, rules: [{ ...rule, uses: path }] })
   const query = await bindSample(ddl, sample(table, event, node))
-  const uses = references(ddl.editor, query, undefined).filter((each) => each.object !== table.oid)
+  const bound = references(ddl.editor, query, undefined).filter((each) => each.object !== table.oid)
+  const uses = usesOfActions(ddl, table, actions, bound)
   const rules = [...others, { ...rule, uses }].sort((a, b) => (a.name < b.name ? -1 : 1))
   update(ddl, { ...table, rules })
 }

@@ -50,7 +50,7 @@ export function registerTypes(): void {
     return 'CREATE TYPE'
   })
 
-  defineDdl('AlterEnumStmt', 'ALTER TYPE', (ddl, node) => {
+  defineDdl('AlterEnumStmt', 'ALTER TYPE', async (ddl, node) => {
     const row = requireType(ddl, node.typeName)
     if (row.kind !== 'e') throw sqlError('42809', `${typeName(binder(ddl), row.oid)} is not an enum`)
     requireOwner(ddl, row.owner, 'type', typeName(binder(ddl), row.oid))
@@ -61,7 +61,7 @@ export function registerTypes(): void {
     const last = [...tokensOf(ddl.statement.text)].findLast(({ kind }) => kind === 'word')?.text.toLowerCase()
     const before = node.oldVal ?? ''
     if (last === 'to') {
-      changeLabel(ddl, row, before, value)
+      await changeLabel(ddl, row, before, value)
       return 'ALTER TYPE'
     }
     if (labels.some((each) => each.label === value)) {

@@ -22,15 +22,19 @@ select pg_get_function_sqlbody('f'::regproc), definition from pg_rules where rul
   expect(text).toContain('insert into public.q(a) values(x)')
 })
 
-test('a renaming that would change what a text means is refused', async () => {
+test('a change that a text cannot follow is refused', async () => {
   const text = await answers(`create table q (a int, b int);
-create function f(x int) returns void language sql begin atomic update q set a = x; end;
-create function g(y int) returns void language sql begin atomic update q set a = y where b = 1; end;
-alter table q rename b to y;
-alter table q rename b to x;
+create table r (a int);
+create function f() returns void language sql begin atomic insert into r select 1 from q natural join r; end;
+create function g(x text) returns void language sql begin atomic insert into r select 1 where x < 'a'::varchar; end;
+alter table r add b int;
+alter table q rename a to c;
+create function never(text, varchar) returns boolean return false;
+create operator < (leftarg = text, rightarg = varchar, function = never);
 `)
-  expect(text).toMatch(/rename b to y\nERROR: {2}0A000: .*"g"/)
-  expect(text).toMatch(/rename b to x\nERROR: {2}0A000: .*"f"/)
+  expect(text).toMatch(/add b int\nERROR: {2}0A000: .*"f"/)
+  expect(text).toMatch(/rename a to c\nERROR: {2}0A000: .*"f"/)
+  expect(text).toMatch(/never\)\nERROR: {2}0A000: .*"g"/)
 })
 
 test('a change that cannot be moved to the rules beneath a view is refused', async () => {

@@ -14,9 +14,13 @@ import { Printer, type PrintOptions } from './printer.ts'
 export const isStandard = (row: FunctionRow): boolean =>
   row.body !== undefined && /^(RETURN |BEGIN ATOMIC)/.test(row.body)
 
+/** Trees of INSERT, UPDATE and DELETE do not say all that was written (DEFAULT, a view's name): such a body is its text. */
+export const isPrintable = (query: Query): boolean =>
+  query.command === 'select' && query.replaces === undefined && query.ctes.every((cte) => isPrintable(cte.query))
+
 /** The body as it reads now; names are qualified as the scope's search path needs. */
 export function bodyText(scope: NameScope, row: FunctionRow): string {
-  if (row.statements === undefined) return row.body!
+  if (row.statements?.every(isPrintable) !== true) return row.body!
   const queries = row.statements.map((query) => withPresentColumns(scope.catalog, query))
   return standardText(scope, queries, row)
 }
