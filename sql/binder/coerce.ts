@@ -9,7 +9,8 @@
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
-import type { RelationRow } from '../catalog/catalog.ts'
+import type { RelationRow, TypeRow } from '../catalog/catalog.ts'
+import { DEFAULT_COLLATION } from '../plan/collation.ts'
 import type { Display, Expression } from '../plan/expression.ts'
 import { passNode } from '../types/deadline.ts'
 import { OID } from '../types/oids.ts'
@@ -140,12 +141,23 @@ export function readLiteral(
   ) {
     throw errorAt(b, '0A000', `cannot accept a value of type ${typeName(b, base)}`, location)
   }
+  const label = row?.kind === 'e' && text !== null ? labelOf(b, row, text) : undefined
+  if (label !== undefined) return { kind: 'const', value: label, type: target, typmod: -1 }
   // interval's fields come with its typmod; other input functions leave the length to the length coercion that follows.
   const value =
     text === null
       ? null
       : at(b, location, () => b.catalog.type(base).input(text, base === OID.interval ? typmod : -1, b.typeContext))
   return { kind: 'const', value, type: target, typmod: base === OID.interval ? typmod : -1 }
+}
+
+/** What the label is called now that a prepared statement knew by this text. */
+function labelOf(b: BindContext, type: TypeRow, text: string): string | undefined {
+  const key = `${type.oid} ${text}`
+  const known = b.labels?.get(key)
+  const found = type.enumLabels?.find((each) => (known === undefined ? each.label === text : each.oid === known))
+  if (found !== undefined) (b.labels ??= new Map()).set(key, found.oid)
+  return found?.label
 }
 
 /** The expression converted to `target`, typmod not yet applied; throws 42846 when there is no way (callers check first where the message differs). */
@@ -264,7 +276,11 @@ function intoDomain(
   const base = baseType(b, domain)
   if (!canCoerce(b, [e.type], [base], context)) throw cannotCast(b, e.type, domain, location)
   const value = coerceTo(b, e, base, baseTypmod(b, domain, -1), context, 'implicit', location)
-  return { kind: 'relabel', arg: value, display, type: domain, typmod: -1 }
+  const { collation } = b.catalog.typeRow(domain)!
+  // A COLLATE right beneath a cast holds for its result.
+  const isStated = e.kind === 'relabel' && e.collation !== undefined && e.type === e.arg.type
+  const isOwn = !isStated && domain >= FIRST_USER_OID && collation !== 0 && collation !== DEFAULT_COLLATION
+  return { kind: 'relabel', arg: value, display, type: domain, typmod: -1, ...(isOwn && { collation }) }
 }
 
 export const cannotCast = (b: BindContext, from: Oid, to: Oid, location?: number) =>

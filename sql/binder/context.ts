@@ -26,6 +26,8 @@ export interface BindContext {
   /** A parse of the statement's literals depended on a session setting or on the clock: the plan cache asks. */
   dependsOnSettings: boolean
   dependsOnClock: boolean
+  /** The labels that literals of enums were read as, by type and text. Those that are here beforehand keep their meaning. */
+  labels?: Map<string, Oid>
   /** Every table, view and sequence named: for locks and invalidation. */
   readonly relationsUsed: Set<Oid>
   /** Privileges wanted on what the statement itself names, as letters of PostgreSQL's ACLs (r, a, w, d). */

@@ -69,7 +69,7 @@ export function ownersContext(b: BindContext, table: RelationRow, rule: RuleRow)
     searchPath: [...new Set([PG_CATALOG, ...used, ...trusted])],
     viewAccesses: b.checked ?? b.viewAccesses,
   })
-  for (const key of ['variables', 'routine', 'transitions']) Reflect.deleteProperty(inner, key)
+  for (const key of ['variables', 'routine', 'transitions', 'labels']) Reflect.deleteProperty(inner, key)
   return inner
 }
 

@@ -3,9 +3,10 @@
  * in PostgreSQL's passes: drops first, then types, then columns, then constraints.
  */
 
-import type { AlterTableCmd, AlterTableStmt } from '@pgsql/types'
+import type { AlterTableCmd, AlterTableStmt, ColumnRef } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { TABLE_LOCK_MODES, type TableLockMode } from '../../storage/kv/kv.ts'
+import { namesOf } from '../binder/binder.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { addColumn, alterTypes, dropColumn } from './alter-column.ts'
@@ -91,6 +92,16 @@ function pass(command: AlterTableCmd): number {
 }
 const TYPES_PASS = 1
 
+/** USING reads the row as it was before the statement: a column that it names goes after it. */
+const dropsWhatIsRead = ({ subtype, name }: AlterTableCmd, types: readonly AlterTableCmd[]): boolean =>
+  subtype === 'AT_DropColumn' && types.every((each) => each.name !== name) && namesColumn(types, name!)
+
+function namesColumn(tree: unknown, name: string): boolean {
+  if (typeof tree !== 'object' || tree === null) return false
+  if ('ColumnRef' in tree) return namesOf((tree.ColumnRef as ColumnRef).fields).includes(name)
+  return Object.values(tree).some((each) => namesColumn(each, name))
+}
+
 export function registerAlterTable(): void {
   defineDdl(
     'AlterTableStmt',
@@ -104,10 +115,10 @@ export function registerAlterTable(): void {
           hint: 'Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.',
         })
       const commands = (node.cmds ?? []).flatMap((each) => ('AlterTableCmd' in each ? [each.AlterTableCmd] : []))
-      const ordered = commands
-        .map((command, i) => ({ command, i }))
-        .sort((a, b) => pass(a.command) - pass(b.command) || a.i - b.i)
       const types = commands.filter((command) => pass(command) === TYPES_PASS)
+      const ordered = commands
+        .map((command, i) => ({ command, i, at: dropsWhatIsRead(command, types) ? TYPES_PASS + 1 : pass(command) }))
+        .sort((a, b) => a.at - b.at || a.i - b.i)
       for (const { command } of ordered) {
         if (!types.includes(command)) await runOnAll(ddl, row.oid, command, node, true)
         else if (command === types[0]) await retype(ddl, row.oid, types, node.relation!.inh !== true)

@@ -185,8 +185,8 @@ function defaultOf(
   return given?.kind === 'const' && given.value === null ? undefined : e
 }
 
-/** VALUE as the one column of a table without a name. */
-const valueColumn = (domain: TypeRow): Pick<RelationRow, 'name' | 'columns' | 'rowType'> => ({
+/** VALUE as the one column of a table without a name. Its collation is the base type's, as in PostgreSQL. */
+const valueColumn = (ddl: Ddl, domain: TypeRow): Pick<RelationRow, 'name' | 'columns' | 'rowType'> => ({
   name: '',
   rowType: oid(0),
   columns: [
@@ -195,7 +195,7 @@ const valueColumn = (domain: TypeRow): Pick<RelationRow, 'name' | 'columns' | 'r
       name: 'value',
       type: domain.baseType,
       typmod: domain.typmod,
-      collation: domain.collation,
+      collation: ddl.editor.typeRow(domain.baseType)!.collation,
       notNull: false,
       dropped: false,
     },
@@ -207,7 +207,7 @@ function newCheck(ddl: Ddl, domain: TypeRow, node: Constraint, validated: boolea
   if (named && domain.domain?.checks.some((each) => each.name === node.conname) === true)
     throw sqlError('42710', `constraint "${node.conname}" for domain "${domain.name}" already exists`)
   const name = named ? node.conname! : chooseName(ddl, domain)
-  const check = bindTableCondition(binder(ddl), valueColumn(domain), node.raw_expr!, 'check', 'CHECK')
+  const check = bindTableCondition(binder(ddl), valueColumn(ddl, domain), node.raw_expr!, 'check', 'CHECK')
   return { oid: ddl.editor.nextOid(), name, check, validated }
 }
 

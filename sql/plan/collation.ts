@@ -39,8 +39,12 @@ const FIRST_USER_OID = 16384
 export const isCollatable = (type: Oid): boolean => type >= FIRST_USER_OID || COLLATABLE.has(type)
 const NAMES: ReadonlySet<Oid> = new Set([OID.name, oid(1003)])
 
+/** A conversion to a domain with a collation of its own, which counts as a column's does. */
+export const hasDomainCollation = (e: Expression): boolean =>
+  e.kind === 'relabel' && e.collation !== undefined && e.type !== e.arg.type
+
 /** COLLATE, also once it has been computed beforehand. */
-const STATING: ReadonlySet<Expression['kind']> = new Set(['relabel', 'const'])
+const isStating = (e: Expression): boolean => e.kind === 'const' || (e.kind === 'relabel' && !hasDomainCollation(e))
 
 function both(a: Found | undefined, b: Found | undefined): Found | undefined {
   if (a === undefined || b === undefined) return a ?? b
@@ -62,7 +66,7 @@ function find(e: Expression): Found | undefined {
   if (!isCollatable(e.type)) return undefined
   const implied = (collation: Oid): Found => ({ collation, strength: IMPLIED, from: e })
   if (e.collation !== undefined)
-    return STATING.has(e.kind) ? { collation: e.collation, strength: STATED, from: e } : implied(e.collation)
+    return isStating(e) ? { collation: e.collation, strength: STATED, from: e } : implied(e.collation)
   if (e.kind === 'var' || e.kind === 'column') return implied(NAMES.has(e.type) ? C_COLLATION : DEFAULT_COLLATION)
   const parts = partsOf(e)
   if (parts.length === 0) return undefined

@@ -65,6 +65,7 @@ export interface PreparedQuery {
   readonly catalogVersion: number
   /** Settings the statement's literals were read under; undefined: they do not matter. */
   readonly settingsEpoch: number | undefined
+  readonly labels: BindContext['labels']
   /** Comparisons whose parameters decide which plan is best. */
   readonly peeks: readonly Peek[]
   /** Calls a function that waits (pg_sleep …): its rows are held back until it is complete. */
@@ -102,6 +103,8 @@ export interface Statement {
   readonly transitions?: BindContext['transitions']
   /** How it is read whenever it is bound; absent: as the session's settings and clock are then. */
   readonly reading?: Reading | undefined
+  /** The labels of enums that its literals mean, whatever they are called later. */
+  readonly labels?: BindContext['labels']
   prepared: PreparedQuery | undefined
   /** The same with other plans, by what literals or parameters select (variants.ts). */
   variants?: Map<string, Statement>
@@ -173,9 +176,10 @@ export function makeStatement(parsed: Node, text: string, source: string, types:
  * read under go on to hold for it. What functions and output look at follows the session.
  */
 export function readOnce(host: StatementHost, statement: Statement): Statement {
-  const { settingsEpoch } = statement.prepared ?? {}
-  if (settingsEpoch === undefined) return statement
-  return { ...statement, reading: readingNow(host) }
+  const { settingsEpoch, labels } = statement.prepared ?? {}
+  if (settingsEpoch === undefined && labels === undefined) return statement
+  const { variants: _, ...own } = statement
+  return { ...own, labels, reading: settingsEpoch === undefined ? statement.reading : readingNow(host) }
 }
 
 /** How literals are read now, to be kept. */
@@ -232,6 +236,7 @@ export function prepareQuery(
     return known
   }
   const context = bindContext(host, statement.source, statement.givenTypes, !parameters, statement.reading)
+  if (statement.labels !== undefined) context.labels = new Map(statement.labels)
   const b = statement.variables === undefined ? context : { ...context, variables: statement.variables }
   return withInterludes(() => {
     const query = bind(b, statement.node)
@@ -350,6 +355,7 @@ export function planQuery(
     viewAccesses: b.viewAccesses,
     catalogVersion: host.catalog.version,
     settingsEpoch: b.dependsOnSettings ? host.settings.epoch : undefined,
+    labels: b.labels,
     peeks: repeated && query.command === 'select' && peek === undefined ? peeksOf(query, host.catalog) : [],
     suspends: calls === 'volatile' || callsOne(query, WAITING),
     callsRoutine: calls !== undefined,

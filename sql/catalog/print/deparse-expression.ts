@@ -354,8 +354,8 @@ function printCast(p: Printer, inner: Expression, type: Oid, typmod: number, par
 }
 
 function castOperand(e: Expression): Expression {
-  if ((e.kind === 'relabel' || e.kind === 'coerce-io' || e.kind === 'array-coerce') && e.collation === undefined)
-    return e.arg
+  if (e.kind === 'relabel') return isCollate(e) ? e : e.arg
+  if ((e.kind === 'coerce-io' || e.kind === 'array-coerce') && e.collation === undefined) return e.arg
   return e.kind === 'call' && (e.display === 'cast' || e.display === 'implicit') ? e.args[0]! : e
 }
 

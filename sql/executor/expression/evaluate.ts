@@ -5,7 +5,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collatedType } from '../../catalog/collations.ts'
-import { collationOf, collationPart, fieldCollations } from '../../plan/collation.ts'
+import { collationOf, collationPart, fieldCollations, hasDomainCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
@@ -387,6 +387,8 @@ function isFoldable(e: Expression, catalog: Catalog): boolean {
       return !e.setReturning && row?.volatility === 'i' && !own && e.args.every(isConst)
     }
     case 'relabel':
+      // A constant's collation would count as a stated one.
+      if (hasDomainCollation(e)) return false
       // A row as any record: the function that is given it may ask what type it has.
       return isConst(e.arg) && e.type !== OID.record && domainRules(catalog, e.type) === undefined
     case 'not':

@@ -53,3 +53,9 @@ prepare both_columns as insert into twice values ($1, $1);
 alter table twice alter b type bigint;
 execute both_columns (1);
 select * from twice;
+-- USING reads a column that the same statement drops.
+create table summed (b int, c int, d int);
+insert into summed values (1, 2, 3);
+alter table summed alter b type text using (b + c)::text, drop c, drop d, add c int default 7;
+table summed;
+alter table summed drop b, alter b type int using b::int;

@@ -33,3 +33,11 @@ reset datestyle;
 execute is_null;
 execute day_first;
 select a from t where b = null;
+-- A label stays the one that was meant.
+create type grade as enum ('a', 'b');
+prepare graded as select 'a'::grade, 'b'::grade > 'a';
+alter type grade rename value 'a' to 'z';
+execute graded;
+alter type grade rename value 'b' to 'a';
+execute graded;
+select 'a'::grade, 'z'::grade > 'a';

@@ -1,0 +1,32 @@
+-- A value that is cast to a domain has the domain's collation, as a column of it would.
+create domain dd as text collate "de-x-icu";
+create domain over as dd;
+create domain plain as text;
+select 'a'::dd < 'B'::dd, collation for ('a'::dd), upper('ß'::dd), 'a'::over < 'B', 'a'::dd || 'x' < 'B';
+select 'a'::dd < 'B' collate "C", collation for (('a' collate "C")::dd), collation for (('a' collate "de-x-icu")::plain);
+select x from unnest('{a,B}'::text[]) x order by x::dd;
+select min(x::dd), max(x::dd) from unnest('{a,B}'::text[]) x;
+create table t (x text, c text collate "C", d dd);
+insert into t values ('a', 'B', 'a'), ('B', 'a', 'B');
+select x::dd < c from t;
+create index on t (d);
+create index on t ((x::dd));
+select indexdef from pg_indexes where tablename = 't' order by 1;
+set enable_seqscan = off;
+select d from t where d = 'a'::dd;
+select x from t where x::dd < 'B';
+select x from t where x < 'B'::dd;
+create view v as select x::dd as y, 'a'::dd as z from t;
+select pg_get_viewdef('v');
+select y from v order by y;
+create table made as select 'a'::dd::text as y;
+select collation for (y) from made;
+create table p (k dd default 'a') partition by list (k);
+create table p1 partition of p for values in ('a');
+insert into p default values;
+select * from p where k = 'a'::dd;
+-- VALUE has the base type's.
+create domain ck as text collate "de-x-icu" check (value < 'B');
+select 'a'::ck;
+create domain ck2 as dd check (value < 'B');
+select 'a'::ck2;
