@@ -100,6 +100,7 @@ export class Objects {
   #references: LayeredMap<Oid, readonly Reference[]>
   #secured = 0
   #children: LayeredMap<Oid, readonly RelationRow[]>
+  #ruled: LayeredMap<Oid, RelationRow>
   /** Kinds whose maps belong to this object alone. */
   readonly #own = new Set<DescriptorKind>()
 
@@ -111,12 +112,14 @@ export class Objects {
       >
       this.#references = new LayeredMap()
       this.#children = new LayeredMap()
+      this.#ruled = new LayeredMap()
       for (const kind of DESCRIPTOR_KINDS) this.#own.add(kind)
     } else {
       this.#kinds = { ...from.#kinds }
       this.#references = from.#references
       this.#secured = from.#secured
       this.#children = from.#children
+      this.#ruled = from.#ruled
     }
   }
 
@@ -152,6 +155,11 @@ export class Objects {
     return this.#secured
   }
 
+  /** The relations that have rules. */
+  ruled(): Iterable<RelationRow> {
+    return this.#ruled.values()
+  }
+
   referencing(table: Oid): readonly Reference[] {
     return this.#references.get(table) ?? NOTHING
   }
@@ -168,6 +176,7 @@ export class Objects {
       if (kind === 'relation') {
         this.#references = new LayeredMap(this.#references)
         this.#children = new LayeredMap(this.#children)
+        this.#ruled = new LayeredMap(this.#ruled)
       }
       this.#own.add(kind)
     }
@@ -193,6 +202,7 @@ export class Objects {
 
   #note(table: RelationRow): void {
     if (table.rowSecurity === true) this.#secured++
+    if (table.rules !== undefined) this.#ruled.set(table.oid, table)
     for (const parent of table.parents ?? NOTHING) {
       const children = [...this.children(parent), table]
       this.#children.set(
@@ -209,6 +219,7 @@ export class Objects {
 
   #forget(table: RelationRow): void {
     if (table.rowSecurity === true) this.#secured--
+    if (table.rules !== undefined) this.#ruled.delete(table.oid)
     for (const parent of table.parents ?? NOTHING) {
       const rest = this.children(parent).filter((each) => each !== table)
       if (rest.length === 0) this.#children.delete(parent)

@@ -244,7 +244,7 @@ interface Kept {
 
 function* keptTexts(ddl: Ddl, catalog: CatalogView): Generator<Kept> {
   const { editor } = ddl
-  for (const table of catalog.ownAll('relation'))
+  for (const table of catalog.objects.local.ruled())
     for (const rule of table.rules ?? [])
       for (const [i, text] of rule.actions.entries())
         yield {
