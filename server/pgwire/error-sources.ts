@@ -463,6 +463,7 @@ matview.c
   651 refresh_by_match_merge 21000 new data for materialized view "%" contains duplicate rows without any null columns
 mbutils.c
   1798 report_invalid_encoding_int 22021 invalid byte sequence for encoding "%": %
+  1845 report_untranslatable_char 22P05 character with byte sequence % in encoding "%" has no equivalent in encoding "%"
 misc.c
   811 parse_ident 22023 string is not a valid identifier: "%"
 miscinit.c
@@ -860,6 +861,7 @@ ri_triggers.c
   2650 ri_ReportViolation 23503 insert or update on table "%" violates foreign key constraint "%"
   2663 ri_ReportViolation 23503 update or delete on table "%" violates foreign key constraint "%" on table "%"
 rowtypes.c
+  103 record_in 0A000@ input of anonymous composite types is not implemented
   184 record_in 22P02@ malformed record literal: "%"
   955 record_cmp 42883 could not identify a comparison function for type %
   1021 record_cmp 42804 cannot compare record types with different numbers of columns

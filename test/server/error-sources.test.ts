@@ -24,6 +24,13 @@ test.each([
   ['42704', 'type "a" does not exist', false, 'typenameType parse_type.c'],
   ['P0001', 'anything', false, 'exec_stmt_raise pl_exec.c'],
   ['57014', 'canceling statement due to user request', false, 'ProcessInterrupts postgres.c'],
+  [
+    '22P05',
+    'character with byte sequence 0xc3 0xa9 in encoding "UTF8" has no equivalent in encoding "WIN1251"',
+    false,
+    'report_untranslatable_char mbutils.c',
+  ],
+  ['0A000', 'input of anonymous composite types is not implemented', true, 'record_in rowtypes.c'],
 ] as const)('%s: %s', (code, message, hasPosition, expected) => {
   expect(routine(code, message, hasPosition)).toBe(expected)
 })
