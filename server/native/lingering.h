@@ -1,9 +1,9 @@
 // Whether the thread stays awake for a client's next message. Going to sleep and being woken takes as long as a short statement,
-// and longer in a virtual machine. So a client that has the server to itself, and asks again as soon as it has its answer, is
-// waited for a moment. With several clients there is other work, and the cores are needed for it.
+// and longer in a virtual machine. So a client that has the server to itself is waited for a moment, as long as that pays. It does
+// not when the client takes its time, or needs this very core. With several clients there is other work.
 //
 //     answer ─ 40 µs ─ asks ─ answer ─ 40 µs ─ asks ─ …     lingers
-//     answer ─ 2 ms ─ asks                                  after a few of these it sleeps at once
+//     answer ─ in vain ─ asks ─ answer ─ in vain            sleeps at once for 32 turns, the next time for 64, …
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -14,34 +14,32 @@ class Lingering {
  public:
   static constexpr uint64_t kNanoseconds = 200'000;
 
-  bool IsWanted() const { return credit_ >= kCreditWanted; }
-  // Whether anybody is alone: else no clock need be read.
-  bool IsWatching() const { return turns_alone_ >= kTurnsAlone; }
-
-  // The event loop has nothing more to do.
-  void Rests(uint64_t now) { rests_since_ = now; }
+  bool IsWanted() const { return turns_alone_ >= pause_; }
 
   // A turn has read from `reads` sockets, first from `peer`.
   void Read(uint32_t reads, uint32_t peer) {
-    const bool is_alone = reads == 1 && peer == peer_;
+    if (reads == 1 && peer == peer_) {
+      turns_alone_ = std::min(turns_alone_ + 1, pause_);
+      return;
+    }
     peer_ = peer;
-    turns_alone_ = is_alone ? std::min(turns_alone_ + 1, kTurnsAlone) : 0;
-    if (!is_alone) credit_ = 0;
+    turns_alone_ = 0;
   }
 
-  // The rest is over.
-  void Woke(uint64_t now) {
-    if (rests_since_ == 0) return;
-    credit_ = std::clamp(credit_ + (now - rests_since_ < kNanoseconds ? 1 : -2), 0, kCreditMax);
-    rests_since_ = 0;
+  void Ended(bool is_in_time) {
+    credit_ = std::min(credit_ + (is_in_time ? 1 : -kMiss), kCreditMax);
+    if (credit_ == kCreditMax) pause_ = kPauseMin;
+    if (credit_ > 0) return;
+    credit_ = kFirstCredit;
+    turns_alone_ = 0;
+    pause_ = std::min(2 * pause_, kPauseMax);
   }
 
  private:
-  static constexpr int kTurnsAlone = 16, kCreditWanted = 4, kCreditMax = 12;
+  static constexpr int kMiss = 3, kFirstCredit = 6, kCreditMax = 24, kPauseMin = 16, kPauseMax = 512;
 
   uint32_t peer_ = 0;
-  int turns_alone_ = 0, credit_ = 0;
-  uint64_t rests_since_ = 0;
+  int turns_alone_ = 0, pause_ = kPauseMin, credit_ = kFirstCredit;
 };
 
 }  // namespace alopex

@@ -226,7 +226,6 @@ void SendAndTell(Pump* pump) {
 
 void AfterPoll(uv_check_t* handle) {
   auto* pump = static_cast<Pump*>(handle->data);
-  if (pump->lingering.IsWatching()) pump->lingering.Woke(uv_hrtime());
   if (pump->control[kReads] == 0) return;
   if (pump->may_linger) pump->lingering.Read(pump->control[kReads], pump->control[kReadsAt]);
   Call(pump, pump->on_reads);
@@ -240,11 +239,12 @@ bool HasArrivals(const Pump* pump) {
 }
 
 void Linger(Pump* pump) {
-  if (!pump->lingering.IsWatching() || uv_backend_timeout(pump->loop) == 0) return;
-  const uint64_t began = uv_hrtime();
-  pump->lingering.Rests(began);
-  if (!pump->lingering.IsWanted()) return;
-  while (!HasArrivals(pump) && uv_hrtime() - began < alopex::Lingering::kNanoseconds);
+  if (!pump->lingering.IsWanted() || uv_backend_timeout(pump->loop) == 0) return;
+  const uint64_t end = uv_hrtime() + alopex::Lingering::kNanoseconds;
+  bool is_in_time = true;
+  // What comes late has come because this thread lost its core to the client.
+  for (bool has_arrived = false; !has_arrived && is_in_time; is_in_time = uv_hrtime() < end) has_arrived = HasArrivals(pump);
+  pump->lingering.Ended(is_in_time);
 }
 
 void BeforePoll(uv_prepare_t* handle) {
