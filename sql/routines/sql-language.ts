@@ -213,6 +213,8 @@ export function* runSqlFunction(
     const { prepared } = statements[at]!
     const steps = statementSteps(session, row, prepared!, args)
     const next = () => steps.next()
+    // A WITH that nobody reads writes last, and the caller may stop at the first row: so the rows wait.
+    const held: Row[] | undefined = prepared!.query.ctes.some(writes) ? [] : undefined
     try {
       for (let step = inside(session, caller, next); !step.done; step = inside(session, caller, next)) {
         if (step.value instanceof Pause) {
@@ -221,6 +223,10 @@ export function* runSqlFunction(
         }
         if (!isLast || result.kind === 'void') continue
         for (const values of step.value) {
+          if (held !== undefined) {
+            if (row.returnsSet || held.length === 0) held.push([...values])
+            continue
+          }
           yield inside(session, caller, () => resultOf(result, values, call))
           if (!row.returnsSet && prepared!.query.command === 'select') return
         }
@@ -228,9 +234,13 @@ export function* runSqlFunction(
     } finally {
       steps.return(undefined)
     }
+    if (held !== undefined)
+      for (const values of held) yield inside(session, caller, () => resultOf(result, values, call))
   }
   if (result.kind === 'void' && !row.returnsSet) yield VOID
 }
+
+const writes = ({ query }: Query['ctes'][number]): boolean => query.command !== 'select' || query.ctes.some(writes)
 
 /** What is no query: its own statement, which the others were planned before. */
 function* utilitySteps(
