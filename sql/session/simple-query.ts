@@ -5,6 +5,7 @@
 
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { SqlError } from '../types/error.ts'
+import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import type { Lifted } from './lift.ts'
@@ -175,6 +176,8 @@ export class SimpleQuery {
 /** In the planner's units: some ten milliseconds. */
 const LONG_COST = 5000
 
-/** Beside such a query planning costs little, and its literals may allow a much better plan. */
-const isLong = ({ planned }: PreparedQuery): boolean =>
-  planned.command === 'select' && planned.plan.estimate.totalCost >= LONG_COST
+/** Beside such a query planning costs little, and its literals may allow a much better plan. A vector never does, and is new each time. */
+const isLong = ({ planned, parameterTypes }: PreparedQuery): boolean =>
+  planned.command === 'select' &&
+  planned.plan.estimate.totalCost >= LONG_COST &&
+  !parameterTypes.some((type) => type === OID.vector || type === OID.halfvec)
