@@ -58,19 +58,24 @@ export function checkedApart(b: BindContext, bind: (b: BindContext) => Query): Q
 
 /** For a rule's actions: no variable of the caller's is seen there, nor a function or operator in a schema of theirs. */
 export function ownersContext(b: BindContext, table: RelationRow, rule: RuleRow): BindContext {
-  const { catalog } = b
-  const used = rule.uses.flatMap(({ classOid, object }) => namespaceOf(b, classOid, object) ?? [])
-  const trusted = b.searchPath.filter((each) => {
-    const row = catalog.namespace(each)
-    return row !== undefined && (row.name === 'public' || row.owner === table.owner || isSuperuser(catalog, row.owner))
-  })
   const inner = derived(b, {
     owner: table.owner,
-    searchPath: [...new Set([PG_CATALOG, ...used, ...trusted])],
+    searchPath: ownersPath(b, table.owner, rule.uses),
     viewAccesses: b.checked ?? b.viewAccesses,
   })
   for (const key of ['variables', 'routine', 'transitions', 'labels']) Reflect.deleteProperty(inner, key)
   return inner
+}
+
+/** Where a kept text's names are looked for: where they were found, and in those schemas of the session's path that its owner can trust. */
+export function ownersPath(b: BindContext, owner: Oid, uses: RuleRow['uses']): Oid[] {
+  const { catalog } = b
+  const used = uses.flatMap(({ classOid, object }) => namespaceOf(b, classOid, object) ?? [])
+  const trusted = b.searchPath.filter((each) => {
+    const row = catalog.namespace(each)
+    return row !== undefined && (row.name === 'public' || row.owner === owner || isSuperuser(catalog, row.owner))
+  })
+  return [...new Set([PG_CATALOG, ...used, ...trusted])]
 }
 
 function namespaceOf({ catalog }: BindContext, classOid: Oid, object: Oid): Oid | undefined {

@@ -9,6 +9,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRuleAction, type MeantColumn, type Mention, type Sense } from '../binder/binder.ts'
+import { ownersPath } from '../binder/rule-context.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { Catalog, FunctionRow, RelationRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
@@ -42,8 +43,28 @@ interface Meaning {
   readonly columns: readonly Placed<Extract<Sense, { columns: unknown }>>[]
   readonly literals: readonly Placed<Extract<Sense, { kind: 'literal' }>>[]
 }
-/** What a text is read under, in place of the session's. */
-type Under = Partial<Pick<BindContext, 'catalog' | 'searchPath'>>
+/** What a stored text is read under: another catalog than the session's, and schemas behind those of its owner. */
+interface Under {
+  readonly catalog?: Catalog
+  readonly behind?: readonly Oid[]
+}
+type Reader = (b: BindContext) => BindContext
+
+/** It may be anybody's: the session's path must not lend it functions, nor may its domains' checks run with the session's rights. */
+const asStored =
+  (owner: Oid, uses: readonly ObjectAddress[], { catalog, behind = [] }: Under): Reader =>
+  (own) => {
+    const b = { ...own, catalog: catalog ?? own.catalog }
+    const { settings, transactionTimestamp } = own.typeContext
+    const names = own.typeContext.names!
+    const searchPath = [...new Set([...ownersPath(b, owner, uses), ...behind])]
+    const type = (each: Oid) => own.typeContext.type(each)
+    return {
+      ...b,
+      searchPath,
+      typeContext: { settings, transactionTimestamp, names, searchPath, type, checkDomain() {} },
+    }
+  }
 
 function nameOf(catalog: Catalog, { kind, object, column }: Mention): Name {
   const row = ROWS[kind](catalog, object)!
@@ -82,17 +103,17 @@ function meaningOf(b: BindContext, text: string, work: (b: BindContext) => void)
 
 const isChange = (node: Node): boolean => 'InsertStmt' in node || 'UpdateStmt' in node || 'DeleteStmt' in node
 
-function inAction(ddl: Ddl, table: RelationRow, text: string, under: Under = {}): Meaning {
+function inAction(ddl: Ddl, table: RelationRow, text: string, reader: Reader = (b) => b): Meaning {
   const parsed = parse(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
-  return meaningOf({ ...bindContext(ddl.session, text, [], true), ...under }, text, (b) => {
+  return meaningOf(reader(bindContext(ddl.session, text, [], true)), text, (b) => {
     for (const { node } of parsed) if (isChange(node)) bindRuleAction(b, table, node)
   })
 }
 
-function inBody(ddl: Ddl, row: FunctionRow, body: string, under: Under = {}): Meaning {
+function inBody(ddl: Ddl, row: FunctionRow, body: string, reader: Reader = (b) => b): Meaning {
   const { nodes, source } = bodyStatements(body)
-  return meaningOf({ ...routineContext(ddl.session, row, source, row.argTypes), ...under }, body, (b) => {
+  return meaningOf(reader(routineContext(ddl.session, row, source, row.argTypes)), body, (b) => {
     for (const node of nodes) bind({ ...b, routine: { ...b.routine!, oid: row.oid } }, node)
   })
 }
@@ -177,7 +198,7 @@ export async function followedInTexts(ddl: Ddl, change: () => Promise<void> | vo
 
 /** After any statement: what it has added or dropped since `mark` leaves the kept texts their meaning, or stops it. */
 export function holdTexts(ddl: Ddl, mark: number): void {
-  const { editor, session } = ddl
+  const { editor } = ddl
   const { names, reshaped, rivals, hasCast } = touchedSince(ddl, mark)
   if (reshaped.length === 0 && rivals.length === 0 && !hasCast) return
   const words = [...reshaped, ...rivals].map(({ name }) => name.replaceAll('"', '""').toLowerCase())
@@ -190,12 +211,12 @@ export function holdTexts(ddl: Ddl, mark: number): void {
   const catalog = editor.before(mark)
   const earlier = new Map([...keptTexts(ddl, catalog)].map((kept) => [kept.key, kept]))
   // Whoever calls may have the newcomer's schema in the path.
-  const searchPath = [...new Set([...session.searchPath, ...rivals.map(({ namespace }) => namespace)])]
+  const behind = rivals.map(({ namespace }) => namespace)
   const isTouched = (name: string): boolean => hasCast || names.has(name)
   for (const kept of concerned) {
     const was = earlier.get(kept.key)
-    const meant = was && tryReading(was, was.text, { catalog, searchPath })
-    if (meant !== undefined && !follow(ddl, kept, meant, { under: { searchPath }, isTouched }))
+    const meant = was && tryReading(was, was.text, { catalog, behind })
+    if (meant !== undefined && !follow(ddl, kept, meant, { under: { behind }, isTouched }))
       throw notSupported(`a change that ${kept.what} cannot follow`, { hint: 'Drop it first, and create it again.' })
   }
 }
@@ -252,7 +273,7 @@ function* keptTexts(ddl: Ddl, catalog: CatalogView): Generator<Kept> {
           what: `rule "${rule.name}" on "${table.name}"`,
           text,
           uses: [table.oid, ...rule.uses.map(({ object }) => object)],
-          read: (now, under) => inAction(ddl, table, now, under),
+          read: (now, under) => inAction(ddl, table, now, asStored(table.owner, rule.uses, under)),
           store(now) {
             const row = editor.relation(table.oid)!
             const rules = row.rules!.map((each) =>
@@ -269,7 +290,7 @@ function* keptTexts(ddl: Ddl, catalog: CatalogView): Generator<Kept> {
         text: row.body!,
         routine: row.name,
         uses: [...row.argTypes, ...(row.uses ?? []).map(({ object }) => object)],
-        read: (now, under) => inBody(ddl, row, now, under),
+        read: (now, under) => inBody(ddl, row, now, asStored(row.owner, row.uses ?? [], under)),
         store: (body) => editor.put('function', { ...editor.function(row.oid)!, body }),
       }
 }
