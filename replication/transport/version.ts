@@ -13,6 +13,7 @@
 export const VERSION = 5
 /** Of what SQL makes and keeps in the catalog. */
 export const OBJECTS_VERSION = 4
+export const QUORUM_VERSION = 5
 export const LOADS_VERSION = 4
 export const SESSIONS_VERSION = 4
 

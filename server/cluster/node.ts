@@ -21,7 +21,7 @@ import { everyone, NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import { type Credentials, memberCredentials } from '../../replication/transport/certificate.ts'
 import { Mesh } from '../../replication/transport/mesh.ts'
-import { OBJECTS_VERSION, VERSION } from '../../replication/transport/version.ts'
+import { OBJECTS_VERSION, QUORUM_VERSION, VERSION } from '../../replication/transport/version.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import type {
   Activity,
@@ -870,8 +870,11 @@ export class Node implements Cluster {
   get agreement(): Agreement {
     return this.#roster.agreement
   }
-  agree(change: Partial<Agreement>): Promise<void> {
-    return this.#membership.agree(change)
+  async agree(change: Partial<Agreement>): Promise<void> {
+    // An older node that came to lead would not wait for all.
+    if (change.needsAll === true && this.#roster.version < QUORUM_VERSION)
+      throw sqlError('55000', 'commits can wait for all nodes only when all have been upgraded')
+    await this.#membership.agree(change)
   }
   members(): readonly Member[] {
     return [...this.#roster.contacts()].map(([id, contact]) => ({ ...contact, id }))
