@@ -431,6 +431,9 @@ export abstract class Backend implements ContextHost {
   get catalog(): Catalog {
     return this.transaction.catalog
   }
+  refreshCatalog(): void {
+    this.transaction.refreshCatalog()
+  }
   /** Where statements count the rows they read and change. */
   get tracked(): Counters {
     return this.settings.quick.tracksCounts ? this.counters : UNTRACKED

@@ -44,6 +44,7 @@ type SequenceState = ReturnType<CatalogCallContext['sequenceState']>
 
 /** What the context asks of its session. */
 export interface ContextHost {
+  refreshCatalog?(): void
   readonly kv: Kv
   readonly catalog: Catalog
   readonly searchPath: readonly Oid[]
@@ -96,6 +97,10 @@ export class SessionContext implements SessionCallContext {
     return this.host.settings.get(EXTENSION_PATH)
   }
   get catalog(): Catalog {
+    return this.host.catalog
+  }
+  newestCatalog(): Catalog {
+    this.host.refreshCatalog?.()
     return this.host.catalog
   }
   get searchPath(): readonly Oid[] {

@@ -38,6 +38,7 @@ export class ExtendedQuery implements NamedQueries {
 
   /** Reading a literal or a parameter calls the checks of its domain, which may meet a lock. */
   #binding<T>(work: () => MaybePromise<T>): MaybePromise<T> {
+    this.#session.transaction.refreshCatalog()
     return this.#session.guard(() => this.#session.runner.restartable(work))
   }
 
@@ -239,6 +240,7 @@ export class ExtendedQuery implements NamedQueries {
         throw aborted()
       const portal = this.#portal(name)
       const { statement } = portal
+      this.#session.transaction.refreshCatalog()
       this.#session.begin(statement.text, sink)
       this.#session.log.runs(statement, portal)
       if (statement.tag === 'List') {

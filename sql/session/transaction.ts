@@ -224,6 +224,7 @@ export class Transaction {
   restart(mark: Level): void {
     this.#editor?.undo(mark.catalog)
     this.ensure().undoWrites(mark.kv)
+    this.#host.settings.undoTo(mark.settings)
     this.marked.forEach((each, i) => each.undoTo(mark.marks[i] ?? 0))
   }
 

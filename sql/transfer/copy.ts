@@ -385,6 +385,7 @@ async function copyFrom(
     if (locked instanceof Promise) await session.waits.interruptible(locked, 'Lock')
   }
   // Who held the lock may have emptied the table, or changed it.
+  session.transaction.refreshCatalog()
   if (session.catalog.version !== version)
     return await copyFrom(session, node, call, { ...b, catalog: session.catalog }, options)
   txn.beginStatement()

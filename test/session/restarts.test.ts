@@ -3,7 +3,8 @@
  * indexes which were made at once are all in the store.
  */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Server } from '../../sql/session/backend.ts'
+import { silentSink } from '../../sql/routines/silent-sink.ts'
+import type { Backend, Server } from '../../sql/session/backend.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let db: Embedded
@@ -78,4 +79,44 @@ test('indexes that are committed at once are all in the store', async () => {
   const tables = [...stored.ownAll('relation')].filter(({ name }) => name === 't' || name === 'u')
   const names = tables.flatMap(({ indexes }) => indexes.map((index) => stored.relation(index)!.name))
   expect(names.sort()).toEqual(['t1', 't2', 't_pkey', 'u1', 'u2'])
+})
+
+const BY_INDEX = 'set enable_seqscan = off; select count(*) from c where y = 7'
+
+test('a transaction with DDL of its own writes by the catalog of now: with parameters', async () => {
+  await db.ask('create table c (x int, y int)')
+  await db.ask('begin; create index on c (x)')
+  await db.ask('create unique index on c (y)', 'other')
+  await db.ask('insert into c values (1, 7)')
+  const session = await db.session()
+  await session.parse('', 'insert into c values (2, $1)', [])
+  await session.bind('', '', [], [Buffer.from('7')], [])
+  await expect(async () => session.execute('', 0, silentSink(session as unknown as Backend))).rejects.toMatchObject({
+    code: '23505',
+  })
+})
+
+test('… by COPY, after a wait', async () => {
+  await db.ask('create table c (x int, y int)')
+  await db.ask('begin; create temp table own ()')
+  db.copy(['1\t7\n'])
+  await behind('truncate c; create index on c (y)', () => db.ask('copy c from stdin'))
+  await db.ask('commit')
+  expect(await db.ask(BY_INDEX)).toMatch(/^1$/m)
+})
+
+test('… and in a cascade', async () => {
+  await db.ask('create table c (y int references t on update cascade); insert into c values (1)')
+  await db.ask('begin; create temp table own ()')
+  await behind('create index on c (y)', () => db.ask('update t set id = 7 where id = 1'))
+  await db.ask('commit')
+  expect(await db.ask(BY_INDEX)).toMatch(/^1$/m)
+})
+
+test('a block that begins anew does so with the settings of its beginning', async () => {
+  await db.ask(`create table c (x int); create schema other; create table other.c (x int);
+    create procedure p(int) language sql as 'select 1'`)
+  const block = 'do $$begin insert into c values (1); set local search_path = other, public; call p(f(2)); end$$'
+  await behind(ROW, () => db.ask(block))
+  expect(await db.ask('select count(*) from public.c')).toBe('1\nSELECT 1')
 })

@@ -9,6 +9,8 @@ import type { NameScope } from '../names.ts'
 export interface CatalogCallContext extends CallContext, NameScope, VirtualContext {
   /** The transaction's: with its own DDL. */
   readonly catalog: Catalog
+  /** After a wait for a lock: with what others have committed meanwhile, also beneath its own DDL. */
+  newestCatalog(): Catalog
   /** The effective search path: the temporary schema first (when there is one), pg_catalog where it is looked in. */
   readonly searchPath: readonly Oid[]
   /** current_user. */

@@ -61,7 +61,9 @@ function readOf({ input, returning, inherited }: DeletePlan, table: RelationRow,
   const isComputed = indexes.some(({ source, predicate }) => source !== undefined || predicate !== undefined)
   if (isComputed || referencing.length > 0) return {}
   const places = [...indexes.flatMap(({ positions }) => positions), input.columns.length - 1]
-  const by = places.map((index): Expression => ({ kind: 'column', index, type: input.columns[index]!.type, typmod: -1 }))
+  const by = places.map(
+    (index): Expression => ({ kind: 'column', index, type: input.columns[index]!.type, typmod: -1 }),
+  )
   return { projected: { plan: input, by } }
 }
 

@@ -292,7 +292,7 @@ export class ForeignQueue {
    */
   *#locked(fk: ForeignKey, table: RelationRow, mode: TableLockMode): Waits<ForeignKey | undefined> {
     if (yield* lockTable(this.#x, table, mode))
-      this.#env = { ...this.#env, catalog: (this.#x.context as CatalogCallContext).catalog }
+      this.#env = { ...this.#env, catalog: (this.#x.context as CatalogCallContext).newestCatalog() }
     const { catalog } = this.#env
     if (catalog.version === fk.version) return fk
     const child = catalog.relation(fk.childTable.oid)
