@@ -120,6 +120,7 @@ export class Editor extends CatalogView implements CatalogEditor {
   /** Adds an index to its table's list. `writeAddedIndexes` must come before the commit. */
   addIndex(table: Oid, index: Oid): void {
     this.rebase()
+    refuseOfForeign(this, withIndexes(this.relation(table)!, [index]))
     if (this.#isWritten(table)) {
       this.put('relation', withIndexes(this.relation(table)!, [index]))
       return
