@@ -26,8 +26,11 @@ export async function followServer(
   let wasThere = false
   for (let isAway = false; ; ) {
     const client = new pg.Client({ ...connection, application_name: 'alopex-cli backup --follow' })
-    // What breaks the connection is also thrown by the query that runs.
-    client.on('error', () => {})
+    // When the connection breaks between two queries, the second says only that it cannot be sent.
+    let broken: Error | undefined
+    client.on('error', (error) => {
+      broken ??= error
+    })
     try {
       await client.connect()
       await follow(archive, client, (line) => {
@@ -35,7 +38,8 @@ export async function followServer(
         isAway = false
         say(line)
       })
-    } catch (error) {
+    } catch (thrown) {
+      const error = (thrown as Error).message.endsWith('is not queryable') ? (broken ?? thrown) : thrown
       if (!wasThere || !isPassing(error)) throw error
       if (!isAway) say(`waiting for the server: ${(error as Error).message}`)
       isAway = true
