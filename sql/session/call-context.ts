@@ -20,9 +20,6 @@ import { EXTENSION_PATH } from './own-parameter.ts'
 const EPOCH_MS = Date.UTC(2000, 0, 1)
 /** What the monotonic clock has to be given to show the time of day, in milliseconds since 2000. */
 let offsetMs = Date.now() - EPOCH_MS - performance.now()
-/** The system's clock is asked no more often: a short statement would spend a fiftieth of its time on it. */
-const ASK_EVERY_MS = 0.25
-let askedAt = Number.NEGATIVE_INFINITY
 
 /** Microseconds since 2000-01-01 UTC. */
 export const clockMicros = (): number => microsAt(performance.now())
@@ -32,8 +29,6 @@ export const clockMicros = (): number => microsAt(performance.now())
  * monotonic clock's share within one. It follows the system's clock when that is set, slewed, or went on while the machine slept.
  */
 export function microsAt(monotonic: number): number {
-  if (monotonic - askedAt < ASK_EVERY_MS) return Math.round((offsetMs + monotonic) * 1000)
-  askedAt = monotonic
   const wall = Date.now() - EPOCH_MS
   const now = Math.min(Math.max(offsetMs + monotonic, wall), wall + 0.999)
   offsetMs = now - monotonic
