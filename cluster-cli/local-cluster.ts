@@ -20,6 +20,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
+import { VOTERS_MAX } from '../replication/raft/members.ts'
 import { freePortFrom } from './free-port.ts'
 import { connected, replicationStatus } from './replication.ts'
 
@@ -29,7 +30,6 @@ const LOOK_MS = 50
 /** Nodes that run have elected their leaders by then; one that stops has closed its store. */
 const PATIENCE_MS = 120_000
 export const NODES_MAX = 9
-const VOTERS_MAX = 7
 
 export interface LocalNode {
   readonly name: string

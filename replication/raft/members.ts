@@ -89,3 +89,6 @@ function take(members: Members, steps: readonly MembersStep[]): Members {
   if (voters.size === 0) throw new MembersError('no voter would be left')
   return { ...members, voters, learners, nextLearners }
 }
+
+/** Further nodes of a cluster follow without a vote: each voter more makes a commit wait longer. */
+export const VOTERS_MAX = 7

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER } from '../../replication/log/entry-store.ts'
-import { everyone } from '../../replication/raft/members.ts'
+import { everyone, VOTERS_MAX } from '../../replication/raft/members.ts'
 import { type MembersStep, NO_DATA } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { versionOf } from '../../replication/transport/version.ts'
@@ -21,7 +21,6 @@ import type { Roster } from './roster.ts'
 
 /** How often the primary looks after its replicas. */
 export const LOOK_MS = 1000
-const VOTERS_MAX = 7
 
 export interface MembershipOptions {
   readonly roster: Roster

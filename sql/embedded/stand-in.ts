@@ -10,6 +10,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { Counters } from '../executor/counters.ts'
 import {
   ANSWER_MS_MAX,
+  countRun,
   Gate,
   type Offer,
   type Runs,
@@ -139,12 +140,7 @@ export class StandIn implements Asker {
     let runs = this.#runs.get(number)
     if (runs === undefined)
       this.#runs.set(number, (runs = { calls: 0, rows: 0, totalMs: 0, minimumMs: ms, maximumMs: ms, squares: 0 }))
-    runs.calls++
-    runs.rows += rows
-    runs.totalMs += ms
-    runs.squares += ms * ms
-    if (ms < runs.minimumMs) runs.minimumMs = ms
-    if (ms > runs.maximumMs) runs.maximumMs = ms
+    countRun(runs, ms, rows)
   }
 
   /** undefined: nothing was answered since the last one. */

@@ -6,7 +6,7 @@
  *     select * from t where id = 9        2 calls  ┴→  select * from t where id = $1      5 calls
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { Runs } from '../executor/exchange/loans.ts'
+import { countRun, type Runs } from '../executor/exchange/loans.ts'
 import { normalize } from '../parser/parser.ts'
 import { clockMicros } from './call-context.ts'
 
@@ -66,13 +66,7 @@ export class StatementStatistics {
   }
 
   record(text: string, user: Oid, database: Oid, ms: number, rows: number): void {
-    const counts = this.of(text, user, database)
-    counts.calls++
-    counts.rows += rows
-    counts.totalMs += ms
-    counts.squares += ms * ms
-    if (ms < counts.minimumMs) counts.minimumMs = ms
-    if (ms > counts.maximumMs) counts.maximumMs = ms
+    countRun(this.of(text, user, database), ms, rows)
   }
 
   /** Takes away the texts that ran least. */

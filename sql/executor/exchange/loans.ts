@@ -79,6 +79,15 @@ export interface Runs {
   squares: number
 }
 
+export function countRun(runs: Runs, ms: number, rows: number): void {
+  runs.calls++
+  runs.rows += rows
+  runs.totalMs += ms
+  runs.squares += ms * ms
+  if (ms < runs.minimumMs) runs.minimumMs = ms
+  if (ms > runs.maximumMs) runs.maximumMs = ms
+}
+
 /** Since the last one. */
 export interface Tally {
   readonly transactions: number
