@@ -317,7 +317,13 @@ export class Session {
 
   execution(outerSlots = 0, parameters: readonly Value[] = []): Execution {
     const { catalog } = this.#database
-    const ofCatalog = { ...context, catalog, userOid: oid(10), type: (type: Oid) => catalog.type(type) }
+    const ofCatalog = {
+      ...context,
+      catalog,
+      newestCatalog: () => catalog,
+      userOid: oid(10),
+      type: (type: Oid) => catalog.type(type),
+    }
     return execution({
       txn: this.#ensure(),
       catalog,
