@@ -130,6 +130,17 @@ export function rowEnd({ slots, widths }: RowLayout, buffer: Buffer, at: number)
   return base + widths[count]! + (variable < 0 ? 0 : buffer.readInt32LE(base + variable) & LENGTH)
 }
 
+/** How many bytes at the start of a row hold these columns; undefined: one of them has no fixed place. */
+export function leadingBytes({ slots, widths }: RowLayout, attributes: readonly number[]): number | undefined {
+  let last = 0
+  for (const attribute of attributes) {
+    const slot = slots[attribute - 1]
+    if (slot === undefined || isVariable(slot.kind)) return undefined
+    last = Math.max(last, attribute)
+  }
+  return 2 + ((slots.length + 7) >> 3) + widths[last]!
+}
+
 /** What generated readers call. */
 const readers = {
   date: (days: number): number =>

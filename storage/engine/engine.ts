@@ -61,6 +61,11 @@ export interface ScanOptions {
   readonly ahead?: boolean
   /** Only the number of rows matters: pages may be without rows, and count more of them than asked for. */
   readonly countOnly?: boolean
+  /**
+   * Only so many bytes at the start of each value matter: rows may come without key and timestamp, their values cut or filled up
+   * with zeros to that length. The engine may keep them for the next scan. Only for an `at` as `ahead` wants it.
+   */
+  readonly valueBytes?: number | undefined
 }
 
 /** A cursor over a span. `next` returns undefined at the end. A page holds at most `rows` rows and about 256 KiB. */

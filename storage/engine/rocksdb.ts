@@ -66,6 +66,7 @@ const RESULT_A = 9
 const RESULT_B = 10
 const LOW = 11
 const HIGH = 12
+const VALUE_BYTES = 13
 const KEYS_AT = 64
 
 const NONE = 0
@@ -79,6 +80,7 @@ const FLAG_TOMBSTONES = 4
 const FLAG_VERSIONS = 8
 const FLAG_AHEAD = 16
 const FLAG_COUNT_ONLY = 32
+const FLAG_NARROW = 64
 
 /** Reasons that are gone when others give something back. */
 const PASSING: ReadonlySet<EngineReason> = new Set(['disk-full', 'too-many-files'])
@@ -318,8 +320,11 @@ class Rocks implements RocksEngine {
     let flags = options.reverse ? FLAG_REVERSE : 0
     if (options.tombstones) flags |= FLAG_TOMBSTONES
     if (options.versions) flags |= FLAG_VERSIONS
-    if (flags === 0) flags = (options.ahead ? FLAG_AHEAD : 0) | (options.countOnly ? FLAG_COUNT_ONLY : 0)
-    return this.#cursor(0, options.from, options.to, options.at, flags)
+    if (flags === 0) {
+      flags = (options.ahead ? FLAG_AHEAD : 0) | (options.countOnly ? FLAG_COUNT_ONLY : 0)
+      if (options.valueBytes !== undefined) flags |= FLAG_NARROW
+    }
+    return this.#cursor(0, options.from, options.to, options.at, flags, options.valueBytes)
   }
 
   changedSince(from: Key, to: Key, after: Timestamp): boolean {
@@ -580,7 +585,7 @@ class Rocks implements RocksEngine {
     return engineError(this.#native.lastError(), this.#path)
   }
 
-  #cursor(family: number, from: Key, to: Key, at: number, flags: number): Scanner {
+  #cursor(family: number, from: Key, to: Key, at: number, flags: number, valueBytes = 0): Scanner {
     let slot = -1
     let ended = from >= to
     let first = FLAG_FIRST
@@ -599,6 +604,7 @@ class Rocks implements RocksEngine {
       if (first) {
         this.#setSpan(from, to)
         this.#setTime(at)
+        this.#words[VALUE_BYTES] = valueBytes
       }
       const w = this.#words
       for (;;) {

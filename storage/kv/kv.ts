@@ -54,6 +54,8 @@ export interface Span {
 export interface SpanOptions {
   readonly reverse?: boolean
   readonly countOnly?: boolean
+  /** Of a large scan: neither keys matter nor more than so many bytes of each value. */
+  readonly valueBytes?: number | undefined
   /** false: the other cores have work already, none is to read ahead. */
   readonly ahead?: boolean
 }

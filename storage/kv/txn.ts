@@ -402,8 +402,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const at = this.snapshot
     const reverse = options?.reverse ?? false
     // Whoever merges own writes in, or notes what was read, looks at the rows.
-    const countOnly = options?.countOnly === true && this.#reads === undefined && !this.#hasEntries()
-    return this.#scan({ from, to, at, reverse, ahead: options?.ahead ?? true, countOnly }, this.#hidden)
+    const isPlain = this.#reads === undefined && !this.#hasEntries()
+    const countOnly = isPlain && options?.countOnly === true
+    const valueBytes = isPlain ? options?.valueBytes : undefined
+    return this.#scan({ from, to, at, reverse, ahead: options?.ahead ?? true, countOnly, valueBytes }, this.#hidden)
   }
 
   scanNewest({ from, to }: Span): Scanner {

@@ -36,6 +36,7 @@ import {
   columnSource,
   isNeverNull,
   layoutOf,
+  leadingBytes,
   type RowLayout,
   rowPrelude,
   rowReader,
@@ -87,6 +88,8 @@ const FIRST_KEYS = 32
 const WALKED_ROWS = 256
 /** A loop of more lines takes long to write and to compile: others are served in between, and it begins with one row. */
 const LONG_CODE_LINES = 1000
+/** Of an index scan that is expected to read fewer, the engine is not asked to keep anything. */
+const NARROW_ROWS_MIN = 1000
 
 export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
   if (plan.kind === 'seq-scan' && plan.currentOf === undefined && plan.wanted.includes(CTID)) {
@@ -124,7 +127,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     return {
       *run(x) {
         source.counted(x).scans++
-        yield* source.scanned(x, x.txn.scan(span), source.reading(x))
+        yield* source.scanned(x, x.txn.scan(span, { valueBytes: source.valueBytes }), source.reading(x))
       },
     }
   }
@@ -237,7 +240,10 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
         want = nextRows(want, performance.now() - began)
       }
       if (plan.kind === 'seq-scan') {
-        const scanner = x.txn.scan(rowSpan(x.catalog.databaseOid, source.table), { countOnly })
+        const scanner = x.txn.scan(rowSpan(x.catalog.databaseOid, source.table), {
+          countOnly,
+          valueBytes: countOnly ? 0 : source.valueBytes,
+        })
         const counted = source.counted(x)
         counted.scans++
         try {
@@ -307,6 +313,8 @@ class ScanSource {
   readonly table: RelationRow
   readonly layout: RowLayout
   readonly index: IndexSource | undefined
+  /** Where the start of each row is all that is read of it. */
+  readonly valueBytes: number | undefined
   /** Of an index scan, from its first run on. */
   bounds: ((x: Execution) => BoundValues) | undefined
   readonly #env: CompileEnv
@@ -322,6 +330,8 @@ class ScanSource {
     this.table = table
     this.layout = layoutOf(table, env.catalog)
     this.index = plan.kind === 'index-scan' ? indexSource(plan, table, env) : undefined
+    const isLarge = plan.kind === 'seq-scan' || plan.estimate.rows >= NARROW_ROWS_MIN
+    this.valueBytes = isLarge && !plan.withKey ? leadingBytes(this.layout, plan.wanted) : undefined
     this.#often = env.mode === 'often' ? env : { ...env, mode: 'often' }
     // Only generated code reads stamps.
     this.#env = plan.wanted.some(isVersionColumn) ? this.#often : env
@@ -714,6 +724,7 @@ function* indexPages(
     }
     return
   }
+  const valueBytes = index.clustered || entriesDo ? source.valueBytes : undefined
   let pages = 0
   let keys = FIRST_KEYS
   let fetched = 0
@@ -721,7 +732,7 @@ function* indexPages(
   for (const prefix of ordered) {
     const span: Span | undefined = rangeSpan(index, prefix, bounds, values)
     if (span === undefined) continue
-    const scanner = x.txn.scan(span, { reverse, countOnly: countOnly && entriesDo })
+    const scanner = x.txn.scan(span, { reverse, countOnly: countOnly && entriesDo, valueBytes })
     try {
       if (index.clustered || entriesDo) {
         for (let page = scanner.next(rowsAfter(pages)); page !== undefined; page = scanner.next(rowsAfter(++pages))) {

@@ -53,6 +53,10 @@ std::unique_ptr<AheadScan> AheadScan::Begin(const std::shared_ptr<Store>& store,
   if (store->db()->GetPropertiesOfTablesInRange(store->family(kData), &range, 1, &files).ok()) {
     for (const auto& file : files) AddCuts(*file.second, position, to, &cuts);
   }
+  if (span.is_narrow) {
+    store->stretches()->Align(&cuts);
+    cuts.erase(std::remove_if(cuts.begin(), cuts.end(), [&to](const std::string& cut) { return cut >= to; }), cuts.end());
+  }
   if (cuts.size() < kPiecesMin) {
     give_back(0);
     return nullptr;
@@ -147,6 +151,7 @@ void AheadScan::Read(Cursor* cursor, size_t piece, Rows* rows) {
   for (;;) {
     const uint32_t before = page.count;
     rows->status = cursor->Fill(before + kLookRows, &page);
+    if (rows->status.ok() && cursor->IsInStretch()) continue;
     if (!rows->status.ok() || !cursor->Position(&rows->rest)) break;
     rows->has_rest = page.bytes >= kPageBytes || page.count == before || hurry_.load(std::memory_order_relaxed);
     if (rows->has_rest) break;

@@ -4,7 +4,7 @@
 // conversion costs as much as the read itself. All functions of a handle run on the thread that opened it.
 //
 //     control, u32 each:  0 from bytes   1 to bytes    2 at, low   3 at, high   4 slot   5 rows   6 flags
-//                         7 ahead        8 status       9 result a   10 result b  11 low      12 high
+//                         7 ahead        8 status       9 result a   10 result b  11 low      12 high   13 value bytes
 //     control, bytes 64…  from key, to key
 //
 // Handles are a few hundred bytes and are never freed, so that a function kept after `close` finds a closed handle
@@ -28,6 +28,7 @@
 #include "cursor.h"
 #include "keys.h"
 #include "many.h"
+#include "narrow.h"
 #include "store.h"
 #include "writer.h"
 
@@ -35,10 +36,12 @@ namespace alopex {
 
 namespace {
 
-enum Word { kFromBytes, kToBytes, kAtLow, kAtHigh, kSlot, kRows, kFlags, kAheadNow, kStatus, kResultA, kResultB, kLow, kHigh };
+enum Word { kFromBytes, kToBytes, kAtLow, kAtHigh, kSlot, kRows, kFlags, kAheadNow, kStatus, kResultA, kResultB, kLow, kHigh,
+            kValueBytes };
 constexpr size_t kKeysAt = 64;
 enum Outcome : uint32_t { kNone = 0, kFound = 1, kDeleted = 2, kGrow = 3, kFailed = 4 };
-enum SpanFlag : uint32_t { kFirst = 1, kReverse = 2, kTombstones = 4, kAllVersions = 8, kAhead = 16, kCountOnly = 32 };
+enum SpanFlag : uint32_t { kFirst = 1, kReverse = 2, kTombstones = 4, kAllVersions = 8, kAhead = 16, kCountOnly = 32,
+                           kNarrow = 64 };
 
 // A scan that has returned so much is a large one: others may read ahead for it.
 constexpr size_t kAheadFromBytes = size_t{512} << 10;
@@ -285,7 +288,7 @@ napi_value RegisterSlot(napi_env env, napi_callback_info info) {
 }
 
 // fill(): the next page of slot's cursor; the flag `first` starts it over [from, to).
-// a = rows, b = bytes (grow: the bytes that the page needs), ahead = 1: others read ahead, `settle` has to be called.
+// a = rows, b = bytes (grow: the bytes that the page needs), ahead = 1: `settle` has to be called at its end.
 napi_value Fill(napi_env env, napi_callback_info info) {
   Handle* h = HandleOf(env, info);
   Slot& slot = h->slots[h->control[kSlot]];
@@ -300,6 +303,8 @@ napi_value Fill(napi_env env, napi_callback_info info) {
     span.tombstones = (flags & kTombstones) != 0;
     span.all_versions = (flags & kAllVersions) != 0;
     span.count_only = (flags & kCountOnly) != 0;
+    span.value_bytes = h->control[kValueBytes];
+    span.is_narrow = (flags & kNarrow) != 0 && span.value_bytes <= NarrowScan::kWidthMax;
     slot.ahead.reset();
     slot.cursor->Start(span);
     slot.span = span;
@@ -313,12 +318,13 @@ napi_value Fill(napi_env env, napi_callback_info info) {
   if (slot.may_read_ahead) {
     slot.returned_bytes += page.bytes;
     slot.returned_rows += page.count;
-    if (status.ok() && (slot.returned_bytes >= kAheadFromBytes || slot.returned_rows >= kAheadFromRows)) {
+    const bool is_large = slot.returned_bytes >= kAheadFromBytes || slot.returned_rows >= kAheadFromRows;
+    if (status.ok() && is_large && !slot.cursor->IsInStretch() && !slot.cursor->IsMostlyKept()) {
       slot.may_read_ahead = false;
       slot.ahead = AheadScan::Begin(h->store, slot.cursor.get(), slot.span, slot.to);
     }
   }
-  h->control[kAheadNow] = slot.ahead != nullptr;
+  h->control[kAheadNow] = slot.ahead != nullptr || slot.cursor->is_narrow();
   h->control[kResultA] = page.count;
   h->control[kResultB] = static_cast<uint32_t>(page.needed > 0 ? page.needed : page.bytes);
   if (page.needed > 0) {
@@ -331,10 +337,12 @@ napi_value Fill(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
-// settle(slot): nobody reads ahead any more.
+// settle(slot): nobody reads ahead any more, or watches what is written.
 napi_value Settle(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
-  in.handle->slots[in.Number(0)].ahead.reset();
+  Slot& slot = in.handle->slots[in.Number(0)];
+  slot.ahead.reset();
+  slot.cursor->End();
   return nullptr;
 }
 
@@ -351,6 +359,7 @@ napi_value Trim(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   Handle* h = in.handle;
   if (!h->store) return nullptr;
+  h->store->stretches()->ForgetUnused();
   const Slice busy = in.Bytes(0);
   const uint64_t version = SuperVersion(*h->store, kData);
   h->points->DropIfStale(version);

@@ -47,8 +47,8 @@
     },
     {
       'target_name': 'engine',
-      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'log_check.cc', 'many.cc', 'older_glibc.cc',
-        'reserve.cc', 'store.cc', 'writer.cc'],
+      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'log_check.cc', 'many.cc', 'narrow.cc',
+        'older_glibc.cc', 'reserve.cc', 'store.cc', 'stretches.cc', 'writer.cc'],
       'dependencies': ['rocksdb', 'checksums'],
       'defines': ['NAPI_VERSION=8'],
       'cflags_cc': ['-Wall', '-Wno-deprecated-declarations'],

@@ -2,13 +2,12 @@
 
 #include "files.h"
 #include "history.h"
+#include "narrow.h"
 
 namespace alopex {
 
 namespace {
 
-// Versions of one key stepped over one by one before the iterator seeks past them.
-constexpr int kStepsBeforeSeek = 6;
 // Of a walk from one key that is asked for to the next: stored keys on the way, and purged ones in a row.
 constexpr int kWalkStepsMax = 12;
 constexpr uint64_t kWalkPurgesMax = 32;
@@ -146,7 +145,25 @@ rocksdb::Iterator* PointReader::GiveUpWalk() {
   return nullptr;
 }
 
+Cursor::Cursor(std::shared_ptr<Store> store, uint32_t family, bool fills_cache)
+    : versioned_(family == kData),
+      stretches_(store->stretches()),
+      iterator_(store, family, FreshIterator::Kind::kSpan, fills_cache) {}
+
+Cursor::~Cursor() = default;
+
+void Cursor::End() { narrow_.reset(); }
+
+bool Cursor::IsInStretch() const { return narrow_ && narrow_->is_in_stretch(); }
+
+bool Cursor::IsMostlyKept() const { return narrow_ && narrow_->is_mostly_kept(); }
+
 void Cursor::Start(const SpanOptions& options) {
+  End();
+  if (options.is_narrow) {
+    narrow_ = std::make_unique<NarrowScan>(stretches_, &iterator_, options);
+    return;
+  }
   at_ = options.at;
   reverse_ = options.reverse;
   tombstones_ = options.tombstones;
@@ -168,6 +185,7 @@ void Cursor::Start(const SpanOptions& options) {
 }
 
 void Cursor::Move(const Slice& from, const Slice& to) {
+  if (narrow_) return narrow_->Move(from, to);
   SetStoredKey(&from_, from, kNewest);
   SetStoredKey(&to_, to, kNewest);
   iterator_.SetBounds(from_, to_);
@@ -175,6 +193,7 @@ void Cursor::Move(const Slice& from, const Slice& to) {
 }
 
 bool Cursor::Position(std::string* user) const {
+  if (narrow_) return narrow_->Position(user);
   if (!it_->Valid()) return false;
   const Slice key = UserKey(it_->key());
   user->assign(key.data(), key.size());
@@ -182,6 +201,7 @@ bool Cursor::Position(std::string* user) const {
 }
 
 Status Cursor::Fill(uint32_t rows, PageOut* page) {
+  if (narrow_) return narrow_->Fill(rows, page);
   if (!versioned_) {
     FillPlain(rows, page);
   } else if (reverse_) {

@@ -54,6 +54,8 @@ struct PageOut {
   uint32_t count = 0;
   size_t needed = 0;  // > 0: not even the first row fits; make room for so many bytes and ask again
 };
+// Versions of one key stepped over one by one before the iterator seeks past them.
+constexpr int kStepsBeforeSeek = 6;
 constexpr size_t kRowHeaderBytes = 16;
 constexpr size_t kPageBytes = size_t{256} << 10;  // a page ends after the row that crosses this
 
@@ -101,13 +103,24 @@ struct SpanOptions {
   bool tombstones = false;   // return deletion marks too
   bool all_versions = false; // every version at or before `at`
   bool count_only = false;   // pages without rows: only their number (forward only)
+  bool is_narrow = false;    // rows without keys, of `value_bytes` each (forward only; narrow.h)
+  uint32_t value_bytes = 0;
 };
+
+class NarrowScan;
 
 class Cursor {
  public:
-  Cursor(std::shared_ptr<Store> store, uint32_t family, bool fills_cache = true)
-      : versioned_(family == kData), iterator_(std::move(store), family, FreshIterator::Kind::kSpan, fills_cache) {}
+  Cursor(std::shared_ptr<Store> store, uint32_t family, bool fills_cache = true);
+  ~Cursor();
   void Start(const SpanOptions& options);
+  // A narrow scan has to be ended.
+  bool is_narrow() const { return narrow_ != nullptr; }
+  void End();
+  // In the middle of a kept stretch, whose rows have no keys: Position is that of its end.
+  bool IsInStretch() const;
+  // Most rows so far came from kept stretches.
+  bool IsMostlyKept() const;
   // Goes on with [from, to) in the state of the store that Start saw (versioned and forward only).
   void Move(const Slice& from, const Slice& to);
   // The first user key that the next page looks at; false at the end (or after an error, which Fill reports).
@@ -126,7 +139,9 @@ class Cursor {
   void SeekForPrev(const Slice& user, uint64_t timestamp);
 
   bool versioned_;
+  Stretches* stretches_;
   FreshIterator iterator_;
+  std::unique_ptr<NarrowScan> narrow_;
   rocksdb::Iterator* it_ = nullptr;
   uint64_t at_ = 0;
   bool reverse_ = false, tombstones_ = false, all_versions_ = false, count_only_ = false;

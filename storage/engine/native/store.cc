@@ -370,6 +370,7 @@ bool Store::WriteAtOnce(const Slice& serialized) {
   write.no_slowdown = true;
   files_->BeginGroup();
   const Status status = db_->Write(write, &batch);
+  stretches_->Forget(batch);
   if (status.ok()) {
     in_memory_ += bytes;
     all_synced_ = false;
@@ -409,6 +410,7 @@ Status Store::WriteGroupNow(std::string* serialized, bool sync, bool has_range_d
   EpochChange change(this, has_range_deletes);
   files_->BeginGroup();
   Status status = db_->Write(write, &batch);
+  stretches_->Forget(batch);
   if (status.IsIncomplete()) return Refuse(Status::NoSpace("no room to compact the store's files", ""));
   if (!status.ok()) {
     has_to_resume_ = true;
@@ -514,7 +516,9 @@ Status Store::Ingest(const std::vector<std::string>& files) {
   std::lock_guard<std::mutex> lock(gate_);
   if (!failure_.ok()) return failure_;
   EpochChange change(this, true);
-  return db_->IngestExternalFile(families_[kData], files, options);
+  const Status status = db_->IngestExternalFile(families_[kData], files, options);
+  stretches_->ForgetAll();
+  return status;
 }
 
 void Store::ReturnMemory() {

@@ -16,6 +16,7 @@
 
 #include "files.h"
 #include "garbage.h"
+#include "stretches.h"
 
 namespace alopex {
 
@@ -53,6 +54,7 @@ class Store {
   rocksdb::DB* db() const { return db_; }
   rocksdb::ColumnFamilyHandle* family(uint32_t id) const { return families_[id]; }
   const rocksdb::Options& data_options() const { return data_options_; }
+  Stretches* stretches() const { return stretches_.get(); }
   const std::string& path() const { return options_.path; }
 
   // Whether blocks can be added to the cache without driving out others.
@@ -114,6 +116,7 @@ class Store {
   std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(files_);
   rocksdb::Options data_options_;
   std::shared_ptr<rocksdb::Cache> cache_;
+  std::unique_ptr<Stretches> stretches_ = std::make_unique<Stretches>(options_.cache_bytes / 4);
   rocksdb::DB* db_ = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families_;
 

@@ -1,0 +1,175 @@
+#include "narrow.h"
+
+#include <algorithm>
+
+#include "counted_cache.h"
+
+namespace alopex {
+
+namespace {
+
+constexpr uint32_t kStretchRows = 1024;
+constexpr uint32_t kStretchRowsMin = 32;  // fewer are read as quickly
+constexpr size_t kCopyBytes = 16;         // values are copied so many bytes at a time, up to so many too far
+
+}  // namespace
+
+NarrowScan::NarrowScan(Stretches* stretches, FreshIterator* iterator, const SpanOptions& span)
+    : stretches_(stretches), iterator_(iterator), at_(span.at), count_only_(span.count_only) {
+  watch_.from = span.from.ToString();
+  watch_.to = span.to.ToString();
+  is_watching_ = stretches_->BeginWatch(&watch_);
+  reading_.width = count_only_ ? 0 : span.value_bytes;
+  reading_.values.resize(kStretchRows * reading_.width + kCopyBytes);
+  SetStoredKey(&from_, span.from, kNewest);
+  SetStoredKey(&to_, span.to, kNewest);
+  it_ = iterator_->Use(from_, to_);
+  Move(span.from, span.to);
+}
+
+NarrowScan::~NarrowScan() {
+  if (is_watching_) stretches_->EndWatch(&watch_);
+}
+
+void NarrowScan::Move(const Slice& from, const Slice& to) {
+  position_.assign(from.data(), from.size());
+  end_.assign(to.data(), to.size());
+  handing_.reset();
+  is_reading_ = is_placed_ = false;
+}
+
+bool NarrowScan::Position(std::string* user) const {
+  *user = is_reading_ ? UserKey(it_->key()).ToString() : position_;
+  return *user < end_;
+}
+
+Status NarrowScan::Fill(uint32_t rows, PageOut* page) {
+  while (page->count < rows && (handing_ || page->bytes < kPageBytes) && Fitting(1, page) == 1) {
+    if (!handing_ && !is_reading_) {
+      if (position_ >= end_) break;
+      Begin();
+    }
+    if (handing_) {
+      Hand(rows, page);
+      continue;
+    }
+    Read(rows, page);
+    if (it_->Valid()) {
+      if (reading_.count == kStretchRows) EndReading(UserKey(it_->key()));
+      continue;
+    }
+    const Status status = it_->status();
+    if (!status.ok()) {
+      Move(end_, end_);
+      iterator_->Drop();
+      return status;
+    }
+    EndReading(border_);
+    is_placed_ = false;
+  }
+  return Status::OK();
+}
+
+void NarrowScan::Begin() {
+  handing_ = stretches_->Find(position_, end_, reading_.width, at_, &user_);
+  if (handing_) {
+    ThreadBlocks().found++;
+    position_ = handing_->to;
+    handed_ = 0;
+    is_placed_ = false;
+    return;
+  }
+  if (!is_placed_ || user_ != border_) {
+    border_ = user_;
+    SetStoredKey(&from_, position_, kNewest);
+    SetStoredKey(&to_, border_, kNewest);
+    iterator_->SetBounds(from_, to_);
+    it_->Seek(from_);
+  }
+  is_reading_ = is_placed_ = true;
+  reading_.from = position_;
+  reading_.newest = reading_.count = 0;
+}
+
+void NarrowScan::Hand(uint32_t rows, PageOut* page) {
+  const Stretch& stretch = *handing_;
+  const uint32_t left = stretch.count - handed_;
+  const uint32_t some = count_only_ ? left : Fitting(std::min(left, rows - page->count), page);
+  Place(stretch.values.data() + size_t{handed_} * stretch.width, stretch.width, some, page);
+  handed_ += some;
+  rows_handed_ += some;
+  if (handed_ == stretch.count) handing_.reset();
+}
+
+// Newest version first, as in Cursor::FillForward. The iterator is left at the first version of a key.
+void NarrowScan::Read(uint32_t rows, PageOut* page) {
+  const uint32_t width = reading_.width, first = reading_.count;
+  const uint32_t last = first + Fitting(std::min(kStretchRows - first, rows - page->count), page);
+  char* const values = reading_.values.data();
+  rocksdb::Iterator* const it = it_;
+  Slice stored = it->Valid() ? it->key() : Slice();
+  const auto next = [&] { stored = it->Valid() ? it->key() : Slice(); };
+  const auto is_of_key = [&] { return !stored.empty() && IsSameKey(UserKey(stored), user_); };
+  const auto step = [&](int steps, uint64_t towards) {
+    if (steps == kStepsBeforeSeek) {
+      SetStoredKey(&from_, user_, towards);
+      it->Seek(from_);
+    } else {
+      it->Next();
+    }
+    next();
+  };
+  while (!stored.empty() && reading_.count < last) {
+    user_.assign(stored.data(), stored.size() - kSuffixBytes);
+    reading_.newest = std::max(reading_.newest, TimestampOf(stored));
+    bool is_there = true;
+    for (int steps = 1; is_there && TimestampOf(stored) > at_; is_there = is_of_key()) step(steps++, at_);
+    if (!is_there) continue;
+    const Slice value = it->value();
+    if (!value.empty()) {
+      char* const to = values + size_t{reading_.count++} * width;
+      if (value.size() < width) memset(to, 0, width);
+      memcpy(to, value.data(), std::min<size_t>(value.size(), width));
+    }
+    int steps = 0;
+    do step(steps++, kOldest);
+    while (is_of_key());
+  }
+  Place(values + size_t{first} * width, width, reading_.count - first, page);
+  rows_read_ += reading_.count - first;
+}
+
+void NarrowScan::EndReading(const Slice& to) {
+  is_reading_ = false;
+  position_.assign(to.data(), to.size());
+  const bool is_all = reading_.from == watch_.from && position_ == watch_.to;  // of a short scan
+  if (!is_watching_ || is_all || reading_.newest > at_ || reading_.count < kStretchRowsMin) return;
+  reading_.to = position_;
+  const size_t room = reading_.values.size();
+  reading_.values.resize(size_t{reading_.count} * reading_.width + kCopyBytes);
+  stretches_->Keep(reading_, watch_);
+  reading_.values.resize(room);
+}
+
+uint32_t NarrowScan::Fitting(uint32_t rows, PageOut* page) const {
+  if (count_only_) return rows;
+  const size_t size = kRowHeaderBytes + reading_.width, free = page->capacity - page->bytes;
+  const size_t fitting = free < kCopyBytes ? 0 : (free - kCopyBytes) / size;
+  if (fitting == 0 && page->count == 0) page->needed = size + kCopyBytes;
+  return static_cast<uint32_t>(std::min<size_t>(rows, fitting));
+}
+
+void NarrowScan::Place(const char* values, uint32_t stride, uint32_t rows, PageOut* page) const {
+  page->count += rows;
+  if (count_only_) return;
+  const uint32_t width = reading_.width;
+  const uint32_t header[4] = {0, width, 0, 0};
+  char* row = page->data + page->bytes;
+  for (; rows > 0; rows--, values += stride, row += kRowHeaderBytes + width) {
+    memcpy(row, header, kRowHeaderBytes);
+    for (size_t i = 0; i < width; i += kCopyBytes) memcpy(row + kRowHeaderBytes + i, values + i, kCopyBytes);
+  }
+  page->bytes = row - page->data;
+}
+
+}  // namespace alopex

@@ -1,0 +1,90 @@
+// What large scans have found, kept for the next ones: of a stretch of up to 1,024 rows the first bytes of each value, where the
+// columns of fixed width lie. Handing those on costs a twentieth of stepping through RocksDB's iterators.
+//
+//     keys        a ──────── f ──────── m ──────── r ──────── z
+//     stretches   [ 1,024 rows)[ 1,024 rows)   written   [ 700 rows )
+//
+// A stretch holds the newest version of each key, so it is right for every reader at or after the newest timestamp in it, until
+// something is written there: every write makes the stretches of its keys go before it is acknowledged. A scan reads the store as
+// it was at its start, so it watches what is written from before that moment on, and keeps no stretch that has been written to.
+//
+// Their memory is bounded, and free again when they have not been used for a minute. Thread-safe.
+#pragma once
+#include <rocksdb/write_batch.h>
+
+#include <atomic>
+#include <chrono>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace alopex {
+
+struct Stretch {
+  std::string from, to;  // user keys
+  uint64_t newest = 0;   // of all versions in it, deletion marks included
+  uint32_t width = 0, count = 0;
+  std::string values;  // `width` bytes a row; zeros behind a shorter value
+};
+
+class Stretches {
+ public:
+  // What has been written in a span since a scan of it began.
+  struct Watch {
+    std::string from, to;
+    std::set<std::string, std::less<>> written;
+    bool is_lost = false;  // too much to remember
+  };
+
+  explicit Stretches(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // Before the scan's iterator is made. False: too many others do, this scan keeps nothing.
+  bool BeginWatch(Watch* watch);
+  void EndWatch(Watch* watch);
+
+  // The stretch that begins at `from`, ends by `to` and suits the reader. Without one, `border`: the next key at which a stretch
+  // begins or ends, or `to`.
+  std::shared_ptr<const Stretch> Find(const std::string& from, const std::string& to, uint32_t width, uint64_t at,
+                                      std::string* border);
+  // Unless it has been written to, is there already, or finds no room.
+  void Keep(const Stretch& stretch, const Watch& watch);
+  // Moves each key that lies inside a stretch to its end.
+  void Align(std::vector<std::string>* keys);
+
+  // After the store has been changed, and before anybody is told so.
+  void Forget(const rocksdb::WriteBatch& written);
+  void ForgetAll();
+  // Now and then.
+  void ForgetUnused();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Kept {
+    std::shared_ptr<const Stretch> stretch;
+    Clock::time_point used;
+  };
+  using Ages = std::list<Kept>;
+  using Index = std::map<std::string_view, Ages::iterator>;  // by their ends
+  class Forgetter;
+
+  // All with mutex_ held.
+  void ForgetKey(std::string_view key);
+  void ForgetSpan(std::string_view from, std::string_view to);
+  Index::iterator Remove(Index::iterator place);
+  void Settle() { is_in_use_ = !index_.empty() || !watches_.empty(); }
+
+  const size_t bytes_max_;
+  std::atomic<bool> is_in_use_{false};  // else writes have nothing to do here
+  std::mutex mutex_;
+  Ages ages_;  // the longest unused first
+  Index index_;
+  std::vector<Watch*> watches_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace alopex
