@@ -44,6 +44,9 @@ export class Pause {
 }
 export const SLICE_OVER = new Pause()
 
+/** A pause for work that the caller has begun itself: to run it again would begin it again. */
+export class OwnWork extends Pause {}
+
 export type Step = RowBatch | Pause
 export type Steps = Generator<Step, void, undefined>
 

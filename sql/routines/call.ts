@@ -3,25 +3,14 @@
  * gives the evaluation up and goes on when it is begun again (types/calls.ts). Where that cannot be, it runs to its end; a lock
  * that is not to be had then has the calling statement run again.
  */
-import { Pause, SLICE_OVER } from '../executor/operator.ts'
-import { Suspend } from '../executor/suspend.ts'
+import { OwnWork, type Pause, SLICE_OVER } from '../executor/operator.ts'
+import { cannotWait, Suspend } from '../executor/suspend.ts'
 import type { Backend } from '../session/backend.ts'
 import { Calls } from '../types/calls.ts'
 import { lookUp, withInterludes } from '../types/deadline.ts'
-import { notSupported } from '../types/error.ts'
 
 /** Yields what it waits for; returns its answer. */
 export type Answering = Generator<Pause, unknown, undefined>
-
-/** A pause for work that the caller has begun itself: to run it again would begin it again. */
-export class OwnWork extends Pause {}
-
-const cannotWait = () =>
-  notSupported('calling a function that runs DDL, LOCK or another utility statement from this part of a statement', {
-    detail:
-      'Such a function cannot be called in RETURNING, beside a set-returning function, in an aggregate with ORDER BY, or in an expression that ALTER TABLE, CREATE INDEX or COPY computes for each row.',
-    hint: 'Call the function in a statement of its own, or in the select list of a WITH query that is MATERIALIZED.',
-  })
 
 /** The answer of `start`, now or when the evaluation is repeated. */
 export function answered(session: Backend, start: () => Answering): unknown {
@@ -41,7 +30,7 @@ export function answered(session: Backend, start: () => Answering): unknown {
     }
   }
   context.retry = undefined
-  session.mustAnswer = calls === undefined
+  context.mustAnswer = calls === undefined
   try {
     for (;;) {
       const { value, done } = withInterludes(() => answering.next(), false)
@@ -66,7 +55,7 @@ export function answered(session: Backend, start: () => Answering): unknown {
     }
   } finally {
     context.retry = retry
-    session.mustAnswer = mustAnswer
+    context.mustAnswer = mustAnswer
     if (calls?.running === undefined) session.stopped.delete(answering)
   }
 }

@@ -355,6 +355,7 @@ export async function runSqlProcedure(
   row: FunctionRow,
   args: readonly Value[],
 ): Promise<Row | undefined> {
+  const { runner } = session
   const types = row.argTypes
   const scope = scopeOf(session, row)
   const { nodes, source } = bodyStatements(bodyText(systemScope(session.catalog), row))
@@ -373,11 +374,13 @@ export async function runSqlProcedure(
         // A utility statement begins within the scope and may go on outside of it only where none was asked for.
         if (row.securityDefiner || (row.config?.length ?? 0) > 0)
           throw notSupported(`${words(statement.tag)} in a procedure with SECURITY DEFINER or SET`)
-        await session.runner.runStatement(statement, args, sink, true, true)
+        await runner.apart(() => runner.runStatement(statement, args, sink, true, true))
         continue
       }
-      const ready = scope(() => prepareStatement(session, row, statement, types, isLast ? row.returnType : undefined))
-      await scope(() => session.runner.runQuery(statement, ready.prepared, args, sink, false))
+      const prepare = () => prepareStatement(session, row, statement, types, isLast ? row.returnType : undefined)
+      const binding = runner.apart(() => runner.restartable(() => scope(prepare)))
+      const ready = binding instanceof Promise ? await binding : binding
+      await runner.apart(() => scope(() => runner.runQuery(statement, ready.prepared, args, sink, false)))
       if (isLast && ready.result.kind === 'row') out = rows[0] ?? ready.result.types.map(() => null)
       else if (isLast && ready.result.kind === 'value') out = rows[0] ?? [null]
     }

@@ -230,6 +230,8 @@ export interface Runs {
    * work writes by itself; else only what functions wrote is taken back, and no transaction is begun for it.
    */
   restartable<T>(work: () => MaybePromise<T>, writes?: boolean): MaybePromise<T>
+  /** Runs statements within another one, which afterwards still knows what it has waited for. */
+  apart<T>(work: () => MaybePromise<T>): MaybePromise<T>
   /** A function that may throw Suspend is about to be called. */
   beforeCall(): void
   /** Whether the present restartable work has called one. */
@@ -313,8 +315,9 @@ export abstract class Backend implements ContextHost {
   ddlEvent: DdlEvent | undefined
   /** What runs inside what, the innermost last: for errors' CONTEXT. */
   readonly callers: { readonly context: string | undefined }[] = []
-  /** A function runs where its caller cannot stop and go on: whatever waits in it has the whole statement run again. */
-  mustAnswer = false
+  get mustAnswer(): boolean {
+    return this.context.mustAnswer
+  }
   readonly tablesInUse = new TablesInUse()
   /** Functions that stopped inside an expression, which is to be evaluated again. */
   readonly stopped = new Set<Generator<unknown, unknown, undefined>>()
@@ -616,6 +619,10 @@ export abstract class Backend implements ContextHost {
   }
   callFunction(fn: Oid, call: CallInfo, args: readonly Value[]): Value {
     return this.server.routines.call(this, fn, call, args)
+  }
+  /** The statement has done what no rollback takes back; should it begin anew, `opposite` does. */
+  undoAtRestart(opposite: () => void): void {
+    this.transaction.lasting.note(this.queryStart, this.transaction.txn?.id, opposite)
   }
   suspend(start: () => unknown, wait: Wait): unknown {
     return this.runner.suspend(start, wait)

@@ -76,6 +76,7 @@ export class SessionContext implements SessionCallContext {
   readonly host: ContextHost
   readonly names: NameLookup
   retry: Retry | undefined
+  mustAnswer = false
   transitions: Transitions | undefined
   #seed: number | undefined
   #domains: DomainChecks = { catalog: undefined, version: -1, checks: new Map() }

@@ -250,24 +250,28 @@ export class Runner implements Runs {
   }
 
   runInside(statement: Statement, parameters: readonly Value[], sink: Sink): MaybePromise<string> {
+    return this.apart(() => this.runStatement(statement, parameters, sink, true, true), 1)
+  }
+
+  apart<T>(work: () => MaybePromise<T>, inside = 0): MaybePromise<T> {
     const suspensions = this.#suspensions
     const beforeCalls = this.#beforeCalls
-    this.#inside++
+    this.#inside += inside
     const done = (): void => {
       this.#suspensions = suspensions
       this.#beforeCalls = beforeCalls
-      this.#inside--
+      this.#inside -= inside
     }
-    let tag: MaybePromise<string>
+    let result: MaybePromise<T>
     try {
-      tag = this.runStatement(statement, parameters, sink, true, true)
+      result = work()
     } catch (error) {
       done()
       throw error
     }
-    if (tag instanceof Promise) return tag.finally(done)
+    if (result instanceof Promise) return result.finally(done)
     done()
-    return tag
+    return result
   }
 
   runQuery(

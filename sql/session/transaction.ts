@@ -11,6 +11,7 @@ import type { Editor } from '../catalog/editor.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import type { CatalogView } from '../catalog/view.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
+import { LastingEffects } from './lasting.ts'
 import type { SessionSettings } from './settings.ts'
 import { toSqlError } from './sqlstate-of.ts'
 import { CatalogAtSnapshot, type YoungIndexes } from './young-indexes.ts'
@@ -24,6 +25,7 @@ export interface Level {
   readonly settings: number
   readonly readOnly: boolean
   readonly marks: readonly number[]
+  readonly lasting: number
 }
 
 /** Something that must be undone with a savepoint: deferred checks, notifications. */
@@ -71,6 +73,7 @@ export class Transaction {
   kept: CatalogView | undefined
   #levels: Level[] = []
   readonly marked: Marked[] = []
+  readonly lasting = new LastingEffects()
 
   constructor(host: TransactionHost) {
     this.#host = host
@@ -176,6 +179,7 @@ export class Transaction {
       settings: this.#host.settings.mark(),
       readOnly: this.readOnly,
       marks: this.marked.map((each) => each.mark()),
+      lasting: this.lasting.count,
     })
   }
   get isInSavepoint(): boolean {
@@ -214,6 +218,7 @@ export class Transaction {
       settings: this.#host.settings.mark(),
       readOnly: this.readOnly,
       marks: this.marked.map((each) => each.mark()),
+      lasting: this.lasting.count,
     }
   }
   /** Undoes everything since the mark; the transaction goes on. */
@@ -226,6 +231,7 @@ export class Transaction {
     this.ensure().undoWrites(mark.kv)
     this.#host.settings.undoTo(mark.settings)
     this.marked.forEach((each, i) => each.undoTo(mark.marks[i] ?? 0))
+    this.lasting.undoTo(mark.lasting)
   }
 
   // -- ends

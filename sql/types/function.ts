@@ -39,6 +39,8 @@ export interface CallContext extends TypeContext {
   transitions?: Transitions | undefined
   /** Set while something is evaluated that can be evaluated again (calls.ts). */
   retry?: Retry | undefined
+  /** A function or subquery runs where its caller cannot stop and go on: whatever waits in it has the whole statement run again. */
+  mustAnswer?: boolean
 }
 
 /** How one call was resolved: for polymorphic bodies and those that need the context. */

@@ -28,7 +28,7 @@ afterAll(async () => {
 
 const RECORD = process.env.RECORD === '1'
 
-const FROM_POSTGRES = ['concurrency', 'waits', 'object-locks', 'exclusion-waits', 'utility-waits']
+const FROM_POSTGRES = ['concurrency', 'waits', 'object-locks', 'exclusion-waits', 'utility-waits', 'restarts']
 
 for (const name of isPostgres ? FROM_POSTGRES : [...FROM_POSTGRES, 'concurrency-own']) {
   const file = new URL(`./${name}.txt`, import.meta.url)

@@ -13,10 +13,10 @@ import { ArrayValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
 import { rowBytes } from '../memory.ts'
-import { type Execution, type Operator, Pause, SLICE_OVER } from '../operator.ts'
+import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
 import { freeSlots } from '../plan-walk.ts'
-import { Suspend } from '../suspend.ts'
+import { cannotWait, Suspend } from '../suspend.ts'
 import { bindNullSafe, type Callable, type CallSite, callSite } from './functions.ts'
 
 type Quantified = Extract<SubqueryLink, { kind: 'any' | 'all' }>
@@ -118,8 +118,10 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
     const mustNotWait = before === true || !mayPause
     const goingOn = (asking ??= start())
     // What evaluates inside may itself stop only where it says so.
-    const { retry } = x.context
+    const { retry, mustAnswer = false } = x.context
     x.context.retry = undefined
+    // Nobody would wait for what a function in it has stopped for.
+    x.context.mustAnswer = mustAnswer || mustNotWait
     x.mayPause = false
     x.kept.set(MUST_NOT_WAIT, mustNotWait)
     let stopped = false
@@ -129,7 +131,7 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
         if (done) return value
         if (value.promise !== undefined && mustNotWait) {
           goingOn.return(undefined as never)
-          throw new Suspend(value.promise, 'Lock')
+          throw value instanceof OwnWork ? cannotWait() : new Suspend(value.promise, 'Lock')
         }
         if (!mayPause) continue
         stopped = true
@@ -141,6 +143,7 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
       }
     } finally {
       x.context.retry = retry
+      x.context.mustAnswer = mustAnswer
       x.mayPause = mayPause
       x.kept.set(MUST_NOT_WAIT, before)
       if (!stopped) {

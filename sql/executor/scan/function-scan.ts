@@ -6,6 +6,7 @@ import { withInterludes } from '../../types/deadline.ts'
 import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
+import { goesRowByRow } from '../effects.ts'
 import type { CompileEnv, ExpressionEnv } from '../env.ts'
 import { compileRow, compileValue } from '../expression/compile.ts'
 import { type CallSite, callInfo, isBuiltIn, notImplemented, siteOfCall } from '../expression/functions.ts'
@@ -43,6 +44,11 @@ function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): (x: Executi
   }
 }
 const NONE: readonly Value[] = []
+
+/** A user's function that is left in the middle of its set lets go of its tables. */
+function close(sets: readonly Iterator<Value>[]): void {
+  for (const set of sets) set.return?.()
+}
 
 /** A set that statements give (a user's function) hands up what they wait for among its values. */
 const isPause = (value: unknown): value is Pause => value instanceof Pause
@@ -105,15 +111,19 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
         }
         return undefined
       }
-      while (left > 0) {
-        const pause = withInterludes(gather, mayServe)
-        if (pause !== undefined) {
-          yield pause
-          continue
+      try {
+        while (left > 0) {
+          const pause = withInterludes(gather, mayServe)
+          if (pause !== undefined) {
+            yield pause
+            continue
+          }
+          if (out.length > 0) yield out
+          out = []
+          if (left > 0 && x.sliceOver()) yield SLICE_OVER
         }
-        if (out.length > 0) yield out
-        out = []
-        if (left > 0 && x.sliceOver()) yield SLICE_OVER
+      } finally {
+        close(open)
       }
     },
   }
@@ -182,6 +192,7 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
     width += level.length
   }
   const project = compileRow(targets, env)
+  const batchRows = plan.targets.some((target) => goesRowByRow(target, env)) ? 1 : BATCH_ROWS
   return {
     *run(x) {
       const bound = levels.map((level) => level.map((open) => open(x)))
@@ -191,7 +202,7 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
         const level = bound[depth]
         if (level === undefined) {
           out.push(final(row))
-          if (out.length < BATCH_ROWS) return
+          if (out.length < batchRows) return
           yield out
           out = []
           if (x.sliceOver()) yield SLICE_OVER
@@ -199,28 +210,32 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
         }
         const sets = level.map((open) => open(row))
         const ended = sets.map(() => false)
-        for (;;) {
-          const wide = row.slice()
-          let any = false
-          for (let i = 0; i < sets.length; i++) {
-            let value: Value = null
-            if (!ended[i]) {
-              const next = sets[i]!.next()
-              if (isPause(next.value)) {
-                yield next.value
-                i--
-                continue
+        try {
+          for (;;) {
+            const wide = row.slice()
+            let any = false
+            for (let i = 0; i < sets.length; i++) {
+              let value: Value = null
+              if (!ended[i]) {
+                const next = sets[i]!.next()
+                if (isPause(next.value)) {
+                  yield next.value
+                  i--
+                  continue
+                }
+                if (next.done) ended[i] = true
+                else {
+                  any = true
+                  value = next.value
+                }
               }
-              if (next.done) ended[i] = true
-              else {
-                any = true
-                value = next.value
-              }
+              wide.push(value)
             }
-            wide.push(value)
+            if (!any) return
+            yield* expand(wide, depth + 1)
           }
-          if (!any) return
-          yield* expand(wide, depth + 1)
+        } finally {
+          close(sets)
         }
       }
       for (const step of input.run(x)) {

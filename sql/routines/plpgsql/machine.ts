@@ -16,6 +16,7 @@ import type { BindContext } from '../../binder/binder.ts'
 import { Pause, SLICE_OVER } from '../../executor/operator.ts'
 import { Pace } from '../../executor/pace.ts'
 import type { RowStore } from '../../executor/row-store.ts'
+import { FailedWait } from '../../executor/suspend.ts'
 import type { Backend } from '../../session/backend.ts'
 import { sliceOver } from '../../session/scheduler.ts'
 import type { Resting } from '../../session/waits.ts'
@@ -280,15 +281,13 @@ function* rest(to: number): Task {
 /** Waits for a promise; what it fails with is thrown here, where the function can handle it. */
 export function* waitFor<T>(session: Backend, promise: Promise<T>): Generator<Pause, T, undefined> {
   let result: { readonly value: T } | undefined
-  let failure: { readonly error: unknown } | undefined
+  let failure: FailedWait | undefined
   yield new Pause(
     promise.then(
       (value) => {
         result = { value }
       },
-      (error: unknown) => {
-        failure = { error }
-      },
+      (error: unknown) => (failure = new FailedWait(error)),
     ),
   )
   session.checkInterrupts()

@@ -29,10 +29,16 @@ interface Variant {
 function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Value {
   const target = targetOf(session, keys)
   const policy = waits ? 'wait' : 'skip'
+  // A call that cannot wait where it stands is not made again when its statement begins anew: its answer is kept, and so is its lock.
+  const isKept = waits && (session.context.retry === undefined || session.mustAnswer)
+  const noted = (isTaken: boolean): boolean => {
+    if (isTaken && !isKept) session.undoAtRestart(() => session.kv.unlockSession(session.pid, target, mode))
+    return isTaken
+  }
   const start = (): unknown => {
-    if (scope === 'session')
-      return session.kv.lockSession(session.pid, target, mode, policy, session.settings.number('lock_timeout'))
-    return session.transaction.ensure().lockTarget(target, mode, policy)
+    if (scope === 'transaction') return session.transaction.ensure().lockTarget(target, mode, policy)
+    const taken = session.kv.lockSession(session.pid, target, mode, policy, session.settings.number('lock_timeout'))
+    return taken instanceof Promise ? taken.then(noted) : noted(taken)
   }
   if (!waits) return start() !== false
   session.suspend(start, 'Lock')
@@ -40,7 +46,11 @@ function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Va
 }
 
 function unlock(session: Backend, keys: Keys, mode: Variant['mode']): boolean {
-  if (session.kv.unlockSession(session.pid, targetOf(session, keys), mode)) return true
+  const target = targetOf(session, keys)
+  if (session.kv.unlockSession(session.pid, target, mode)) {
+    session.undoAtRestart(() => void session.kv.lockSession(session.pid, target, mode, 'skip', 0))
+    return true
+  }
   session.notice({
     severity: 'WARNING',
     code: '01000',

@@ -35,6 +35,7 @@ export function registerPrepare(): void {
     if (session.transaction.inBlock) await lockTables(session, inner)
     const { fields } = prepareQuery(session, inner, true)
     session.extended.keepPrepared(name, inner, fields, true, statement.text)
+    session.undoAtRestart(() => session.prepared.delete(name))
     return 'PREPARE'
   })
 
@@ -52,12 +53,19 @@ export function registerPrepare(): void {
 
   define('DeallocateStmt', (session, node) => {
     if (node.name === undefined || node.name === '') {
-      for (const name of [...session.prepared.keys()]) if (name !== '') session.prepared.delete(name)
+      for (const name of [...session.prepared.keys()]) if (name !== '') deallocate(session, name)
       return 'DEALLOCATE ALL'
     }
-    if (!session.prepared.delete(node.name)) throw unknownStatement(node.name)
+    deallocate(session, node.name)
     return 'DEALLOCATE'
   })
+}
+
+function deallocate(session: Backend, name: string): void {
+  const known = session.prepared.get(name)
+  if (known === undefined) throw unknownStatement(name)
+  session.prepared.delete(name)
+  session.undoAtRestart(() => session.prepared.set(name, known))
 }
 
 /** In a transaction block PREPARE takes the snapshot, and keeps its tables locked as running the statement would. */
