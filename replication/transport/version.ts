@@ -5,7 +5,7 @@
  *     2   leases (../log/leases.ts); signs of life on connections (mesh.ts)
  *     3   leaders that run ahead (../log/group.ts)
  *     4   loads (storage/range/load.ts); questions about other nodes' sessions; packs in GIN indexes; foreign and text search objects
- *     5   a group for each range (../log/range-groups.ts)
+ *     5   a group for each range (../log/range-groups.ts); a quorum of all; changes of shape (server/cluster/shapes)
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.
@@ -14,6 +14,7 @@ export const VERSION = 5
 /** Of what SQL makes and keeps in the catalog. */
 export const OBJECTS_VERSION = 4
 export const QUORUM_VERSION = 5
+export const SHAPES_VERSION = 5
 export const LOADS_VERSION = 4
 export const SESSIONS_VERSION = 4
 

@@ -1,5 +1,6 @@
 /** Nodes ask each other's helm where clients connect, as members: that way is open whatever shape either has. */
 import type pg from 'pg'
+import { SHAPES_VERSION, versionOf } from '../../../replication/transport/version.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../contact.ts'
 import { connectAsMember } from '../copy.ts'
@@ -45,6 +46,13 @@ export class Call {
 
 export const outOfReach = (name: string, detail?: string): SqlError =>
   sqlError('57P03', `the node "${name}" cannot be reached`, { detail })
+
+/** Throws 55000 for a node that has no helm to ask. */
+export function refuseOlder(nodes: readonly Contact[]): void {
+  const older = nodes.find((node) => versionOf(node) < SHAPES_VERSION)
+  if (older !== undefined)
+    throw sqlError('55000', `the node "${older.name}" is of an earlier release`, { hint: 'Upgrade it first.' })
+}
 
 export async function askOnce<R extends Request>(to: Contact, secret: string, request: R): Promise<Answers[R['kind']]> {
   const call = new Call(to, secret)

@@ -21,7 +21,7 @@ import type { NodeOptions } from '../options.ts'
 import type { Card } from '../roster.ts'
 import { type Shape, shapeOf } from '../shape.ts'
 import type { Steering } from '../steering.ts'
-import { askOnce, outOfReach } from './calls.ts'
+import { askOnce, outOfReach, refuseOlder } from './calls.ts'
 import { type LastValues, OwnDatabase } from './databases.ts'
 import { type Division, divide, type Invitation } from './divide.ts'
 import { Peers, peerIdOf } from './peers.ts'
@@ -137,6 +137,7 @@ export class Helm {
     if (node?.isReplica !== true) return here()
     const primary = node.members().find(({ id }) => id === node.leader && id !== node.identity.id)
     if (primary === undefined) throw sqlError('57P03', 'there is no primary at the moment')
+    refuseOlder([primary])
     return askOnce(primary, node.identity.secret, request)
   }
 
@@ -297,6 +298,7 @@ export class Helm {
       throw sqlError('0A000', 'the consistency "ap" with witnesses or read replicas is not supported', {
         hint: `Remove "${other.name}" first.`,
       })
+    refuseOlder(members)
     const gone = node.nodes().find(({ state }) => state === 'unreachable')
     if (gone !== undefined) throw outOfReach(gone.name)
     const epoch = randomBytes(6).toString('hex')
