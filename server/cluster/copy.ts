@@ -18,6 +18,7 @@ import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import type { Caller, Line } from '../../sql/session/cluster.ts'
 import { ConfigError } from '../config.ts'
 import type { TlsFiles } from '../listener.ts'
+import { addressOf } from './contact.ts'
 import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 
@@ -203,6 +204,21 @@ async function connectWhenUp(primary: Address, way: Way): Promise<pg.Client> {
   }
 }
 
+/** The node that a person has named may be a replica by now. */
+async function primaryBehind(named: Address, way: Way): Promise<Address> {
+  const client = await connectWhenUp(named, way)
+  try {
+    const { rows } = await client.query<{ address: string }>(
+      "select address from alopex_nodes where role = 'primary' and pg_catalog.pg_is_in_recovery()",
+    )
+    return rows[0] === undefined ? named : addressOf(rows[0].address)
+  } catch (error) {
+    throw new ConfigError(`${named.host}:${named.port} did not say who the primary is: ${(error as Error).message}`)
+  } finally {
+    await client.end()
+  }
+}
+
 const NOT_LET_IN =
   'it does not let this node in. A token holds for an hour, and once: alopex-cli replication add prints another'
 
@@ -214,7 +230,7 @@ const connectionOf = (client: pg.Client) =>
   }
 
 export async function joinCluster(
-  primary: Address,
+  named: Address,
   newcomer: Omit<Newcomer, 'port' | 'user'> & { readonly port: number | undefined },
   folder: string,
   proof: string | TlsFiles | undefined,
@@ -229,7 +245,10 @@ export async function joinCluster(
     throw new ConfigError(
       'a node of another machine needs a token, which alopex-cli replication add prints, or a certificate with --tls-ca',
     )
-  const client = await connectWhenUp(primary, { login, isEncrypted: host !== undefined, ...(keys && { keys }) })
+  const way = { login, isEncrypted: host !== undefined, ...(keys && { keys }) }
+  // Only the node that has made a token knows it.
+  const primary = typeof proof === 'string' ? named : await primaryBehind(named, way)
+  const client = await connectWhenUp(primary, way)
   try {
     const port = newcomer.port ?? (await freePort())
     const asked: Newcomer = { ...newcomer, port, ...(login === undefined ? {} : { user: login.user }) }

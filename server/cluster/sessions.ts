@@ -7,7 +7,7 @@ import { SESSIONS_VERSION } from '../../replication/transport/version.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import { type Activity, PIDS_PER_NODE, type Signal } from '../../sql/session/cluster.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
-import { firstPidOf, type Roster } from './roster.ts'
+import { firstPidOf, type Roster, SILENCE_MS } from './roster.ts'
 
 /** The sessions of a node that has not answered by then are left out. */
 const ANSWER_MS = 2000
@@ -75,12 +75,18 @@ export class Sessions {
     else this.#send(from, { kind: 'sessions-answer', question: message.question, sessions: database?.activity() ?? [] })
   }
 
-  /** On the primary. A node that is frozen or cut off keeps its connections, and its clients' transactions would keep their locks. */
+  /**
+   * On the primary. A node that is frozen or cut off keeps its connections, and its clients' transactions would keep their locks. A
+   * dead one has closed them, which a statement that runs does not notice.
+   */
   endOrphans(): void {
-    const { roster, database, syncTimeoutMs } = this.#options
-    for (const node of roster.contacts().keys())
-      if (roster.absentMs(node) >= syncTimeoutMs())
+    const { roster, mesh, database, syncTimeoutMs } = this.#options
+    for (const node of roster.contacts().keys()) {
+      const absentMs = roster.absentMs(node)
+      const isDead = absentMs >= SILENCE_MS && mesh.silence(node) === undefined
+      if (isDead || absentMs >= syncTimeoutMs())
         database()?.endPassedOn(firstPidOf(node), firstPidOf(node) + PIDS_PER_NODE)
+    }
   }
 
   #send(node: NodeId, message: SessionsMessage): void {

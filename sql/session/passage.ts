@@ -145,7 +145,9 @@ export class Passage {
   /** Before what is here is shown: a promise when it is older than this session may see. */
   refresh(): Promise<void> | undefined {
     if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
-    const oldest = this.#host.settings.number('alopex.max_staleness')
+    // Where nothing is passed on, the primary's answer is the one from its newest commit.
+    const standsIn = this.#readsFrom === 'primary' && !this.passesWrites
+    const oldest = standsIn ? 0 : this.#host.settings.number('alopex.max_staleness')
     const isFresh = !this.isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
     return isFresh ? undefined : this.#catchUp()
   }

@@ -269,11 +269,14 @@ test('PostgreSQL’s own views and functions tell of the replica', async () => {
 test(
   'a read replica takes no writes',
   async () => {
-    const args = ['--name', 'c', '--mode', 'read-replica', '--primary', `127.0.0.1:${primary.port}`]
+    // It finds the primary through a replica.
+    const args = ['--name', 'c', '--mode', 'read-replica', '--primary', `127.0.0.1:${replica.port}`]
     const server = await startAlopex({ folder: join(folder, 'c'), args })
     onTestFinished(() => server.dispose())
     const client = await connect(server)
-    await expect(client.query('create table no (n int)')).rejects.toMatchObject({ code: '25006' })
+    for (const sql of ['create table no (n int)', 'listen news', 'notify news', "select pg_notify('news', '')"])
+      await expect(client.query(sql)).rejects.toMatchObject({ code: '25006' })
+    await client.query('unlisten *')
     expect(await rowsOf(client, 'show transaction_read_only')).toEqual([['on']])
     const there = await connect(primary)
     expect(await rowsOf(there, "select role, votes from alopex_nodes where name = 'c'")).toEqual([

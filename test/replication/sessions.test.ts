@@ -80,6 +80,32 @@ test(
 )
 
 test(
+  'a statement that runs for a dead node is ended; what is to be read from the primary is never older',
+  async () => {
+    const start = nodeStarter()
+    const first = await start('first', '--mode', 'primary')
+    await waitForReplicas(first, '1h')
+    const second = await start('second', '--mode', 'replica', ...following(first))
+    const reading = await start('reading', '--mode', 'read-replica', ...following(first))
+    const sleeping = 'select pg_advisory_lock(1), pg_sleep(3600)'
+    const lost = expect((await connect(second)).query(sleeping)).rejects.toThrow()
+    await untilAnswer(first, "select count(*)::int from pg_locks where locktype = 'advisory'", [[1]])
+    await second.kill()
+    await lost
+    expect(await ask(first, 'select pg_advisory_lock(1)')).toEqual([['']])
+
+    const reader = await connect(reading)
+    await reader.query("set alopex.read_from = 'primary'")
+    expect((await reader.query('select 1 as one')).rows).toEqual([{ one: 1 }])
+    await ask(reading, "alter system set alopex.cluster_timeout = '1s'")
+    await ask(reading, 'select pg_reload_conf()')
+    await first.kill()
+    await expect(reader.query('select 1')).rejects.toMatchObject({ code: '57P03' })
+  },
+  LIMIT_MS,
+)
+
+test(
   'a long read on a replica keeps its snapshot and holds nobody up, as long as the setting allows',
   async () => {
     const start = nodeStarter()

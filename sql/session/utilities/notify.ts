@@ -118,8 +118,17 @@ export function deliver(backend: Backend, notification: Notification): void {
 
 const bytesOf = (text: string): number => Buffer.byteLength(text)
 
+/** Notifications meet on the primary. What a replica has not passed on there would silently miss the other nodes' sessions. */
+function refuseOnReplica({ server }: Backend, command: 'LISTEN' | 'NOTIFY'): void {
+  if (server.cluster?.isReplica === true)
+    throw sqlError('25006', `cannot execute ${command} during recovery`, {
+      hint: 'It takes the primary, or a replica that passes on writes, outside of a read-only transaction.',
+    })
+}
+
 /** NOTIFY and pg_notify. */
 export function notify(session: Backend, channel: string, payload: string): void {
+  refuseOnReplica(session, 'NOTIFY')
   if (channel === '') throw sqlError('22023', 'channel name cannot be empty')
   if (bytesOf(channel) >= NAME_BYTES) throw sqlError('22023', 'channel name too long')
   if (bytesOf(payload) >= PAYLOAD_BYTES) throw sqlError('22023', 'payload string too long')
@@ -134,6 +143,7 @@ export function registerNotify(): void {
     return 'NOTIFY'
   })
   define('ListenStmt', (session, node) => {
+    refuseOnReplica(session, 'LISTEN')
     notificationsOf(session).add({ kind: 'listen', channel: node.conditionname! })
     return 'LISTEN'
   })
