@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- before=FOLDER [NAME …] [-NAME …]`: this checkout beside an earlier one, in which `npm ci` has run. A shared
  * machine varies more from day to day than releases do, and not alike for us and for PostgreSQL: so both run at once, in many
- * short turns, and a step's speed is the median of the turns' ratios. Steps that the earlier one cannot do are left out.
+ * short turns, and a step's speed is the median of the turns' ratios. A step gets more turns while they leave it open on which side
+ * of the floor it is; all of them count. Steps that the earlier one cannot do are left out.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -16,6 +17,9 @@ import { type Plan, steps, vectorSteps } from './steps.ts'
 const ROUNDS = 9
 /** Of a step that takes seconds and that the other benchmark runs once. */
 const LONG_ROUNDS = 3
+/** Times a step's rounds, where they disagree. */
+const PATIENCE = 5
+const FLOOR = 0.9
 /** Compiled code is slow at first. */
 const WARM_UPS_OF_RATES = 2
 const CODE_KEPT_MS = 11_000
@@ -26,6 +30,7 @@ interface Compared {
   readonly now: number
   /** Above 1: better now. */
   readonly speed: number
+  readonly turns: number
 }
 
 export async function benchBefore(words: readonly string[]): Promise<void> {
@@ -73,7 +78,10 @@ async function compare(step: Step, earlier: TestServer, present: TestServer): Pr
   const warmUps = step.warmUps ?? (step.better === 'more' ? WARM_UPS_OF_RATES : 0)
   const before: number[] = []
   const now: number[] = []
-  for (let round = -warmUps; round < (isLong ? LONG_ROUNDS : step.rounds); round++) {
+  const speeds = () => now.map((value, i) => (step.better === 'more' ? value / before[i]! : before[i]! / value))
+  const rounds = isLong ? LONG_ROUNDS : step.rounds
+  const isOpen = () => rounds > 1 && now.length < rounds * PATIENCE && !agree(speeds())
+  for (let round = -warmUps; round < rounds || isOpen(); round++) {
     const isFirst = round === -warmUps
     for (const server of isFirst || round % 2 === 0 ? [earlier, present] : [present, earlier]) {
       try {
@@ -87,13 +95,18 @@ async function compare(step: Step, earlier: TestServer, present: TestServer): Pr
       }
     }
   }
-  const speeds = now.map((value, i) => (step.better === 'more' ? value / before[i]! : before[i]! / value))
-  return { step, before: median(before), now: median(now), speed: median(speeds) }
+  return { step, before: median(before), now: median(now), speed: median(speeds()), turns: now.length }
 }
 
-function line({ step, before, now, speed }: Compared): string {
+/** The sign test: more lie on one side of the floor than a coin would put there once in twenty times. */
+function agree(speeds: readonly number[]): boolean {
+  const lead = Math.abs(speeds.length - 2 * speeds.filter((speed) => speed < FLOOR).length)
+  return lead >= 2 * Math.sqrt(speeds.length)
+}
+
+function line({ step, before, now, speed, turns }: Compared): string {
   const [then, today] = [before, now].map((value) => show({ kind: 'value', value }, step))
-  return `| ${step.name} | ${then} | ${today} | ${speed.toFixed(2)} |`
+  return `| ${step.name} | ${then} | ${today} | ${speed.toFixed(2)} | ${turns} |`
 }
 
 function summary(checkout: string, all: readonly Compared[], unwanted: readonly string[]): string {
@@ -104,8 +117,8 @@ function summary(checkout: string, all: readonly Compared[], unwanted: readonly 
   return [
     `${new Date().toISOString().slice(0, 10)}, beside commit ${commit}: ${all.length} rows${without}, geometric mean ${mean.toFixed(2)} (floor 1).`,
     '',
-    '| the worst rows (floor 0.9) | before | now | speed |',
-    '| --- | ---: | ---: | ---: |',
+    `| the worst rows (floor ${FLOOR}) | before | now | speed | turns |`,
+    '| --- | ---: | ---: | ---: | ---: |',
     ...worst.map(line),
   ].join('\n')
 }
