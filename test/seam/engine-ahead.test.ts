@@ -136,3 +136,17 @@ test('scans may be left, run side by side, and be open when the engine closes', 
   expect(() => left.next(1)).toThrow('the engine is closed')
   left.close()
 })
+
+test('a scan of a little more than the cache holds finds much of itself there the next time', async () => {
+  const engine = openRocksEngine({ path: join(root, String(folders++)), cacheBytes: 8 << 20 })
+  open.push(engine)
+  const batch = engine.createBatch()
+  for (let i = 0; i < 9000; i++) batch.put(name(i), t(1), Buffer.alloc(1000, i))
+  await engine.write(batch, 'buffered')
+  await engine.flush()
+  const scan = () => read(engine, { from: k(''), to: END, at: t(1) }, () => 1024)
+  scan()
+  const before = engine.blocks()
+  expect(scan().count).toBe(9000)
+  expect(engine.blocks().found - before.found).toBeGreaterThan(engine.blocks().read - before.read)
+})

@@ -54,7 +54,8 @@ struct Slot {
   std::string to;
   bool may_read_ahead = false;
   size_t returned_bytes = 0;
-  uint32_t returned_rows = 0;
+  size_t returned_rows = 0;
+  bool is_large() const { return returned_bytes >= kAheadFromBytes || returned_rows >= kAheadFromRows; }
   uint32_t family = kData;
   char* page = nullptr;
   size_t capacity = 0;
@@ -314,12 +315,12 @@ napi_value Fill(napi_env env, napi_callback_info info) {
   }
   PageOut page{slot.page, slot.capacity};
   const uint32_t rows = h->control[kRows];
+  const Passing passing(!slot.ahead && slot.is_large() && !slot.cursor->IsMostlyKept() && !h->store->CacheHasRoom());
   const Status status = slot.ahead ? slot.ahead->Fill(rows, &page) : slot.cursor->Fill(rows, &page);
+  slot.returned_bytes += page.bytes;
+  slot.returned_rows += page.count;
   if (slot.may_read_ahead) {
-    slot.returned_bytes += page.bytes;
-    slot.returned_rows += page.count;
-    const bool is_large = slot.returned_bytes >= kAheadFromBytes || slot.returned_rows >= kAheadFromRows;
-    if (status.ok() && is_large && !slot.cursor->IsInStretch() && !slot.cursor->IsMostlyKept()) {
+    if (status.ok() && slot.is_large() && !slot.cursor->IsInStretch() && !slot.cursor->IsMostlyKept()) {
       slot.may_read_ahead = false;
       slot.ahead = AheadScan::Begin(h->store, slot.cursor.get(), slot.span, slot.to);
     }

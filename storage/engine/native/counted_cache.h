@@ -23,6 +23,18 @@ inline BlockCounts& ThreadBlocks() {
   return counts;
 }
 
+// While there is one, every other block that this thread reads leaves the cache as soon as it has been used. A scan of a little more
+// than the cache holds would else drive out each block just before it needs it.
+class Passing {
+ public:
+  explicit Passing(bool is_passing) { is_passing_ = is_passing; }
+  ~Passing() { is_passing_ = false; }
+  static bool Passes() { return is_passing_ && (has_passed_ = !has_passed_); }
+
+ private:
+  static inline thread_local bool is_passing_ = false, has_passed_ = false;
+};
+
 class CountedCache final : public rocksdb::Cache {
  public:
   CountedCache(std::shared_ptr<rocksdb::Cache> blocks, std::shared_ptr<rocksdb::MemoryAllocator> memory)
@@ -38,7 +50,9 @@ class CountedCache final : public rocksdb::Cache {
   rocksdb::Status Insert(const rocksdb::Slice& key, void* value, size_t charge,
                          void (*deleter)(const rocksdb::Slice& key, void* value), Handle** handle,
                          Priority priority) override {
-    return blocks_->Insert(key, value, charge, deleter, handle, priority);
+    const rocksdb::Status status = blocks_->Insert(key, value, charge, deleter, handle, priority);
+    if (Passing::Passes()) blocks_->Erase(key);
+    return status;
   }
   bool Ref(Handle* handle) override { return blocks_->Ref(handle); }
   bool Release(Handle* handle, bool force_erase) override { return blocks_->Release(handle, force_erase); }
