@@ -35,7 +35,7 @@ interface KernelExports {
   ) => void
 }
 
-let compiled: WebAssembly.Module | undefined
+const compiled = new Map<boolean, WebAssembly.Module>()
 
 /** A page in a browser has shared memory only where it is isolated from others (COOP, COEP). */
 const isShared = typeof SharedArrayBuffer !== 'undefined'
@@ -44,13 +44,13 @@ const MEMORY_IMPORT = '\x03env\x06memory\x02'
 const NOT_SHARED = 1
 
 /** The kernel, compiled once a thread. It imports `env.memory`, of any size. */
-export const kernelModule = (): WebAssembly.Module => {
-  if (compiled === undefined) {
+export const kernelModule = (forShared = isShared): WebAssembly.Module => {
+  if (!compiled.has(forShared)) {
     const bytes = Buffer.from(KERNEL_BYTES, 'base64')
-    if (!isShared) bytes[bytes.indexOf(MEMORY_IMPORT, 0, 'latin1') + MEMORY_IMPORT.length] = NOT_SHARED
-    compiled = new WebAssembly.Module(bytes)
+    if (!forShared) bytes[bytes.indexOf(MEMORY_IMPORT, 0, 'latin1') + MEMORY_IMPORT.length] = NOT_SHARED
+    compiled.set(forShared, new WebAssembly.Module(bytes))
   }
-  return compiled
+  return compiled.get(forShared)!
 }
 
 /** Shared memory for a kernel: `pages` of 64 KiB now, at most `pagesMax`. */
@@ -63,7 +63,8 @@ export class VectorKernel {
 
   constructor(memory: WebAssembly.Memory) {
     this.memory = memory
-    this.exports = new WebAssembly.Instance(kernelModule(), { env: { memory } }).exports as unknown as KernelExports
+    const module = kernelModule(isShared && memory.buffer instanceof SharedArrayBuffer)
+    this.exports = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as KernelExports
   }
 
   /** A view on `length` floats at the byte address `at` (not in page 0, a multiple of 4). */
@@ -163,6 +164,7 @@ function pairDistances(): typeof DISTANCES {
 
 /** Pages of rows that are staged for the kernel are no longer than this. */
 const STAGED_BYTES_MAX = 4 << 20
+const STAGED_PAGES = 1 + STAGED_BYTES_MAX / PAGE_BYTES
 
 /**
  * Distances from a vector to those that lie in a page of stored rows, wherever in it: the page is copied into the kernel's
@@ -182,7 +184,8 @@ function stagedDistances(): {
   let staged = 0
   const stage = (bytes: Uint8Array, length: number): number => {
     if (kernel === undefined) {
-      kernel = new VectorKernel(kernelMemory(1 + STAGED_BYTES_MAX / PAGE_BYTES, 1 + STAGED_BYTES_MAX / PAGE_BYTES))
+      // V8 copies into shared memory word by word.
+      kernel = new VectorKernel(new WebAssembly.Memory({ initial: STAGED_PAGES, maximum: STAGED_PAGES }))
       query = new Float32Array(kernel.memory.buffer, 0, PAGE_BYTES / 4)
       rows = new Uint8Array(kernel.memory.buffer, PAGE_BYTES, STAGED_BYTES_MAX)
     }
