@@ -217,7 +217,7 @@ const isMarkedSource = (i: number) => `(b[at + ${2 + (i >> 3)}] & ${1 << (i & 7)
 const isNullSource = (attribute: number) => `n <= ${attribute - 1} || ${isMarkedSource(attribute - 1)}`
 
 /**
- * Where the column's bytes lie in buffer `b`, after `rowPrelude`, of a type that reads them itself: a test for NULL (undefined:
+ * Where the column's bytes lie in buffer `b`, after `rowPrelude`, of a text or a type that reads them itself: a test for NULL (undefined:
  * it never is), start and end. undefined for other columns.
  */
 export function storedSource(
@@ -225,7 +225,7 @@ export function storedSource(
   attribute: number,
 ): { readonly isNull: string | undefined; readonly start: string; readonly end: string } | undefined {
   const slot = layout.slots[attribute - 1]
-  if (slot?.type === undefined || slot.kind !== 'bytes' || slot.missing !== null) return undefined
+  if (slot?.type === undefined || !isVariable(slot.kind) || slot.missing !== null) return undefined
   const { start, end } = bytesOf(slot)
   return { isNull: slot.notNull ? undefined : isNullSource(attribute), start, end }
 }

@@ -87,6 +87,8 @@ export type FunctionBody =
  * function itself is to be asked.
  */
 export interface StoredBody<Page = unknown> {
+  /** Not either way round. */
+  readonly isFirstOnly?: boolean
   stage(bytes: Uint8Array, length: number): Page
   run(page: Page, start: number, end: number, other: never): number | boolean | undefined
 }

@@ -333,6 +333,7 @@ export class CodeWriter {
     if (site.body?.kind !== 'scalar' || site.body.stored === undefined || !site.strict) return undefined
     const [column, other] = first.kind === 'column' ? [first, second] : [second, first]
     if (column.kind !== 'column' || (other.kind !== 'const' && other.kind !== 'param')) return undefined
+    if (site.body.stored.isFirstOnly === true && column !== first) return undefined
     const place = this.#isRead(column.index) || this.#defined.has(column.index) ? undefined : this.#stored(column.index)
     if (place === undefined) return undefined
     const { stage, run } = site.body.stored

@@ -8,6 +8,7 @@ import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { lower } from './case.ts'
 import { hasSurrogate } from './chars.ts'
+import { type Sought, storedLike } from './stored-like.ts'
 
 type Matcher = (s: string) => boolean
 
@@ -106,6 +107,24 @@ function compile(pattern: string): Matcher {
   return general(runs)
 }
 
+/** Shorter runs are found in too many places to leave rows out. */
+const SOUGHT_LENGTH_MIN = 3
+
+function soughtOf(pattern: string): Sought | undefined {
+  const runs = runsOf(pattern)
+  if (runs === undefined) return undefined
+  const [first, second, third] = runs.map(literal)
+  const sought = (text: string, where: Sought['where'], isAll: boolean): Sought => ({
+    bytes: Buffer.from(text),
+    where,
+    says: isAll || undefined,
+  })
+  if (first) return sought(first, 'start', runs.length === 2 && second === '')
+  const longest = runs.map((run) => literal(run) ?? '').reduce((a, b) => (b.length > a.length ? b : a))
+  if (longest.length < SOUGHT_LENGTH_MIN) return undefined
+  return sought(longest, 'anywhere', runs.length === 3 && first === '' && third === '')
+}
+
 const likeMatcher = remember(compile)
 const insensitiveMatcher = remember((pattern) => compile(lower(pattern)))
 
@@ -136,8 +155,9 @@ function likeEscape(pattern: string, escapeText: string): string {
 export const invalidEscape = () =>
   sqlError('22025', 'invalid escape string', { hint: 'Escape string must be empty or one character.' })
 
-const likeJs = { js: (s: string, pattern: string) => `h.like(${s}, ${pattern})` }
-const notLikeJs = { js: (s: string, pattern: string) => `!h.like(${s}, ${pattern})` }
+const [STORED_LIKE, STORED_NOT_LIKE] = storedLike(remember(soughtOf))
+const likeJs = { js: (s: string, pattern: string) => `h.like(${s}, ${pattern})`, stored: STORED_LIKE }
+const notLikeJs = { js: (s: string, pattern: string) => `!h.like(${s}, ${pattern})`, stored: STORED_NOT_LIKE }
 const isLike = scalar(like, likeJs)
 const isNotLike = scalar((s: string, pattern: string) => !like(s, pattern), notLikeJs)
 const isIlike = scalar(ilike)

@@ -1,0 +1,75 @@
+/** Scans that look at bytes, or at the kept start of rows, answer as those that make values of whole rows. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
+import { type Embedded, openEmbedded } from '../session/embedded.ts'
+
+const path = mkdtempSync(join(tmpdir(), 'stored-columns-'))
+let database: Embedded
+beforeAll(async () => {
+  database = await openEmbedded(undefined, undefined, openRocksEngine({ path }))
+})
+afterAll(async () => {
+  await database.close()
+  rmSync(path, { recursive: true })
+})
+
+test('LIKE on stored texts', async () => {
+  const pieces = (...each: string[]) => fc.string({ unit: fc.constantFrom(...each), maxLength: 5 })
+  const texts = fc.sample(pieces('a', 'ab', 'aba', 'é', '😀', '%', '\\', ' '), { seed: 1, numRuns: 1800 })
+  const rows = Array.from({ length: 600 }, (_, i) =>
+    [0, 600, 1200].map((from) => ((i + from) % 13 === 0 ? 'null' : `'${texts[from + i]}'`)),
+  )
+  await database.ask('create table texts (a text, b varchar(30), c char(16))')
+  await database.ask(`insert into texts values ${rows.map((row) => `(${row})`)}`)
+  await database.ask(`alter table texts add d text default 'abab', add e text; analyze texts`)
+  const drawn = fc.sample(pieces('%', '%', '_', 'a', 'ab', 'aba', 'éa', '😀a', '\\%', '\\\\'), { seed: 2, numRuns: 90 })
+  let matched = 0
+  for (const [i, drawnOne] of drawn.entries()) {
+    const [p, q] = [i % 3 === 0 ? `%${drawnOne}%` : drawnOne, drawn[(i * 7) % drawn.length]!]
+    const tests = [`c like '${p}'`, `b not like '${p}'`, `a like '%${q}'`, `a like '${p}'`, `d like '${q}'`]
+    const counts = [...tests, `e like '${p}'`].map((each) => `count(*) filter (where ${each})`)
+    const answer = await database.ask(`select ${counts} from texts`)
+    expect(answer, p).toBe(await database.ask(`with t as materialized (table texts) select ${counts} from t`))
+    if (/^[1-9]/.test(answer)) matched++
+  }
+  expect(matched).toBeGreaterThan(12)
+  await database.ask(`delete from texts where strpos(a, '\\') > 0`)
+  expect(await database.ask(`select count(*) from texts where 'aba' like a`)).toBe(
+    await database.ask(`with t as materialized (table texts) select count(*) from t where 'aba' like a`),
+  )
+})
+
+test('sums over columns of fixed width follow writes, own writes and new columns', async () => {
+  await database.ask('create table sums (id int primary key, note text, n bigint, day date, flag bool)')
+  await database.ask(
+    `insert into sums select i, repeat('x', i % 40), nullif(i % 9, 4), date '2020-01-01' + i % 30, i % 3 = 0
+     from generate_series(1, 6000) i`,
+  )
+  const compare = async (columns: string) => {
+    for (const rest of ['', 'where id between 700 and 5200', 'group by flag order by flag']) {
+      const expected = await database.ask(
+        `with t as materialized (select *, xmin from sums) select ${columns} from t ${rest}`,
+      )
+      for (let run = 0; run < 2; run++) expect(await database.ask(`select ${columns} from sums ${rest}`)).toBe(expected)
+    }
+  }
+  for (const change of [
+    'analyze sums',
+    'update sums set n = n + 1000 where id % 2500 = 1',
+    'delete from sums where id between 1000 and 1100',
+    'begin; insert into sums values (1050, null, 7, null, true), (9000, null, 8, null, null)',
+    'rollback',
+    'alter table sums add a int default 5, add b int, add c int, add d smallint default 2',
+    'update sums set d = 9 where id % 1700 = 0',
+    'vacuum sums',
+  ]) {
+    await database.ask(change)
+    await compare('count(*)')
+    await compare('count(n), sum(n), max(day)')
+    if (/ d /.test(change)) await compare('sum(a), count(b), sum(d), sum(n)')
+  }
+})
