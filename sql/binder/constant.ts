@@ -59,6 +59,9 @@ function bindNumber(b: BindContext, digits: string, location: number | undefined
 const PARAMETERS_MAX = 1_000_000
 
 export function bindParameter(b: BindContext, index: number, location?: number): Expression {
+  // In PL/pgSQL a polymorphic function has a variable of this name.
+  const result = index === 0 ? b.variables?.find(['$0'], false) : undefined
+  if (result !== undefined) return result
   if (index < 1 || index > PARAMETERS_MAX || (b.parametersFixed && index > b.parameters.length))
     throw errorAt(b, '42P02', `there is no parameter $${index}`, location)
   while (b.parameters.length < index) b.parameters.push(oid(0))

@@ -11,7 +11,16 @@
  * They run one after the other (executor/with.ts), and what a value is computed from is computed for each action that names it, as in
  * PostgreSQL (manual, chapter 41).
  */
-import type { DeleteStmt, InsertStmt, Node, RangeVar, ResTarget, SelectStmt, UpdateStmt } from '@pgsql/types'
+import type {
+  DeleteStmt,
+  InsertStmt,
+  Node,
+  NotifyStmt,
+  RangeVar,
+  ResTarget,
+  SelectStmt,
+  UpdateStmt,
+} from '@pgsql/types'
 import type { ColumnRow, RelationRow, RuleRow } from '../catalog/catalog.ts'
 import { triggerCondition } from '../catalog/print/trigger-text.ts'
 import { parse } from '../parser/parser.ts'
@@ -134,7 +143,8 @@ function rewrite(
   // The statement's own count is that of the last action of its kind that stands in its place.
   const main = (giver === undefined ? standing : [giver]).findLast((each) => changeOf(each.node)?.event === event)
   const finished = (action: Made, before: readonly Node[] = []): Node => {
-    const inner = changeOf(action.node)!
+    const inner = changeOf(action.node)
+    if (inner === undefined) return action.node
     const { returningClause: _, ...rest } = inner.body
     const shown =
       action === giver ? { returningClause: { exprs: happening.returned(returning, action.returning) } } : {}
@@ -232,6 +242,14 @@ function namedIn(tree: unknown, found = new Set<string>()): Set<string> {
   if (stringOf(first) === EVENT) found.add(stringOf(second))
   for (const value of Object.values(tree)) namedIn(value, found)
   return found
+}
+/** NOTIFY as a query. It is sent once, also when the statement meets no row. */
+function notifying({ conditionname = '', payload = '' }: NotifyStmt): Node {
+  const args = [conditionname, payload].map((sval): Node => ({ A_Const: { sval: { sval } } }))
+  const call: Node = {
+    FuncCall: { funcname: ['pg_catalog', 'pg_notify'].map(string), args, funcformat: 'COERCE_EXPLICIT_CALL' },
+  }
+  return { SelectStmt: { ...plainSelect, targetList: [target(call)] } }
 }
 const NOTHING: Node = { A_Const: { isnull: true } }
 
@@ -386,7 +404,21 @@ class Happening {
       const node = { ...rest, usingClause: [this.#rows([action, when]), ...usingClause], ...both([whereClause, when]) }
       return { node: { DeleteStmt: node }, returning: this.#ofTarget(returning, rest.relation!, usingClause) }
     }
-    throw notSupported('an action of a rule other than INSERT, UPDATE and DELETE')
+    if ('SelectStmt' in action) return { node: { SelectStmt: this.#select(action.SelectStmt, when) }, returning }
+    if ('NotifyStmt' in action) return { node: notifying(action.NotifyStmt), returning }
+    throw notSupported('this action of a rule')
+  }
+
+  #select(select: SelectStmt, when: Node | undefined): SelectStmt {
+    const rows = this.#rows([select, when])
+    if (select.targetList === undefined)
+      return {
+        ...plainSelect,
+        targetList: [target(star(ACTION))],
+        fromClause: [rows, subselect(ACTION, select, true)],
+        ...both([when]),
+      }
+    return { ...select, fromClause: [rows, ...(select.fromClause ?? [])], ...both([select.whereClause, when]) }
   }
 
   /** `*` means the changed table, not the rows beside it. */

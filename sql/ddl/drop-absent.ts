@@ -79,6 +79,19 @@ export function absent(ddl: Ddl, type: ObjectType, object: Node, ifExists: boole
   }
 }
 
+/** The first of these types that is not there, or whose schema is not: with IF EXISTS, what names it is not there either. */
+export function missingType(ddl: Ddl, nodes: readonly Node[]): SqlError | undefined {
+  for (const node of nodes) {
+    if (!('TypeName' in node) || node.TypeName.pct_type === true) continue
+    const names = namesOf(node.TypeName.names)
+    const schema = names.at(-2)
+    if (schema !== undefined && schemaNamed(ddl, schema) === undefined) return noSchema(schema)
+    if (findType(binder(ddl), schema, names.at(-1)!) === undefined)
+      return missing(`type "${names.join('.')}${node.TypeName.arrayBounds === undefined ? '' : '[]'}"`)
+  }
+  return undefined
+}
+
 const missing = (what: string): SqlError => sqlError('42704', `${what} does not exist`)
 const noSchema = (name: string): SqlError => sqlError('3F000', `schema "${name}" does not exist`)
 const required = (what: string): SqlError =>

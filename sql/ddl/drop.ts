@@ -37,7 +37,7 @@ import {
 import { type DropItem, dropList, type ObjectAddress, reportDrop } from './depend.ts'
 import { dependencyGraph, type Graph, whole } from './dependency-graph.ts'
 import { hasOwnLock, lockToDrop } from './dependency-locks.ts'
-import { absent } from './drop-absent.ts'
+import { absent, missingType } from './drop-absent.ts'
 import { eventTriggerNamed } from './event-triggers.ts'
 import { requireNotInUse, requireNotWritten } from './in-use.ts'
 import { findNamed, NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
@@ -439,11 +439,8 @@ async function resolve(
       if (missingOk) {
         if (schema !== undefined && schemaNamed(ddl, schema) === undefined)
           return skip('3F000', `schema "${schema}" does not exist`)
-        const unknown = (named.objargs ?? []).find(
-          (arg) => 'TypeName' in arg && dropType(ddl, arg.TypeName) === undefined,
-        )
-        if (unknown !== undefined && 'TypeName' in unknown)
-          return skip('42704', `type "${namesOf(unknown.TypeName.names).join('.')}" does not exist`)
+        const unknown = missingType(ddl, named.objargs ?? [])
+        if (unknown !== undefined) return skip(unknown.code, unknown.message)
       }
       const row = missingOk ? dropRoutine(ddl, type, named) : requireRoutine(ddl, type, named)
       if (row === undefined) {
@@ -480,13 +477,17 @@ async function resolve(
       const named = 'ObjectWithArgs' in object ? object.ObjectWithArgs : {}
       const { schema } = qualifiedName(named.objname ?? [])
       const isThere = schema === undefined || schemaNamed(ddl, schema) !== undefined
-      const row = isThere && typesExist(ddl, named.objargs ?? []) ? findOperator(ddl, named) : undefined
+      const unknown = missingType(ddl, named.objargs ?? [])
+      if (isThere && unknown !== undefined) return skip(unknown.code, unknown.message)
+      const row = isThere ? findOperator(ddl, named) : undefined
       if (row?.owner === undefined) return nowhere()
       requireOwner(ddl, row.owner, 'operator', row.name)
       return { classOid: CLASS.operator, object: row.oid, sub: 0 }
     }
     case 'OBJECT_CAST': {
-      const row = typesExist(ddl, itemsOf(object)) ? namedCast(ddl, object).row : undefined
+      const unknown = missingType(ddl, itemsOf(object))
+      if (unknown !== undefined) return skip(unknown.code, unknown.message)
+      const { row } = namedCast(ddl, object)
       if (row === undefined || row.oid < FIRST_USER_OID) return nowhere()
       return { classOid: CLASS.cast, object: requireCast(ddl, object).oid, sub: 0 }
     }
@@ -532,9 +533,6 @@ async function resolve(
       return nowhere()
   }
 }
-
-const typesExist = (ddl: Ddl, nodes: readonly Node[]): boolean =>
-  nodes.every((each) => !('TypeName' in each) || dropType(ddl, each.TypeName) !== undefined)
 
 /** IF EXISTS: a type that is not there is no routine of it. */
 function dropRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs): FunctionRow | undefined {

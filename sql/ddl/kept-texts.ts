@@ -6,7 +6,6 @@
  *     when it is stored         insert into log select * from t     →    insert into public.log select * from public.t
  *     alter table t add b int                                       →    insert into public.log select t.a from public.t
  */
-import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRuleAction, type MeantColumn, type Mention, type Sense } from '../binder/binder.ts'
 import { ownersPath } from '../binder/rule-context.ts'
@@ -101,13 +100,11 @@ function meaningOf(b: BindContext, text: string, work: (b: BindContext) => void)
   }
 }
 
-const isChange = (node: Node): boolean => 'InsertStmt' in node || 'UpdateStmt' in node || 'DeleteStmt' in node
-
 function inAction(ddl: Ddl, table: RelationRow, text: string, reader: Reader = (b) => b): Meaning {
   const parsed = parse(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
   return meaningOf(reader(bindContext(ddl.session, text, [], true)), text, (b) => {
-    for (const { node } of parsed) if (isChange(node)) bindRuleAction(b, table, node)
+    for (const { node } of parsed) if (!('NotifyStmt' in node)) bindRuleAction(b, table, node)
   })
 }
 

@@ -151,7 +151,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   if (session.settings.bool('check_function_bodies') || node.sql_body !== undefined) {
     editor.put('function', row)
     if (language === 'plpgsql') {
-      compiling(name, body, ddl.statement.source, () => checkPlpgsql(session, row))
+      compiling(name, body, ddl.statement.source, () => checkPlpgsql(session, row, ddl.statement.source))
       return tag
     }
     // Every statement of the body is bound in a context of its own; what they name is gathered.

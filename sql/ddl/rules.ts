@@ -41,6 +41,8 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const existing = table.rules?.find((each) => each.name === name)
   if (existing !== undefined && node.replace !== true)
     throw sqlError('42710', `rule "${name}" for relation "${table.name}" already exists`)
+  if (node.whereClause !== undefined && node.actions?.some((action) => 'NotifyStmt' in action))
+    throw sqlError('42P17', 'rules with WHERE conditions can only have SELECT, INSERT, UPDATE, or DELETE actions')
   const actions = await actionsOf(ddl, table, node)
   const when =
     node.whereClause === undefined

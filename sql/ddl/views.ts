@@ -5,7 +5,7 @@
 import type { ViewStmt } from '@pgsql/types'
 import { oid } from '../../storage/keys/brand.ts'
 import { bind, coerceTo, namesOf, notUpdatable, outputColumns, settle, typeName } from '../binder/binder.ts'
-import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
+import type { ColumnRow, PolicyRow, RelationRow } from '../catalog/catalog.ts'
 import { CONFLICT } from '../plan/collation.ts'
 import type { ColumnInfo, FromItem, Query } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
@@ -189,9 +189,11 @@ const contains = (tree: unknown, view: RelationRow['oid']): boolean => {
   return Object.values(tree).some((each) => contains(each, view))
 }
 
-/** Every stored query that reads the view gets its new definition. */
+/** Every stored query that reads the view gets its new definition, those in policies too. */
 function replaceInside(ddl: Ddl, view: RelationRow['oid'], query: Query): void {
   for (const row of [...ddl.editor.ownAll('relation')]) {
+    if (contains(row.policies, view))
+      update(ddl, { ...row, policies: replaced(row.policies, view, query) as readonly PolicyRow[] })
     if (row.view === undefined || !('query' in row.view) || row.oid === view || !contains(row.view.query, view))
       continue
     update(ddl, { ...row, view: { query: replaced(row.view.query, view, query) as Query } })
@@ -209,6 +211,8 @@ function replaced(tree: unknown, view: RelationRow['oid'], query: Query): unknow
 /** Tables, views and columns are called by their new names in stored queries, where those did not give them names of their own. */
 export function renameInside(ddl: Ddl, relation: RelationRow['oid'], from: string, to: string, column: number): void {
   for (const row of [...ddl.editor.ownAll('relation')]) {
+    const policies = renamed(row.policies, relation, from, to, column) as typeof row.policies
+    if (policies !== undefined && policies !== row.policies) update(ddl, { ...row, policies })
     if (row.view === undefined || !('query' in row.view)) continue
     const query = renamed(row.view.query, relation, from, to, column)
     if (query !== row.view.query) update(ddl, { ...row, view: { query: query as Query } })

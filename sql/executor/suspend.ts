@@ -44,6 +44,6 @@ export const unlessSuspend = (error: unknown): unknown =>
 export const cannotWait = () =>
   notSupported('calling a function that runs DDL, LOCK or another utility statement from this part of a statement', {
     detail:
-      'Such a function cannot be called in RETURNING, beside a set-returning function, in an aggregate with ORDER BY, or in an expression that ALTER TABLE, CREATE INDEX or COPY computes for each row.',
+      'Such a function cannot be called beside a set-returning function, in an aggregate with ORDER BY, or in an expression that ALTER TABLE, CREATE INDEX or COPY computes for each row.',
     hint: 'Call the function in a statement of its own, or in the select list of a WITH query that is MATERIALIZED.',
   })

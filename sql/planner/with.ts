@@ -21,7 +21,8 @@ export interface PlannedCte {
 export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): PlannedCte[] {
   const planned: PlannedCte[] = []
   for (const cte of query.ctes) {
-    const modifies = (cte.query.replaces ?? cte.query.command) !== 'select'
+    // A rule's action runs to its end though nobody reads it, a SELECT too.
+    const modifies = cte.isFirst !== undefined || (cte.query.replaces ?? cte.query.command) !== 'select'
     if (!modifies && cte.references === 0 && !cte.recursive) continue
     if (!modifies && mayInline(level, cte.query, cte.references, cte.materialized, cte.recursive)) {
       level.ctes.set(cte.name, { kind: 'inline', query: renamed(cte) })

@@ -318,6 +318,8 @@ export abstract class Backend implements ContextHost {
   get mustAnswer(): boolean {
     return this.context.mustAnswer
   }
+  /** A function's utility statement runs on when its callers have left the list: their lines, and who they were. */
+  aroundUtility: { readonly lines: readonly string[]; readonly callers: readonly object[] } | undefined
   readonly tablesInUse = new TablesInUse()
   /** Functions that stopped inside an expression, which is to be evaluated again. */
   readonly stopped = new Set<Generator<unknown, unknown, undefined>>()
@@ -559,7 +561,9 @@ export abstract class Backend implements ContextHost {
 
   /** What runs inside what, a line each, the innermost first. */
   contextNow(): string[] {
-    return this.callers.toReversed().flatMap(({ context }) => (context === undefined ? [] : [context]))
+    const { lines = [], callers = [] } = this.aroundUtility ?? {}
+    const inner = this.callers.filter((caller) => !callers.includes(caller)).reverse()
+    return [...inner.flatMap(({ context }) => context ?? []), ...lines]
   }
 
   notice(notice: Notice): void {

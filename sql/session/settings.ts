@@ -18,7 +18,7 @@ import { defaultVectorSettings, type VectorSettings } from '../vector/settings.t
 import { EXTENSION_PATH, ownParameter } from './own-parameter.ts'
 import { CLUSTER_PARAMETERS } from './settings-cluster.ts'
 import { DISABLED_RULES, PLANNER_PARAMETERS, rulesIn } from './settings-planner.ts'
-import { PLPGSQL_PARAMETERS } from './settings-plpgsql.ts'
+import { extraChecks, PLPGSQL_PARAMETERS } from './settings-plpgsql.ts'
 import { TRIGRAM_FIELDS, TRIGRAM_PARAMETERS } from './settings-trigram.ts'
 import { VECTOR_FIELDS, VECTOR_PARAMETERS } from './settings-vector.ts'
 
@@ -404,6 +404,8 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
     // One of a user's can only be checked in its database: see `resolveSearchConfig`.
     return builtinConfigurations().some((row) => row.name === name) ? `pg_catalog.${name}` : value
   },
+  'plpgsql.extra_errors': extraChecks('extra_errors'),
+  'plpgsql.extra_warnings': extraChecks('extra_warnings'),
   client_min_messages: (value) => {
     const word = value.toLowerCase()
     const levels = ['debug5', 'debug4', 'debug3', 'debug2', 'debug1', 'log', 'notice', 'warning', 'error']

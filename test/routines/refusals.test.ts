@@ -23,10 +23,10 @@ select count(*) from whole;
   expect(text).toContain('count\n0\n')
 })
 
-test('DDL from RETURNING is refused by its cause, and the hint shows a way', async () => {
+test('DDL beside a set-returning function is refused by its cause, and the hint shows a way', async () => {
   const text = await answers(`create table t (a int);
 create function make(a int) returns int language plpgsql as $$ begin create table made (); return a; end $$;
-insert into t values (1) returning make(a);
+select generate_series(1, 1), make(1);
 with added as (insert into t values (2) returning a), called as materialized (select make(a) from added) select * from called;
 `)
   expect(text).toContain('ERROR:  0A000: calling a function that runs DDL, LOCK')

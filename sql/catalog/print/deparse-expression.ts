@@ -298,7 +298,9 @@ export function varName(p: Printer, e: Extract<Expression, { kind: 'var' }>, bar
   if (level.kind === 'none') return 'VALUE'
   if (level.kind === 'table') {
     if (e.column === 0) return `${quoteIdentifier(level.row.name)}.*`
-    return quoteIdentifier(e.column < 0 ? systemColumn(e.column).name : level.row.columns[e.column - 1]!.name)
+    const own = quoteIdentifier(e.column < 0 ? systemColumn(e.column).name : level.row.columns[e.column - 1]!.name)
+    // In a subquery a bare name would mean a column of the subquery's own tables first.
+    return bare || e.level === 0 ? own : `${quoteIdentifier(level.row.name)}.${own}`
   }
   const relation = level.query.relations[e.relation]!
   const refname = quoteIdentifier(level.names[e.relation]!)

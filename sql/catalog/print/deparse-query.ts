@@ -44,8 +44,10 @@ export function printQuery(p: Printer, query: Query, namesVisible: boolean, name
 /** A relation's name in the text: its alias, with _1, _2 … when an enclosing or earlier relation has it. */
 function uniqueNames(query: Query, outer: readonly Level[]): string[] {
   const taken = new Set<string>()
-  for (const level of outer)
+  for (const level of outer) {
+    if (level.kind === 'table') taken.add(level.row.name)
     if (level.kind === 'query') for (const name of level.names) if (name !== '') taken.add(name)
+  }
   const used = usedRelations(query)
   return query.relations.map((relation, i) => {
     let name = relation.alias
@@ -267,6 +269,7 @@ function printTargets(p: Printer, query: Query, namesVisible: boolean, names: re
 
 function columnName(p: Printer, e: Extract<Expression, { kind: 'var' }>): string | undefined {
   const level = p.levels[e.level]
+  if (level?.kind === 'table') return level.row.columns[e.column - 1]?.name
   if (level?.kind !== 'query' || e.column < 1) return undefined
   return level.query.relations[e.relation]!.columns[e.column - 1]!.name
 }

@@ -1,4 +1,5 @@
 /** DELETE. Rows come from the input with their columns first and their keys last; one that comes twice is deleted once. */
+
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
@@ -6,7 +7,6 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
-import { compileRow } from '../expression/compile.ts'
 import {
   type Execution,
   type MutableRow,
@@ -16,12 +16,14 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
+import { stopOf } from '../pace.ts'
 import { bindPlaces, type Places, placesOf } from './family.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { CHANGED, isDone } from './modify-rows.ts'
 import { tableWriter } from './modify-table.ts'
 import { beginModification, maySeeAgain, type Target, targetRows } from './modify-target.ts'
 import { type Again, compileRecheck } from './recheck.ts'
+import { compileReturning, type Returning } from './returning.ts'
 
 type DeletePlan = Extract<Plan, { kind: 'delete' }>
 
@@ -29,7 +31,7 @@ interface Delete {
   readonly env: CompileEnv
   readonly table: RelationRow
   readonly target: Target
-  readonly returning: Compiled<MutableRow> | undefined
+  readonly returning: Returning | undefined
   readonly recheck: Compiled<ReturnType<Again>>
   readonly places: Places | undefined
 }
@@ -41,7 +43,7 @@ export function compileDelete(plan: DeletePlan, env: CompileEnv): Operator {
     env,
     table,
     target: targetRows(plan.input, table, 'update', { ...env, ...readOf(plan, table, env) }),
-    returning: plan.returning && compileRow(plan.returning, env),
+    returning: plan.returning && compileReturning(plan.returning, env),
     recheck: compileRecheck(plan.recheck, [{ table, key: plan.input.columns.length - 1, strength: 'update' }], env),
     places: plan.inherited === true ? placesOf(table, env) : undefined,
   }
@@ -121,7 +123,10 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
       if (from === undefined) continue
       if (!hasOthers) written = x.txn.written
       x.affected++
-      if (output !== undefined) out.push(output(from))
+      if (output === undefined) continue
+      let returned: MutableRow | undefined
+      while ((returned = output(from)) === undefined) yield stopOf(x)
+      out.push(returned)
     }
     if (out.length > 0) yield out
     if (x.sliceOver()) yield SLICE_OVER

@@ -6,6 +6,7 @@
  * or changed itself may not be updated again (21000). Whoever is changing or deleting that row just then is waited for.
  * Of a partitioned table each row asks the indexes of the partition that it goes to.
  */
+
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { successor } from '../../../storage/keys/map.ts'
@@ -36,6 +37,7 @@ import { positionsOf } from './modify-table.ts'
 import { beginModification } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
 import { isChanged } from './recheck.ts'
+import { compileReturning, type Returning } from './returning.ts'
 import { asReturned, type Destination, type Router } from './route.ts'
 
 type InsertPlan = Extract<Plan, { kind: 'insert' }>
@@ -45,7 +47,7 @@ interface Insert {
   readonly env: CompileEnv
   readonly table: RelationRow
   readonly input: Operator
-  readonly returning: Compiled<MutableRow> | undefined
+  readonly returning: Returning | undefined
   readonly upsert: Upsert | undefined
   readonly checks: ViewChecks | undefined
   readonly policies: ReturnType<typeof compilePolicies>
@@ -65,7 +67,7 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
     env,
     table,
     input: env.compilePlan(plan.input, { ...env, isDrained: true }),
-    returning: plan.returning && compileRow(plan.returning, env),
+    returning: plan.returning && compileReturning(plan.returning, env),
     upsert:
       conflict.kind === 'update'
         ? {
@@ -123,8 +125,16 @@ function* inserted(insert: Insert, x: Execution): Steps {
     const kept = upserting === undefined ? yield* insertRows(run, step, x) : yield* upserting(step)
     x.affected += kept.length
     if (queue.pending >= EVENTS_MAX) yield* queue.early(table)
-    if (returning !== undefined && kept.length > 0)
-      yield kept.map(versions === undefined ? returning : (row, i) => returning([...versions[i]!, ...row]))
+    if (returning !== undefined && kept.length > 0) {
+      const out: MutableRow[] = []
+      while (out.length < kept.length) {
+        const row = kept[out.length]!
+        const returned = returning(versions === undefined ? row : [...versions[out.length]!, ...row])
+        if (returned === undefined) yield stopOf(x)
+        else out.push(returned)
+      }
+      yield out
+    }
     if (x.sliceOver()) yield SLICE_OVER
   }
   yield* queue.finish(run, ...(conflict.kind === 'update' ? (['update', 'insert'] as const) : (['insert'] as const)))

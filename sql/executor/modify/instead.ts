@@ -4,6 +4,7 @@
  *     INSERT   input: the new row         UPDATE   input: the old row, then what else is read; SET makes the new row
  *     DELETE   input: the old row, then what else is read
  */
+
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -22,6 +23,7 @@ import { repeatable, stopOf } from '../pace.ts'
 import { withAssignments } from './insert.ts'
 import { beginModification } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
+import { compileReturning, type Returning } from './returning.ts'
 import { triggersOf } from './triggers.ts'
 
 type ModifyPlan = Extract<Plan, { kind: 'insert' | 'update' | 'delete' }>
@@ -34,7 +36,7 @@ interface ViewChange {
   readonly input: Operator
   /** UPDATE: the new row. */
   readonly values: Compiled<MutableRow> | undefined
-  readonly returning: Compiled<MutableRow> | undefined
+  readonly returning: Returning | undefined
   readonly checks: ViewChecks | undefined
 }
 
@@ -50,7 +52,7 @@ export function compileInstead(plan: ModifyPlan, env: CompileEnv): Operator | un
     env,
     input: env.compilePlan(plan.input, env),
     values: plan.kind === 'update' ? compileRow(withAssignments(view, plan.assignments), env) : undefined,
-    returning: plan.returning && compileRow(plan.returning, env),
+    returning: plan.returning && compileReturning(plan.returning, env),
     checks: plan.kind === 'insert' ? compileViewChecks(plan.checks, view, env) : undefined,
   }
   return {
@@ -82,7 +84,11 @@ function* changed(change: ViewChange, x: Execution): Steps {
       if (made === undefined) continue
       check?.(made)
       x.affected++
-      if (returning !== undefined) out.push(returning(operation === 'insert' ? made : [...made, ...row.slice(width)]))
+      if (returning === undefined) continue
+      const whole = operation === 'insert' ? made : [...made, ...row.slice(width)]
+      let returned: MutableRow | undefined
+      while ((returned = returning(whole)) === undefined) yield stopOf(x)
+      out.push(returned)
     }
     if (out.length > 0) yield out
     if (x.sliceOver()) yield SLICE_OVER

@@ -30,6 +30,7 @@ import { tableWriter } from './modify-table.ts'
 import { beginModification, maySeeAgain, type Target, targetRows } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
 import { type Again, compileRecheck } from './recheck.ts'
+import { compileReturning, type Returning } from './returning.ts'
 
 type UpdatePlan = Extract<Plan, { kind: 'update' }>
 
@@ -40,7 +41,7 @@ interface Update {
   readonly returnsVersions: boolean
   readonly target: Target
   readonly values: Compiled<MutableRow>
-  readonly returning: Compiled<MutableRow> | undefined
+  readonly returning: Returning | undefined
   readonly checks: ViewChecks | undefined
   readonly policies: ReturnType<typeof compilePolicies>
   /** Attribute numbers of the columns that SET names. */
@@ -64,7 +65,7 @@ export function compileUpdate(plan: UpdatePlan, env: CompileEnv): Operator {
     returnsVersions: plan.versions === true,
     target: targetRows(plan.input, table, mayChangeKey || mayRead ? undefined : 'no-key-update', env),
     values: compileRow(withAssignments(table, plan.assignments), env),
-    returning: plan.returning && compileRow(plan.returning, env),
+    returning: plan.returning && compileReturning(plan.returning, env),
     checks: compileViewChecks(plan.checks, table, env),
     policies: compilePolicies(plan.policies, table, env),
     assigned: new Set(plan.assignments.map(({ column }) => column)),
@@ -174,7 +175,9 @@ function* updated(update: Update, x: Execution): Steps {
       if (returning === undefined) continue
       for (let i = next.length; i < from.length - 1; i++) next.push(from[i]!)
       if (queue.versions !== undefined) next = [...queue.versions.pop()!, ...next]
-      out.push(returning(next))
+      let returned: MutableRow | undefined
+      while ((returned = returning(next)) === undefined) yield stopOf(x)
+      out.push(returned)
     }
     if (out.length > 0) yield out
     if (x.sliceOver()) yield SLICE_OVER

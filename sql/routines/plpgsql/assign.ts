@@ -11,6 +11,7 @@ import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import { assigned, executionOf, type Wanted } from './expressions.ts'
+import { objectToWidth } from './extra-checks.ts'
 import type { Generation } from './generation.ts'
 import type { Frame } from './machine.ts'
 import { attributesOf, type FieldType, fieldsOf, noField, notAssigned, type Variable } from './scope.ts'
@@ -50,6 +51,7 @@ export function assignRow(frame: Frame, targets: readonly Target[], row: Row | u
     putChecked(frame, first!.variable, wholeOf(frame, first!.variable, row, of))
     return
   }
+  if (targets.length !== of.types.length) objectToWidth(frame.session, targets.length - of.types.length)
   for (let i = 0; i < targets.length; i++) {
     const isThere = row !== undefined && i < of.types.length
     assignValue(frame, targets[i]!, isThere ? row[i]! : null, isThere ? of.types[i]! : OID.text, of.typmods[i] ?? -1)
@@ -79,6 +81,7 @@ export const columnsOfValue = ({ types, names = [] }: RecordValue): Columns => (
 
 /** A row of a composite type from other columns, by their order. */
 export function rowOf(frame: Frame, fields: readonly FieldType[], row: Row, of: Columns): RecordValue {
+  if (fields.length !== row.length) objectToWidth(frame.session, fields.length - row.length)
   const values = fields.map(({ type, typmod }, i) =>
     i < row.length ? converted(frame, row[i]!, of.types[i]!, of.typmods[i] ?? -1, { type, typmod }) : null,
   )

@@ -9,18 +9,24 @@ import { parse } from '../../parser/parser.ts'
 import type { Backend } from '../../session/backend.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { checkShadowing } from './extra-checks.ts'
 import { parseBody } from './parse.ts'
 import { compileEventTrigger, compileFunction, compileTrigger, EVENT_TRIGGER } from './plpgsql.ts'
 import type { Fragment } from './tree.ts'
 
-/** Throws with a position in the body. */
-export function checkPlpgsql(session: Backend, row: FunctionRow): void {
+/** Throws with a position in the body. `source`: the statement that has the body in it. */
+export function checkPlpgsql(session: Backend, row: FunctionRow, source: string): void {
   const allTypes = (row.allArgTypes ?? row.argTypes).map(concrete)
   const signature = { argTypes: row.argTypes.map(concrete), returnType: concrete(row.returnType), allTypes }
   checkSql(parseBody(row.body!))
-  if (row.returnType === OID.trigger) compileTrigger(session, row, OID.record)
-  else if (row.returnType === EVENT_TRIGGER) compileEventTrigger(session, row)
-  else compileFunction(session, row, signature)
+  const { shadowing } =
+    row.returnType === OID.trigger
+      ? compileTrigger(session, row, OID.record).compiled
+      : row.returnType === EVENT_TRIGGER
+        ? compileEventTrigger(session, row).compiled
+        : compileFunction(session, row, signature)
+  const at = source.indexOf(row.body!)
+  checkShadowing(session, shadowing, at < 0 ? undefined : [...source.slice(0, at)].length)
 }
 
 const INT4RANGE = 3904

@@ -57,6 +57,8 @@ export class Compiler implements Surroundings {
   handling = 0
   loops = 0
   readonly rowLoops: RowLoop[] = []
+  /** Declarations that hide a variable around them. */
+  readonly shadowing: { readonly name: string; readonly at: number }[] = []
   found!: Variable
   /** COMMIT or ROLLBACK is somewhere inside: rows of open loops must outlive the transaction. */
   endsTransactions = false

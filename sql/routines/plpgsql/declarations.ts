@@ -17,6 +17,7 @@ export function declare(c: Compiler, declarations: readonly Declaration[]): void
   for (const declaration of declarations) {
     const { name, at, line } = declaration
     if (c.scope.has(name)) throw c.error(`syntax error at or near "${name}"`, at)
+    if (c.scope.find([name]) !== undefined) c.shadowing.push({ name, at })
     c.place(line, 'during statement block local variable initialization')
     switch (declaration.kind) {
       case 'alias':
@@ -93,7 +94,8 @@ function statedCollation(c: Compiler, type: Oid, { collation, at }: TypeText): C
 
 function declareCursor(c: Compiler, declaration: Extract<Declaration, { kind: 'cursor' }>): void {
   const scope = new Scope(c.scope.soFar(), declaration.name)
-  const parameters = declaration.parameters.map(({ name, type: text }) => {
+  const parameters = declaration.parameters.map(({ name, at, type: text }) => {
+    if (name === declaration.name || scope.find([name]) !== undefined) c.shadowing.push({ name, at })
     const { type, typmod } = typeOf(c, text)
     const parameter = c.variable(name, type, { typmod })
     scope.add(name, parameter)

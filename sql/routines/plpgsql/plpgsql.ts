@@ -7,7 +7,9 @@
  * (expressions.ts, queries.ts). sql/routines/README.md says how a call is made.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
+import { quoteQualified } from '../../catalog/names.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { SqlError } from '../../types/error.ts'
@@ -29,6 +31,7 @@ export interface Compiled {
   /** Values that a call begins with. */
   readonly initial: readonly Value[]
   readonly endsTransactions: boolean
+  readonly shadowing: Compiler['shadowing']
 }
 
 /** How one call is made: the types of its arguments and of what it returns, where they are polymorphic. */
@@ -65,6 +68,13 @@ export function compileFunction(session: Backend, row: FunctionRow, signature: S
     if ('obt'.includes(mode)) outs.push({ ...variable, name: name || '' })
   })
   c.returns = returnsOf(session, row, signature, outs)
+  // The only way to name the type that a polymorphic result has in this call.
+  if (
+    outs.length === 0 &&
+    session.catalog.typeRow(row.returnType)?.name.startsWith('any') &&
+    row.returnType < FIRST_USER_OID
+  )
+    scope.add('$0', c.variable('$0', signature.returnType))
   return finish(c, body.block, inputs, signatureOf(session, row))
 }
 
@@ -142,12 +152,13 @@ function finish(
   c.scope.add('found', c.found)
   compileBlock(c, block)
   compileFall(c)
-  const { instructions, places, rowLoops, found, endsTransactions } = c
+  const { instructions, places, rowLoops, found, endsTransactions, shadowing } = c
   return {
     code: { instructions, places, rowLoops, signature },
     inputs,
     initial: Array.from(c.variables, (_, slot) => (slot === found.slot ? false : null)),
     endsTransactions,
+    shadowing,
   }
 }
 
@@ -156,8 +167,8 @@ function signatureOf(session: Backend, row: FunctionRow): string {
   const { names } = session.context
   const types = row.argTypes.map((type) => names.typeName(type) ?? String(type))
   const isVisible = session.searchPath.includes(row.namespace)
-  const schema = isVisible ? '' : `${session.catalog.namespace(row.namespace)?.name}.`
-  return `${schema}${row.name}(${types.join(',')})`
+  const schema = isVisible ? undefined : session.catalog.namespace(row.namespace)?.name
+  return `${quoteQualified(schema, row.name)}(${types.join(',')})`
 }
 
 function returnsOf(

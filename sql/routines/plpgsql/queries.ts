@@ -127,6 +127,7 @@ export function* dynamic<F extends Asking>(
 ): Generator<Ready<F>, void, undefined> {
   const fragment: Fragment = { text, at: 0, kind: 'statement' }
   const parsed = inText(fragment, () => parse(text))
+  frame.session.tellOfLongNames(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
   for (const { node, text: own } of parsed) {
     renew(frame)
@@ -306,6 +307,11 @@ export function* utilityRows(
     fields: (given: readonly Field[]) => void (fields = given),
     row: (row: Row) => void rows.push([...row]),
   }
+  const outer = session.aroundUtility
+  session.aroundUtility = {
+    lines: [...(fragment === undefined ? [] : [contextOf(fragment)]), ...session.contextNow()],
+    callers: [...session.callers, ...(outer?.callers ?? [])],
+  }
   try {
     const running = keepingScope(session, () =>
       session.runner.runInside({ ...utility, transitions: frame.transitions }, parameters, sink),
@@ -315,6 +321,7 @@ export function* utilityRows(
   } catch (thrown) {
     throw fragment === undefined ? toSqlError(thrown) : inQuery(toSqlError(thrown), fragment)
   } finally {
+    session.aroundUtility = outer
     renew(frame)
   }
 }

@@ -11,6 +11,7 @@ import { asRow, assignRow, type Columns, columnsOf, columnsOfValue, converted, r
 import { compileCall } from './calls.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import type { Wanted } from './expressions.ts'
+import { askedBy, objectTo } from './extra-checks.ts'
 import type { Frame, Task } from './machine.ts'
 import { dynamic, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
 import { attributesOf, notAssigned, type Variable } from './scope.ts'
@@ -116,8 +117,8 @@ function* execute(
   const hasRows = planned.prepared.fields !== undefined
   if (to !== undefined && !hasRows) throw sqlError('42601', 'INTO used with a command that cannot return data')
   // Of a query that only reads no more rows are wanted than decide; what writes does all its work.
-  const wanted =
-    to === undefined ? Number.POSITIVE_INFINITY : command !== 'select' ? Number.POSITIVE_INFINITY : to.strict ? 2 : 1
+  const isCounted = to !== undefined && found !== undefined && askedBy(frame.session, 'too_many_rows') !== undefined
+  const wanted = to === undefined || command !== 'select' ? Number.POSITIVE_INFINITY : to.strict || isCounted ? 2 : 1
   let first: Row | undefined
   let count = 0
   const steps = queryRows(frame, planned, parameters, { wanted })
@@ -141,8 +142,10 @@ function* execute(
     // A text that is put together may change several rows and give one.
     if (to.strict ? count !== 1 : count > 1 && command !== 'select' && found !== undefined)
       throw notOneRow(frame, planned, parameters, count, to.printsParameters)
+    if (isCounted && count > 1)
+      objectTo(frame.session, 'too_many_rows', () => notOneRow(frame, planned, parameters, count, to.printsParameters))
     assignRow(frame, to.targets, first, columnsOf(planned.prepared))
-    if (wanted === 1) count = Math.min(count, 1)
+    count = Math.min(count, wanted)
   }
   frame.rowCount = count
   if (found !== undefined) frame.values[found] = count > 0

@@ -5,6 +5,7 @@
  *     x := a + 1;     word x · operator := · word a · operator + · number 1 · operator ;
  */
 import { sqlError } from '../../types/error.ts'
+import { coerceName } from '../../types/text/string-types.ts'
 
 export interface Token {
   readonly kind: 'word' | 'quoted' | 'string' | 'number' | 'parameter' | 'operator' | 'end'
@@ -20,6 +21,9 @@ const QUOTED = /"((?:[^"]|"")*)"/y
 const PLAIN_STRING = /'((?:[^']|'')*)'/y
 const ESCAPED_STRING = /[eE]'((?:[^'\\]|''|\\[\s\S])*)'/y
 const PREFIXED_STRING = /(?:[uU]&|[bBxXnN])'((?:[^']|'')*)'/y
+/** A string goes on in the next one when a line ends between them. */
+const CONTINUATION = /(?:[ \t\f]|--[^\n\r]*(?=[\n\r]))*[\n\r](?:\s|--[^\n\r]*[\n\r])*(?=')/y
+const ESCAPED_REST = /'((?:[^'\\]|''|\\[\s\S])*)'/y
 const DOLLAR_QUOTE = /\$(?:[A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$/y
 const PARAMETER = /\$\d+/y
 /** Two points after a number are a range. */
@@ -47,18 +51,18 @@ export function scan(text: string): Token[] {
     if (at >= text.length) break
     const string = match(ESCAPED_STRING) ?? match(PREFIXED_STRING) ?? match(PLAIN_STRING)
     if (string !== null) {
-      const isEscaped = /^[eE]/.test(string[0])
-      push('string', isEscaped ? unescaped(string[1]!) : string[1]!.replaceAll("''", "'"), string[0].length)
+      const { value, end } = wholeString(text, string)
+      push('string', value, end - at)
       continue
     }
     const word = match(WORD)
     if (word !== null) {
-      push('word', word[0].toLowerCase(), word[0].length)
+      push('word', coerceName(word[0].replaceAll(/[A-Z]+/g, (capitals) => capitals.toLowerCase())), word[0].length)
       continue
     }
     const quoted = match(QUOTED)
     if (quoted !== null) {
-      push('quoted', quoted[1]!.replaceAll('""', '"'), quoted[0].length)
+      push('quoted', coerceName(quoted[1]!.replaceAll('""', '"')), quoted[0].length)
       continue
     }
     const dollar = match(DOLLAR_QUOTE)
@@ -81,6 +85,22 @@ export function scan(text: string): Token[] {
   }
   tokens.push({ kind: 'end', text: '', start: text.length, end: text.length })
   return tokens
+}
+
+/** A string with the parts that continue it, and where the last one ends. */
+function wholeString(text: string, first: RegExpExecArray): { readonly value: string; readonly end: number } {
+  const isEscaped = /^[eE]/.test(first[0])
+  const rest = isEscaped ? ESCAPED_REST : PLAIN_STRING
+  let value = ''
+  let end = first.index
+  for (let part: RegExpExecArray | null = first; part !== null; ) {
+    value += isEscaped ? unescaped(part[1]!) : part[1]!.replaceAll("''", "'")
+    CONTINUATION.lastIndex = end = part.index + part[0].length
+    if (!CONTINUATION.test(text)) break
+    rest.lastIndex = CONTINUATION.lastIndex
+    part = rest.exec(text)
+  }
+  return { value, end }
 }
 
 const unfinished = (what: string, text: string, at: number) =>

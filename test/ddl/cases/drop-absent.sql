@@ -69,3 +69,10 @@ alter table t replica identity nothing;
 select relreplident, indisreplident from pg_class c join pg_index on indrelid = c.oid where relname = 't';
 alter table t replica identity using index nope;
 alter table t replica identity default;
+-- The schema of an argument's type is gone.
+drop function if exists f(text, gone.t[]);
+drop function if exists f(gone_type[]);
+drop aggregate if exists f(gone.t);
+drop operator if exists === (gone.t, int);
+drop cast if exists (gone.t as int);
+drop function f(gone.t);

@@ -1,0 +1,17 @@
+do $$ begin end $$;
+set plpgsql.extra_errors = 'nonsense';
+set plpgsql.extra_errors = 'all, too_many_rows';
+create type pair as (a int, b int);
+set plpgsql.extra_warnings = 'all';
+create function hides(a int) returns int language plpgsql as $$ declare a int; b int; begin declare b int; begin end; return 1; end $$;
+do $$ declare x int; begin select g into x from generate_series(1, 3) g; raise notice '%', x; end $$;
+do $$ declare x int; y int; p pair; begin select 1 into x, y; select 1, 2, 3 into x, y; select 1 into p; select 1, 2 into p; end $$;
+set plpgsql.extra_errors = 'shadowed_variables, Too_Many_Rows';
+create function refused(a int) returns int language plpgsql as $$ declare a int; begin return 1; end $$;
+select hides(1);
+do $$ declare x int; begin execute 'select generate_series(1, 3)' into x; select generate_series(1, 3) into x; end $$;
+set plpgsql.extra_errors = 'strict_multi_assignment';
+do $$ declare x int; y int; begin select 1 into x, y; end $$;
+reset plpgsql.extra_errors;
+reset plpgsql.extra_warnings;
+do $$ declare x int; y int; begin select generate_series(1, 3) into x, y; end $$;
