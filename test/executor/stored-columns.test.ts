@@ -17,7 +17,7 @@ afterAll(async () => {
   rmSync(path, { recursive: true })
 })
 
-test('LIKE on stored texts', async () => {
+test('LIKE and equality on stored texts', async () => {
   const pieces = (...each: string[]) => fc.string({ unit: fc.constantFrom(...each), maxLength: 5 })
   const texts = fc.sample(pieces('a', 'ab', 'aba', 'é', '😀', '%', '\\', ' '), { seed: 1, numRuns: 1800 })
   const rows = Array.from({ length: 600 }, (_, i) =>
@@ -31,7 +31,9 @@ test('LIKE on stored texts', async () => {
   for (const [i, drawnOne] of drawn.entries()) {
     const [p, q] = [i % 3 === 0 ? `%${drawnOne}%` : drawnOne, drawn[(i * 7) % drawn.length]!]
     const tests = [`c like '${p}'`, `b not like '${p}'`, `a like '%${q}'`, `a like '${p}'`, `d like '${q}'`]
-    const counts = [...tests, `e like '${p}'`].map((each) => `count(*) filter (where ${each})`)
+    const text = texts[i]!
+    const equalities = [`a = '${text}'`, `'${text}' <> b`, `b = '${text}'`, `c = '${text}'`, `d <> '${text}'`]
+    const counts = [...tests, `e like '${p}'`, ...equalities].map((each) => `count(*) filter (where ${each})`)
     const answer = await database.ask(`select ${counts} from texts`)
     expect(answer, p).toBe(await database.ask(`with t as materialized (table texts) select ${counts} from t`))
     if (/^[1-9]/.test(answer)) matched++
@@ -41,6 +43,22 @@ test('LIKE on stored texts', async () => {
   expect(await database.ask(`select count(*) from texts where 'aba' like a`)).toBe(
     await database.ask(`with t as materialized (table texts) select count(*) from t where 'aba' like a`),
   )
+})
+
+test('functions that stage a page in different ways share a loop, in any order', async () => {
+  const zeros = `'[${Array(64).fill(0)}]'`
+  await database.ask(`create extension if not exists vector; create table mixed (t text, words tsvector, v vector(64));
+    insert into mixed select 'row ' || i % 7, to_tsvector('simple', 'w' || i % 5), array_fill(i % 3, array[64])
+    from generate_series(1, 1050) i; analyze mixed`)
+  const tests = [`t like '%w 3%'`, `words @@ 'w2'::tsquery`, `v <-> ${zeros} < 1`, `t = 'row 4'`]
+  const counts = [150, 210, 350, 150]
+  for (const first of tests.keys()) {
+    const turned = <T>(list: T[]) => [...list.slice(first), ...list.slice(0, first)]
+    const answer = await database.ask(
+      `select ${turned(tests).map((each) => `count(*) filter (where ${each})`)} from mixed`,
+    )
+    expect(answer).toBe(`${turned(counts).join('|')}\nSELECT 1`)
+  }
 })
 
 test('sums over columns of fixed width follow writes, own writes and new columns', async () => {

@@ -15,6 +15,7 @@
 import { collatedType } from '../../catalog/collations.ts'
 import { collationOf, fieldCollations } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { withoutTextLabel } from '../../plan/walk.ts'
 import { helpers } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
@@ -90,6 +91,8 @@ export class CodeWriter {
   readonly #env: ExpressionEnv
   readonly #column: (index: number) => string
   readonly #columnNotNull: (index: number) => boolean
+  /** The variable of each form that a page is staged in. */
+  readonly #staged = new Map<unknown, string>()
   readonly #stored: ((index: number) => Stored | undefined) | undefined
   /** Columns already read, by enclosing block, innermost last. */
   readonly #blocks: Map<number, string>[] = [new Map()]
@@ -328,9 +331,9 @@ export class CodeWriter {
 
   /** A call that reads one of its two arguments where it lies in the page; undefined: it is not such a one. */
   #storedCall(site: CallSite, args: readonly Expression[]): string | undefined {
-    const [first, second] = args
-    if (this.#stored === undefined || first === undefined || second === undefined || args.length !== 2) return undefined
+    if (this.#stored === undefined || args.length !== 2) return undefined
     if (site.body?.kind !== 'scalar' || site.body.stored === undefined || !site.strict) return undefined
+    const [first, second] = args.map(withoutTextLabel) as [Expression, Expression]
     const [column, other] = first.kind === 'column' ? [first, second] : [second, first]
     if (column.kind !== 'column' || (other.kind !== 'const' && other.kind !== 'param')) return undefined
     if (site.body.stored.isFirstOnly === true && column !== first) return undefined
@@ -339,9 +342,11 @@ export class CodeWriter {
     const { stage, run } = site.body.stored
     const value = this.value(other)
     if (value === 'null') return 'null'
-    const page = `page_${this.#bound('stage', stage)}`
-    const staged = `const ${page} = ${this.#bound('stage', stage)}(b, bytes)`
-    if (!this.page.includes(staged)) this.page.push(staged)
+    let page = this.#staged.get(stage)
+    if (page === undefined) {
+      this.#staged.set(stage, (page = this.fresh('staged')))
+      this.page.push(`const ${page} = ${this.bind(stage, 'f')}(b, bytes)`)
+    }
     const tests = [place.isNull, this.#notNull.has(value) ? undefined : `${value} === null`].filter((test) => test)
     const read = this.#column(column.index)
     const call = this.#callSource(site, column === first ? [read, value] : [value, read])

@@ -3,7 +3,7 @@
  * equality of text is `===`.
  */
 import { sqlError } from '../error.ts'
-import { type FunctionBody, type FunctionTable, scalar } from '../function.ts'
+import { type FunctionBody, type FunctionTable, type StoredBody, scalar } from '../function.ts'
 import { COMPARISON_NAMES, comparedBy, comparisons } from '../misc/comparison.ts'
 import type { Value } from '../value.ts'
 import { charLength, clipBytes, compareText, trimBlanks } from './chars.ts'
@@ -19,6 +19,21 @@ const bpcharCompare = scalar(compareBpchar, { js: (a, b) => `h.compareBpchar(${a
 /** texteq, textne but text_lt, text_le …: PostgreSQL's own spelling. */
 const textName = (op: string): string => (op === 'eq' || op === 'ne' ? `text${op}` : `text_${op}`)
 
+/** On the bytes of a stored text, as far as the other one is ASCII. */
+const storedEquality = (isEqual: boolean): StoredBody<Uint8Array> => ({
+  stage: (bytes) => bytes,
+  run(bytes, start, end, other: string) {
+    const { length } = other
+    if (length > end - start) return !isEqual
+    for (let i = 0; i < length; i++) {
+      const code = other.charCodeAt(i)
+      if (code > 0x7f) return undefined
+      if (code !== bytes[start + i]) return !isEqual
+    }
+    return (length === end - start) === isEqual
+  },
+})
+
 function nameAndText(): FunctionTable {
   const table: Record<string, FunctionBody> = {}
   for (const op of COMPARISON_NAMES) {
@@ -33,6 +48,8 @@ const untyped = scalar((s: string, typmod: number, explicit: boolean) => coerceV
 
 export const TEXT_OPERATORS: FunctionTable = {
   ...comparisons(textName, text),
+  texteq: scalar((a: string, b: string) => a === b, { js: (a, b) => `(${a} === ${b})`, stored: storedEquality(true) }),
+  textne: scalar((a: string, b: string) => a !== b, { js: (a, b) => `(${a} !== ${b})`, stored: storedEquality(false) }),
   ...comparisons((op) => `bpchar${op}`, bpchar),
   ...comparisons((op) => `name${op}`, text),
   ...comparisons((op) => `char${op}`, text),
