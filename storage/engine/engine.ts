@@ -121,6 +121,8 @@ export interface Engine {
   newest(key: Key): { readonly timestamp: Timestamp; readonly deleted: boolean } | undefined
   /** Many gets at once, packed as a Page in the order of the keys that were found (keys not found are left out). */
   getMany(keys: readonly Key[], at: Timestamp): Page
+  /** The same for the keys that a page has as its values, where an engine can spare making strings of them. */
+  getNamed?(entries: Page, at: Timestamp): Page
   scan(options: ScanOptions): Scanner
   /** True when some key in [from, to) has a version newer than `after` (deletion marks included). */
   changedSince(from: Key, to: Key, after: Timestamp): boolean

@@ -34,6 +34,7 @@ import {
   type EngineReason,
   type Entries,
   type Found,
+  PAGE_HEADER_BYTES,
   type Page,
   type Scanner,
   type ScanOptions,
@@ -304,12 +305,35 @@ class Rocks implements RocksEngine {
       else for (let i = 0; i < length; i++) packed[o + i] = k.charCodeAt(i)
       o += length
     }
+    return this.#getPacked(keys.length, at)
+  }
+
+  getNamed({ buffer, bytes, count }: Page, at: Timestamp): Page {
+    if (this.#closed) throw closed()
+    if (bytes > this.#keys.length) this.#keys = Buffer.allocUnsafeSlow(bytes * 2)
+    const from = new DataView(buffer.buffer, buffer.byteOffset, bytes)
+    const to = new DataView(this.#keys.buffer, this.#keys.byteOffset, bytes)
+    for (let row = 0, o = 0; row < bytes; ) {
+      const length = from.getUint32(row + 4, true)
+      const start = row + PAGE_HEADER_BYTES + from.getUint32(row, true)
+      to.setUint32(o, length, true)
+      o += 4
+      let i = 0
+      for (; i + 4 <= length; i += 4) to.setInt32(o + i, from.getInt32(start + i, true), true)
+      for (; i < length; i++) to.setUint8(o + i, from.getUint8(start + i))
+      o += length
+      row = start + length
+    }
+    return this.#getPacked(count, at)
+  }
+
+  #getPacked(count: number, at: Timestamp): Page {
     this.#setTime(at)
     const w = this.#words
-    this.#native.getMany(this.#keys, keys.length)
+    this.#native.getMany(this.#keys, count)
     if (w[STATUS] === GROW) {
       this.#growValues(w[RESULT_B]!)
-      this.#native.getMany(this.#keys, keys.length)
+      this.#native.getMany(this.#keys, count)
     }
     if (w[STATUS] !== FOUND) throw this.#failure()
     return { buffer: this.#values, bytes: w[RESULT_B]!, count: w[RESULT_A]! }

@@ -8,6 +8,7 @@ export const readerAt = (engine: Engine, snapshot: Timestamp, ahead: boolean): R
   hasBeneath: false,
   get: (key) => engine.get(key, snapshot),
   getMany: (keys) => engine.getMany(keys, snapshot),
+  getNamed: (entries) => engine.getNamed?.(entries, snapshot),
   scan: ({ from, to }, options) => engine.scan({ from, to, at: snapshot, ahead, ...options }),
   allAt: (keys) => keys,
   seenAs: (key) => key,

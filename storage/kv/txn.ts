@@ -369,6 +369,15 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return this.#mergeMany(keys, entries, stored)
   }
 
+  getNamed(entries: Page): Page | undefined {
+    return this.#isPlain() ? this.#store.engine.getNamed?.(entries, this.snapshot) : undefined
+  }
+
+  /** Whoever merges own writes in, or notes what was read, looks at rows and keys. */
+  #isPlain(): boolean {
+    return this.#reads === undefined && !this.#hasEntries()
+  }
+
   #oneByOne(keys: readonly Key[]): Page {
     const out = (this.#many ??= new MergedPage())
     out.clear()
@@ -401,8 +410,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   scan({ from, to }: Span, options?: SpanOptions): Scanner {
     const at = this.snapshot
     const reverse = options?.reverse ?? false
-    // Whoever merges own writes in, or notes what was read, looks at the rows.
-    const isPlain = this.#reads === undefined && !this.#hasEntries()
+    const isPlain = this.#isPlain()
     const countOnly = isPlain && options?.countOnly === true
     const valueBytes = isPlain ? options?.valueBytes : undefined
     return this.#scan({ from, to, at, reverse, ahead: options?.ahead ?? true, countOnly, valueBytes }, this.#hidden)

@@ -246,6 +246,11 @@ describe.each(Object.keys(engines))('%s', (name) => {
       })
       const rows = rowsOf(engine.getMany(wanted.map(k), at))
       expect(rows.map((row) => shown(row.key, row.timestamp, row.value))).toEqual(expected)
+      if (engine.getNamed === undefined) continue
+      const entries = new PageBuilder()
+      for (const name of wanted) entries.add(k('entry'), bytes(name))
+      const named = rowsOf(engine.getNamed(entries, at))
+      expect(named.map((row) => shown(row.key, row.timestamp, row.value))).toEqual(expected)
     }
   })
 

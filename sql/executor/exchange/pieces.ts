@@ -113,6 +113,7 @@ export function readerOf(piece: Piece, reader: Reader): Txn {
     hasBeneath: false,
     get: (key) => reader.get(key),
     getMany: (keys) => reader.getMany(keys),
+    getNamed: (entries) => reader.getNamed(entries),
     allAt: (keys) => keys,
     seenAs: (key) => key,
     scan(span, options) {

@@ -17,6 +17,7 @@ import {
   type Page,
   type Scanner,
   type Span,
+  type SpanOptions,
   type Txn,
 } from '../../../storage/kv/kv.ts'
 import {
@@ -724,7 +725,11 @@ function* indexPages(
     }
     return
   }
-  const valueBytes = index.clustered || entriesDo ? source.valueBytes : undefined
+  // Where rows are fetched, that is the work for a second core.
+  const options: SpanOptions =
+    index.clustered || entriesDo
+      ? { reverse, countOnly: countOnly && entriesDo, valueBytes: source.valueBytes }
+      : { reverse, ahead: false }
   let pages = 0
   let keys = FIRST_KEYS
   let fetched = 0
@@ -732,7 +737,7 @@ function* indexPages(
   for (const prefix of ordered) {
     const span: Span | undefined = rangeSpan(index, prefix, bounds, values)
     if (span === undefined) continue
-    const scanner = x.txn.scan(span, { reverse, countOnly: countOnly && entriesDo, valueBytes })
+    const scanner = x.txn.scan(span, options)
     try {
       if (index.clustered || entriesDo) {
         for (let page = scanner.next(rowsAfter(pages)); page !== undefined; page = scanner.next(rowsAfter(++pages))) {
@@ -745,7 +750,7 @@ function* indexPages(
         for (let page = next(); page !== undefined; page = next()) {
           count(counted, page.count)
           fetched += page.count
-          yield x.txn.getMany(keysIn(page, x.txn))
+          yield x.txn.getNamed(page) ?? x.txn.getMany(keysIn(page, x.txn))
           keys = Math.min(BATCH_ROWS, keys * 4)
           if (x.sliceOver()) yield SLICE_OVER
         }

@@ -12,7 +12,8 @@ namespace {
 constexpr int kWalkStepsMax = 12;
 constexpr uint64_t kWalkPurgesMax = 32;
 
-bool IsVersionOf(const rocksdb::Iterator* it, const Slice& user) { return it->Valid() && IsSameKey(UserKey(it->key()), user); }
+using alopex::IsVersionOf;
+bool IsVersionOf(const rocksdb::Iterator* it, const Slice& user) { return IsVersionOf(KeyAt(it), user); }
 
 // Writes a row behind the page's rows without counting it; false when it does not fit.
 bool Place(PageOut* page, const Slice& user, uint64_t timestamp, const Slice& value, size_t* size) {
@@ -100,9 +101,10 @@ Status PointReader::Read(const Slice& user, uint64_t at, Version* version) {
     it = iterator_.Use();
     it->Seek(seek_);
   }
-  version->found = IsVersionOf(it, user);
+  const Slice stored = KeyAt(it);
+  version->found = IsVersionOf(stored, user);
   if (version->found) {
-    version->timestamp = TimestampOf(it->key());
+    version->timestamp = TimestampOf(stored);
     version->value = it->value();
     return Status::OK();
   }
@@ -236,8 +238,7 @@ void Cursor::FillPlain(uint32_t rows, PageOut* page) {
 // Newest version first: the first one at or before `at` is what the reader sees, the rest of its key is stepped over.
 void Cursor::FillForward(uint32_t rows, PageOut* page) {
   size_t size;
-  while (it_->Valid() && !IsFull(*page, rows)) {
-    const Slice stored = it_->key();
+  for (Slice stored = KeyAt(it_); !stored.empty() && !IsFull(*page, rows);) {
     const Slice user = UserKey(stored);
     const uint64_t timestamp = TimestampOf(stored);
     if (timestamp > at_) {
@@ -246,6 +247,7 @@ void Cursor::FillForward(uint32_t rows, PageOut* page) {
       do it_->Next();
       while (++steps < kStepsBeforeSeek && IsVersionOf(it_, user_) && TimestampOf(it_->key()) > at_);
       if (IsVersionOf(it_, user_) && TimestampOf(it_->key()) > at_) Seek(user_, at_);
+      stored = KeyAt(it_);
       continue;
     }
     const Slice value = it_->value();
@@ -262,16 +264,15 @@ void Cursor::FillForward(uint32_t rows, PageOut* page) {
       user_.assign(user.data(), user.size());
       done = user_;
     }
-    it_->Next();
-    if (all_versions_) continue;
     int steps = 0;
-    while (IsVersionOf(it_, done)) {
-      if (++steps == kStepsBeforeSeek) {
+    do {
+      if (steps++ == kStepsBeforeSeek) {
         Seek(done, kOldest);
       } else {
         it_->Next();
       }
-    }
+      stored = KeyAt(it_);
+    } while (!all_versions_ && IsVersionOf(stored, done));
   }
 }
 

@@ -44,6 +44,10 @@ class FreshIterator {
   uint64_t sequence_ = 0, epoch_ = 0, super_version_ = 0;
 };
 
+// The stored key where the iterator stands; empty at its end. Each question to it passes several virtual calls.
+inline Slice KeyAt(const rocksdb::Iterator* it) { return it->Valid() ? it->key() : Slice(); }
+inline bool IsVersionOf(const Slice& stored, const Slice& user) { return !stored.empty() && IsSameKey(UserKey(stored), user); }
+
 uint64_t SuperVersion(const Store& store, uint32_t family);
 
 // One page of rows in the caller's memory: u32 key length, u32 value length, u64 timestamp, key, value.

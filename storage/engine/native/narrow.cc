@@ -107,9 +107,8 @@ void NarrowScan::Read(uint32_t rows, PageOut* page) {
   const uint32_t last = first + Fitting(std::min(kStretchRows - first, rows - page->count), page);
   char* const values = reading_.values.data();
   rocksdb::Iterator* const it = it_;
-  Slice stored = it->Valid() ? it->key() : Slice();
-  const auto next = [&] { stored = it->Valid() ? it->key() : Slice(); };
-  const auto is_of_key = [&] { return !stored.empty() && IsSameKey(UserKey(stored), user_); };
+  Slice stored = KeyAt(it);
+  const auto is_of_key = [&] { return IsVersionOf(stored, user_); };
   const auto step = [&](int steps, uint64_t towards) {
     if (steps == kStepsBeforeSeek) {
       SetStoredKey(&from_, user_, towards);
@@ -117,7 +116,7 @@ void NarrowScan::Read(uint32_t rows, PageOut* page) {
     } else {
       it->Next();
     }
-    next();
+    stored = KeyAt(it);
   };
   while (!stored.empty() && reading_.count < last) {
     user_.assign(stored.data(), stored.size() - kSuffixBytes);
