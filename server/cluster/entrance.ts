@@ -47,7 +47,8 @@ export class Entrance {
   readonly #admitted = new Set<string>()
 
   constructor(secret: Buffer) {
-    this.#member = makeScramVerifier(memberLogin(secret).password)
+    // Stretching guards passwords that can be guessed. This one is 256 random bits, and is proved for every session that is passed on.
+    this.#member = makeScramVerifier(memberLogin(secret).password, undefined, 1)
   }
 
   /** A token. */
