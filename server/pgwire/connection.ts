@@ -132,8 +132,12 @@ export class Connection implements CopyHost, Lendable, Pumped {
     if (kept && pumped && !ended) this.#pumped = this.#output.pumped = pumpSocket(this.#socket, this)
     if (this.#pumped === undefined) this.#socket.resume()
     else this.#untilOffer = 1
-    this.#ready()
-    this.#pump()
+    const calling = this.#readyToGoOn()
+    if (calling === undefined) this.#pump()
+    else {
+      this.#busy = true
+      this.#wait(calling)
+    }
   }
 
   // -- bytes in ------------------------------------------------------------------------------------------------
@@ -314,8 +318,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     body.finish()
     this.sink.begin(false, '')
     const waiting = this.#session!.query(sql, this.sink)
-    if (waiting !== undefined) return waiting.then(() => this.#ready())
-    this.#ready()
+    return waiting === undefined ? this.#readyToGoOn() : waiting.then(() => this.#readyToGoOn())
   }
 
   async #callFunction(body: Body): Promise<void> {
@@ -429,8 +432,17 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#skipping = false
     body.finish()
     const waiting = this.#session!.sync(this.sink)
-    if (waiting !== undefined) return waiting.then(() => this.#ready())
+    return waiting === undefined ? this.#readyToGoOn() : waiting.then(() => this.#readyToGoOn())
+  }
+
+  /** After what may have set alopex.read_from. */
+  #readyToGoOn(): Promise<void> | undefined {
+    const { passage } = this.#session!
+    const hasChosen = passage?.isOfPrimary === true && passage.isOpen
+    const calling = hasChosen ? (this.#relay ??= this.#newRelay(passage)).callAhead() : undefined
+    if (calling !== undefined) return calling.then(() => this.#ready())
     this.#ready()
+    return undefined
   }
 
   #ready(): void {

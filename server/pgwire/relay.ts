@@ -102,6 +102,7 @@ export class Relay {
   readonly #body = new Body()
   readonly #prepared = new Map<string, Prepared>()
   #line: Line | undefined
+  #hasCalled = false
   /** What the session there has been set to. */
   #settings = ''
   #token: string | undefined
@@ -331,8 +332,24 @@ export class Relay {
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
+  /** Once, when a session of the primary has chosen replicas: then its first query takes no longer than the others. */
+  callAhead(): Promise<unknown> | undefined {
+    if (this.#hasCalled || this.#host.session.transactionStatus !== 'I') return undefined
+    return this.#call()
+  }
+
   /** False: nobody is there, and this node answers. `isBegun`: a bare BEGIN was answered here. */
   async #begin(isBegun = false): Promise<boolean> {
+    if (!(await this.#call())) return false
+    if (isBegun) await this.#ask('begin')
+    this.#isPassing = true
+    this.#passage.leave(isBegun)
+    return true
+  }
+
+  /** True: there is a session there, with the settings of this one. */
+  async #call(): Promise<boolean> {
+    this.#hasCalled = true
     // What was executed before in the same batch is complete.
     await this.#host.session.sync(this.#host.sink)
     if (this.#line === undefined) {
@@ -355,15 +372,12 @@ export class Relay {
     if (token !== this.#token) asked.push(`set alopex.session_token = '${token}'`)
     try {
       if (asked.length > 0) await this.#ask(asked.join('; '))
-      if (isBegun) await this.#ask('begin')
     } catch (error) {
       if (!this.#passage.isOfPrimary) throw error
       return false
     }
     this.#settings = settings
     this.#token = token
-    this.#isPassing = true
-    this.#passage.leave(isBegun)
     return true
   }
 

@@ -31,8 +31,8 @@ const PREPARED = ['-M', 'prepared', '-c', '8', '-j', '2']
 
 export async function benchReplicated(words: readonly string[]): Promise<void> {
   const isQuick = words.includes('quick')
-  const plan = { seconds: isQuick ? 3 : 10 }
-  const rounds = isQuick ? 1 : 3
+  const plan = { seconds: isQuick ? 3 : 4 }
+  const rounds = isQuick ? 1 : 9
   const folder = mkdtempSync(join(tmpdir(), 'alopex-replicated-'))
   const servers: TestServer[] = []
   const etcd = new Etcd()
