@@ -7,8 +7,9 @@ import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
 import { copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
 import { type Identity, readIdentity } from './identity.ts'
-import { Node, type Running } from './node.ts'
+import { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
+import type { Running } from './serving.ts'
 
 export function isClusterFolder(folder: string): boolean {
   const identity = readIdentity(folder)

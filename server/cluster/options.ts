@@ -7,7 +7,7 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import type { TlsFiles } from '../listener.ts'
 import type { Log } from '../log.ts'
 import type { Address } from './copy.ts'
-import type { Apart } from './identity.ts'
+import type { Apart, Identity } from './identity.ts'
 import type { Switchboard } from './switchboard.ts'
 
 export interface NodeOptions {
@@ -48,4 +48,14 @@ export interface NodeOptions {
   clusterTimeoutMs(): number
   aloneTimeoutMs(): number
   replicaReadMs(): number
+}
+
+/** What the parts of a running node share, and change. */
+export interface NodeState {
+  identity: Identity
+  /** Another one after a new copy. */
+  engine: Engine
+  isClosing: boolean
+  /** The store is being replaced, and no database is opened over it. */
+  isCopying: boolean
 }

@@ -54,6 +54,11 @@ export class Roster {
     this.#mesh = mesh
   }
 
+  closeGroups(): void {
+    this.group.close()
+    this.ranges?.close()
+  }
+
   contacts(): Map<NodeId, Contact> {
     const members = [...this.group.contacts].filter(([node]) => node !== CLUSTER)
     return new Map(members.map(([node, data]) => [node, readContact(data)]))

@@ -1,0 +1,101 @@
+/**
+ * Messages between nodes. What comes is sorted: for a range's group, about sessions, about histories, for the system range's group.
+ * What that group sends takes along what nodes tell each other beside the log:
+ *
+ *     heartbeat            how long commits wait for that replica, what the primary knows of each node, all cards
+ *     its answer           the oldest snapshot there, that node's card
+ *     every message        whose history it belongs to
+ */
+import type { GroupMessage } from '../../replication/log/group.ts'
+import type { RangeMessage } from '../../replication/log/range-groups.ts'
+import type { Mesh } from '../../replication/transport/mesh.ts'
+import type { NodeId } from '../../storage/keys/brand.ts'
+import type { Membership } from './membership.ts'
+import type { NodeState } from './options.ts'
+import type { NodeMessage, Promotions } from './promotion.ts'
+import type { ReplicaReaders } from './readers.ts'
+import type { Recovery } from './recovery.ts'
+import type { Card, Roster } from './roster.ts'
+import type { Serving } from './serving.ts'
+import { isAboutSessions, type Sessions, type SessionsMessage } from './sessions.ts'
+
+export type Received = NodeMessage | SessionsMessage | RangeMessage
+
+export interface PostParts {
+  readonly state: NodeState
+  readonly mesh: Mesh
+  readonly roster: Roster
+  readonly membership: Membership
+  readonly promotions: Promotions
+  readonly readers: ReplicaReaders
+  readonly sessions: Sessions
+  readonly serving: Serving
+  readonly recovery: Recovery
+  /** Of this node's HTTP door. */
+  endpoint(): string | undefined
+}
+
+export class Post {
+  readonly #parts: PostParts
+  /** Who has been sent the cards since the last look. */
+  readonly #hasCards = new Set<NodeId>()
+
+  constructor(parts: PostParts) {
+    this.#parts = parts
+  }
+
+  receive(message: Received, from: NodeId): void {
+    const { roster, promotions, readers, sessions, recovery } = this.#parts
+    if ('range' in message) {
+      roster.ranges?.receive(message, from)
+      return
+    }
+    if (isAboutSessions(message)) {
+      sessions.receive(message, from)
+      return
+    }
+    const { promotion = 0 } = message
+    if (promotion > promotions.current) {
+      recovery.metPromotion(promotion, from)
+      return
+    }
+    for (const [node, card] of message.cards ?? []) roster.cards.set(node, card)
+    const forGroup = promotions.receive(message, from)
+    if (forGroup?.kind === 'heartbeat' && from === roster.group.leader) roster.reports = message.reports ?? []
+    if (forGroup?.kind === 'heartbeat-answer') readers.heard(from, message.oldest, message.isRead === true)
+    if (forGroup !== undefined) roster.group.receive(forGroup)
+  }
+
+  send(message: GroupMessage): void {
+    const { state, mesh, roster, membership, promotions, serving } = this.#parts
+    if (message.kind === 'snapshot') roster.ranges?.keepFor(message.to)
+    const tells = message.kind === 'heartbeat-answer' && state.identity.isWitness !== true
+    // A database that is still being opened may come to read at any snapshot.
+    const kv = tells && serving.role !== 'primary' ? serving.kv : undefined
+    const oldest = kv?.watermark() ?? 0
+    const readers = tells && { oldest, isRead: kv === undefined || oldest < kv.now() }
+    const standing = message.kind === 'heartbeat' && {
+      standing: { sentAt: Date.now(), awaitedUntil: membership.awaitedUntil(message.to) },
+      reports: roster.reports,
+    }
+    const cards = (message.kind === 'heartbeat' || message.kind === 'heartbeat-answer') && this.#cardsFor(message.to)
+    mesh.send(message.to, { ...message, ...readers, ...standing, ...cards, promotion: promotions.current })
+  }
+
+  look(): void {
+    this.#hasCards.clear()
+  }
+
+  /** This node's as it is now, the others' as they were last heard of. */
+  cards(): readonly (readonly [NodeId, Card])[] {
+    const { state, roster, endpoint } = this.#parts
+    return [...roster.cards.set(roster.self, { endpoint: endpoint(), addedAt: state.identity.addedAt })]
+  }
+
+  #cardsFor(node: NodeId): Pick<NodeMessage, 'cards'> {
+    if (this.#hasCards.has(node)) return {}
+    this.#hasCards.add(node)
+    const { self, group } = this.#parts.roster
+    return { cards: this.cards().filter(([whose]) => whose === self || group.leader === self) }
+  }
+}

@@ -1,0 +1,62 @@
+/** The log of a node's group, in its store: found there, begun with what the store holds, or begun behind what a witness is told. */
+import { CLUSTER, EntryStore } from '../../replication/log/entry-store.ts'
+import { NO_MEMBERS } from '../../replication/raft/members.ts'
+import type { Snapshot } from '../../replication/raft/message.ts'
+import type { Batch, Engine } from '../../storage/engine/engine.ts'
+import { logIndex, type NodeId } from '../../storage/keys/brand.ts'
+import { openMachine } from '../../storage/range/machine.ts'
+import { ConfigError } from '../config.ts'
+import { type Contact, contactBytes } from './contact.ts'
+import type { NodeOptions } from './options.ts'
+import { agreementBytes, FIRST_AGREEMENT } from './policy.ts'
+
+type Machine = ReturnType<typeof openMachine>
+
+export const loadRangeGroups = () => import('../../replication/log/range-groups.ts')
+
+export const machineOf = (engine: Engine): Machine => openMachine(engine, 'range/1', () => {})
+
+export function openStoredLog(engine: Engine, machine: Machine, folder: string): EntryStore {
+  const store = EntryStore.open(engine, machine.appliedIndex())
+  if (store === undefined)
+    throw new ConfigError(`${folder} belongs to a node of a cluster and holds no data: empty it, and join again`)
+  return store
+}
+
+/** The store becomes a group's first copy, and this node its only member. */
+export async function foundLog(
+  engine: Engine,
+  machine: Machine,
+  { isDistributed, replication = FIRST_AGREEMENT.replication }: NodeOptions,
+  self: NodeId,
+  contact: Contact,
+): Promise<void> {
+  if (isDistributed && replication !== 'semi-sync')
+    throw new ConfigError(`${replication} replication in a distributed cluster is not supported`)
+  const contacts = new Map([
+    [self, contactBytes(contact)],
+    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...(isDistributed && { isDistributed }) })],
+  ])
+  const batch = engine.createBatch()
+  EntryStore.forget(batch, engine)
+  if (isDistributed) (await loadRangeGroups()).foundRanges(batch, engine, self)
+  EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set([self]) }, contacts)
+  await apply(machine, 1, batch)
+  await syncStore(engine)
+}
+
+/** A witness's log, in place of the one that it has. */
+export async function beginBehind(engine: Engine, snapshot: Snapshot): Promise<void> {
+  const batch = engine.createBatch()
+  EntryStore.beginBehind(batch, snapshot, engine)
+  await apply(machineOf(engine), snapshot.index, batch)
+  await engine.flush()
+}
+
+/** What is applied is on disk without the log. */
+export const syncStore = (engine: Engine): Promise<void> => engine.write(engine.createBatch(), 'synced')
+
+const apply = (machine: Machine, index: number, batch: Batch): Promise<void> =>
+  new Promise((resolve, reject) => {
+    machine.apply(logIndex(index), [batch], (error) => (error === undefined ? resolve() : reject(error)))
+  })
