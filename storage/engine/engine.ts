@@ -163,8 +163,8 @@ export interface Engine {
   /**
    * Writes the files of [from, to) anew without the versions that nobody who reads at `oldestReader` or later can see, and gives
    * their number (those of purged ranges may count again); everything up to `oldestReader` was written before the call. Undefined
-   * when that cannot be done: the span is too large, the disk too full, the engine about to close. `share`: of the span, that is
-   * about to be left.
+   * when that cannot be done: the span is too large or a small part of its files, the disk too full, the engine about to close.
+   * `share`: of the span, that is about to be left.
    */
   rewrite(from: Key, to: Key, oldestReader: Timestamp, share?: number): Promise<number | undefined>
   /** Gives the room back, as far as it can, of a span that nobody will read or write before it is purged. */

@@ -879,6 +879,17 @@ describe('on disk', () => {
     await engine.close()
   })
 
+  test('files are not written anew for a span that is a small part of them', async () => {
+    const engine = openRocksEngine({ path: freshPath(), ...small })
+    const page = new PageBuilder()
+    for (const letter of 'abcdefghijklmnopqrst') page.add(k(letter), Buffer.alloc(100_000, letter))
+    await engine.ingest([page], t(1))
+    await write(engine, (b) => b.put(k('m'), t(2), bytes('new')))
+    expect(await engine.rewrite(k('m'), k('n'), t(2))).toBeUndefined()
+    expect(await engine.rewrite(k('h'), k('n'), t(2))).toBe(1)
+    await engine.close()
+  })
+
   test('an idle engine keeps no dead files', async () => {
     const path = freshPath()
     const engine = openRocksEngine({ path, ...small })

@@ -689,6 +689,13 @@ Status Store::WriteAnew(Garbage* garbage, double share, bool* is_done) {
   return status.IsManualCompactionPaused() || status.IsNoSpace() ? Status::OK() : status;
 }
 
+// Whether the span is a fair part of the files that would be written anew with it, those are few anyway, or room is short.
+bool Store::IsWorthWriting(const Slice& from, const Slice& to, uint64_t few_bytes) {
+  std::vector<std::string> files;
+  const uint64_t bytes = FilesOf(from, to, &files);
+  return bytes < few_bytes || BytesOf(from, to, false) > bytes / 8 || FreeBytes() < 2 * bytes;
+}
+
 // Kept iterators still have the files from before.
 void Store::LetOldFilesGo() {
   std::lock_guard<std::mutex> lock(gate_);
@@ -703,7 +710,8 @@ Status Store::Rewrite(const std::string& from, const std::string& to, uint64_t o
   Status status = IsInMemory(from, to) ? db_->Flush(rocksdb::FlushOptions(), families_[kData]) : Status::OK();
   Garbage garbage{from, to, oldest_reader};
   bool is_done = false;
-  if (status.ok()) status = WriteAnew(&garbage, share, &is_done);
+  if (status.ok() && IsWorthWriting(from, to, options_.write_buffer_bytes / 4))
+    status = WriteAnew(&garbage, share, &is_done);
   if (!is_done) return status;
   *removed = garbage.removed;
   LetOldFilesGo();
@@ -720,11 +728,9 @@ Status Store::Discard(const std::string& from, const std::string& to) {
   Status status = rocksdb::DeleteFilesInRanges(db_, families_[kData], &range, 1, false);
   if (status.ok() && BytesOf(from, to, true) >= kDiscardedMin) {
     status = Flush();
-    std::vector<std::string> files;
-    const uint64_t bytes = FilesOf(from, to, &files), inside = BytesOf(from, to, false);
     Garbage garbage{from, to, kNewest, true};
     bool is_done;
-    if (status.ok() && (inside > bytes / 8 || FreeBytes() < 2 * bytes)) status = WriteAnew(&garbage, 0, &is_done);
+    if (status.ok() && IsWorthWriting(from, to, 0)) status = WriteAnew(&garbage, 0, &is_done);
   }
   LetOldFilesGo();
   std::lock_guard<std::mutex> lock(gate_);

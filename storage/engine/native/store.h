@@ -108,6 +108,7 @@ class Store {
   uint64_t BytesOf(const Slice& from, const Slice& to, bool with_memory) const;
   bool IsInMemory(const Slice& from, const Slice& to) const;
   uint64_t FreeBytes() const;
+  bool IsWorthWriting(const Slice& from, const Slice& to, uint64_t few_bytes);
   Status WriteAnew(Garbage* garbage, double share, bool* is_done);
   void LetOldFilesGo();
 
