@@ -30,15 +30,22 @@ export const packageVersion = (): string =>
 
 const MB = 2 ** 20
 const HEAP_MB_MIN = 256
+/**
+ * Beyond its share, before V8 ends a thread and the connections it has: a few of the longest texts, each made in one go. Work that
+ * has outgrown the share is refused at its next look at the heap, and goes back to the sessions' thread.
+ */
+const SPARE_MB = 1024
 /** Rows die young, and most of a thread's memory would be room for them. */
 const YOUNG_MB = 12
 /** Of a thread's heap, what the work_mem of its statements may add up to: one of them may take several times its own. */
 const WORK_MEM_SHARE = 1 / 4
 const IDLE_MS = 10_000
 
+const ownHeapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MB)
+
 /** Together their heaps may grow as large as this thread's. */
 export function workerThreads(count: number, place: ThreadPlace): ThreadOptions {
-  const heapMb = Math.max(HEAP_MB_MIN, Math.floor(getHeapStatistics().heap_size_limit / MB / count))
+  const heapMb = Math.max(HEAP_MB_MIN, Math.floor(ownHeapMb() / count))
   return {
     count,
     workMemBytes: heapMb * MB * WORK_MEM_SHARE,
@@ -61,7 +68,10 @@ function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
       version: packageVersion(),
     } satisfies ThreadData,
     transferList: [port2],
-    resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
+    resourceLimits: {
+      maxOldGenerationSizeMb: Math.min(heapMb + SPARE_MB, Math.max(heapMb, ownHeapMb())),
+      maxYoungGenerationSizeMb: YOUNG_MB,
+    },
   })
   let failure: Error | undefined
   worker.on('message', events.report)

@@ -1,6 +1,6 @@
 /** A server with three threads, which is made to use them for everything: its answers are those of one thread, row for row. */
 import pg from 'pg'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { forcedThreads, startAlopex, type TestServer } from '../support/server.ts'
 
 let server: TestServer
@@ -269,3 +269,13 @@ describe('a query that does not end', () => {
     await ended
   })
 })
+
+test("texts larger than a thread's share of the heap do not end it", async () => {
+  const crowded = await startAlopex({ args: forcedThreads(64) })
+  onTestFinished(() => crowded.dispose())
+  const client = new pg.Client({ host: crowded.host, port: crowded.port, user: 'postgres', database: 'alopex' })
+  await client.connect()
+  onTestFinished(() => client.end())
+  await client.query('create table sizes as select 65000000 n; set force_parallel_mode = on')
+  expect(await rows(client, "select length(reverse(repeat('€a', n))) from sizes")).toEqual(['130000000'])
+}, 60_000)
