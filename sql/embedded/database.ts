@@ -223,6 +223,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly #unfollow: (() => void) | undefined
   readonly #sizes = new Map<Oid, CountedSizes>()
   readonly #counters = new Map<Oid, Counters>()
+  readonly notified = { bytes: 0 }
   readonly #autoanalyze: Autoanalyze | undefined
   #nextPid = FIRST_PID
   #closing = false

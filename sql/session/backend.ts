@@ -84,6 +84,8 @@ export interface Server {
   readonly sizes: (database: Oid) => CountedSizes
   readonly counters: (database: Oid) => Counters
   readonly statements: StatementStatistics
+  /** Of the notifications that were committed since the start, or since `resetAt`. */
+  readonly notified: { bytes: number; resetAt?: number }
   readonly backups: Backups
   readonly prepared: PreparedTransactions
   /** undefined: its settings are those that it was opened with. */

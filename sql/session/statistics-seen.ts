@@ -19,6 +19,7 @@ interface SessionsSeen {
 interface Asking {
   readonly queryStart: number
   readonly counters: Counters
+  readonly server: { readonly notified: { readonly bytes: number } }
   readonly settings: { get(name: string): string }
   readonly hooks: { readonly ended: ((committed: boolean) => void)[] }
 }
@@ -28,6 +29,7 @@ export class StatisticsSeen {
   #all: CountersThen | undefined
   readonly #relations = new Map<Oid, RelationCounters | undefined>()
   readonly #functions = new Map<Oid, FunctionCounts | undefined>()
+  #notifiedBytes: number | undefined
   #sessions: SessionsSeen | undefined
   #isKept = false
 
@@ -51,6 +53,14 @@ export class StatisticsSeen {
       return counts && { ...counts }
     }
     return this.#seen(this.#functions, fn, (all) => all.functions, now)
+  }
+  notifiedBytes(): number {
+    const { bytes } = this.#session.server.notified
+    const consistency = this.#session.settings.get('stats_fetch_consistency')
+    if (consistency === 'none') return bytes
+    this.#keep()
+    if (consistency === 'snapshot') this.#snapshot()
+    return (this.#notifiedBytes ??= bytes)
   }
 
   /**
@@ -96,14 +106,19 @@ export class StatisticsSeen {
     const consistency = this.#session.settings.get('stats_fetch_consistency')
     if (consistency === 'none') return now()
     this.#keep()
-    if (consistency === 'snapshot') return of((this.#all ??= this.#session.counters.copy())).get(object)
+    if (consistency === 'snapshot') return of(this.#snapshot()).get(object)
     if (!cache.has(object)) cache.set(object, now())
     return cache.get(object)
   }
 
+  #snapshot(): CountersThen {
+    this.#notifiedBytes ??= this.#session.server.notified.bytes
+    return (this.#all ??= this.#session.counters.copy())
+  }
+
   clear(): void {
     if (this.#sessions?.state === 'answered') this.#sessions.state = 'cleared'
-    this.#all = undefined
+    this.#all = this.#notifiedBytes = undefined
     if (this.#relations.size > 0) this.#relations.clear()
     if (this.#functions.size > 0) this.#functions.clear()
   }

@@ -175,3 +175,18 @@ test('how far a VACUUM has come', async () => {
   expect(shown.join('\n')).toContain('scanning heap|t|t|t')
   expect(shown.join('\n')).toContain('vacuuming indexes|t|t|t')
 })
+
+test('notifications are counted once committed, and fill the queue until they are heard', async () => {
+  const figures = async () =>
+    db.ask("select blks_zeroed > 0, pg_notification_queue_usage() > 0 from pg_stat_slru where name = 'Notify'", 'other')
+  await db.ask("select pg_stat_reset_slru('Notify')")
+  await db.ask('listen counted', 'listener')
+  await db.ask('begin', 'listener')
+  await db.ask("begin; savepoint s; select pg_notify('counted', repeat('x', 7000)); rollback to s")
+  await db.ask("select pg_notify('counted', repeat('x', 7000)) from generate_series(1, 3)")
+  expect(await figures()).toMatch(/^f\|f/)
+  await db.ask('commit')
+  expect(await figures()).toMatch(/^t\|t/)
+  await db.ask('commit', 'listener')
+  expect(await figures()).toMatch(/^t\|f/)
+})

@@ -9,7 +9,7 @@ import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import { exportSnapshot } from '../shared-snapshots.ts'
 import { follow } from '../utilities/follow.ts'
-import { channelsOf, notify } from '../utilities/notify.ts'
+import { channelsOf, notify, queueUsage } from '../utilities/notify.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
 
 const VERSION = (
@@ -113,7 +113,7 @@ export const SERVER_FUNCTIONS: FunctionTable = {
     return ''
   }),
   pg_listening_channels: valuesOfSession((session) => channelsOf(session)),
-  pg_notification_queue_usage: scalar(() => 0),
+  pg_notification_queue_usage: ofSession(queueUsage),
 
   ...rowsOfSession('pg_timezone_names', (session) =>
     timezoneNames(unixSecond(session.transactionStart)).map((zone) => [

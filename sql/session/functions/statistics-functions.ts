@@ -25,6 +25,10 @@ const none = (count: number): Value[] => new Array<Value>(count).fill(null)
 const prefixed = (prefix: string, table: FunctionTable): FunctionTable =>
   Object.fromEntries(Object.entries(table).map(([name, body]) => [prefix + name, body]))
 
+/** Those of pg_stat_slru. Only notifications have a counterpart here: they are counted in PostgreSQL's blocks. */
+const SMALL_CACHES = ['CommitTs', 'MultiXactMember', 'MultiXactOffset', 'Notify', 'Serial', 'Subtrans', 'Xact', 'other']
+const BLOCK_BYTES = 8192
+
 // ---- tables and indexes
 
 /** Undefined: nothing was counted, or it is gone. */
@@ -213,7 +217,17 @@ export const STATISTICS_FUNCTIONS: FunctionTable = {
   ...rowOfSession('pg_stat_get_archiver', () => [0, null, null, 0, null, null, null]),
   ...rowOfSession('pg_stat_get_wal', () => [0, 0, new Numeric(0n, 0), 0, 0, 0, 0, 0, null]),
   ...rowOfSession('pg_stat_get_wal_receiver', () => none(15)),
-  ...rowsOfSession('pg_stat_get_slru', () => []),
+  ...rowsOfSession('pg_stat_get_slru', (session) =>
+    SMALL_CACHES.map((name) => {
+      if (name !== 'Notify') return [name, 0, 0, 0, 0, 0, 0, 0, null]
+      const blocks = Math.ceil(session.statistics.notifiedBytes() / BLOCK_BYTES)
+      return [name, blocks, 0, 0, 0, 0, 0, 0, session.server.notified.resetAt ?? null]
+    }),
+  ),
+  pg_stat_reset_slru: ofSession((session, name: string | null) => {
+    if (name === null || name === 'Notify') Object.assign(session.server.notified, { bytes: 0, resetAt: clockMicros() })
+    return ''
+  }),
   ...rowsOfSession('pg_stat_get_recovery_prefetch', () => []),
   ...rowOfSession('pg_stat_get_subscription_stats', (_, subscription: number) => [subscription, 0, 0, null]),
   ...rowOfSession('pg_stat_get_replication_slot', (_, slot: string) => [slot, 0, 0, 0, 0, 0, 0, 0, 0, null]),
@@ -234,11 +248,7 @@ export const STATISTICS_FUNCTIONS: FunctionTable = {
     session.statistics.clear()
     return ''
   }),
-  ...named(
-    done,
-    'pg_stat_',
-    'force_next_flush reset_shared reset_slru reset_replication_slot reset_subscription_stats',
-  ),
+  ...named(done, 'pg_stat_', 'force_next_flush reset_shared reset_replication_slot reset_subscription_stats'),
   ...rowsOfSession('pg_get_shmem_allocations', () => []),
   ...rowsOfSession('pg_hba_file_rules', () => []),
   ...rowsOfSession('pg_ident_file_mappings', () => []),

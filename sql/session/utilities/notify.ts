@@ -23,10 +23,16 @@ type Change =
 const PAYLOAD_BYTES = 8000 // shorter than this, as NOTIFY_PAYLOAD_MAX_LENGTH
 const NAME_BYTES = 64
 
+/** No text holds a zero. */
+const keyOf = ({ channel, payload }: Notification): string => `${channel}\0${payload}`
+const sizeOf = (notification: Notification): number => bytesOf(keyOf(notification))
+
 /** One session's channels and what its transaction will do. */
 class Notifications implements Marked {
   readonly channels = new Set<string>()
   #changes: Change[] = []
+  /** The notifications among them, by `keyOf`. */
+  readonly #sent = new Set<string>()
   #hooked = false
   readonly #session: Backend
 
@@ -43,20 +49,16 @@ class Notifications implements Marked {
   }
   undoTo(mark: number): void {
     // The end of a transaction undoes to 0 before it tells its hooks: they have taken the changes by then, or drop them.
-    if (mark > 0) this.#changes.length = Math.min(mark, this.#changes.length)
-    else if (this.#session.transaction.block !== 'idle') this.#changes = []
+    if (mark === 0 && this.#session.transaction.block === 'idle') return
+    for (const each of this.#changes.splice(mark))
+      if (each.kind === 'notify') this.#sent.delete(keyOf(each.notification))
   }
 
   add(change: Change): void {
     if (change.kind === 'notify') {
-      const { channel, payload } = change.notification
-      if (
-        this.#changes.some(
-          (each) =>
-            each.kind === 'notify' && each.notification.channel === channel && each.notification.payload === payload,
-        )
-      )
-        return
+      const key = keyOf(change.notification)
+      if (this.#sent.has(key)) return
+      this.#sent.add(key)
     }
     this.#changes.push(change)
     if (this.#hooked) return
@@ -64,6 +66,7 @@ class Notifications implements Marked {
     this.#session.hooks.ended.push((committed) => {
       const changes = this.#changes
       this.#changes = []
+      this.#sent.clear()
       this.#hooked = false
       if (committed) for (const each of changes) this.#apply(each)
     })
@@ -81,6 +84,7 @@ class Notifications implements Marked {
         this.channels.clear()
         return
       case 'notify':
+        this.#session.server.notified.bytes += sizeOf(change.notification)
         for (const backend of this.#session.server.backends.values()) {
           if (
             backend.databaseOid === this.#session.databaseOid &&
@@ -114,6 +118,17 @@ export function deliver(backend: Backend, notification: Notification): void {
     waiting.delete(backend)
     for (const each of ready) sink?.notification(each.pid, each.channel, each.payload)
   })
+}
+
+/** The room that PostgreSQL has for notifications that not everybody has heard. */
+const QUEUE_BYTES = 8 * 2 ** 30
+
+/** The share of it that the listener who is furthest behind would fill. */
+export function queueUsage({ server }: Backend): number {
+  let most = 0
+  for (const backend of server.backends.values())
+    most = Math.max(most, waiting.get(backend)?.reduce((bytes, each) => bytes + sizeOf(each), 0) ?? 0)
+  return most / QUEUE_BYTES
 }
 
 const bytesOf = (text: string): number => Buffer.byteLength(text)
