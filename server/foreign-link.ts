@@ -27,6 +27,8 @@ class DriverLink implements Link {
   #isRunning = false
   /** Counts cancels: a query that was waiting for its turn during one is not sent. */
   #cancels = 0
+  /** Of the last command; the driver's result has only its first word. */
+  #tag = ''
   readonly #connected: Promise<void>
   #turn: Promise<unknown>
 
@@ -67,6 +69,9 @@ class DriverLink implements Link {
     this.#client = client
     // Queries hear of it themselves; an idle link is made anew when it is next needed.
     client.on('error', () => client === this.#client && this.close())
+    client.connection.on('commandComplete', ({ text }: { text: string }) => {
+      this.#tag = text
+    })
     try {
       await client.connect()
     } catch (error) {
@@ -86,11 +91,12 @@ class DriverLink implements Link {
       await this.#connected
       if (cancels !== this.#cancels && !text.startsWith('ROLLBACK'))
         throw sqlError('57014', 'canceling statement due to user request')
+      this.#tag = ''
       this.#isRunning = !text.startsWith('ROLLBACK')
       try {
         const results: Result | Result[] = await this.#client!.query({ text, rowMode: 'array' })
-        const { rows, rowCount } = [results].flat().at(-1)!
-        return { rows, count: rowCount ?? 0 }
+        const { rows, rowCount, fields } = [results].flat().at(-1)!
+        return { rows, count: rowCount ?? 0, width: fields.length, tag: this.#tag }
       } catch (error) {
         const { severity, code, message, detail, hint } = error as pg.DatabaseError
         throw sqlError(severity === undefined ? '08006' : code!, message, {

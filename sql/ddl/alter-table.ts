@@ -38,6 +38,7 @@ import {
   roleFrom,
   update,
 } from './context.ts'
+import { dependencyGraph, whole } from './dependency-graph.ts'
 import { detachConcurrently, finalizeDetach } from './detach-concurrently.ts'
 import { drop } from './drop.ts'
 import { changeDeferral, forbidDerived } from './foreign-parts.ts'
@@ -450,7 +451,12 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
       if (table.persistence === 't')
         throw sqlError('42P16', `cannot change logged status of table "${table.name}" because it is temporary`)
       const persistence = subtype === 'AT_SetLogged' ? 'p' : 'u'
-      for (const each of table.indexes) update(ddl, { ...current(ddl, each), persistence })
+      const dependents =
+        dependencyGraph(ddl).dependents.get(whole({ classOid: CLASS.relation, object: oid, sub: 0 })) ?? []
+      const sequences = dependents
+        .map(({ from }) => from.object)
+        .filter((each) => ddl.editor.relation(each)?.sequence?.ownedBy?.table === oid)
+      for (const each of [...table.indexes, ...sequences]) update(ddl, { ...current(ddl, each), persistence })
       update(ddl, { ...current(ddl, oid), persistence })
       return
     }

@@ -86,7 +86,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   }
   const refused = `permission denied to create extension "${name}"`
   requireRight(ddl, 'database', ddl.editor.databaseOid, 'C', refused)
-  if ((files?.needsSuperuser === true || name === 'postgres_fdw') && !ddl.session.isSuperuser)
+  if ((files?.needsSuperuser === true || name === 'postgres_fdw' || name === 'dblink') && !ddl.session.isSuperuser)
     throw sqlError('42501', refused, { hint: 'Must be superuser to create this extension.' })
   const version = options.get('new_version') ?? available.version
   if (files === undefined && version !== available.version)
@@ -180,7 +180,7 @@ function createMembers(ddl: Ddl, { oid: extension, name, namespace }: ExtensionR
   return declared.filter((declaration) => createMember(ddl, declaration, namespace, extension)).length
 }
 
-const DECLARATION = /^(\w+)\(([^)]*)\) (setof )?(\w+) ([iv])(?: = (\w+))?$/
+const DECLARATION = /^(\w+)\(([^)]*)\) (setof )?([\w[\]]+) ([iv])(?: = (\w+))?$/
 const LANGUAGE_C = oid(13)
 
 /** One function of an extension, as FunctionExtension.functions writes it. False: it is there. */

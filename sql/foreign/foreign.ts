@@ -13,8 +13,10 @@ import { filtered } from '../executor/simple.ts'
 import type { Backend } from '../session/backend.ts'
 import type { SessionCallContext } from '../session/call-context.ts'
 import { notSupported, sqlError } from '../types/error.ts'
+import { install } from '../types/function.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
+import { DBLINK_FUNCTIONS } from './dblink.ts'
 import { type Connect, connectWith, isOn, type Remote, remoteOf } from './remote.ts'
 import { RemoteTable } from './remote-table.ts'
 
@@ -22,6 +24,7 @@ type Of<K> = Extract<ForeignPlan, { kind: K }>
 
 export function registerForeignTables(connect: Connect): void {
   connectWith(connect)
+  install(DBLINK_FUNCTIONS)
   registerForeignCompiler((plan, env) => {
     const table = env.catalog.relation(plan.table)!
     if (plan.kind === 'merge') throw notSupported('MERGE into a foreign table')

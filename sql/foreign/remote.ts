@@ -17,6 +17,9 @@ export type TextRow = readonly (string | null)[]
 export interface Reply {
   readonly rows: readonly TextRow[]
   readonly count: number
+  /** How many columns it has: none unless it is a query's. */
+  readonly width: number
+  readonly tag: string
 }
 
 /** A connection. Queries run in the order of the calls, once it is made. */
@@ -37,6 +40,8 @@ let connect: Connect = () => {
 export function connectWith(given: Connect): void {
   connect = given
 }
+
+export const openLink: Connect = (server, options, needsPassword) => connect(server, options, needsPassword)
 
 /** Under these, names and values mean the same on both sides. */
 const SETTINGS = [
@@ -81,13 +86,8 @@ export class Remote implements Marked {
   }
 
   /** The same from inside an operator. */
-  *ask(text: string): Generator<Pause, Reply, undefined> {
-    const outcome: { reply?: Reply; error?: unknown } = {}
-    const answered = this.query(text).then((reply) => Object.assign(outcome, { reply }))
-    this.#session.waits.await(answered, 'IPC', (error) => Object.assign(outcome, { error }))
-    yield SLICE_OVER
-    if (outcome.reply !== undefined) return outcome.reply
-    throw (outcome.error as Error | undefined) ?? notSupported('a foreign table in an expression that cannot wait')
+  ask(text: string): Generator<Pause, Reply, undefined> {
+    return awaited(this.#session, this.query(text), 'a foreign table')
   }
 
   newCursor(): string {
@@ -140,6 +140,16 @@ export class Remote implements Marked {
   keepsHere(): string | undefined {
     return this.#savepoints && 'operated on postgres_fdw foreign tables'
   }
+}
+
+/** Waits for a reply, or for a cancel. The statement is never begun anew for it: `what` has been sent. */
+export function* awaited(session: Backend, coming: Promise<Reply>, what: string): Generator<Pause, Reply, undefined> {
+  const outcome: { reply?: Reply; error?: unknown } = {}
+  const answered = coming.then((reply) => Object.assign(outcome, { reply }))
+  session.waits.await(answered, 'IPC', (error) => Object.assign(outcome, { error }))
+  yield SLICE_OVER
+  if (outcome.reply !== undefined) return outcome.reply
+  throw (outcome.error as Error | undefined) ?? notSupported(`${what} in an expression that cannot wait`)
 }
 
 /** A Boolean option that is on unless it is set. */

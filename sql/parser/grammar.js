@@ -4,6 +4,7 @@
  */
 import { findJunk } from './junk.js'
 import { disguiseLaterWords } from './later-words.js'
+import { tokensOf } from './tokens.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -20,10 +21,24 @@ export const openGrammar = (factory, compiled) =>
 /** The tree's text, or what is wrong with the statement. Anything thrown means that the instance is lost. */
 export function readTree(module, sql) {
   const junk = findJunk(sql)
-  const tree = treeOf(module, sql)
+  let tree = treeOf(module, sql)
+  if (tree.message?.startsWith(`syntax error at or near "'`) && sql.includes('--'))
+    tree = treeOf(module, withoutLineComments(sql))
   if (junk === undefined) return tree
   const isBefore = typeof tree !== 'string' && tree.position > 0 && tree.position < junk.position
   return isBefore ? tree : { ...junk, isJunk: true }
+}
+
+/** A string goes on in the next line, also behind a comment, which libpg-query misses. Trees tell places in bytes. */
+function withoutLineComments(sql) {
+  let text = ''
+  let end = 0
+  for (const token of tokensOf(sql)) {
+    if (!token.text.startsWith('--')) continue
+    text += sql.slice(end, token.at) + ' '.repeat(encoder.encode(token.text).length)
+    end = token.at + token.text.length
+  }
+  return text + sql.slice(end)
 }
 
 function treeOf(module, sql) {

@@ -20,10 +20,17 @@ export interface TriggerEvent {
   /** Rows of the table's columns, dropped ones left out; undefined where there is none. */
   readonly old: Row | undefined
   readonly new: Row | undefined
+  readonly versions: Versions | undefined
   /** The statement of a foreign key that changes the row, for the CONTEXT of errors. */
   readonly within: string | undefined
   /** The statement's rows by the names that REFERENCING gives them. */
   readonly transitions: Transitions
+}
+
+/** ctid, xmin and their kin of the rows, as far as they are written and a function names any. */
+export interface Versions {
+  readonly old: readonly number[] | undefined
+  readonly new: readonly number[] | undefined
 }
 
 /** Rows that a trigger function reads like a table: those of the table's columns, dropped ones left out. */

@@ -363,6 +363,7 @@ export class TableRun {
     this.key = key
     this.#change.insert()
     this.#queue.versions?.push(this.versionAt(key))
+    if (this.triggers?.readsVersions === true) this.triggers.versions = { old: undefined, new: this.versionAt(key) }
     if (this.#watched) this.#queue.inserted(this.writer, key, row)
     return undefined
   }
@@ -525,7 +526,8 @@ export class TableRun {
     const { written } = this.#txn
     // Generated columns are computed after the triggers.
     if (row !== undefined) for (const { position } of this.writer.generated) row[position] = null
-    const shown = yield* this.triggers!.before(operation, old, row)
+    const versions = this.triggers!.readsVersions ? { old: this.versionAt(key), new: undefined } : undefined
+    const shown = yield* this.triggers!.before(operation, old, row, versions)
     if (shown !== undefined && this.#txn.hasWrittenSince(key, written))
       throw changedByTrigger(this.merges ? 'update or delete' : operation)
     return shown
@@ -538,6 +540,7 @@ export class TableRun {
       const waiting = this.#lock(key, this.#strength(old, row), isNewest)
       if (waiting !== undefined) return waiting
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
+      if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
       this.#isOwn = this.writer.foreignKeys.length > 0 && this.#txn.hasWritten(key)
       const newKey = primary !== undefined && this.#changes(primary.attributes, old, row) ? this.#primaryKey!(row) : key
       if (newKey !== key) {
@@ -563,6 +566,8 @@ export class TableRun {
     this.#stage = 0
     this.#change.update()
     this.#queue.versions?.push(this.versionAt(newKey))
+    if (this.triggers?.readsVersions === true)
+      this.triggers.versions = { old: this.triggers.versions?.old, new: this.versionAt(newKey) }
     if (this.#watched) this.#queue.updated(this.writer, key, old, newKey, row, this.#isOwn)
     return undefined
   }
@@ -607,6 +612,7 @@ export class TableRun {
       const waiting = this.#lock(key, 'update', isNewest)
       if (waiting !== undefined) return waiting
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
+      if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
       this.#txn.remove(key)
       this.#stage = 1
     }

@@ -11,10 +11,11 @@
 import type { RelationRow, TriggerOperation, TriggerRow } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { refuseRestricted } from '../../catalog/privileges.ts'
+import { namesSystemColumns } from '../../catalog/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapChildren } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { NO_TRANSITIONS, type Occasion, type Transitions } from '../../types/trigger.ts'
+import { NO_TRANSITIONS, type Occasion, type Transitions, type Versions } from '../../types/trigger.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
@@ -34,6 +35,7 @@ export interface Happened {
   readonly old: Row | undefined
   readonly row: Row | undefined
   readonly changes: Changes | undefined
+  readonly versions: Versions | undefined
 }
 
 /** What an operation has done to the table's rows until its statement triggers are told: the transition tables. */
@@ -64,12 +66,16 @@ export class TriggerRun {
   #assigned: ReadonlySet<number> | undefined
   /** A foreign key's action at work, as errors tell it. */
   within: string | undefined
+  /** Some function names a system column: whoever writes a row then sets `versions` before AFTER triggers are asked. */
+  readonly readsVersions: boolean
+  versions: Versions | undefined
 
   constructor(table: RelationRow, triggers: readonly TriggerRow[], x: Execution, env: CompileEnv) {
     this.#x = x
     this.#table = table
     this.#width = table.columns.filter((column) => !column.dropped).length
     this.hasTransitions = triggers.some(({ oldTable, newTable }) => (oldTable ?? newTable) !== undefined)
+    this.readsVersions = triggers.some((trigger) => namesSystemColumns(x.catalog.function(trigger.function)!))
     this.#triggers = triggers.map((trigger) => ({
       trigger,
       holds: trigger.when && compilePredicate(overBoth(trigger.when, table), env).bind(x),
@@ -92,11 +98,12 @@ export class TriggerRun {
     operation: TriggerOperation,
     old: Row | undefined,
     row: MutableRow | undefined,
+    versions?: Versions,
   ): Generator<Pause, MutableRow | undefined, undefined> {
     let now = row
     for (const bound of this.#wanted('before', 'row', operation)) {
       if (!this.#holds(bound, old, now)) continue
-      const given = yield* this.#call(bound.trigger, operation, old, now, NO_TRANSITIONS)
+      const given = yield* this.#call(bound.trigger, operation, old, now, NO_TRANSITIONS, versions)
       if (given === undefined) return undefined
       // The row may be filled in yet: it must be nobody else's.
       if (operation !== 'delete' && given !== now) now = given.slice()
@@ -135,7 +142,7 @@ export class TriggerRun {
     const triggers = all.filter((bound) => this.#holds(bound, old, row) && !this.#defers(bound, operation, before, now))
     return triggers.length === 0
       ? undefined
-      : { kind: 'trigger', run: this, triggers, operation, old: before, row: now, changes }
+      : { kind: 'trigger', run: this, triggers, operation, old: before, row: now, changes, versions: this.versions }
   }
 
   /** A row has changed in a table below this one: it is among the transition tables of a statement on this table. */
@@ -166,6 +173,7 @@ export class TriggerRun {
       old,
       row,
       changes: undefined,
+      versions: this.versions,
     }
     deferred.add({ constraint, table: this.#table.oid, run: () => this.tell(happened) })
     return true
@@ -193,6 +201,7 @@ export class TriggerRun {
       operation,
       old: undefined,
       row: undefined,
+      versions: undefined,
       changes: triggers.some(({ trigger }) => readsChanges(trigger, operation))
         ? this.#changesOf(operation)
         : undefined,
@@ -202,13 +211,13 @@ export class TriggerRun {
   }
 
   *tell(happened: Happened): Generator<Pause, void, undefined> {
-    const { triggers, operation, old, row, changes } = happened
+    const { triggers, operation, old, row, changes, versions } = happened
     const isStatement = old === undefined && row === undefined
     if (isStatement && this.#ended.get(operation) !== happened) return
     // Later changes are another statement's to those who read them.
     if (isStatement) this.#changes.delete(operation)
     for (const { trigger } of triggers)
-      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes ?? NO_CHANGES))
+      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes ?? NO_CHANGES), versions)
   }
 
   #wanted(timing: TriggerRow['timing'], level: TriggerRow['level'], operation: TriggerOperation): readonly Bound[] {
@@ -243,11 +252,13 @@ export class TriggerRun {
     old: Row | undefined,
     row: Row | undefined,
     transitions: Transitions,
+    versions?: Versions,
   ): Generator<Pause, Row | undefined, undefined> {
     const steps = this.#x.context.callTrigger!(trigger.function, {
       on: occasionOf(trigger, operation, this.#table),
       old: old === undefined || old.length === this.#width ? old : old.slice(0, this.#width),
       new: row,
+      versions,
       within: trigger.timing === 'before' ? this.within : undefined,
       assigned: this.#assigned,
       transitions,

@@ -5,6 +5,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { parameterTypesOf } from '../../binder/binder.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { columnInfo } from '../../catalog/stored-query.ts'
+import { SYSTEM_COLUMNS, VERSION_COLUMNS } from '../../catalog/system-columns.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { bindContext } from '../../session/statement.ts'
@@ -161,6 +162,7 @@ interface ReadyTrigger {
   readonly compiled: Compiled
   readonly old: number
   readonly new: number
+  readonly system: readonly number[]
   /** What a call's variables begin with, the TG_ ones filled in. */
   readonly values: readonly Value[]
   readonly types: readonly Oid[]
@@ -200,6 +202,7 @@ function readyTrigger(session: Backend, row: FunctionRow, { on, transitions }: T
     compiled,
     old: variables.old.slot,
     new: variables.new.slot,
+    system: variables.system.map(({ slot }) => slot),
     values,
     types: columns.map((column) => column.type),
     names: columns.map((column) => column.name),
@@ -231,6 +234,10 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
     const values = ready.values.slice()
     if (event.old !== undefined) values[ready.old] = new RecordValue(event.old, types, names)
     if (event.new !== undefined) values[ready.new] = new RecordValue(event.new, types, names)
+    if (ready.system.length > 0) {
+      const all = [systemValues(event, 'old'), systemValues(event, 'new')].flat()
+      for (const [i, slot] of ready.system.entries()) values[slot] = all[i]!
+    }
     const frame = new Frame(session, ready.compiled.code, values, generationOf(session), IN_A_STATEMENT)
     frame.transitions = ready.transitions
     return frame
@@ -246,6 +253,11 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
     return result.values
   }
 }
+/** A row that is not written yet has zeros. */
+const systemValues = (event: TriggerEvent, row: 'old' | 'new'): Value[] =>
+  event[row] === undefined
+    ? SYSTEM_COLUMNS.map(() => null)
+    : [...(event.versions?.[row] ?? VERSION_COLUMNS.map(() => 0)), event.on.table]
 const IN_A_STATEMENT = { isVolatile: true, isTop: false } as const
 
 /** `event`, `tag`: TG_EVENT and TG_TAG. */

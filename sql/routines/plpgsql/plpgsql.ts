@@ -10,6 +10,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { quoteQualified } from '../../catalog/names.ts'
+import { namesSystemColumns, SYSTEM_COLUMNS } from '../../catalog/system-columns.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { SqlError } from '../../types/error.ts'
@@ -20,7 +21,7 @@ import { Compiler, type Returns } from './compiler.ts'
 import { generationOf } from './generation.ts'
 import { type Code, Frame, run } from './machine.ts'
 import { parseBody } from './parse.ts'
-import { Scope, type Variable } from './scope.ts'
+import { Scope, systemField, type Variable } from './scope.ts'
 import type { Body } from './tree.ts'
 
 /** A body ready to be called. */
@@ -83,6 +84,8 @@ export interface TriggerVariables {
   readonly old: Variable
   readonly new: Variable
   readonly given: ReadonlyMap<string, Variable>
+  /** The SYSTEM_COLUMNS of OLD, then those of NEW; none where the body names none. */
+  readonly system: readonly Variable[]
 }
 
 /** `rowType`: of the table whose rows OLD and NEW are; record while that is not known. */
@@ -102,8 +105,11 @@ export function compileTrigger(
   }
   const rows = { old: variable('old', rowType), new: variable('new', rowType) }
   const given = new Map(TRIGGER_VARIABLES.map(([name, type]) => [name, variable(name, type)]))
+  const system = (namesSystemColumns(row) ? [rows.old, rows.new] : []).flatMap((of) =>
+    SYSTEM_COLUMNS.map(({ name, type }) => variable(systemField(of, name), type)),
+  )
   const compiled = finish(c, body.block, [], signatureOf(session, row))
-  return { compiled, variables: { ...rows, given } }
+  return { compiled, variables: { ...rows, given, system } }
 }
 
 /** An event trigger's function returns nothing. */

@@ -27,13 +27,14 @@ import {
 } from '../../session/statement.ts'
 import { executeParameters, preparedStatement } from '../../session/utilities/prepare.ts'
 import { sqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { keepingScope } from '../rights.ts'
 import { silentSink } from '../silent-sink.ts'
 import { type Generation, generationOf } from './generation.ts'
 import { type Frame, waitFor } from './machine.ts'
-import { isAsBefore, type Mention, parameterTypes, type Scope, type Watched } from './scope.ts'
+import { isAsBefore, type Mention, parameterTypes, recordsAmong, type Scope, type Watched } from './scope.ts'
 import { contextIn, contextOf, inQuery, type Surroundings } from './texts.ts'
 import type { Fragment } from './tree.ts'
 
@@ -129,11 +130,12 @@ export function* dynamic<F extends Asking>(
   const parsed = inText(fragment, () => parse(text))
   frame.session.tellOfLongNames(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
+  const records = types.includes(OID.record) ? { variables: recordsAmong(values) } : {}
   for (const { node, text: own } of parsed) {
     renew(frame)
-    const made = makeStatement(node, own, text, types)
+    const made = { ...makeStatement(node, own, text, types), ...records }
     const make = (): Planned<F> => {
-      const b = { ...bindContext(frame.session, text, types, true), transitions: frame.transitions }
+      const b = { ...bindContext(frame.session, text, types, true), transitions: frame.transitions, ...records }
       return { prepared: planQuery(frame.session, b, bind(b, made.node), false), fragment, again: make }
     }
     yield inText(

@@ -95,9 +95,19 @@ export class Scope {
 /** The fields of a variable as it is now; undefined for a record without a row, and for what is no row. */
 export function fieldsOf(catalog: Catalog, variable: Variable, value: Value): readonly FieldType[] | undefined {
   if (variable.shape === 'row') return attributesOf(catalog, variable.type)
+  return fieldsOfValue(value)
+}
+function fieldsOfValue(value: Value | undefined): readonly FieldType[] | undefined {
   if (!(value instanceof RecordValue)) return undefined
   return value.types.map((type, i) => ({ name: value.names?.[i] ?? `f${i + 1}`, type, typmod: -1 }))
 }
+
+/** For a text that EXECUTE runs: it sees no variables, but `($1).a` finds the fields of a record that USING gives. */
+export const recordsAmong = (values: readonly Value[]): Variables => ({
+  conflict: 'use_column',
+  find: () => undefined,
+  fields: (parameter) => fieldsOfValue(values[parameter - 1]),
+})
 
 export function attributesOf(catalog: Catalog, type: Oid): readonly FieldType[] | undefined {
   let row = catalog.typeRow(type)
@@ -109,6 +119,9 @@ export function attributesOf(catalog: Catalog, type: Oid): readonly FieldType[] 
   return fields
 }
 const attributes = new WeakMap<RelationRow, readonly FieldType[]>()
+
+/** System columns of OLD and NEW are no fields of their rows, but variables beside them. */
+export const systemField = (row: Variable, column: string): string => `${row.slot}.${column}`
 
 export const notAssigned = (variable: Variable): SqlError =>
   sqlError('55000', `record "${variable.name}" is not assigned yet`, {
@@ -179,6 +192,8 @@ export class VariablesInSight implements Variables {
     }
     const index = fields.findIndex((field) => field.name === name)
     if (index < 0 || more.length > 0) {
+      const system = more.length === 0 ? this.find([systemField(variable, name)], false) : undefined
+      if (system !== undefined) return system
       if (orField && more.length === 0) throw noField(variable, name)
       return undefined
     }

@@ -85,6 +85,23 @@ export const FUNCTION_EXTENSIONS: readonly FunctionExtension[] = [
     functions: ['postgres_fdw_handler() fdw_handler v', 'postgres_fdw_validator(text[],oid) void v'],
   },
   {
+    // Its bodies are in sql/foreign/dblink.ts.
+    name: 'dblink',
+    version: '1.2',
+    comment: 'connect to other PostgreSQL databases from within a database',
+    functions: [
+      'dblink_connect(text) text v',
+      'dblink_connect(text,text) text v',
+      'dblink_disconnect() text v',
+      'dblink_disconnect(text) text v',
+      'dblink_get_connections() text[] v',
+      ...['text', 'text,bool', 'text,text', 'text,text,bool'].flatMap((types) => [
+        `dblink(${types}) setof record v = dblink_record`,
+        `dblink_exec(${types}) text v`,
+      ]),
+    ],
+  },
+  {
     name: 'uuid-ossp',
     version: '1.1',
     comment: 'generate universally unique identifiers (UUIDs)',

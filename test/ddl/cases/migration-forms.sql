@@ -54,3 +54,7 @@ create rule on_to_third as on insert to second where a > 1 do also insert into t
 create rule on_to_second as on insert to first do also insert into second values (new.a);
 insert into first values (1), (2);
 select array(table first), array(table second), array(table third);
+-- A table's sequences follow SET LOGGED.
+create unlogged table filled_first (a serial, b int generated always as identity);
+alter table filled_first set logged;
+select relname, relpersistence from pg_class where relname like 'filled_first%' order by 1;

@@ -33,3 +33,26 @@ select nspname from pg_namespace where nspname like 'tenant%' order by 1;
 select * from tenants;
 create function widen() returns int language plpgsql as $$ begin alter table tenants add b int; return 1; end $$;
 insert into tenants values (5) returning widen();
+-- A comment between the parts of a string.
+do $$ begin raise notice '%', 'a' -- größer
+  'b' || 'c -- stays' -- again
+  'd'; end $$;
+-- The fields of a record that USING gives.
+do $$ declare t tenants := row(7); r record; n int; begin r := t;
+execute 'select id + 1 from (select $1.*) r' using r into n; raise notice '%', n;
+execute 'select ($1).id' using r into n; raise notice '%', n; end $$;
+-- System columns of OLD and NEW.
+create table versions (id int primary key, a int);
+insert into versions values (1, 0), (2, 0);
+create function aged() returns trigger language plpgsql as $$
+declare me text := (txid_current() % (2 ^ 32)::bigint)::text;
+begin
+  if tg_op <> 'INSERT' then raise notice '% %: old is mine: %, of %', tg_when, tg_op, old.xmin::text = me, old.tableoid::regclass; end if;
+  if tg_op <> 'DELETE' and tg_when = 'AFTER' then
+    raise notice 'new is mine: %, found: %', new.xmin::text = me, (select id from versions where ctid = new.ctid);
+  end if;
+  return coalesce(new, old);
+end $$;
+create trigger first before update or delete on versions for each row execute function aged();
+create trigger last after insert or update or delete on versions for each row execute function aged();
+do $$ begin update versions set a = 1 where id = 1; update versions set a = 2 where id = 1; delete from versions where id = 2; insert into versions values (3); end $$;
