@@ -23,6 +23,7 @@ import {
   type Steps,
 } from './operator.ts'
 import { cut, isOrderedByNumber, type RowOrder, rowOrder, type SortColumns, sortColumns } from './order.ts'
+import { compileLateColumns } from './scan/late-columns.ts'
 import { compileScanLoop, type ScanLoop } from './scan/scan.ts'
 import { inBatches } from './simple.ts'
 import { sortRows } from './sort-rows.ts'
@@ -44,6 +45,7 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
   const limits = compileLimits(plan.limit, plan.offset, env)
   const limited = plan.limit !== undefined
   const scanTop = limited && plan.presorted === 0 ? compileScanTop(plan, env) : undefined
+  const lateTop = scanTop && compileLateTop(plan, env)
   const note = (x: Execution, method: string) => {
     const instrument = x.instruments?.get(plan)
     if (instrument !== undefined) instrument.extra['Sort Method'] = method
@@ -54,6 +56,9 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
       const wanted = skip + count
       if (wanted === 0) return nothing()
       if (plan.presorted > 0 && plan.presorted < plan.keys.length) return incremental(input.run(x), x, wanted)
+      // One batch: all of it is fetched before anything above can write.
+      if (wanted <= BATCH_ROWS && lateTop !== undefined && x.instruments === undefined && !x.txn.hasBeneath)
+        return lateTop(x, wanted)
       if (wanted <= HEAP_MAX && scanTop !== undefined && x.instruments === undefined)
         return scanned(scanTop, keys, order, wanted, x)
       if (wanted <= HEAP_MAX) return topRows(input.run(x), keys, order, wanted, x, () => note(x, 'top-N heapsort'))
@@ -194,6 +199,17 @@ function compileScanTop(plan: SortPlan, env: CompileEnv): ScanLoop<Top> | undefi
     w.lines.push(`bound = state.offer([${values.join(', ')}])`)
     return { before: 'let { bound } = state', after: '' }
   })
+}
+
+/** The same over the columns that decide. */
+function compileLateTop(plan: SortPlan, env: CompileEnv): ((x: Execution, wanted: number) => Steps) | undefined {
+  const deciding = plan.keys.map((key) => key.expression)
+  const late = compileLateColumns(plan.input, deciding, env)
+  const loop = late && compileScanTop({ ...plan, input: late.scan }, env)
+  if (late === undefined || loop === undefined) return undefined
+  const keys = sortColumns(plan.keys, late.scan.columns.length, env)
+  const order = rowOrder(env.catalog, keys.columns)
+  return (x, wanted) => late.whole(x, scanned(loop, keys, order, wanted, x))
 }
 
 function* scanned(loop: ScanLoop<Top>, keys: SortColumns, order: RowOrder, wanted: number, x: Execution): Steps {

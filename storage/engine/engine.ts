@@ -68,6 +68,9 @@ export interface ScanOptions {
   readonly valueBytes?: number | undefined
 }
 
+/** Of more `valueBytes` no engine keeps anything (native/narrow.h). */
+export const VALUE_BYTES_MAX = 48
+
 /** A cursor over a span. `next` returns undefined at the end. A page holds at most `rows` rows and about 256 KiB. */
 export interface Scanner {
   next(rows: number): Page | undefined

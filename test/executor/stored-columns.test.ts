@@ -91,3 +91,29 @@ test('sums over columns of fixed width follow writes, own writes and new columns
     if (/ d /.test(change)) await compare('sum(a), count(b), sum(d), sum(n)')
   }
 })
+
+test('the first rows of a wide table, which are chosen by a few columns and fetched then', async () => {
+  await database.ask(`create table wide (note text, day date, id bigint, n int, price numeric, primary key (id, day));
+    insert into wide select 'note ' || i, date '2020-01-01' + i % 3, i / 3, nullif(i * 7919 % 5000, 7), i / 8.0
+    from generate_series(1, 15000) i; analyze wide`)
+  const tails = [
+    'order by n limit 10',
+    'order by n desc, id % 7 limit 30 offset 4',
+    'where day > $$2020-01-01$$ and n % 2 = 1 order by n / 100 limit 200',
+    'where note like $$%77$$ order by n limit 5',
+    'order by n limit 1500',
+    'where n < 0 order by n limit 3',
+  ]
+  for (const change of [
+    'select',
+    `update wide set note = 'changed', n = n - 1 where n < 3`,
+    `begin; delete from wide where n = 2; update wide set id = -id where n = 0; insert into wide values ('own', 'epoch', 1, -9, 1)`,
+    'rollback',
+  ]) {
+    await database.ask(change)
+    for (const tail of tails) {
+      const expected = await database.ask(`with t as materialized (table wide) select * from t ${tail}`)
+      expect(await database.ask(`select * from wide ${tail}`), tail).toBe(expected)
+    }
+  }
+})
