@@ -90,6 +90,8 @@ export type PlanNode =
       readonly bounds: IndexBounds
       readonly reverse: boolean
       readonly unique: boolean
+      /** Of the whole table, about. */
+      readonly tableRows?: number
     } & RowSource)
   /**
    * The rows that indexes of terms propose, in the table's order. The first `rechecked` conditions of the filter are those the

@@ -398,6 +398,7 @@ function indexPaths(
         bounds,
         reverse,
         unique,
+        tableRows: total,
       },
       entries,
       rows,

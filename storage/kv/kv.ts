@@ -204,7 +204,10 @@ export interface ReadView {
 }
 
 /** What a query reads of a transaction that has written nothing. */
-export type Reader = Pick<Txn, 'snapshot' | 'get' | 'getMany' | 'getNamed' | 'scan' | 'hasBeneath' | 'allAt' | 'seenAs'>
+export type Reader = Pick<
+  Txn,
+  'snapshot' | 'get' | 'getMany' | 'getNamed' | 'scan' | 'isPlain' | 'hasBeneath' | 'allAt' | 'seenAs'
+>
 
 export interface Txn {
   readonly id: TxnId
@@ -278,6 +281,8 @@ export interface Txn {
   getMany(keys: readonly Key[]): Page
   /** The same for the keys that a page has as its values; undefined: `getMany` has to be asked. */
   getNamed(entries: Page): Page | undefined
+  /** It has no writes to merge in and notes no reads: what it reads depends on its snapshot alone. */
+  readonly isPlain: boolean
   /**
    * Above READ COMMITTED a key may stand for two rows: one of the snapshot that others have deleted since, and an own one. True: ask
    * `allAt` for a key that is looked up, and `seenAs` for one that an entry of the snapshot leads to.

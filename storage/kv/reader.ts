@@ -5,6 +5,7 @@ import type { Reader } from './kv.ts'
 
 export const readerAt = (engine: Engine, snapshot: Timestamp, ahead: boolean): Reader => ({
   snapshot,
+  isPlain: true,
   hasBeneath: false,
   get: (key) => engine.get(key, snapshot),
   getMany: (keys) => engine.getMany(keys, snapshot),

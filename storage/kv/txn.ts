@@ -370,11 +370,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   getNamed(entries: Page): Page | undefined {
-    return this.#isPlain() ? this.#store.engine.getNamed?.(entries, this.snapshot) : undefined
+    return this.isPlain ? this.#store.engine.getNamed?.(entries, this.snapshot) : undefined
   }
 
-  /** Whoever merges own writes in, or notes what was read, looks at rows and keys. */
-  #isPlain(): boolean {
+  get isPlain(): boolean {
     return this.#reads === undefined && !this.#hasEntries()
   }
 
@@ -410,7 +409,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   scan({ from, to }: Span, options?: SpanOptions): Scanner {
     const at = this.snapshot
     const reverse = options?.reverse ?? false
-    const isPlain = this.#isPlain()
+    const { isPlain } = this
     const countOnly = isPlain && options?.countOnly === true
     const valueBytes = isPlain ? options?.valueBytes : undefined
     return this.#scan({ from, to, at, reverse, ahead: options?.ahead ?? true, countOnly, valueBytes }, this.#hidden)

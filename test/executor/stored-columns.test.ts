@@ -117,3 +117,41 @@ test('the first rows of a wide table, which are chosen by a few columns and fetc
     }
   }
 })
+
+test('a small table that is looked up often, and kept then, gives what a hash join gives', async () => {
+  await database.ask(`create table kinds (id bigint primary key, name text, weight int);
+    insert into kinds select i * 3 - 300, 'kind ' || i, nullif(i % 11, 3) from generate_series(1, 900) i;
+    insert into kinds values (9007199254740993, 'huge', 1);
+    create table things (id int primary key, kind bigint, small smallint);
+    insert into things select i, nullif(i * 7919 % 3100, 6) - 350, i % 700 from generate_series(1, 2000) i;
+    insert into things values (2001, 9007199254740993, null), (2002, 9007199254740992, 1); analyze kinds, things;
+    create function lighten(int) returns int language sql as 'update kinds set weight = -1 where $1 = 1000; select $1'`)
+  const queries = [
+    'select t.id, k.name from things t left join kinds k on k.id = t.kind order by 1',
+    'select t.id, k.weight from things t join kinds k on k.id = t.small + 1 and k.weight < t.id % 9 order by 1',
+    'select count(*) from things t where not exists (select from kinds k where k.id = t.kind and 30 / (k.id % 3 + 1) > k.weight)',
+    'select t.id, (select weight from kinds k where k.id = t.kind) from things t order by 1',
+  ]
+  const byLoops = 'set enable_hashjoin = off; set enable_mergejoin = off'
+  for (const change of [
+    'select',
+    `set work_mem = '64kB'`,
+    'reset work_mem; delete from kinds where weight = 5',
+    `begin; update kinds set name = 'own', weight = 0 where id % 2 = 0`,
+    'rollback',
+  ]) {
+    await database.ask(change)
+    for (const query of queries) {
+      await database.ask('reset enable_hashjoin; reset enable_mergejoin')
+      const expected = await database.ask(`with kinds as materialized (table kinds) ${query}`)
+      await database.ask(byLoops)
+      expect(await database.ask(`explain ${query}`)).toContain('kinds_pkey')
+      expect(await database.ask(query), query).toBe(expected)
+    }
+  }
+  // What the statement itself writes meanwhile stays unseen.
+  const sum = (id: string) =>
+    `select sum(weight) from (select ${id} as id, kind from things) t join kinds k on k.id = t.kind`
+  const before = await database.ask(sum('id'))
+  expect(await database.ask(`${sum('lighten(id)')} where t.id > 0`)).toBe(before)
+})

@@ -110,6 +110,7 @@ export class NeedsSession extends Error {}
 export function readerOf(piece: Piece, reader: Reader): Txn {
   const own: Reader = {
     snapshot: reader.snapshot,
+    isPlain: reader.isPlain,
     hasBeneath: false,
     get: (key) => reader.get(key),
     getMany: (keys) => reader.getMany(keys),

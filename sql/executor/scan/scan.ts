@@ -76,6 +76,7 @@ import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
+import { withSmallTable } from './small-table.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
 export type IndexScan = Extract<Plan, { kind: 'index-scan' }>
@@ -135,7 +136,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
   const point = pointKey(plan, source.index!, env)
   if (point !== undefined) {
     const read = source.single(env)
-    return {
+    const operator: Operator = {
       *run(x) {
         if (x.txn.hasBeneath) {
           const key = point(x)
@@ -147,6 +148,9 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
         else countRemoved(x, plan, 0)
       },
     }
+    if (!source.index!.clustered) return operator
+    const decoder = (whole: IndexScan) => compilePages(whole, env)
+    return withSmallTable(plan, { operator, counted: (x) => source.counted(x), decoder }, env)
   }
   return compileRange(plan, source, env)
 }
