@@ -46,7 +46,8 @@ export function bindWith(
     }
     const changes = !('SelectStmt' in node.ctequery!)
     if ('MergeStmt' in node.ctequery!) throw errorAt(b, '0A000', 'MERGE not supported in WITH query', node.location)
-    if (changes && scope.parent !== undefined && !isRuleAction(node)) {
+    // A kept text that is only read for its names may be a rule's action, with OLD and NEW around it.
+    if (changes && scope.parent !== undefined && !isRuleAction(node) && b.mentions === undefined) {
       throw errorAt(
         b,
         '0A000',

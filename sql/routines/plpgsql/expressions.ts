@@ -152,6 +152,9 @@ function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fra
   const { session, generation } = frame
   const source = `${SELECT}${fragment.text}`
   const again = (at: Frame): Planned => prepare(at, around, scope, fragment, finish).planned!
+  // An evaluation that is repeated is not prepared again: the answers that it finds must be those of its own calls alone.
+  const { retry } = session.context
+  session.context.retry = undefined
   try {
     const node = parseExpression(fragment)
     const plain = plainExpression(node)
@@ -185,6 +188,8 @@ function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fra
     }
   } catch (error) {
     throw inQuery(error, fragment, SELECT.length)
+  } finally {
+    session.context.retry = retry
   }
 }
 
@@ -281,7 +286,7 @@ function failEarly(e: Expression, session: Backend): void {
   const { catalog } = session
   some(e, (node) => {
     const isConstant = node.kind === 'call' && node.args.length > 0 && node.args.every((arg) => arg.kind === 'const')
-    if (isConstant && catalog.function(node.function)?.volatility === 'i')
+    if (isConstant && node.function < FIRST_USER_OID && catalog.function(node.function)?.volatility === 'i')
       compileValue(node, compileEnv(catalog, 'once')).bind(executionOf(session))([])
     return false
   })

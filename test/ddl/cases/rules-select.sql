@@ -19,3 +19,8 @@ create view front as select id from items;
 create rule instead_of as on insert to front do instead select look('front', new.id);
 do $$ begin insert into front select generate_series(7, 8); insert into items values (9); end $$;
 select * from seen where id > 6 order by 1, 2;
+-- An action that stands for the statement may have a WITH that writes.
+create table entrance (id int);
+create rule onward as on insert to entrance do instead with noted as (insert into seen values ('entered', 0)) insert into seen values ('through', new.id + 20);
+insert into entrance values (1);
+select * from seen where what in ('entered', 'through') order by 1;

@@ -56,3 +56,8 @@ end $$;
 create trigger first before update or delete on versions for each row execute function aged();
 create trigger last after insert or update or delete on versions for each row execute function aged();
 do $$ begin update versions set a = 1 where id = 1; update versions set a = 2 where id = 1; delete from versions where id = 2; insert into versions values (3); end $$;
+-- An evaluation that waits goes on with the answers of its own calls, not with those from when it was prepared.
+create function half(n int) returns int immutable language plpgsql as $$ begin return n / 2; end $$;
+create function slowly(n int) returns text language plpgsql as $$ begin create temp table slow (); drop table slow; return 'got ' || n; end $$;
+create domain large as int check (half(value) > 1);
+do $$ begin raise notice '%', slowly(half(10)); raise notice '% %', half(4), slowly('8'::large); end $$;
