@@ -119,6 +119,6 @@ function writeScores(suite: string, title: string, scores: readonly FileScore[])
   )
   writeFileSync(
     SCORES,
-    `${[HEAD, ...[...sections].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, part]) => part)].join('\n').trimEnd()}\n`,
+    `${[HEAD, ...[...sections].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, part]) => `${part.trimEnd()}\n`)].join('\n').trimEnd()}\n`,
   )
 }

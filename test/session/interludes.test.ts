@@ -37,6 +37,10 @@ const STATEMENTS: Readonly<Record<string, readonly [sql: string, answer: unknown
     `select length(regexp_replace(repeat('a word, ', 200000), '\\w+', 'x', 'g'))`,
     1_000_000,
   ],
+  'the argument of a set': [
+    `select count(*)::int from jsonb_each(('{"a": [' || repeat('{"a": 1},', 300000) || '1]}')::jsonb)`,
+    1,
+  ],
   'a long list of rows': [`select count(*)::int from (values ${list(60_000, (i) => `(${i}, '${i}')`)}) v`, 60_000],
   'a large value of all rows': [
     'select length((jsonb_agg(p order by name desc) || jsonb_agg(p order by name))::text) from points p, generate_series(1, 5)',

@@ -35,7 +35,7 @@ function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): (x: Executi
     const values = args.bind(x)
     let body: ((...args: Value[]) => Iterable<Value>) | undefined
     return (row) => {
-      const given = values(row)
+      const given = withInterludes(() => values(row))
       if (site.strict && given.includes(null)) return NONE[Symbol.iterator]()
       const run = (body ??= bindSet(site, x.context, columns))
       // Many sets are made whole at once.
