@@ -13,6 +13,7 @@ import type { Row, Value } from '../types/value.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import { keyTable } from './hashing.ts'
+import { collectEndings, runEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
 import { newStretch, Pace, paced } from './pace.ts'
 import { freeSlots } from './plan-walk.ts'
@@ -26,8 +27,10 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
   const ctes = plan.ctes.map((cte) => ({ ...cte, operator: env.compilePlan(cte.plan, env) }))
   const body = env.compilePlan(plan.body, env)
   const hasActions = ctes.some((cte) => cte.isFirst !== undefined)
+  const writesAsOne = !hasActions && ctes.some((cte) => cte.modifies)
   return {
     *run(x) {
+      const endings = writesAsOne ? collectEndings(x) : undefined
       const replays = ctes.map(
         (cte) => new Replay(x, () => (cte.modifies ? uncounted(cte.operator.run(x), x) : cte.operator.run(x))),
       )
@@ -48,6 +51,7 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
           yield* replays[i]!.finish()
         }
         if (hasActions) txn.hideFrom(outer)
+        if (endings !== undefined) yield* runEndings(x, endings)
       } finally {
         for (const replay of replays) replay.close()
       }

@@ -112,6 +112,8 @@ export interface Type {
    * Absent when the type has no equality. Identity for numbers and strings ( -0 and 0, NaN handled by Map itself).
    */
   readonly hashKey?: (value: Value) => string | number | bigint | boolean
+  /** Domains: the type beneath. */
+  readonly baseOid?: Oid
   /** Domains: throws when NULL is not one of its values. Whoever reads NULLs beside values asks this for them; input and receive ask for their own. */
   readonly checkNull?: (context: TypeContext) => void
   readonly storage: RowStorage

@@ -41,6 +41,7 @@ import {
 } from './modify-table.ts'
 import { haveSameKeys, keepsKey, newestPlace, placeNow } from './recheck.ts'
 import { type Destination, destination, Router } from './route.ts'
+import { endingsOf } from './statement-end.ts'
 import type { Happened, TriggerRun } from './triggers.ts'
 
 type Waits<T> = Generator<Pause, T, undefined>
@@ -223,6 +224,7 @@ export class ForeignQueue {
 
   /** Checks that need not wait for the statement's end, between two batches of rows: parents in other tables. */
   *early(target: RelationRow): Waits<void> {
+    if (endingsOf(this.#x) !== undefined) this.#kept = this.#events.length
     const top = topOf(this.#env.catalog, target)
     for (const event of this.#events.splice(this.#kept)) {
       if (event.kind === 'child' && topOf(this.#env.catalog, event.fk.parentTable) !== top) yield* this.#work(event)
@@ -235,6 +237,11 @@ export class ForeignQueue {
   *finish(target: TableRun, ...operations: readonly TriggerOperation[]): Waits<void> {
     for (const operation of operations) this.#tell(target.triggers?.end(operation))
     this.#kept = 0
+    const endings = this.#events.length === 0 ? undefined : endingsOf(this.#x)
+    if (endings !== undefined) {
+      endings.push(() => this.finish(target))
+      return
+    }
     while (this.#events.length > 0) {
       const events = this.#events
       this.#events = []

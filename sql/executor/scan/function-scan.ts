@@ -19,7 +19,7 @@ import {
   type RowBatch,
   SLICE_OVER,
 } from '../operator.ts'
-import { newStretch, Pace, paced, stopOf } from '../pace.ts'
+import { newStretch, Pace, paced, repeatable, stopOf } from '../pace.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 type Call = Extract<Expression, { kind: 'call' }>
@@ -31,18 +31,26 @@ const isSet = (e: Expression): e is Call => e.kind === 'call' && e.setReturning
 function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): (x: Execution) => (row: Row) => Iterator<Value> {
   const site = siteOfCall(env.catalog, e)
   const args = compileRow(e.args, env)
+  // In FROM, the arguments' functions may wait, and run DDL.
+  const mayWait = columns !== undefined && e.args.some(callsUsers)
   return (x) => {
     const values = args.bind(x)
     let body: ((...args: Value[]) => Iterable<Value>) | undefined
-    return (row) => {
-      const given = withInterludes(() => values(row))
-      if (site.strict && given.includes(null)) return NONE[Symbol.iterator]()
+    const open = (given: readonly Value[]): Iterable<Value> => {
+      if (site.strict && given.includes(null)) return NONE
       const run = (body ??= bindSet(site, x.context, columns))
       // Many sets are made whole at once.
-      return withInterludes(() => run(...given), isBuiltIn(e.function))[Symbol.iterator]()
+      return withInterludes(() => run(...given), isBuiltIn(e.function))
+    }
+    if (!mayWait) return (row) => open(withInterludes(() => values(row)))[Symbol.iterator]()
+    return function* (row) {
+      let given: MutableRow | undefined
+      while ((given = repeatable(x, values, row)) === undefined) yield stopOf(x) as unknown as Value
+      yield* open(given)
     }
   }
 }
+const callsUsers = (e: Expression): boolean => some(e, (each) => each.kind === 'call' && !isBuiltIn(each.function))
 const NONE: readonly Value[] = []
 
 /** A user's function that is left in the middle of its set lets go of its tables. */
@@ -75,7 +83,7 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
     open: isSet(call) ? compileSet(call, once, columns) : single(call, once, columns),
   }))
   // A user's function reads the store while it answers.
-  const mayServe = plan.calls.every(({ call }) => !isSet(call) || isBuiltIn(call.function))
+  const mayServe = plan.calls.every(({ call }) => !isSet(call) || !callsUsers(call))
   return {
     *run(x) {
       const open = sources.map(({ open }) => open(x)([]))

@@ -39,6 +39,7 @@ function kindOf(type: Oid, context: TypeContext): Kind {
   const known = KINDS.get(type)
   if (known !== undefined) return known
   const found = context.type(type)
+  if (found.baseOid !== undefined) return kindOf(found.baseOid, context)
   if (found.elementOid !== 0) return 'array'
   return compositeColumns(found) ? 'row' : 'text'
 }

@@ -156,3 +156,18 @@ create type two_floats as (r float8, i float8);
 create domain ordered_floats as two_floats check ((value).r <= (value).i);
 create function make_floats(r int, i int) returns ordered_floats language sql as 'select row(r, i)';
 select make_floats(1, 2), m.* from make_floats(3, 4) m;
+-- In JSON a domain's value is what its base type's is.
+create domain j_amount as numeric;
+create domain j_price as j_amount;
+create domain j_document as jsonb;
+create domain j_flag as bool;
+create domain j_count as int;
+create domain j_moment as timestamp;
+create domain j_list as int[];
+create table j_all (n j_price, j j_document, b j_flag, i j_count, t j_moment, l j_list, e j_count[]);
+insert into j_all values (1.50, '{"a": 1}', true, 1, '2020-01-01', '{1}', '{1,2}');
+select to_json(j_all), to_jsonb(j_all) from j_all;
+select to_json(n), to_jsonb(j), to_jsonb(n), to_jsonb(i), to_json(l), to_jsonb(e), json_build_object(b, b, i, t), jsonb_build_array(j, b, t) from j_all;
+select json_agg(j), jsonb_agg(n), jsonb_object_agg(i, b) from j_all;
+select jsonb_populate_record(null::j_all, to_jsonb(j_all)) from j_all;
+select jsonb_build_object(j, 1) from j_all;
