@@ -186,6 +186,7 @@ export function pointWriter(space: KeySpace): (values: Row) => Key | undefined {
 
 /** The keys that begin with the equal columns, in key order; none when a value is NULL or fits no row. */
 export function equalPrefixes(space: KeySpace, bounds: IndexBounds, values: BoundValues): readonly Key[] {
+  if (!hasList(bounds)) return onlyPrefix(space, bounds, values)
   const steps = equalPrefixSteps(space, bounds, values)
   for (;;) {
     const { done, value } = steps.next()
@@ -193,7 +194,20 @@ export function equalPrefixes(space: KeySpace, bounds: IndexBounds, values: Boun
   }
 }
 
-/** The same with a pause every so many keys: there may be as many as an array has elements. */
+/** Whether some column may have any of an array's values. */
+export const hasList = (bounds: IndexBounds): boolean => bounds.equal.some((bound) => bound.kind === 'any')
+
+function onlyPrefix({ prefix, columns }: KeySpace, { equal }: IndexBounds, values: BoundValues): readonly Key[] {
+  let key = prefix
+  for (let i = 0; i < equal.length; i++) {
+    const value = equal[i]!.kind === 'null' ? null : values.equal[i]!
+    if (equal[i]!.kind === 'value' && (value === null || fit(columns[i]!.type, value) !== 0)) return []
+    key = append(key, columns[i]!, value)
+  }
+  return [key]
+}
+
+/** As `equalPrefixes`, with a pause every so many keys: there may be as many as an array has elements. */
 export function* equalPrefixSteps(
   space: KeySpace,
   bounds: IndexBounds,

@@ -26,6 +26,7 @@ import {
   entryPrefix,
   equalPrefixes,
   equalPrefixSteps,
+  hasList,
   type KeySpace,
   keyColumn,
   pointWriter,
@@ -713,10 +714,9 @@ function* indexPages(
   const counted = source.counted(x)
   counted.scans++
   const values = (source.bounds ??= boundsOf(plan, env))(x)
-  const steps = equalPrefixSteps(index, bounds, values)
-  let step = steps.next()
-  for (; !step.done; step = steps.next()) if (x.sliceOver()) yield SLICE_OVER
-  const prefixes = step.value
+  const prefixes = hasList(bounds)
+    ? yield* pausing(x, equalPrefixSteps(index, bounds, values))
+    : equalPrefixes(index, bounds, values)
   const ordered = reverse ? [...prefixes].reverse() : prefixes
   if (
     index.unique &&
@@ -763,6 +763,12 @@ function* indexPages(
       scanner.close()
     }
   }
+}
+
+function* pausing<T>(x: Execution, steps: Generator<undefined, T, undefined>): Generator<Pause, T, undefined> {
+  let step = steps.next()
+  for (; !step.done; step = steps.next()) if (x.sliceOver()) yield SLICE_OVER
+  return step.value
 }
 
 function count(counted: RelationCounters, rows: number): void {

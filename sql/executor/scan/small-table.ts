@@ -94,7 +94,7 @@ export function withSmallTable(plan: IndexScan, lookUp: LookUp, env: CompileEnv)
     for (const step of decode(x, pages(x))) {
       if (step instanceof Pause) yield step
       else if ((bytes += batchBytes(step)) > x.workMemBytes) return undefined
-      else for (const row of step) kept.rows[kept.keys.addOne(row[wanted.length]!)] = row
+      else add(kept, step)
     }
     return kept
   }
@@ -123,4 +123,9 @@ export function withSmallTable(plan: IndexScan, lookUp: LookUp, env: CompileEnv)
       return --state.left === 0 ? keepFirst(x, state) : lookUp.operator.run(x)
     },
   }
+}
+
+/** Outside of the generator, which V8 would else compile with all that it calls. */
+function add({ keys, rows }: Kept, more: readonly Row[]): void {
+  for (const row of more) rows[keys.addOne(row[row.length - 1]!)] = row
 }
