@@ -19,7 +19,7 @@
 
 import type { Line } from '../../sql/session/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/leftovers.ts'
-import type { Passage } from '../../sql/session/passage.ts'
+import { type Passage, PREPARATION } from '../../sql/session/passage.ts'
 import { ANYWHERE, type Reach } from '../../sql/session/reach.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
@@ -371,7 +371,7 @@ export class Relay {
     if (settings !== this.#settings) asked.push(settings)
     if (token !== this.#token) asked.push(`set alopex.session_token = '${token}'`)
     try {
-      if (asked.length > 0) await this.#ask(asked.join('; '))
+      if (asked.length > 0) await this.#ask(PREPARATION + asked.join('; '))
     } catch (error) {
       if (!this.#passage.isOfPrimary) throw error
       return false

@@ -23,6 +23,8 @@ import type { MaybePromise } from './session.ts'
 import type { SessionSettings } from './settings.ts'
 
 const KEPT_MAX = 1000
+/** Begins what the other node is told for the session's sake: it is no statement of the client's. */
+export const PREPARATION = '/* preparation */ '
 
 interface PassageHost {
   watchIdling(isIdle: boolean): void

@@ -194,6 +194,21 @@ test('writes can be refused, and reads be the primary’s', async () => {
   expect(await rowsOf(client, 'select pg_is_in_recovery()')).toEqual([[false]])
 })
 
+test('a session that chooses the replica has its place there at once, and shows its own last statement', async () => {
+  const [watcher, far] = [await connect(primary), await connect(replica)]
+  await watcher.query('create database chosen')
+  const chooser = new pg.Client({ host: primary.host, port: primary.port, user: 'postgres', database: 'chosen' })
+  await chooser.connect()
+  onTestFinished(() => chooser.end())
+  const places = "select numbackends from pg_stat_database where datname = 'chosen'"
+  await expect.poll(() => rowsOf(far, places)).toEqual([[0]])
+  await chooser.query("set alopex.read_from = 'replica'")
+  expect(await rowsOf(far, places)).toEqual([[1]])
+  expect(await rowsOf(watcher, "select state, query from pg_stat_activity where datname = 'chosen'")).toEqual([
+    ['idle', "set alopex.read_from = 'replica'"],
+  ])
+})
+
 test('a session of the primary reads from the replica what it has written', async () => {
   const client = await connect(primary)
   await client.query('create table far (n int primary key)')

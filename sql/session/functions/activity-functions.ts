@@ -1,4 +1,5 @@
 /** The sessions of this server and of the other nodes: what they do (pg_stat_activity), and ending it (manual 9.27.2, 28.2). */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { memberships } from '../../catalog/privileges.ts'
 import { Suspend } from '../../executor/suspend.ts'
@@ -7,6 +8,7 @@ import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import type { Int64, Value } from '../../types/value.ts'
 import type { Backend, Server } from '../backend.ts'
 import type { Activity, Signal } from '../cluster.ts'
+import { PREPARATION } from '../passage.ts'
 import { sendersOf } from './cluster-functions.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
 
@@ -46,9 +48,10 @@ function waitOf(backend: Backend): readonly [string, string] | undefined {
 
 const COLUMNS = 30
 const STATE = 4
+const QUERY = 5
 const STATE_CHANGE = 11
 /** State, query, wait, the times of the transaction and the query, and the transaction's id. */
-const OF_STATEMENT: ReadonlySet<number> = new Set([STATE, 5, 6, 7, 8, 9, STATE_CHANGE, 15])
+const OF_STATEMENT: ReadonlySet<number> = new Set([STATE, QUERY, 6, 7, 8, 9, STATE_CHANGE, 15])
 
 export const activityOf = (backend: Backend): Activity => ({
   row: rowOf(backend),
@@ -117,7 +120,7 @@ function merged(a: Activity, b: Activity): Activity {
   const isThere =
     passed.row[STATE] !== 'idle' ||
     (own.row[STATE] === 'idle' && Number(passed.row[STATE_CHANGE]) >= Number(own.row[STATE_CHANGE]))
-  if (!isThere) return own
+  if (!isThere || String(passed.row[QUERY]).startsWith(PREPARATION)) return own
   return { ...own, row: own.row.map((value, column) => (OF_STATEMENT.has(column) ? passed.row[column]! : value)) }
 }
 
