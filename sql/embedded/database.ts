@@ -48,6 +48,7 @@ import { settleSequences } from '../session/sequences.ts'
 import type { ConnectOptions, Database, DatabaseFigures, MaybePromise, Role, Session } from '../session/session.ts'
 import { checkContext, type Layer, type Place, SessionSettings, settingDefinition, shown } from '../session/settings.ts'
 import { StatementStatistics } from '../session/statement-statistics.ts'
+import { hearFromElsewhere } from '../session/utilities/notify.ts'
 import { registerSessionUtilities } from '../session/utilities/utilities.ts'
 import { YoungIndexes } from '../session/young-indexes.ts'
 import { registerCopy } from '../transfer/copy.ts'
@@ -469,7 +470,8 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   signal(signal: Signal): void {
-    obey(this, signal)
+    if (signal.kind === 'notified') hearFromElsewhere(this, signal)
+    else obey(this, signal)
   }
 
   endPassedOn(from: number, to: number): void {

@@ -60,6 +60,15 @@ export interface Activity {
 export type Signal =
   | { readonly kind: 'cancel' | 'terminate'; readonly pid: number; readonly login: Oid }
   | { readonly kind: 'request'; readonly pid: number; readonly secret: number }
+  | Notified
+
+/** What a session's commit tells those who listen. To nodes of earlier releases it is a signal without the right, which does nothing. */
+export interface Notified {
+  readonly kind: 'notified'
+  readonly pid: number
+  readonly database: Oid
+  readonly notifications: readonly { readonly channel: string; readonly payload: string }[]
+}
 
 /** The session for which another one is opened elsewhere. */
 export interface Caller {

@@ -289,11 +289,23 @@ test(
     const server = await startAlopex({ folder: join(folder, 'c'), args })
     onTestFinished(() => server.dispose())
     const client = await connect(server)
-    for (const sql of ['create table no (n int)', 'listen news', 'notify news', "select pg_notify('news', '')"])
-      await expect(client.query(sql)).rejects.toMatchObject({ code: '25006' })
-    await client.query('unlisten *')
+    await expect(client.query('create table no (n int)')).rejects.toMatchObject({ code: '25006' })
     expect(await rowsOf(client, 'show transaction_read_only')).toEqual([['on']])
     const there = await connect(primary)
+    const passing = await connect(replica)
+    const heard = [client, there, passing].map((listener) => {
+      const payloads: unknown[] = []
+      listener.on('notification', ({ payload }) => payloads.push(payload))
+      return payloads
+    })
+    for (const listener of [client, there, passing]) await listener.query('listen news')
+    // Nodes dial each other soon after the newcomer serves.
+    await expect.poll(() => rowsOf(there, "select state from alopex_nodes where name = 'c'")).toEqual([['streaming']])
+    await passing.query("create table announced as select 1 as n; notify news, 'from a replica'")
+    await expect.poll(() => heard[0]).toEqual(['from a replica'])
+    expect(await rowsOf(client, 'select n from announced')).toEqual([[1]])
+    await client.query("notify news, 'from a read replica'")
+    await expect.poll(() => heard).toEqual(Array(3).fill(['from a replica', 'from a read replica']))
     expect(await rowsOf(there, "select role, votes from alopex_nodes where name = 'c'")).toEqual([
       ['read-replica', false],
     ])

@@ -7,7 +7,7 @@ import { sqlError } from '../../types/error.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import type { Int64, Value } from '../../types/value.ts'
 import type { Backend, Server } from '../backend.ts'
-import type { Activity, Signal } from '../cluster.ts'
+import type { Activity, Notified, Signal } from '../cluster.ts'
 import { PREPARATION } from '../passage.ts'
 import { sendersOf } from './cluster-functions.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
@@ -160,7 +160,7 @@ function* activityRows(session: Backend, pid: number | null): Iterable<readonly 
 }
 
 /** False: it is for no session of this node. */
-export function obey(server: Server, signal: Signal): boolean {
+export function obey(server: Server, signal: Exclude<Signal, Notified>): boolean {
   const backend = server.backends.get(signal.pid)
   if (backend === undefined) return false
   if (signal.kind === 'request' ? signal.secret !== backend.secret : signal.login !== loginOf(backend)) return false

@@ -5,8 +5,10 @@
  *     NOTIFY → pending of the transaction ──commit──► every listening session of the database: at once when it is idle,
  *                                                     else when its statement ends and it is outside of a transaction
  */
+import type { Oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
-import type { Backend } from '../backend.ts'
+import type { Backend, Server } from '../backend.ts'
+import type { Notified } from '../cluster.ts'
 import type { Marked } from '../transaction.ts'
 import { define } from '../utility.ts'
 
@@ -68,8 +70,17 @@ class Notifications implements Marked {
       this.#changes = []
       this.#sent.clear()
       this.#hooked = false
-      if (committed) for (const each of changes) this.#apply(each)
+      if (!committed) return
+      for (const each of changes) this.#apply(each)
+      this.#tellElsewhere(changes)
     })
+  }
+
+  #tellElsewhere(changes: readonly Change[]): void {
+    const { server, pid, databaseOid: database } = this.#session
+    if (server.cluster === undefined) return
+    const notifications = changes.flatMap((each) => (each.kind === 'notify' ? [each.notification] : []))
+    if (notifications.length > 0) server.cluster.signalElsewhere({ kind: 'notified', pid, database, notifications })
   }
 
   #apply(change: Change): void {
@@ -85,13 +96,8 @@ class Notifications implements Marked {
         return
       case 'notify':
         this.#session.server.notified.bytes += sizeOf(change.notification)
-        for (const backend of this.#session.server.backends.values()) {
-          if (
-            backend.databaseOid === this.#session.databaseOid &&
-            listening.get(backend)?.channels.has(change.notification.channel)
-          )
-            deliver(backend, change.notification)
-        }
+        for (const backend of listeners(this.#session.server, this.#session.databaseOid, change.notification.channel))
+          deliver(backend, change.notification)
     }
   }
 }
@@ -105,6 +111,20 @@ function notificationsOf(session: Backend): Notifications {
     session.onDiscard.push(() => made.channels.clear())
   }
   return found
+}
+
+function* listeners(server: Server, database: Oid, channel: string): Iterable<Backend> {
+  for (const backend of server.backends.values())
+    if (backend.databaseOid === database && listening.get(backend)?.channels.has(channel)) yield backend
+}
+
+/** For sessions whose LISTEN was not passed on to the primary. What they read next has the commit that they have heard of. */
+export function hearFromElsewhere(server: Server, { pid, database, notifications }: Notified): void {
+  for (const { channel, payload } of notifications)
+    for (const backend of listeners(server, database, channel)) {
+      if (backend.passage !== undefined) backend.passage.isBehind = true
+      deliver(backend, { pid, channel, payload })
+    }
 }
 
 const waiting = new WeakMap<Backend, Notification[]>()
@@ -133,17 +153,8 @@ export function queueUsage({ server }: Backend): number {
 
 const bytesOf = (text: string): number => Buffer.byteLength(text)
 
-/** Notifications meet on the primary. What a replica has not passed on there would silently miss the other nodes' sessions. */
-function refuseOnReplica({ server }: Backend, command: 'LISTEN' | 'NOTIFY'): void {
-  if (server.cluster?.isReplica === true)
-    throw sqlError('25006', `cannot execute ${command} during recovery`, {
-      hint: 'It takes the primary, or a replica that passes on writes, outside of a read-only transaction.',
-    })
-}
-
 /** NOTIFY and pg_notify. */
 export function notify(session: Backend, channel: string, payload: string): void {
-  refuseOnReplica(session, 'NOTIFY')
   if (channel === '') throw sqlError('22023', 'channel name cannot be empty')
   if (bytesOf(channel) >= NAME_BYTES) throw sqlError('22023', 'channel name too long')
   if (bytesOf(payload) >= PAYLOAD_BYTES) throw sqlError('22023', 'payload string too long')
@@ -158,7 +169,6 @@ export function registerNotify(): void {
     return 'NOTIFY'
   })
   define('ListenStmt', (session, node) => {
-    refuseOnReplica(session, 'LISTEN')
     notificationsOf(session).add({ kind: 'listen', channel: node.conditionname! })
     return 'LISTEN'
   })
