@@ -62,7 +62,7 @@ function domainType(domain: TypeRow, source: TypeSource): Type {
   return {
     ...base,
     oid: domain.oid,
-    baseOid: domain.baseType,
+    baseOid: inner.baseType,
     name: domain.name,
     input: (text, _, context) => checked(base.input(text, inner.typmod, context), context),
     receive: (from, start, end, _, context) => checked(base.receive(from, start, end, inner.typmod, context), context),

@@ -112,8 +112,10 @@ export interface Type {
    * Absent when the type has no equality. Identity for numbers and strings ( -0 and 0, NaN handled by Map itself).
    */
   readonly hashKey?: (value: Value) => string | number | bigint | boolean
-  /** Domains: the type beneath. */
+  /** Domains: the type beneath all of them. */
   readonly baseOid?: Oid
+  /** Its values are held as jsonb's are, and that is their JSON: hstore. */
+  readonly isJsonb?: true
   /** Domains: throws when NULL is not one of its values. Whoever reads NULLs beside values asks this for them; input and receive ask for their own. */
   readonly checkNull?: (context: TypeContext) => void
   readonly storage: RowStorage

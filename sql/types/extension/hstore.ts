@@ -110,6 +110,7 @@ const nullKey = () => sqlError('22004', 'null value not allowed for hstore key')
 export const hstoreType: Type = {
   oid: oid(14200),
   name: 'hstore',
+  isJsonb: true,
   elementOid: oid(0),
   delimiter: ',',
   input: (text) => store(readPairs(text)),

@@ -40,6 +40,7 @@ function kindOf(type: Oid, context: TypeContext): Kind {
   if (known !== undefined) return known
   const found = context.type(type)
   if (found.baseOid !== undefined) return kindOf(found.baseOid, context)
+  if (found.isJsonb === true) return 'jsonb'
   if (found.elementOid !== 0) return 'array'
   return compositeColumns(found) ? 'row' : 'text'
 }
@@ -137,7 +138,7 @@ export function jsonWriter(type: Oid, context: TypeContext, pretty = false): (va
       }
     }
     case 'jsonb': {
-      const found = context.type(type)
+      const found = context.type(OID.jsonb)
       return (value) => (value === null ? 'null' : found.output(value, context))
     }
     case 'date':

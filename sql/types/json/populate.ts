@@ -84,6 +84,7 @@ function populate(
   if (type === OID.json) return view.json()
   if (type === OID.jsonb) return jsonb(view.node())
   const found = context.type(type)
+  if (found.baseOid === OID.json || found.baseOid === OID.jsonb) return found.input(view.json(), typmod, context)
   const columns = compositeColumns(found)
   if ((found.elementOid === 0 && columns === undefined) || view.kind === 'string')
     return found.input(view.text(), typmod, context)

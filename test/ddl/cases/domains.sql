@@ -171,3 +171,4 @@ select to_json(n), to_jsonb(j), to_jsonb(n), to_jsonb(i), to_json(l), to_jsonb(e
 select json_agg(j), jsonb_agg(n), jsonb_object_agg(i, b) from j_all;
 select jsonb_populate_record(null::j_all, to_jsonb(j_all)) from j_all;
 select jsonb_build_object(j, 1) from j_all;
+select * from jsonb_to_record('{"a": "text", "b": {"c": [1]}}') as r(a j_document, b j_document);

@@ -91,3 +91,5 @@ drop extension hstore;
 drop table item;
 drop extension hstore;
 select 'a=>1'::hstore;
+-- In JSON it is an object.
+select to_json(h), to_jsonb(h), row_to_json(row(h)), to_json(array[h]), jsonb_build_object('h', h) from (select 'a=>1, bb=>NULL'::hstore h) s;
