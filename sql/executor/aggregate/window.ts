@@ -31,7 +31,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, env)
   const partition = sameRows(env, plan.partition)
   const order =
-    plan.order.length > 0
+    plan.order.length > 0 && !plan.calls.every((call) => goesByPosition(call, env))
       ? sameRows(
           env,
           plan.order.map((key) => key.expression),
@@ -91,6 +91,10 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
     },
   }
 }
+
+/** Neither peers nor frames matter to it. */
+const goesByPosition = (call: Call, { catalog }: CompileEnv): boolean =>
+  !call.aggregate && /^window_(row_number|ntile|lag|lead)/.test(catalog.function(call.function)?.source ?? '')
 
 /** Rows equal in the order keys; without an order all rows are peers. */
 function* peers(
