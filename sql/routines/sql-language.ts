@@ -213,8 +213,9 @@ export function* runSqlFunction(
     const { prepared } = statements[at]!
     const steps = statementSteps(session, row, prepared!, args)
     const next = () => steps.next()
-    // A WITH that nobody reads writes last, and the caller may stop at the first row: so the rows wait.
-    const held: Row[] | undefined = prepared!.query.ctes.some(writes) ? [] : undefined
+    // The caller may stop at the first row, but what writes must end, with its checks and triggers: so the rows wait.
+    const { query } = prepared!
+    const held: Row[] | undefined = query.command !== 'select' || query.ctes.some(writes) ? [] : undefined
     try {
       for (let step = inside(session, caller, next); !step.done; step = inside(session, caller, next)) {
         if (step.value instanceof Pause) {
@@ -228,7 +229,7 @@ export function* runSqlFunction(
             continue
           }
           yield inside(session, caller, () => resultOf(result, values, call))
-          if (!row.returnsSet && prepared!.query.command === 'select') return
+          if (!row.returnsSet) return
         }
       }
     } finally {

@@ -19,3 +19,11 @@ select count(*) from children;
 -- A function that runs DDL, in the arguments of a set in FROM.
 create function made() returns int language plpgsql as $$ begin create table made (); return 2; end $$;
 select * from generate_series(1, made());
+-- A function's statement that writes runs to its end, however few of its rows are taken.
+create function orphans() returns setof int language sql as 'insert into children values (-1), (-2) returning id';
+create function orphan() returns int language sql as 'insert into children values (-1) returning id';
+create function many() returns setof int language sql as 'insert into parents select generate_series(5001, 8000) returning 1';
+select orphans() limit 1;
+select orphan();
+select many() limit 1;
+select (select count(*) from parents) as parents, (select count(*) from children) as children;
