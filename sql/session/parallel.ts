@@ -20,6 +20,8 @@ registerCompiler(['gather', 'gathered'], compileGather)
 
 /** A plan that was over so soon the last time stays here, whatever it is estimated to cost: handing it over would slow it down. */
 const SHORT_MS = 2
+/** Waking another thread, and being woken by it, adds a tenth to a plan of half this time. */
+const BRIEF_MS = 40
 /** A thread takes long to start and much memory: on a quiet server it is for plans that cost so many times parallel_setup_cost. */
 const LONG_SETUPS = 10
 
@@ -35,7 +37,7 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
       const isShort = gathering.lastMs < SHORT_MS && !session.settings.quick.forcesGather
       const staysHere = x.instruments === undefined ? isShort : !gathering.isShown
       const began = performance.now()
-      x.kept.set(EXCHANGE, exchangeOf(session, threads, plan))
+      x.kept.set(EXCHANGE, exchangeOf(session, threads, gathering))
       yield* (staysHere ? prepared.operator : operator).run(x)
       gathering.lastMs = performance.now() - began
     },
@@ -107,15 +109,17 @@ function optionsOf({ settings }: Backend, threads: Threads): GatherOptions {
   }
 }
 
-function exchangeOf(session: Backend, threads: Threads, plan: Plan): Exchange {
+function exchangeOf(session: Backend, threads: Threads, { plan, lastMs }: Gathering): Exchange {
   const { settings } = session
+  const isLong = costOf(plan) >= LONG_SETUPS * settings.quick.gatherCost
   return {
     threads,
     kv: session.kv,
     pid: session.pid,
     catalog: session.transaction.catalog,
     isForced: settings.quick.forcesGather,
-    isLong: costOf(plan) >= LONG_SETUPS * settings.quick.gatherCost,
+    isLong,
+    isBrief: Number.isFinite(lastMs) ? lastMs < BRIEF_MS : !isLong,
     helps: settings.bool('parallel_leader_participation'),
     isBusy,
     notice: (notice) => session.notice(notice),

@@ -2,7 +2,7 @@
  * Gather: has other threads run its input, and gives the rows in the order of the pieces.
  *
  *     threads are idle, and it can be split     pieces, claimed one by one by them, and by this thread unless it is busy
- *     else, one has no more to do than this     the whole input, as one piece
+ *     else, one has no more to do than this     the whole input, as one piece; a brief one only if this thread is wanted
  *     else                                      it runs here, as without a Gather
  *
  * A piece that a thread cannot run after all is run here; what was handed on of it already is passed over.
@@ -54,6 +54,8 @@ export interface Exchange {
   readonly isForced: boolean
   /** Whether pieces of its plan are worth starting a thread for. */
   readonly isLong: boolean
+  /** It will be over so soon that handing it over whole would be felt: that is done only when others want this thread. */
+  readonly isBrief: boolean
   /** parallel_leader_participation */
   readonly helps: boolean
   facts(): SessionFacts
@@ -103,6 +105,7 @@ const isPressed = (exchange: Exchange): boolean => exchange.isForced || exchange
 
 function threadFor(x: Execution, exchange: Exchange): Thread | undefined {
   const { threads, isForced } = exchange
+  if (exchange.isBrief && !isPressed(exchange)) return undefined
   const load = threads.own + (exchange.isBusy() ? 1 : 0)
   return threads.leastLoaded(x.workMemBytes, isForced ? Number.POSITIVE_INFINITY : load, isPressed(exchange))
 }
