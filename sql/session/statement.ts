@@ -99,6 +99,8 @@ export interface Statement {
   readonly variables?: NonNullable<BindContext['variables']>
   /** The same for a statement of an SQL function. */
   readonly routine?: NonNullable<BindContext['routine']>
+  /** A DECLARE that stands for PL/pgSQL's OPEN, whose query may write. */
+  readonly isOpened?: boolean
   /** A trigger's transition tables. */
   readonly transitions?: BindContext['transitions']
   /** How it is read whenever it is bound; absent: as the session's settings and clock are then. */

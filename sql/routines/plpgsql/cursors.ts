@@ -140,7 +140,8 @@ function* open(
   if (given !== null && portals.has(given)) throw sqlError('42P03', `cursor "${given}" already in use`)
   if (given === null && variable.constant) throw sqlError('22005', `variable "${variable.name}" is declared CONSTANT`)
   const name = given ?? freeName(portals.named)
-  if (!inner.isQuery) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
+  const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0])
+  if (!givesRows) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
   yield* utilityRows(frame, declaring(inner, name, scroll), parameters)
   frame.values[variable.slot] = name
   return next
@@ -150,7 +151,7 @@ function declaring(inner: Prepared, name: string, scroll: boolean | undefined): 
   const options = scroll === undefined ? 0 : scroll ? OPTION.scroll : OPTION.noScroll
   const node: Node = { DeclareCursorStmt: { portalname: name, options, query: selectInto(inner.node) } }
   return {
-    utility: { ...inner, node, tag: 'DeclareCursorStmt', isQuery: false },
+    utility: { ...inner, node, tag: 'DeclareCursorStmt', isQuery: false, isOpened: true },
     fragment: { text: inner.text, at: 0, kind: 'statement' },
   }
 }

@@ -6,6 +6,7 @@
  *   FOR UPDATE and its kin       DECLARE keeps the snapshot; FETCH goes back to it, reads, and locks what it gives
  *   more than that               run whole by DECLARE, its rows kept (in memory up to work_mem, then in a file): also what
  *                                gets rows as an index names them, and what scans in a loop
+ *   what writes                  only by PL/pgSQL's OPEN: run whole by the first FETCH
  *
  * A cursor that may move backwards keeps the rows it has read. WITH HOLD reads the rest when its transaction commits.
  */
@@ -99,11 +100,15 @@ function declare(
   if (session.portals.has(name)) throw sqlError('42P03', `cursor "${name}" already exists`)
   const inner = innerQuery(session, statement, node.query!, call.parameters)
   const { parameters } = inner
-  const { prepared, keys } = keyed(session, inner.prepared, (moved) => {
-    cursor.keys = moved
-  })
+  const writes = modifies(inner.prepared.planned.plan)
+  if (writes && statement.isOpened !== true)
+    throw sqlError('0A000', 'DECLARE CURSOR must not contain data-modifying statements in WITH')
+  const { prepared, keys } = writes
+    ? { prepared: inner.prepared, keys: [] }
+    : keyed(session, inner.prepared, (moved) => {
+        cursor.keys = moved
+      })
   const { plan } = prepared.planned
-  if (modifies(plan)) throw sqlError('0A000', 'DECLARE CURSOR must not contain data-modifying statements in WITH')
   const strength = prepared.query.rowLocks[0]?.strength
   if (strength !== undefined) {
     const clause = LOCK_CLAUSES[strength]
@@ -144,6 +149,7 @@ function declare(
       session.portals.get(name) === portal ? holdRows(session, portal, call.sink) : undefined,
     )
   }
+  if (writes) return 'DECLARE CURSOR'
   const opened = async (): Promise<string> => {
     try {
       const opens = scans(plan, session.catalog)
