@@ -88,25 +88,23 @@ export function paced(x: Execution, pace: Pace, count: number, stretch: Stretch,
 /** A batch of which no row is evaluated yet. */
 export const newStretch = (): Stretch => ({ at: 0, failed: undefined, calls: undefined })
 
-/** In an execution's `kept`: the calls of the row that `repeatable` evaluates. */
-const REPEATED = Symbol('calls of a row')
-
 /** The value for one row; undefined: it has stopped (`stopOf`) and is to be asked again. */
 export function repeatable<T>(x: Execution, evaluate: (row: Row) => T, row: Row): T | undefined {
   const { context } = x
   const before = x.mayPause
   const outer = context.retry
-  let retry = x.kept.get(REPEATED) as Retry | undefined
-  if (retry === undefined) x.kept.set(REPEATED, (retry = { calls: undefined }))
+  // Each has calls of its own: one evaluation may stand in a subquery of another.
+  const stopped = x.kept.get(evaluate) as Retry | undefined
+  if (stopped !== undefined) x.kept.delete(evaluate)
+  const retry = stopped ?? { calls: undefined }
   x.mayPause = true
   context.retry = retry
   try {
-    const value = withInterludes(() => evaluate(row))
-    retry.calls?.clear()
-    return value
+    return withInterludes(() => evaluate(row))
   } catch (error) {
     if (error === SLICE_OVER) {
       retry.calls?.rewind()
+      x.kept.set(evaluate, retry)
       return undefined
     }
     throw error

@@ -75,7 +75,7 @@ export class TriggerRun {
     this.#table = table
     this.#width = table.columns.filter((column) => !column.dropped).length
     this.hasTransitions = triggers.some(({ oldTable, newTable }) => (oldTable ?? newTable) !== undefined)
-    this.readsVersions = triggers.some((trigger) => namesSystemColumns(x.catalog.function(trigger.function)!))
+    this.readsVersions = triggers.some((trigger) => namesSystemColumns(env.catalog.function(trigger.function)!))
     this.#triggers = triggers.map((trigger) => ({
       trigger,
       holds: trigger.when && compilePredicate(overBoth(trigger.when, table), env).bind(x),
