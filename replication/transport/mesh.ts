@@ -103,6 +103,11 @@ export class Mesh {
     this.#peers.get(to)?.send(message)
   }
 
+  /** Bytes that wait to be sent there. */
+  backlog(to: NodeId): number {
+    return this.#peers.get(to)?.backlog ?? 0
+  }
+
   /** Milliseconds since that node was last heard of. */
   silence(node: NodeId): number | undefined {
     const heard = this.#heard.get(node)
@@ -216,6 +221,10 @@ class Peer {
     this.#alive = setInterval(() => {
       if (++silentTimes > SILENT_TIMES_MAX) socket.destroy()
     }, ALIVE_MS)
+  }
+
+  get backlog(): number {
+    return this.#socket?.writableLength ?? 0
   }
 
   send(message: object): void {

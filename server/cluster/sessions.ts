@@ -7,10 +7,13 @@ import { SESSIONS_VERSION } from '../../replication/transport/version.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import { type Activity, PIDS_PER_NODE, type Signal } from '../../sql/session/cluster.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
+import { Notifier } from './notifications.ts'
 import { firstPidOf, type Roster, SILENCE_MS } from './roster.ts'
 
 /** The sessions of a node that has not answered by then are left out. */
 const ANSWER_MS = 2000
+/** A node that has so much to read gets no notifications: the log comes first. */
+const BACKLOG_BYTES_MAX = 128 << 20
 
 export type SessionsMessage =
   | { readonly kind: 'sessions'; readonly question: number }
@@ -63,8 +66,16 @@ export class Sessions {
   }
 
   signal(signal: Signal): void {
-    for (const node of this.#others) this.#send(node, { kind: 'signal', signal })
+    if (signal.kind === 'notified') this.#notifier.tell(signal)
+    else for (const node of this.#others) this.#send(node, { kind: 'signal', signal })
   }
+
+  readonly #notifier = new Notifier((signal) => {
+    const { roster, mesh } = this.#options
+    for (const node of this.#others)
+      if (roster.contacts().get(node)?.isWitness !== true && mesh.backlog(node) < BACKLOG_BYTES_MAX)
+        this.#send(node, { kind: 'signal', signal })
+  })
 
   receive(message: SessionsMessage, from: NodeId): void {
     // Any message would count as a sign that this node takes part.

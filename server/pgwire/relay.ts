@@ -17,6 +17,7 @@
  * from the client.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Line } from '../../sql/session/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/leftovers.ts'
 import { type Passage, PREPARATION } from '../../sql/session/passage.ts'
@@ -59,6 +60,8 @@ const BARE_BEGIN = /^\s*begin\s*;?\s*\0$/i
 const SET_READ_ONLY = /^\s*set\s+transaction\s[a-z,\s]*\bread\s+only\b[a-z,\s]*;?\s*\0$/i
 const DISCARD_ALL = /^\s*discard\s+all\s*;?\s*\0$/i
 const SHORT_BYTES = 128
+/** So long a login or a SET waits for a replica that no query has asked for yet. */
+const PROMPT_MS = 100
 
 /** A message of the client's, with its header: it is kept, or sent. */
 interface Frame {
@@ -103,6 +106,7 @@ export class Relay {
   readonly #prepared = new Map<string, Prepared>()
   #line: Line | undefined
   #hasCalled = false
+  #hasPassedOn = false
   /** What the session there has been set to. */
   #settings = ''
   #token: string | undefined
@@ -140,7 +144,7 @@ export class Relay {
   }
 
   get hasPassedOn(): boolean {
-    return this.#line !== undefined || this.#isForGood
+    return (this.#hasPassedOn && this.#line !== undefined) || this.#isForGood
   }
 
   /** True: the message is on its way, and the answer will come by itself. */
@@ -335,12 +339,13 @@ export class Relay {
   /** Once, when a session of the primary has chosen replicas: then its first query takes no longer than the others. */
   callAhead(): Promise<unknown> | undefined {
     if (this.#hasCalled || this.#host.session.transactionStatus !== 'I') return undefined
-    return this.#call()
+    return this.#call(() => ifPrompt(this.#passage.connect()))
   }
 
   /** False: nobody is there, and this node answers. `isBegun`: a bare BEGIN was answered here. */
   async #begin(isBegun = false): Promise<boolean> {
-    if (!(await this.#call())) return false
+    if (!(await this.#call(() => this.#passage.connect()))) return false
+    this.#hasPassedOn = true
     if (isBegun) await this.#ask('begin')
     this.#isPassing = true
     this.#passage.leave(isBegun)
@@ -348,12 +353,12 @@ export class Relay {
   }
 
   /** True: there is a session there, with the settings of this one. */
-  async #call(): Promise<boolean> {
+  async #call(connect: () => Promise<Line | undefined>): Promise<boolean> {
     this.#hasCalled = true
     // What was executed before in the same batch is complete.
     await this.#host.session.sync(this.#host.sink)
     if (this.#line === undefined) {
-      const line = await this.#passage.connect()
+      const line = await connect()
       if (line === undefined) return false
       this.#line = line
       this.#settings = ''
@@ -610,6 +615,12 @@ export class Relay {
     if (this.#isPassing) line?.socket.destroy()
     else line?.socket.end(message(TERMINATE, Buffer.alloc(0)))
   }
+}
+
+async function ifPrompt(calling: Promise<Line | undefined>): Promise<Line | undefined> {
+  const line = await Promise.race([calling, sleep(PROMPT_MS, undefined, { ref: false })])
+  if (line === undefined) void calling.then((late) => late?.socket.destroy())
+  return line
 }
 
 function message(type: number, body: Buffer): Buffer {

@@ -159,6 +159,9 @@ export class Passage {
     const timeoutMs = this.#host.settings.quick.statementTimeoutMs
     const { cancel } = this
     let timer: NodeJS.Timeout | undefined
+    // What the session hears of meanwhile is newer than what it waits for.
+    const wasBehind = this.isBehind
+    this.isBehind = false
     try {
       await new Promise<void>((resolve, reject) => {
         this.cancel = () => reject(sqlError('57014', 'canceling statement due to user request'))
@@ -172,7 +175,9 @@ export class Passage {
           ),
         )
       })
-      this.isBehind = false
+    } catch (error) {
+      this.isBehind ||= wasBehind
+      throw error
     } finally {
       clearTimeout(timer)
       this.cancel = cancel

@@ -306,6 +306,11 @@ test(
     expect(await rowsOf(client, 'select n from announced')).toEqual([[1]])
     await client.query("notify news, 'from a read replica'")
     await expect.poll(() => heard).toEqual(Array(3).fill(['from a replica', 'from a read replica']))
+    await there.query("select pg_notify('news', lpad(n::text, 7000)) from generate_series(1, 200) n")
+    await expect.poll(() => heard[0]!.slice(2).map(Number)).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
+    const reading = await connect(replica)
+    await reading.query('begin read only')
+    await expect(reading.query('listen news')).rejects.toMatchObject({ code: '25006' })
     expect(await rowsOf(there, "select role, votes from alopex_nodes where name = 'c'")).toEqual([
       ['read-replica', false],
     ])

@@ -117,10 +117,11 @@ function elsewhere({ server: { cluster }, statistics }: Backend): readonly Activ
 /** One row for a session that works on two nodes: its client's connection, and its latest statement. */
 function merged(a: Activity, b: Activity): Activity {
   const [own, passed] = a.isPassedOn ? [b, a] : [a, b]
-  const isThere =
-    passed.row[STATE] !== 'idle' ||
-    (own.row[STATE] === 'idle' && Number(passed.row[STATE_CHANGE]) >= Number(own.row[STATE_CHANGE]))
-  if (!isThere || String(passed.row[QUERY]).startsWith(PREPARATION)) return own
+  const wasLast =
+    own.row[STATE] === 'idle' &&
+    Number(passed.row[STATE_CHANGE]) >= Number(own.row[STATE_CHANGE]) &&
+    !String(passed.row[QUERY]).startsWith(PREPARATION)
+  if (passed.row[STATE] === 'idle' && !wasLast) return own
   return { ...own, row: own.row.map((value, column) => (OF_STATEMENT.has(column) ? passed.row[column]! : value)) }
 }
 
