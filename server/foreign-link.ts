@@ -3,12 +3,19 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import type pg from 'pg'
-import type { Connect, Link, Reply } from '../sql/foreign/remote.ts'
+import { type Connect, type Link, REMOTE_COMMAND, type Reply } from '../sql/foreign/remote.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
 
 type Options = ReadonlyMap<string, string>
 type Result = pg.QueryArrayResult<(string | null)[]>
 
+interface ParameterStatus {
+  readonly parameterName: string
+  readonly parameterValue: string
+}
+
+const ORDERS = ['MDY', 'DMY', 'YMD'] as const
+const INTERVALS = ['postgres', 'postgres_verbose', 'sql_standard', 'iso_8601'] as const
 const CANCEL_REQUEST = 80_877_102
 const CANCEL_MS_MAX = 10_000
 
@@ -29,6 +36,7 @@ class DriverLink implements Link {
   #cancels = 0
   /** Of the last command; the driver's result has only its first word. */
   #tag = ''
+  #styles: Reply['styles'] = {}
   readonly #connected: Promise<void>
   #turn: Promise<unknown>
 
@@ -48,10 +56,13 @@ class DriverLink implements Link {
     const { Client } = (await import('pg')).default
     if (this.isClosed) return
     const host = options.get('host') || options.get('hostaddr') || 'localhost'
+    const port = Number(options.get('port') || 5432)
+    if (!Number.isInteger(port) || port < 1 || port > 65_535)
+      throw new Error(`invalid port number: "${options.get('port')}"`)
     let wasAsked = false
     const client = new Client({
       host,
-      port: Number(options.get('port') || 5432),
+      port,
       user: options.get('user'),
       database: options.get('dbname') || options.get('user'),
       // As a function, it also keeps the driver from looking for a password of this process.
@@ -72,6 +83,13 @@ class DriverLink implements Link {
     client.connection.on('commandComplete', ({ text }: { text: string }) => {
       this.#tag = text
     })
+    client.connection.on('parameterStatus', ({ parameterName, parameterValue }: ParameterStatus) => {
+      const dateOrder = parameterName === 'DateStyle' && ORDERS.find((order) => parameterValue.endsWith(order))
+      const intervalStyle = parameterName === 'IntervalStyle' && INTERVALS.find((style) => style === parameterValue)
+      this.#styles = { ...this.#styles, ...(dateOrder && { dateOrder }), ...(intervalStyle && { intervalStyle }) }
+    })
+    // Where connecting throws, the driver's timeout ends a socket that it does not listen to yet. `connect` has told of that.
+    client.connection.stream.on('error', () => {})
     try {
       await client.connect()
     } catch (error) {
@@ -96,13 +114,13 @@ class DriverLink implements Link {
       try {
         const results: Result | Result[] = await this.#client!.query({ text, rowMode: 'array' })
         const { rows, rowCount, fields } = [results].flat().at(-1)!
-        return { rows, count: rowCount ?? 0, width: fields.length, tag: this.#tag }
+        return { rows, count: rowCount ?? 0, width: fields.length, tag: this.#tag, styles: this.#styles }
       } catch (error) {
         const { severity, code, message, detail, hint } = error as pg.DatabaseError
         throw sqlError(severity === undefined ? '08006' : code!, message, {
           ...(detail && { detail }),
           ...(hint && { hint }),
-          context: `remote SQL command: ${text.slice(0, 500)}`,
+          context: REMOTE_COMMAND + text.slice(0, 500),
         })
       } finally {
         this.#isRunning = false

@@ -152,4 +152,10 @@ export const mayStop = (e: Expression, catalog: Catalog): boolean =>
 const runsQueries = (row: FunctionRow | undefined): boolean =>
   row !== undefined && (row.body !== undefined || QUERYING.has(row.source))
 /** Built-in functions of one value that run a query. */
-const QUERYING: ReadonlySet<string> = new Set(['tsquery_rewrite_query', 'query_to_xml', 'table_to_xml'])
+const QUERYING: ReadonlySet<string> = new Set([
+  'tsquery_rewrite_query',
+  'query_to_xml',
+  'table_to_xml',
+  'dblink_exec',
+  'dblink_connect',
+])

@@ -35,7 +35,8 @@ export class Suspend extends Error {
 export const unlessSuspend = (error: unknown): unknown =>
   error instanceof Suspend
     ? sqlError('55P03', 'a function cannot wait in this part of the statement', {
-        detail: 'The statement would have to begin anew, but it has committed, sent rows or received too much data.',
+        detail:
+          'The statement would have to begin anew, but it has committed, sent rows, used dblink or received too much data.',
         hint: 'Run the statement again.',
       })
     : error

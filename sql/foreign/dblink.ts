@@ -10,9 +10,10 @@ import type { SessionCallContext } from '../session/call-context.ts'
 import { ofSession } from '../session/functions/session-function.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { type FunctionTable, set } from '../types/function.ts'
+import type { TypeContext } from '../types/type.ts'
 import { ArrayValue, RecordValue, type Value } from '../types/value.ts'
 import { connectionOptions } from './connection-string.ts'
-import { awaited, type Link, openLink, type Reply } from './remote.ts'
+import { awaited, type Link, openLink, REMOTE_COMMAND, type Reply } from './remote.ts'
 
 type Steps<T> = Generator<Pause, T, undefined>
 
@@ -35,6 +36,7 @@ const notAvailable = (name: string | undefined): SqlError =>
 /** A call that is given up, by a cancel or a timeout, ends its query over there too. */
 function* ask(session: Backend, link: Link, text: string): Steps<Reply> {
   let isOver = false
+  session.runner.doneOutside++
   try {
     const reply = link.query(text).finally(() => {
       isOver = true
@@ -68,6 +70,9 @@ function* connected(session: Backend, text: string): Steps<Link> {
   }
 }
 
+const isOfLink = (error: unknown): error is SqlError =>
+  error instanceof SqlError && error.fields.context?.startsWith(REMOTE_COMMAND) === true
+
 /** Arguments: `[connection,] statement [, fail on error]`. Undefined: it has failed there, and a notice has said so. */
 function* send(session: Backend, args: readonly Value[]): Steps<Reply | undefined> {
   const texts = args.filter((each) => typeof each === 'string')
@@ -78,7 +83,7 @@ function* send(session: Backend, args: readonly Value[]): Steps<Reply | undefine
   try {
     return yield* ask(session, link, texts.at(-1)!)
   } catch (error) {
-    if (args.at(-1) !== false || !(error instanceof SqlError) || session.isInterrupted) throw error
+    if (args.at(-1) !== false || !isOfLink(error) || session.isInterrupted) throw error
     session.notice({ severity: 'NOTICE', code: error.code, message: error.message, fields: error.fields })
     return undefined
   } finally {
@@ -126,10 +131,18 @@ export const DBLINK_FUNCTIONS: FunctionTable = {
       if (Math.max(reply.width, 1) !== columns.length)
         throw sqlError('42804', 'remote query result rowtype does not match the specified FROM clause rowtype')
       const [types, names] = [columns.map(({ type }) => type), columns.map(({ name }) => name)]
+      const { dateOrder, intervalStyle } = { ...context.settings, ...reply.styles }
+      const isReadAlike = dateOrder === context.settings.dateOrder && intervalStyle === context.settings.intervalStyle
+      const asWritten: TypeContext = {
+        type: (oid) => context.type(oid),
+        transactionTimestamp: context.transactionTimestamp,
+        ...(context.names && { names: context.names }),
+        settings: { ...context.settings, ...reply.styles },
+      }
       // A command gives one row, with its tag.
       for (const texts of reply.width === 0 ? [[reply.tag]] : reply.rows) {
         const values = columns.map(({ type, typmod }, i) =>
-          texts[i] === null ? null : context.type(type).input(texts[i]!, typmod, context),
+          texts[i] === null ? null : context.type(type).input(texts[i]!, typmod, isReadAlike ? context : asWritten),
         )
         yield new RecordValue(values, types, names)
       }

@@ -12,6 +12,7 @@ import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Marked } from '../session/transaction.ts'
 import { notSupported, sqlError } from '../types/error.ts'
+import type { Settings } from '../types/settings.ts'
 
 export type TextRow = readonly (string | null)[]
 export interface Reply {
@@ -20,7 +21,11 @@ export interface Reply {
   /** How many columns it has: none unless it is a query's. */
   readonly width: number
   readonly tag: string
+  /** How that session writes dates and intervals, as far as it has said so. */
+  readonly styles: Partial<Pick<Settings, 'dateOrder' | 'intervalStyle'>>
 }
+/** Begins the context of an error that a link has met. */
+export const REMOTE_COMMAND = 'remote SQL command: '
 
 /** A connection. Queries run in the order of the calls, once it is made. */
 export interface Link {

@@ -193,6 +193,8 @@ export interface Named {
 
 /** Runs statements: run.ts. */
 export interface Runs {
+  /** Counts what was done outside of the transaction and would be done twice: a statement cannot begin anew after it. */
+  doneOutside: number
   /** Runs one statement whole; gives its command tag. `simple`: fields are sent before the rows. `nested`: inside of another statement. */
   runStatement(
     statement: Statement,

@@ -99,6 +99,7 @@ export class Runner implements Runs {
   #lastLocked: { readonly relation: Oid; readonly target: string } | undefined
   #suspensions = new Suspensions()
   #pointExecution: PointExecution | undefined
+  doneOutside = 0
   /** How many statements of functions run inside others. */
   #inside = 0
   /** The transaction before the first call of a function that cannot wait where it stands. */
@@ -134,10 +135,12 @@ export class Runner implements Runs {
   ): MaybePromise<T> {
     this.#suspensions = suspensions
     this.#beforeCalls = undefined
+    const { doneOutside } = this
     const again = (error: unknown): Promise<T> => {
       const { transaction, waits } = this.#session
       // What has committed on its way cannot begin anew.
-      if (!(error instanceof Suspend) || (txn !== undefined && transaction.txn !== txn)) throw unlessSuspend(error)
+      const isPast = (txn !== undefined && transaction.txn !== txn) || doneOutside !== this.doneOutside
+      if (!(error instanceof Suspend) || isPast) throw unlessSuspend(error)
       const before = mark ?? this.#beforeCalls
       // At Parse or Bind: from now on it shows as active, and can be cancelled.
       if (!this.#session.running) this.#session.begin(this.#session.queryText, this.#session.sink)
@@ -493,6 +496,7 @@ export class Runner implements Runs {
   #rows(portal: Portal, maxRows: number, sink: Sink): MaybePromise<string | undefined> {
     let left = maxRows === 0 ? Number.POSITIVE_INFINITY : maxRows
     const before = portal.sent
+    const { doneOutside } = this
     const emit = (): void =>
       withInterludes(() => {
         while (portal.pendingAt < portal.pending.length && left > 0) {
@@ -508,7 +512,8 @@ export class Runner implements Runs {
     }
     // It has changed nothing: without a row sent it simply begins anew.
     const again = (error: unknown): MaybePromise<string | undefined> => {
-      if (!(error instanceof Suspend) || portal.sent > 0) return broken(unlessSuspend(error))
+      if (!(error instanceof Suspend) || portal.sent > 0 || doneOutside !== this.doneOutside)
+        return broken(unlessSuspend(error))
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
         this.#suspensions.rewind()
         portal.steps = this.#steps(portal)
@@ -545,6 +550,7 @@ export class Runner implements Runs {
   /** Runs a statement that may have to be run again to its end, then gives its rows. */
   #toEnd(portal: Portal, maxRows: number, sink: Sink, ended?: () => void): MaybePromise<string | undefined> {
     const mark = this.#session.transaction.statementMark()
+    const { doneOutside } = this
     let rows: Portal['pending']
     const start = (): void => {
       rows = []
@@ -579,14 +585,14 @@ export class Runner implements Runs {
     }
     const again = (error: unknown): MaybePromise<string | undefined> => {
       portal.steps?.return(undefined)
-      if (error instanceof Suspend) {
+      if (error instanceof Suspend && doneOutside === this.doneOutside) {
         return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
           this.#session.transaction.restart(mark)
           start()
           return go()
         })
       }
-      throw error
+      throw unlessSuspend(error)
     }
     start()
     return go()

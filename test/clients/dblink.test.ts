@@ -54,6 +54,26 @@ test('a connection that is kept has a session of its own', async () => {
   await fails('08003', `select dblink_disconnect('kept')`)
 })
 
+test('a port or an option that there is not is refused, and nothing is sent', async () => {
+  await fails('08001', 'select dblink_connect($1)', `${there} port=99999 connect_timeout=1`)
+  await fails('08001', `select dblink_exec($1, 'delete from log')`, `${there} hots=elsewhere`)
+  expect(await rows('select count(*)::int from log, pg_sleep(1.1)')).toEqual([[3]])
+})
+
+test('it may be called in VALUES; dates are read as they were written', async () => {
+  expect(await rows(`values (dblink_connect('dates', $1)), ('')`, there)).toEqual([['OK'], ['']])
+  expect(await rows(`values (dblink_exec('dates', 'set datestyle = sql, dmy')), ('')`)).toEqual([['SET'], ['']])
+  const day = `select d::text from dblink('dates', $$select date '2020-03-04'$$) as t(d date)`
+  expect(await rows(day)).toEqual([['2020-03-04']])
+})
+
+test('a statement that has to wait afterwards does not send again', async () => {
+  const waiting = `with sent as materialized (select dblink_exec($1, 'insert into log values (9)') as tag)
+    select tag, pg_sleep(0.01), generate_series(1, 2) from sent`
+  await rows(waiting, there).catch((error) => expect(error.code).toBe('55P03'))
+  expect(await rows('select count(*)::int from log where n = 9')).toEqual([[1]])
+})
+
 // PostgreSQL 15's dblink hears no cancel.
 test.skipIf(process.env['TEST_TARGET'] === 'postgres')('a timeout ends the wait', async () => {
   await client.query('select pg_advisory_lock(1); set statement_timeout = 300')

@@ -13,7 +13,7 @@ import { bind } from '../../binder/binder.ts'
 import { modifies } from '../../executor/effects.ts'
 import { runPlan } from '../../executor/executor.ts'
 import { OwnWork, Pause, type RowBatch } from '../../executor/operator.ts'
-import { Suspend } from '../../executor/suspend.ts'
+import { Suspend, unlessSuspend } from '../../executor/suspend.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Field } from '../../session/session.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
@@ -224,7 +224,7 @@ export function* queryRows<F extends Asking>(
     session.requireWritable(command === 'select' ? 'SELECT FOR UPDATE' : command.toUpperCase())
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
-  const { suspensions } = session.runner
+  const { suspensions, doneOutside } = session.runner
   const { position } = suspensions
   for (;;) {
     const x = session.runner.newExecution(txn, outerSlots, parameters)
@@ -253,6 +253,7 @@ export function* queryRows<F extends Asking>(
       return prepared.fields === undefined ? x.affected : count
     } catch (thrown) {
       if (!(thrown instanceof Suspend) || (mark === undefined && count > 0)) throw thrown
+      if (doneOutside !== session.runner.doneOutside) throw unlessSuspend(thrown)
       // Something waits where nothing can: the statement runs again afterwards.
       yield* waitFor(session, thrown.promise)
       if (mark !== undefined) session.transaction.restart(mark)
