@@ -22,6 +22,8 @@ registerCompiler(['gather', 'gathered'], compileGather)
 const SHORT_MS = 2
 /** Waking another thread, and being woken by it, adds a tenth to a plan of half this time. */
 const BRIEF_MS = 40
+/** The same for a plan that has not run yet, in times parallel_setup_cost. */
+const BRIEF_SETUPS = 25
 /** A thread takes long to start and much memory: on a quiet server it is for plans that cost so many times parallel_setup_cost. */
 const LONG_SETUPS = 10
 
@@ -119,7 +121,7 @@ function exchangeOf(session: Backend, threads: Threads, { plan, lastMs }: Gather
     catalog: session.transaction.catalog,
     isForced: settings.quick.forcesGather,
     isLong,
-    isBrief: Number.isFinite(lastMs) ? lastMs < BRIEF_MS : !isLong,
+    isBrief: Number.isFinite(lastMs) ? lastMs < BRIEF_MS : costOf(plan) < BRIEF_SETUPS * settings.quick.gatherCost,
     helps: settings.bool('parallel_leader_participation'),
     isBusy,
     notice: (notice) => session.notice(notice),

@@ -4,6 +4,8 @@
  */
 
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
+import type { Expression } from '../plan/expression.ts'
+import { some } from '../plan/walk.ts'
 import { SqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
@@ -176,8 +178,10 @@ export class SimpleQuery {
 /** In the planner's units: some ten milliseconds. */
 const LONG_COST = 5000
 
-/** Beside such a query planning costs little, and its literals may allow a much better plan. A vector never does, and is new each time. */
-const isLong = ({ planned, parameterTypes }: PreparedQuery): boolean =>
+/** Beside such a query planning costs little, and its literals may allow a much better plan. A search by a vector has just been planned with it. */
+const isLong = ({ planned, query }: PreparedQuery): boolean =>
   planned.command === 'select' &&
   planned.plan.estimate.totalCost >= LONG_COST &&
-  !parameterTypes.some((type) => type === OID.vector || type === OID.halfvec)
+  !query.targets.some(({ expression }) => some(expression, isVector))
+const isVector = ({ kind, type }: Expression): boolean =>
+  kind === 'const' && (type === OID.vector || type === OID.halfvec)
