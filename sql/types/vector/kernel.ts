@@ -164,6 +164,8 @@ function pairDistances(): typeof DISTANCES {
 
 /** Pages of rows that are staged for the kernel are no longer than this. */
 const STAGED_BYTES_MAX = 4 << 20
+/** Where less than one of so many bytes of a page was asked for, the next is not copied whole: a filter takes most rows away. */
+const SPARSE_SHARE = 4
 const STAGED_PAGES = 1 + STAGED_BYTES_MAX / PAGE_BYTES
 
 /**
@@ -182,6 +184,11 @@ function stagedDistances(): {
   let rows = new Uint8Array(0)
   let last: Float32Array | undefined
   let staged = 0
+  /** Bytes of the page, and those of them that have been asked for. */
+  let offered = 0
+  let used = 0
+  /** The page, where its vectors are copied one by one. */
+  let sparse: Uint8Array | undefined
   const stage = (bytes: Uint8Array, length: number): number => {
     if (kernel === undefined) {
       // V8 copies into shared memory word by word.
@@ -191,7 +198,10 @@ function stagedDistances(): {
     }
     staged++
     if (length > STAGED_BYTES_MAX) return -1
-    rows.set(length === bytes.length ? bytes : bytes.subarray(0, length))
+    sparse = used * SPARSE_SHARE < offered ? bytes : undefined
+    offered = length
+    used = 0
+    if (sparse === undefined) rows.set(length === bytes.length ? bytes : bytes.subarray(0, length))
     return staged
   }
   const distance = (name: 'l2' | 'ip' | 'cosine' | 'l1') => {
@@ -204,7 +214,10 @@ function stagedDistances(): {
         last = other
       }
       measure ??= kernel!.exports[name]
-      return measure(0, PAGE_BYTES + start, dims)
+      used += end - start
+      if (sparse === undefined) return measure(0, PAGE_BYTES + start, dims)
+      rows.set(sparse.subarray(start, end))
+      return measure(0, PAGE_BYTES, dims)
     }
   }
   return {
