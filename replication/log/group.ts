@@ -90,6 +90,8 @@ export interface GroupOptions {
   readonly isWitness?: boolean | undefined
   /** One of many beside the group of range 1 (range-groups.ts): that one's lease speaks for it, and all share a turn's fsync. */
   readonly isBeside?: boolean
+  /** `leadsForMs` holds no longer. Called before anybody is told. */
+  leaseEnded?(): void
   /** Entries were applied. */
   applied?(): void
   /** Clients have sent something that is not read yet: perhaps more commits. */
@@ -176,6 +178,7 @@ export class Group {
     this.#saveBatch = options.engine.createBatch()
     const isAlone = store.members.voters.size === 1 && store.members.voters.has(options.id)
     this.#leases = new Leases(options.id, store.state.term, !isAlone && options.isBeside !== true)
+    this.#leases.onEnd = options.leaseEnded
     this.#handed = this.#passed = store.applied
     this.#ticks = ticksOf(options.timing ?? SERVER_TIMING, options.clock.random)
     this.#raft = new Raft({
@@ -379,6 +382,11 @@ export class Group {
   /** This node leads, and nobody can have taken its place. False: nobody knows; `readBarrier` finds out. */
   get surelyLeads(): boolean {
     return this.#leads && (this.#runsAhead || this.#leases.isValid)
+  }
+
+  /** For so long nobody else answers clients, unless `leaseEnded` is called. */
+  get leadsForMs(): number {
+    return this.#leads ? this.#leases.leftMs : 0
   }
 
   #askForTime(): void {
@@ -838,6 +846,7 @@ export class Group {
   close(): void {
     this.#isClosed = true
     this.#leads = false
+    this.#leases.end()
     this.#leader = undefined
     this.#cancelTick()
     this.#giveUp('this node takes no part in its cluster now')

@@ -63,6 +63,8 @@ export class Leases {
   readonly #answered = new Map<NodeId, number>()
   #until: Round = { steady: 0, wall: 0 }
   #hasGivenUp = false
+  /** For whoever relies on `leftMs`. */
+  onEnd: (() => void) | undefined
 
   /** `mayHavePromised`: this node has voted before, and does not remember what it promised. */
   constructor(self: NodeId, term: number, mayHavePromised: boolean, clocks = systemClocks) {
@@ -105,6 +107,7 @@ export class Leases {
   /** Until the next round is answered. */
   end(): void {
     this.#until = { steady: 0, wall: 0 }
+    this.onEnd?.()
   }
   giveUp(): void {
     this.#hasGivenUp = true
@@ -132,6 +135,12 @@ export class Leases {
         : this.#rounds[this.#rounds.length - 1 - (this.#round - round)]
     if (this.#hasGivenUp || sent === undefined) this.end()
     else this.#until = { steady: sent.steady + LEASE_MS, wall: sent.wall + LEASE_MS }
+  }
+
+  /** How long it is valid at least, unless it is ended. */
+  get leftMs(): number {
+    const { steady, wall } = this.#until
+    return Math.max(0, Math.min(LEASE_MS, steady - this.#clocks.steady(), wall - this.#clocks.wall()))
   }
 
   get isValid(): boolean {

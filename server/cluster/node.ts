@@ -254,6 +254,7 @@ export class Node implements Cluster {
         roleChanged: (role, leader) => this.#roleChanged(role === 'leader', leader),
         copyNeeded: (from, snapshot) => this.#recovery.copyNeeded(from, snapshot),
         replaced: (from) => this.#recovery.setAside(from),
+        leaseEnded: () => this.#serving.database?.recallConnections(),
         readMs: () => this.#options.clusterTimeoutMs(),
         aloneMs: () => this.#options.aloneTimeoutMs(),
         mayStand: () => !this.#roster.isAlone || this.#promotions.unheard.length === 0,
@@ -445,6 +446,9 @@ export class Node implements Cluster {
   }
   sessionsElsewhere(): Promise<readonly Activity[]> {
     return this.#sessions.elsewhere()
+  }
+  get leadsForMs(): number {
+    return this.#serving.fits ? this.#group.leadsForMs : 0
   }
   signalElsewhere(signal: Signal): void {
     this.#sessions.signal(signal)

@@ -472,6 +472,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     const isBetween = !this.#busy && !this.#skipping && this.#reader.backlog === 0 && this.#state === 'open'
     const isAnswered = (this.#message === SYNC || this.#message === QUERY) && this.#socket.writableLength === 0
     if (this.#pumped === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined) return undefined
+    if (this.#relay?.isUnused === false) return undefined
     this.#output.flush()
     this.#pumped.hurry()
     if (this.#socket.writableLength > 0) return undefined

@@ -143,6 +143,11 @@ export class Relay {
     }
   }
 
+  /** It keeps nothing that has to follow the client's messages. */
+  get isUnused(): boolean {
+    return !this.#hasCalled && this.#prepared.size === 0
+  }
+
   get hasPassedOn(): boolean {
     return (this.#hasPassedOn && this.#line !== undefined) || this.#isForGood
   }

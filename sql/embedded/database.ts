@@ -144,6 +144,8 @@ export interface EmbeddedDatabase extends Database {
   isEmpty(): boolean
   /** A database on its own has become a primary. */
   enterCluster(cluster: Cluster): void
+  /** From now on no other thread answers a client. */
+  recallConnections(): void
   /** For other nodes: what this one's sessions do, and signals to them. */
   activity(): readonly Activity[]
   signal(signal: Signal): void
@@ -238,7 +240,7 @@ class Node implements EmbeddedDatabase, Server {
     this.backups = new Backups(kv, options.backups)
     this.prepared = new PreparedTransactions(kv, options.cluster?.isReplica === true)
     this.threads = options.threads && new Threads(options.threads, (message) => options.log.warn({}, message))
-    this.lender = this.threads && new Lending(this.threads, kv, catalogs)
+    this.lender = this.threads && new Lending(this.threads, kv, catalogs, () => this.cluster?.leadsForMs)
     this.cluster = options.cluster
     this.steering = options.steering
     this.isSnapshot = options.readOnly === true
@@ -457,6 +459,10 @@ class Node implements EmbeddedDatabase, Server {
     } finally {
       txn.rollback()
     }
+  }
+
+  recallConnections(): void {
+    this.lender?.recall()
   }
 
   enterCluster(cluster: Cluster): void {

@@ -107,7 +107,7 @@ export class StandIn implements Asker {
   }
 
   get isRecalled(): boolean {
-    return this.#gate.epoch !== this.#terms.epoch
+    return this.#gate.epoch !== this.#terms.epoch || !this.#gate.isOpen
   }
 
   begin(): void {

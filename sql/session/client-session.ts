@@ -40,7 +40,7 @@ export class ClientSession extends Backend implements Session {
   }
 
   offer(connection: Lendable): number {
-    return this.server.cluster === undefined ? (this.server.lender?.offer(this, connection) ?? 0) : 0
+    return this.server.cluster?.isReplica === true ? 0 : (this.server.lender?.offer(this, connection) ?? 0)
   }
 
   query(sql: string, sink: Sink): MaybePromise<void> {

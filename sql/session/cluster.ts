@@ -158,6 +158,8 @@ export interface Cluster {
    * answer waits until a majority has said so. Rejects when this node is not the primary any more.
    */
   readonly confirm: () => Promise<void> | undefined
+  /** For so long other threads may answer without `confirm`, unless their connections are recalled. */
+  readonly leadsForMs: number
   /** On a primary, before a commit: throws 57P03 where the nodes have agreed that there be none now. */
   checkCommit(): void
   /** Some member still runs an earlier release. */

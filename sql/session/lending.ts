@@ -1,6 +1,7 @@
 /**
  * Lends connections to other threads (loan.ts), as their loads ask for it (balance.ts), and takes all of them back before anything
- * happens that they would have to notice: a change of the catalog or of the settings, a lock that readers wait for, the end of a session.
+ * happens that they would have to notice: a change of the catalog or of the settings, a lock that readers wait for, the end of a session
+ * or of a primary's lease.
  *
  *     a connection that keeps asking → offer → the next look: lent, or forgotten       no offers and no loans: no timer
  */
@@ -29,6 +30,7 @@ export class Lending implements Lender, OtherThreads {
   readonly #kv: Kv
   readonly #catalogs: CatalogStore
   readonly #gate: Gate
+  readonly #leadsForMs: () => number | undefined
   readonly #offers = new Map<Backend, Lendable>()
   readonly #patience = new WeakMap<Backend, number>()
   #loans = 0
@@ -40,7 +42,9 @@ export class Lending implements Lender, OtherThreads {
   #isPublishing = false
   #timer: NodeJS.Timeout | undefined
 
-  constructor(threads: Threads, kv: Kv, catalogs: CatalogStore) {
+  /** `leadsForMs`: of a cluster's primary; undefined on a server of its own. */
+  constructor(threads: Threads, kv: Kv, catalogs: CatalogStore, leadsForMs: () => number | undefined) {
+    this.#leadsForMs = leadsForMs
     this.#threads = threads
     this.#kv = kv
     this.#catalogs = catalogs
@@ -61,6 +65,7 @@ export class Lending implements Lender, OtherThreads {
   #force(session: Backend, connection: Lendable): void {
     const [thread] = this.#threads.all.filter(({ isAvailable }) => isAvailable).sort((a, b) => a.loans - b.loans)
     if (thread?.wake() === true && !this.#kv.excludesReaders()) this.#lend(session, connection, thread)
+    if (this.#loans > 0 && session.server.cluster !== undefined) this.#lookSoon()
   }
 
   #lookSoon(): void {
@@ -71,6 +76,7 @@ export class Lending implements Lender, OtherThreads {
 
   #look([own, ...others]: readonly number[]): void {
     this.#timer = undefined
+    this.#gate.openFor(this.#leadsForMs)
     const threads = this.#threads.all
     const loads = threads.map(({ loans, isRunning, isAvailable }, i) => ({
       busy: others[i]!,
@@ -103,6 +109,7 @@ export class Lending implements Lender, OtherThreads {
     const descriptor = this.#isLendable(session) ? connection.leave(() => this.recall()) : undefined
     if (descriptor === undefined) return
     this.#publish()
+    this.#gate.openFor(this.#leadsForMs)
     const forced = Number(session.settings.quick.forcesGather)
     this.#loans++
     this.#forced += forced

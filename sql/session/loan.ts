@@ -38,8 +38,12 @@ export function isLendable(session: Backend): boolean {
     (quick.statementTimeoutMs > 0 && !outlasts(quick.statementTimeoutMs)) ||
     quick.idleSessionMs > 0
   // Who listens for notifications or changes is told of them here.
-  const hasTies =
-    session.onDiscard.length > 0 || session.portals.values().length > 0 || session.server.cluster !== undefined
+  const hasTies = session.onDiscard.length > 0 || session.portals.values().length > 0
+  const { cluster } = session.server
+  if (cluster !== undefined) {
+    const answersAlone = !cluster.isReplica && cluster.distribution === undefined && session.passage?.isOpen !== true
+    if (!answersAlone || cluster.leadsForMs === 0) return false
+  }
   if (isWatched || hasTies || session.running || session.isInterrupted || transaction.block !== 'idle') return false
   if (quick.defaultIsolation === 'serializable' || workersOf(settings) === 0) return false
   return lastQuery?.catalogVersion === session.catalog.version && shortPlan(lastQuery, session) !== undefined

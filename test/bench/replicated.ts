@@ -60,14 +60,7 @@ export async function benchReplicated(words: readonly string[]): Promise<void> {
     let etcdPuts: number | undefined
 
     const work: readonly Row[] = [
-      {
-        work: 'TPC-B prepared, 8 clients',
-        beside: 'PostgreSQL, two standbys, ANY 1',
-        floor: 0.8,
-        aim: 1.3,
-        other: () => tps(plan, postgres, PREPARED),
-        own: () => tps(plan, primary, PREPARED),
-      },
+      // First, while both stores are alike.
       {
         work: 'pgbench -S prepared, 8 clients',
         beside: 'the same server alone',
@@ -75,6 +68,14 @@ export async function benchReplicated(words: readonly string[]): Promise<void> {
         aim: 1,
         other: () => tps(plan, alone, ['-S', ...PREPARED]),
         own: () => tps(plan, primary, ['-S', ...PREPARED]),
+      },
+      {
+        work: 'TPC-B prepared, 8 clients',
+        beside: 'PostgreSQL, two standbys, ANY 1',
+        floor: 0.8,
+        aim: 1.3,
+        other: () => tps(plan, postgres, PREPARED),
+        own: () => tps(plan, primary, PREPARED),
       },
       {
         work: 'single-row writes, 64 clients',

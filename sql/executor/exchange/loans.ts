@@ -120,8 +120,11 @@ export type LoanReport =
 const EPOCH = 0
 const VISIBLE = 1
 const CLOCK = 2
+/** Nanoseconds of the steady clock, 0 for ever; and milliseconds of the wall's. */
+const UNTIL_STEADY = 3
+const UNTIL_WALL = 4
 /** Thread n has the word so far behind it. */
-const READING = CLOCK
+const READING = UNTIL_WALL
 
 /**
  * The sessions' thread writes the newest snapshot here before anybody hears of its commit. Before it lets anything happen that a lent
@@ -149,6 +152,19 @@ export class Gate {
   }
   newEpoch(): void {
     Atomics.add(this.#epoch, EPOCH, 1)
+  }
+
+  /** A primary's lease, by both of its clocks: it runs out also while the sessions' thread stands still. Undefined: there is no end. */
+  openFor(leftMs: () => number | undefined): void {
+    // Read first: a pause in between then makes it shorter.
+    const [steady, wall] = [process.hrtime.bigint(), Date.now()]
+    const ms = leftMs()
+    Atomics.store(this.#words, UNTIL_WALL, BigInt(wall + Math.floor(ms ?? 0)))
+    Atomics.store(this.#words, UNTIL_STEADY, ms === undefined ? 0n : steady + BigInt(Math.floor(ms * 1e6)))
+  }
+  get isOpen(): boolean {
+    const until = Atomics.load(this.#words, UNTIL_STEADY)
+    return until === 0n || (process.hrtime.bigint() < until && Date.now() < Atomics.load(this.#words, UNTIL_WALL))
   }
 
   /** `clock`: microseconds since 2000. Threads' clocks differ within a millisecond, and now() must not lie before a row's. */

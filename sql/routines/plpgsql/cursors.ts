@@ -140,7 +140,7 @@ function* open(
   if (given !== null && portals.has(given)) throw sqlError('42P03', `cursor "${given}" already in use`)
   if (given === null && variable.constant) throw sqlError('22005', `variable "${variable.name}" is declared CONSTANT`)
   const name = given ?? freeName(portals.named)
-  const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0])
+  const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0]!)
   if (!givesRows) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
   yield* utilityRows(frame, declaring(inner, name, scroll), parameters)
   frame.values[variable.slot] = name
