@@ -133,8 +133,10 @@ export class Leases {
       round === Number.POSITIVE_INFINITY
         ? { steady: round, wall: round }
         : this.#rounds[this.#rounds.length - 1 - (this.#round - round)]
-    if (this.#hasGivenUp || sent === undefined) this.end()
-    else this.#until = { steady: sent.steady + LEASE_MS, wall: sent.wall + LEASE_MS }
+    // Under other members it may be shorter.
+    if (this.#hasGivenUp || sent === undefined || sent.steady + LEASE_MS < this.#until.steady) this.end()
+    if (!this.#hasGivenUp && sent !== undefined)
+      this.#until = { steady: sent.steady + LEASE_MS, wall: sent.wall + LEASE_MS }
   }
 
   /** How long it is valid at least, unless it is ended. */

@@ -84,7 +84,12 @@ export class Loan {
 
   answer(question: Question | SessionCall | Wanted): string | Offer | undefined {
     if ('by' in question) return this.#offer(question)
-    return 'source' in question ? answerCall(question, this.#session.context) : answerOf(this.catalog, question)
+    if (!('source' in question)) return answerOf(this.catalog, question)
+    // The thread keeps its answers, and such a setting changes by itself. An error brings the connection back.
+    const isComputed = this.#session.settings.computed.has(String(question.args[0]).toLowerCase())
+    return isComputed
+      ? JSON.stringify({ code: '55000', message: 'only the session can tell', fields: {} })
+      : answerCall(question, this.#session.context)
   }
 
   #offer(wanted: Wanted): Offer | undefined {

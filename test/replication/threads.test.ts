@@ -23,6 +23,14 @@ test.each(['frozen', 'handing over'])(
       await ask(first, `update t set v = ${v}`)
       expect(await read()).toBe(v)
     }
+    const token = async () =>
+      Number((await client.query("select current_setting('alopex.session_token') as t from t where id = 1")).rows[0].t)
+    for (let i = 0; i < 3; i++) {
+      await expect.poll(isLent).toEqual([[1]])
+      const before = await token()
+      await ask(first, 'update t set v = 20')
+      expect(await token()).toBeGreaterThan(before)
+    }
     await expect.poll(isLent).toEqual([[1]])
 
     if (how === 'frozen') process.kill(first.pid, 'SIGSTOP')
