@@ -7,7 +7,7 @@
  *
  * Everything waits for the disk in the order in which it was given to it, so what depends on a write runs when it is done.
  *
- * Only what a commit waits for is done at once. While commits keep coming, the rest is done in bulk every few milliseconds: entries
+ * Only what a commit waits for is done at once. While commits keep coming, the rest is done in bulk now and then: entries
  * for members beyond the quickest majority, news of what is agreed, and applying it on followers.
  *
  * A large commit is a row of entries, so that neither messages nor writes grow with it and heartbeats go out between them:
@@ -46,7 +46,7 @@ const WITNESS_WAITS_MS = 1000
 const ASK_AGAIN_BEATS = 5
 const READ_MS = 10_000
 /** What no commit waits for is put off this long at most; so are commits behind a round that takes longer. */
-const DEFER_MS = 5
+const DEFER_MS = 20
 /** After its leader's connection has closed, a member stands for election this often before it leaves that to the timeout. */
 const CAMPAIGNS = 4
 const MIB = 1 << 20
