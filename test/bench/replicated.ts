@@ -27,12 +27,14 @@ interface Row {
   own(): Promise<number>
 }
 
+/** Three nodes that compile their code on the same cores take a dozen seconds to reach their speed. */
+const WARM_UPS = 3
 const PREPARED = ['-M', 'prepared', '-c', '8', '-j', '2']
 
 export async function benchReplicated(words: readonly string[]): Promise<void> {
   const isQuick = words.includes('quick')
   const plan = { seconds: isQuick ? 3 : 4 }
-  const rounds = isQuick ? 1 : 9
+  const rounds = isQuick ? 1 : 7
   const folder = mkdtempSync(join(tmpdir(), 'alopex-replicated-'))
   const servers: TestServer[] = []
   const etcd = new Etcd()
@@ -94,11 +96,11 @@ export async function benchReplicated(words: readonly string[]): Promise<void> {
     for (const row of work) {
       const own: number[] = []
       const other: number[] = []
-      for (let round = 0; round < rounds; round++) {
+      for (let round = 0; round < WARM_UPS + rounds; round++) {
         other.push(await row.other())
         own.push(await row.own())
       }
-      const [theirs, ours] = [median(other), median(own)]
+      const [theirs, ours] = [median(other.slice(WARM_UPS)), median(own.slice(WARM_UPS))]
       const cells = [
         row.work,
         row.beside,
