@@ -518,6 +518,8 @@ export function vectorSteps(plan: Plan, isPgvectorThere: boolean): Step[] {
       alopexOnly: !isPgvectorThere,
       rounds: plan.rounds * 4,
       warmUps: 3,
+      // Or the server does it by itself, during the first searches.
+      prepare: ({ server }) => sql(server, `analyze ${table}`).then(() => {}),
       async run({ server }) {
         const client = await DiscardClient.connect(server)
         try {
