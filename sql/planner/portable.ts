@@ -6,6 +6,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { Catalog } from '../catalog/catalog.ts'
+import { jsonCastsBehind } from '../catalog/json-casts.ts'
 import { CTID, isVersionColumn } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import { ASKED_FUNCTIONS, type Plan } from '../plan/plan.ts'
@@ -76,5 +77,6 @@ function functionsOf(part: { function?: Oid; functions?: Oid[]; equals?: Oid[] }
 function runsAnywhere(fn: Oid, catalog: Catalog): boolean {
   const row = catalog.function(fn)
   if (row === undefined || fn >= FIRST_USER_OID || row.volatility === 'v') return false
+  if (jsonCastsBehind(catalog, row).length > 0) return false
   return isOfTypes(row.source) || ASKED_FUNCTIONS.includes(row.source)
 }

@@ -4,12 +4,15 @@ import { tableSpan } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import type { CatalogCallContext } from '../catalog/functions/call-context.ts'
+import { jsonCastOf } from '../catalog/json-casts.ts'
 import { nameLookup } from '../catalog/lookup.ts'
 import { domainCheck } from '../executor/expression/compile.ts'
+import { alone, bindCall, callSite } from '../executor/expression/functions.ts'
 import type { Wait } from '../executor/suspend.ts'
 import type { Retry } from '../types/calls.ts'
-import type { Notice } from '../types/error.ts'
+import { type Notice, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
+import { OID } from '../types/oids.ts'
 import type { Settings } from '../types/settings.ts'
 import type { Transitions, TriggerEvent } from '../types/trigger.ts'
 import type { NameLookup, Type } from '../types/type.ts'
@@ -155,6 +158,19 @@ export class SessionContext implements SessionCallContext {
   }
   callRoutine(fn: Oid, call: CallInfo, args: readonly Value[]): Value {
     return this.host.callFunction(fn, call, args)
+  }
+  jsonCast(type: Oid): ((value: Value) => string) | undefined {
+    const row = jsonCastOf(this.catalog, type)
+    if (row === undefined) return undefined
+    const types = [type, OID.int4, OID.bool].slice(0, row.argTypes.length).map((each) => ({ type: each, typmod: -1 }))
+    const more = [-1, true].slice(0, types.length - 1)
+    // An aggregate's step cannot be repeated.
+    const call = alone(this, bindCall(callSite(this.catalog, row.oid, types, OID.json), this))
+    return (value) => {
+      const text = call(value, ...more)
+      if (text === null) throw sqlError('XX000', `function ${row.oid} returned NULL`)
+      return text as string
+    }
   }
   checkDomain(domain: Oid, value: Value): void {
     const { catalog } = this.host

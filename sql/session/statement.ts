@@ -10,6 +10,7 @@ import { LRUCache } from 'lru-cache'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
 import type { Catalog } from '../catalog/catalog.ts'
+import { jsonCastsBehind } from '../catalog/json-casts.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import {
@@ -505,6 +506,11 @@ function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | u
     const row = catalog.function(node.function as Oid)
     if (row !== undefined && isRunBySession(row)) {
       if (row.volatility === 'v') return 'volatile'
+      found = 'other'
+    }
+    const casts = row === undefined ? undefined : jsonCastsBehind(catalog, row)
+    if (casts !== undefined && casts.length > 0) {
+      if (casts.some(({ volatility }) => volatility === 'v')) return 'volatile'
       found = 'other'
     }
   }

@@ -20,6 +20,8 @@ export interface TypeContext extends TypeLookup {
   readonly transactionTimestamp: number
   /** Throws 23502 or 23514 when a value (or NULL) read for this domain breaks its rules; absent where no domains are read. */
   checkDomain?(domain: Oid, value: Value): void
+  /** A user's cast of this type to json, which gives the text; undefined: there is none. */
+  jsonCast?(type: Oid): ((value: Value) => string) | undefined
   /** Resolves the names and numbers of reg* types; undefined where no catalog is at hand. */
   readonly names?: NameLookup
   /** Where names are looked for, in order; absent: in pg_catalog alone. */

@@ -14,7 +14,7 @@ import { sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
-import { bindNullSafe, type Callable, callSite } from '../expression/functions.ts'
+import { alone, bindNullSafe, type Callable, callSite } from '../expression/functions.ts'
 import type { Accumulator, AggregateCall, AggregateOfPlan, AggregateSite } from './accumulate.ts'
 
 export function definedAggregate(
@@ -107,20 +107,6 @@ function accumulator(
     },
   }
 }
-
-/** A function that is called between rows: nobody could repeat it, so it runs to its end. */
-const alone =
-  (context: CallContext, call: Callable): Callable =>
-  (...args) => {
-    const { retry } = context
-    if (retry === undefined) return call(...args)
-    context.retry = undefined
-    try {
-      return call(...args)
-    } finally {
-      context.retry = retry
-    }
-  }
 
 const ARRAYS: ReadonlySet<Oid> = new Set([OID.anyarray, OID.anycompatiblearray])
 const ELEMENTS: ReadonlySet<Oid> = new Set([

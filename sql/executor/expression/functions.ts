@@ -272,3 +272,17 @@ export function bindNullSafe(site: CallSite, context: CallContext): Callable {
     return call(...args)
   }
 }
+
+/** A function that is called between rows: nobody could repeat it, so it runs to its end. */
+export const alone =
+  (context: CallContext, call: Callable): Callable =>
+  (...args) => {
+    const { retry } = context
+    if (retry === undefined) return call(...args)
+    context.retry = undefined
+    try {
+      return call(...args)
+    } finally {
+      context.retry = retry
+    }
+  }

@@ -18,6 +18,8 @@ import {
   coerceTo,
   typeName,
 } from '../../binder/binder.ts'
+import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
+import { jsonCastsBehind } from '../../catalog/json-casts.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { compileValue } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'
@@ -264,7 +266,8 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
     some(
       folded,
       (node) =>
-        node.kind === 'call' && (node.function >= FIRST_USER_OID || isRunBySession(catalog.function(node.function)!)),
+        node.kind === 'call' &&
+        (node.function >= FIRST_USER_OID || runsRoutine(catalog, catalog.function(node.function)!)),
     )
   ) {
     let run = compile('once')
@@ -280,6 +283,9 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
   const run = compile('once')
   return { evaluate: (frame) => run(frame.values), often: () => compile('often') }
 }
+
+const runsRoutine = (catalog: Catalog, row: FunctionRow): boolean =>
+  isRunBySession(row) || jsonCastsBehind(catalog, row).length > 0
 
 /** A part that is constant and fails (1/0) fails when the expression is prepared, as it does while PostgreSQL plans. */
 function failEarly(e: Expression, session: Backend): void {

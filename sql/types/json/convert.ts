@@ -1,7 +1,7 @@
 /**
  * Any SQL value as JSON: `to_json` writes text, `to_jsonb` makes a tree, by the same table of kinds. Numbers and booleans
  * stay what they are, dates take their ISO form whatever DateStyle says, arrays and rows go member by member, the rest is
- * its text in quotes. A writer is made once for a type and used for every value.
+ * what a user's cast to json gives, or its text in quotes. A writer is made once for a type and used for every value.
  * https://www.postgresql.org/docs/15/functions-json.html#FUNCTIONS-JSON-CREATION-TABLE
  */
 
@@ -17,7 +17,18 @@ import type { TypeContext } from '../type.ts'
 import { type ArrayValue, type Jsonb, type JsonNode, Numeric, type RecordValue, type Value } from '../value.ts'
 import { inKeyOrder, integerNode, jsonb, parseTree, quoteJson } from './node.ts'
 
-type Kind = 'boolean' | 'integer' | 'number' | 'date' | 'timestamp' | 'json' | 'jsonb' | 'array' | 'row' | 'text'
+type Kind =
+  | 'boolean'
+  | 'integer'
+  | 'number'
+  | 'date'
+  | 'timestamp'
+  | 'json'
+  | 'jsonb'
+  | 'array'
+  | 'row'
+  | 'cast'
+  | 'text'
 
 const KINDS: ReadonlyMap<number, Kind> = new Map<number, Kind>([
   [OID.bool, 'boolean'],
@@ -42,8 +53,11 @@ function kindOf(type: Oid, context: TypeContext): Kind {
   if (found.baseOid !== undefined) return kindOf(found.baseOid, context)
   if (found.isJsonb === true) return 'jsonb'
   if (found.elementOid !== 0) return 'array'
-  return compositeColumns(found) ? 'row' : 'text'
+  if (compositeColumns(found)) return 'row'
+  return castOf(type, context) === undefined ? 'text' : 'cast'
 }
+
+const castOf = (type: Oid, context: TypeContext) => context.jsonCast?.(context.type(type).baseOid ?? type)
 
 const isJsonNumber = (text: string) => /^-?\d/.test(text)
 
@@ -111,6 +125,10 @@ export function jsonWriter(type: Oid, context: TypeContext, pretty = false): (va
       return (value) => (value === null ? 'null' : String(value))
     case 'json':
       return (value) => (value === null ? 'null' : (value as string))
+    case 'cast': {
+      const cast = castOf(type, context)!
+      return (value) => (value === null ? 'null' : cast(value))
+    }
     case 'array': {
       const element = jsonWriter(context.type(type).elementOid, context)
       return (value) =>
@@ -171,6 +189,10 @@ export function nodeMaker(type: Oid, context: TypeContext): (value: Value) => Js
       return (value) => (value === null ? null : parseTree(value as string))
     case 'jsonb':
       return (value) => (value === null ? null : (value as Jsonb).root)
+    case 'cast': {
+      const cast = castOf(type, context)!
+      return (value) => (value === null ? null : parseTree(cast(value)))
+    }
     case 'array': {
       const element = nodeMaker(context.type(type).elementOid, context)
       return (value) => (value === null ? null : nested<JsonNode>(value as ArrayValue, element, (items) => items))
@@ -203,7 +225,7 @@ export function nodeMaker(type: Oid, context: TypeContext): (value: Value) => Js
 /** Values of `type` to an object's key; throws 22023 for what is no scalar. NULL is the caller's to refuse. */
 export function keyMaker(type: Oid, context: TypeContext): (value: Value) => string {
   const kind = kindOf(type, context)
-  if (kind === 'array' || kind === 'row' || kind === 'json' || kind === 'jsonb')
+  if (kind === 'array' || kind === 'row' || kind === 'json' || kind === 'jsonb' || kind === 'cast')
     return () => {
       throw sqlError('22023', 'key value must be scalar, not array, composite, or json')
     }

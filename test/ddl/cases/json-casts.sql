@@ -1,0 +1,53 @@
+create type mood as enum ('sad', 'ok', 'none', 'bad');
+create function mood_json(m mood) returns json language plpgsql immutable as $$
+begin
+  if m = 'bad' then raise exception 'no json for %', m; end if;
+  return json_build_object('z', m::text, 'a', length(m::text));
+end $$;
+select to_json('ok'::mood);
+prepare p as select to_json(m) from unnest('{ok}'::mood[]) m;
+execute p;
+create cast (mood as json) with function mood_json(mood);
+execute p;
+create domain feeling as mood;
+create table t (id int primary key, m mood, f feeling, ms mood[]);
+insert into t values (1, 'ok', 'sad', '{sad,null}'), (2, null, null, null);
+select to_json(m), to_jsonb(m), to_json(f), to_jsonb(ms), array_to_json(ms) from t order by id;
+select row_to_json(t), to_jsonb(t), to_json(row(m, row(f))) from t order by id;
+select json_agg(m order by id), jsonb_agg(m order by id), json_object_agg(id, m order by id), jsonb_object_agg(id, f) from t;
+select json_agg(m) over (order by id) from t;
+select json_build_object('m', m), jsonb_build_object('m', m), json_build_array(m, f), jsonb_build_array(variadic ms) from t order by id;
+select json_build_object(m, 1) from t where id = 1;
+select jsonb_object_agg(m, 1) from t where id = 1;
+select to_json('bad'::mood);
+select count(*), sum(length(j::text)) from (select json_agg(m) j from t, generate_series(1, 2000) g group by g % 7) s;
+set force_parallel_mode = on;
+select to_json(m) from t order by id;
+reset force_parallel_mode;
+-- Rows, built-in types, casts through text and casts to jsonb are not asked.
+create type pair as (a int, b int);
+create function pair_json(pair) returns json language sql as $$ select '"pair"'::json $$;
+create cast (pair as json) with function pair_json(pair);
+create function inet_json(inet) returns json language sql as $$ select '"inet"'::json $$;
+create cast (inet as json) with function inet_json(inet);
+create type digit as enum ('1');
+create cast (digit as json) with inout;
+create function digit_jsonb(digit) returns jsonb language sql as $$ select '2'::jsonb $$;
+create cast (digit as jsonb) with function digit_jsonb(digit);
+select to_json((1, 2)::pair), to_json('10.0.0.1'::inet), to_json('1'::digit), to_jsonb('1'::digit);
+create extension citext;
+create function citext_json(citext) returns json language sql as $$ select to_json(lower($1::text)) $$;
+create cast (citext as json) with function citext_json(citext);
+select to_json('AB'::citext);
+create table calls (n serial);
+create type span as range (subtype = int);
+create function span_json(s span) returns json language sql as $$
+  insert into calls default values;
+  select pg_sleep(0.001);
+  select json_build_array(lower(s), upper(s)) $$;
+create cast (span as json) with function span_json(span);
+select to_jsonb(span(g, 5)) from generate_series(1, 2) g;
+select json_agg(span(g, 5)) from generate_series(1, 2) g;
+select count(*) from calls;
+drop cast (mood as json);
+execute p;
