@@ -4,10 +4,12 @@
  *     [replication]  consistency_level     one, quorum, all: --replication async, semi-sync, sync
  *                    replication_factor    nodes that hold each row; here all do
  *     [raft]         election_timeout_min, election_timeout_max, heartbeat_interval: milliseconds
- *     [sharding]     strategy, shard_count, auto_rebalance: for data that is spread over nodes, which this version does not do
+ *     [sharding]     strategy, shard_count  how a distributed cluster lays out alopex.kv
+ *                    auto_rebalance         for data that is spread over nodes, which this version does not do
  */
 import { SERVER_TIMING, type Timing, ticksOf } from '../replication/raft/timing.ts'
 import type { ReplicationPolicy } from '../sql/session/cluster.ts'
+import { KV_SHARDS_MAX } from '../sql/session/settings-cluster.ts'
 
 export const POLICY_OF_LEVEL: Readonly<Record<string, ReplicationPolicy>> = {
   one: 'async',
@@ -33,6 +35,13 @@ export function errorOf(domain: Domain, value: unknown): string | undefined {
     return isIn ? undefined : `must be a whole number from ${from} to ${to}`
   }
   return (domain as readonly unknown[]).includes(value) ? undefined : `must be one of ${domain.join(', ')}`
+}
+
+/** undefined: nothing right is said of it. */
+export function shardsOf({ strategy, shard_count }: { strategy?: unknown; shard_count?: unknown }): number | undefined {
+  if (strategy === 'range') return 1
+  const isRight = errorOf(TABLES.sharding!.shard_count!, shard_count) === undefined
+  return isRight ? Math.min(shard_count as number, KV_SHARDS_MAX) : undefined
 }
 
 /** Throws RangeError where they do not fit each other. */

@@ -127,6 +127,11 @@ export class RangeGroups {
     return [...this.#groups()].reduce((sum, group) => sum + group.lagBytes(node), 0)
   }
 
+  /** How long this node has had the oldest of that. */
+  lagMs(node: NodeId): number {
+    return Math.max(0, ...[...this.#groups()].map((group) => group.lagMs(node)))
+  }
+
   *#groups(): Iterable<Group> {
     for (const { group } of this.#hosted.values()) if (group !== undefined) yield group
   }

@@ -1,12 +1,10 @@
 /**
  * How a folder becomes a replica: the primary takes it in, and gives it a copy of its store through an ordinary connection, as
- * `alopex-cli backup` reads one. What is written meanwhile comes by the log. Each piece has a checksum, and a copy that was broken
- * off goes on with the pieces that it has.
+ * `alopex-cli backup` reads one (pieces.ts). What is written meanwhile comes by the log.
  */
 
-import { createHash } from 'node:crypto'
-import { constants, existsSync } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import type { AddressInfo, Socket } from 'node:net'
 import { createServer, connect as openSocket } from 'node:net'
 import { join } from 'node:path'
@@ -21,17 +19,19 @@ import type { TlsFiles } from '../listener.ts'
 import { addressOf } from './contact.ts'
 import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
+import { FolderTaker, giveStore, isOfStore, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 
 export interface Address {
   readonly host: string
   readonly port: number
 }
 
-const PIECE_BYTES = 4 << 20
+/** In a node's folder: a store that is pushed to it. */
+export const INCOMING = 'incoming'
 /** A node that is frozen accepts connections and says nothing. */
 const CONNECT_MS = 10_000
 /** For one piece of a copy, or for the primary to get its files ready. */
-const PIECE_MS = 60_000
+export const PIECE_MS = 60_000
 
 /** What a newcomer says of itself, and what it is told. Nodes of later releases may add to both. */
 export interface Newcomer {
@@ -229,13 +229,14 @@ const connectionOf = (client: pg.Client) =>
     on(event: 'authenticationSASL', told: (message: { readonly mechanisms: readonly string[] }) => void): void
   }
 
+/** `isPushed`: the store lies in the folder already, under INCOMING. `blocks`: the pieces that were fetched. */
 export async function joinCluster(
   named: Address,
   newcomer: Omit<Newcomer, 'port' | 'user'> & { readonly port: number | undefined },
   folder: string,
   proof: string | TlsFiles | undefined,
-  onPiece?: () => void,
-): Promise<{ readonly identity: Identity; readonly snapshot?: string }> {
+  isPushed = false,
+): Promise<{ readonly identity: Identity; readonly snapshot?: string; readonly blocks?: number }> {
   const { host } = newcomer
   const keys = typeof proof === 'object' && host !== undefined ? proof : undefined
   const login = typeof proof === 'string' ? tokenLogin(proof) : keys && { user: NODE_SUBJECT }
@@ -272,9 +273,9 @@ export async function joinCluster(
     // A copy that is broken off goes on at the next start.
     await writeFile(join(folder, UNFINISHED), '', { flush: true })
     writeIdentity(folder, identity)
-    await copyStore(client, folder, onPiece)
+    const blocks = isPushed ? await moveIn(folder).then(() => 0) : await copyStore(client, folder)
     await rm(join(folder, UNFINISHED))
-    return { identity }
+    return { identity, blocks }
   } catch (error) {
     const { DatabaseError } = await driver()
     if (error instanceof DatabaseError)
@@ -287,12 +288,6 @@ export async function joinCluster(
   }
 }
 
-/** There while a folder is being copied anew: what is in it is not whole. While the old store is being set aside, it says where. */
-const UNFINISHED = 'unfinished-copy'
-/** Before a time: a store whose last commits the others have not. */
-export const ASIDE = 'replaced-'
-/** Of the node, not of its store. */
-const STAYS: ReadonlySet<string> = new Set(['node.json', UNFINISHED, 'alopex.auto.toml'])
 export const isUnfinished = (folder: string): boolean => existsSync(join(folder, UNFINISHED))
 
 /** In place of what the folder holds, but for the node's identity. */
@@ -328,66 +323,24 @@ async function noteUnfinished(folder: string, aside: string): Promise<void> {
   await syncFolder(folder)
 }
 
-async function syncFolder(folder: string): Promise<void> {
-  const entries = await open(folder)
-  await entries.sync().finally(() => entries.close())
+async function moveIn(folder: string): Promise<void> {
+  for (const name of await storeFiles(folder))
+    if (name !== INCOMING) await rm(join(folder, name), { recursive: true, force: true })
+  // A node keeps the settings that it has.
+  for (const name of await readdir(join(folder, INCOMING)))
+    if (isOfStore(name) || !existsSync(join(folder, name)))
+      await rename(join(folder, INCOMING, name), join(folder, name))
+  await rm(join(folder, INCOMING), { recursive: true })
+  await syncFolder(folder)
 }
 
-const storeFiles = async (folder: string): Promise<readonly string[]> =>
-  (await readdir(folder)).filter((name) => !STAYS.has(name) && !name.startsWith(ASIDE))
-
-async function copyStore(client: pg.Client, folder: string, onPiece?: () => void): Promise<void> {
+async function copyStore(client: pg.Client, folder: string): Promise<number> {
   try {
-    await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
-    const { rows } = await client.query<{ name: string; bytes: string }>(
-      'select name, bytes from alopex_backup_begin()',
-    )
-    const wanted = new Set(rows.map(({ name }) => name))
-    for (const name of await storeFiles(folder))
-      if (!wanted.has(name)) await rm(join(folder, name), { recursive: true, force: true })
-    for (const { name, bytes } of rows) {
-      // A node keeps the settings that it has.
-      if (STAYS.has(name) && existsSync(join(folder, name))) continue
-      const file = await open(join(folder, name), constants.O_RDWR | constants.O_CREAT, 0o600)
-      try {
-        await copyFile(client, name, Number(bytes), file, onPiece)
-        await file.truncate(Number(bytes))
-        await file.sync()
-      } finally {
-        await file.close()
-      }
-    }
-    await client.query('select alopex_backup_end()')
+    return await giveStore(client, new FolderTaker(folder))
   } catch (error) {
     throw new ConfigError(
       `the copy of the primary was broken off, and goes on at the next start: ${(error as Error).message}`,
     )
-  }
-}
-
-const READ_PIECE = `select case when sum is distinct from $4 then piece end as piece, sum
-  from (select piece, encode(sha256(piece), 'hex') as sum from alopex_backup_read($1, $2, $3) piece offset 0) summed`
-const sumOf = (piece: Buffer): string => createHash('sha256').update(piece).digest('hex')
-
-/** A piece that the file has already is not sent. */
-async function copyFile(
-  client: pg.Client,
-  name: string,
-  bytes: number,
-  file: FileHandle,
-  onPiece?: () => void,
-): Promise<void> {
-  const present = Buffer.allocUnsafe(Math.min(PIECE_BYTES, bytes))
-  for (let at = 0; at < bytes; at += PIECE_BYTES) {
-    const length = Math.min(PIECE_BYTES, bytes - at)
-    const { bytesRead } = await file.read(present, 0, length, at)
-    const known = bytesRead === length ? sumOf(present.subarray(0, length)) : null
-    const { rows } = await client.query<{ piece: Buffer | null; sum: string }>(READ_PIECE, [name, at, length, known])
-    const { piece, sum } = rows[0]!
-    if (piece === null) continue
-    onPiece?.()
-    if (piece.length !== length || sumOf(piece) !== sum) throw new Error(`${name} arrived damaged at ${at}`)
-    for (let done = 0; done < length; ) done += (await file.write(piece, done, length - done, at + done)).bytesWritten
   }
 }
 

@@ -26,7 +26,7 @@ import { FIRST_KEY, LAST_KEY } from '../../storage/keys/map.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
-import { ASIDE } from './copy.ts'
+import { ASIDE } from './pieces.ts'
 
 const REPORT = '.lost'
 const SCANNED_ROWS = 1024

@@ -169,6 +169,8 @@ export class Node implements Cluster {
     // A copy was read while the primary went on: it is whole when everything up to now is applied.
     const caughtUp = this.#group.readBarrier()
     await (isCopy ? caughtUp : Promise.race([caughtUp, sleep(CATCH_UP_MS)])).catch((error: unknown) => {
+      // So much was written meanwhile that the log does not reach back to the copy: it is being brought up to date.
+      if (this.#state.isCopying) return
       if (isCopy) throw new ConfigError(`the primary did not answer this new replica: ${(error as Error).message}`)
       log.warn('no primary can be reached: answering with what this replica has')
     })
@@ -355,8 +357,11 @@ export class Node implements Cluster {
     if (next !== undefined) this.#group.transfer(next)
   }
 
+  /** A store that was pushed here is older than this node's coming: numbers only grow, and it knows none as high. */
   get #isRemoved(): boolean {
-    return !this.#isWitness && !this.#group.progress().has(this.#self)
+    const members = this.#group.progress()
+    if (this.#isWitness || members.has(this.#self)) return false
+    return this.#self <= Math.max(...members.keys(), this.#roster.agreement.lastRemoved)
   }
 
   /** What it has will never be brought up to date. */
@@ -521,6 +526,9 @@ export class Node implements Cluster {
   /** By name. */
   cards(): ReadonlyMap<string, Card> {
     return new Map(this.#post.cards().map(([node, card]) => [this.#roster.nameOf(node), card]))
+  }
+  sharing<T>(work: () => Promise<T>): Promise<T> {
+    return this.#serving.sharing(work)
   }
   inviteNewcomer(): string {
     return this.#membership.invite(true)

@@ -89,7 +89,8 @@ export class Post {
   /** This node's as it is now, the others' as they were last heard of. */
   cards(): readonly (readonly [NodeId, Card])[] {
     const { state, roster, endpoint } = this.#parts
-    return [...roster.cards.set(roster.self, { endpoint: endpoint(), addedAt: state.identity.addedAt })]
+    const own = { endpoint: endpoint(), addedAt: state.identity.addedAt, writtenAt: Date.now() }
+    return [...roster.cards.set(roster.self, own)]
   }
 
   #cardsFor(node: NodeId): Pick<NodeMessage, 'cards'> {

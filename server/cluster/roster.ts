@@ -35,6 +35,8 @@ export interface Card {
   /** Of its HTTP door. */
   readonly endpoint?: string | undefined
   readonly addedAt?: number | undefined
+  /** Of a node that is gone, its last sign of life. */
+  readonly writtenAt?: number | undefined
 }
 
 export class Roster {
@@ -176,7 +178,7 @@ export class Roster {
       node,
       state: stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
       lagBytes,
-      lagMs: lagBytes === undefined ? undefined : group.lagMs(node),
+      lagMs: lagBytes === undefined ? undefined : Math.max(group.lagMs(node), this.ranges?.lagMs(node) ?? 0),
       // 0 marks the node that is asked.
       lastContactMs: node === this.self || silence === undefined ? silence : Math.max(silence, 1),
     }

@@ -22,8 +22,10 @@ export class House {
     this.sagas = new Sagas((caller, work) => this.inFeature('saga', caller, work), nodeName, options.log)
   }
 
-  /** Not while it stops or changes its role, and never as a witness. */
+  /** Not while it stops or changes its role, never as a witness, and in a distributed cluster only while a node leads. */
   get isReady(): boolean {
+    const node = this.options.steering?.shape.node
+    if (node?.distribution !== undefined && !node.nodes().some(({ state }) => state === 'leading')) return false
     return !this.options.listener.isClosing && this.options.database.superusers().length > 0
   }
 

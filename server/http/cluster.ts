@@ -1,6 +1,7 @@
 /** The nodes of a cluster, as the view alopex_nodes has them. A server on its own is a cluster of one. */
 import { consistencyRequest } from '../../sql/session/cluster.ts'
-import { sqlError } from '../../sql/types/error.ts'
+import { SqlError, sqlError } from '../../sql/types/error.ts'
+import type { StoreFile } from '../cluster/pieces.ts'
 import type { Invitation } from '../cluster/shapes/divide.ts'
 import type { Helm, Switched } from '../cluster/shapes/helm.ts'
 import type { Link } from '../doors/link.ts'
@@ -20,28 +21,52 @@ export interface ClusterNode {
   readonly reachable: boolean
 }
 
-/** As this node sees them. */
-export async function nodesOf(link: Link, { house }: Call): Promise<readonly ClusterNode[]> {
-  const rows = await link.rows(
-    'select name, address, role, state, last_contact_ms from pg_catalog.alopex_nodes order by name',
-  )
-  const now = Date.now()
+/** The body of /v1/mesh/ingest (../cluster/shapes/divide.ts). */
+interface Ingested {
+  readonly files?: readonly StoreFile[]
+  readonly transfer: string
+  readonly block?: number
+  readonly sum: string
+  readonly data?: string
+  readonly primary?: string
+}
+
+const TEXT = { type: 'string' }
+const COUNT = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
+
+/** As this node sees them. Not by SQL: a distributed cluster that has lost its majority answers none. */
+export function nodesOf({ house }: Call): readonly ClusterNode[] {
   const { steering } = house.options
-  const cards =
-    rows.length === 0
-      ? new Map([[house.nodeName, { endpoint: steering?.endpoint, addedAt: undefined }]])
-      : steering?.cards()
-  return (rows.length === 0 ? [[house.nodeName, null, 'primary', 'leading', '0']] : rows).map(
-    ([name, address, role, state, silence]) => ({
-      agent_id: name!,
-      address: address ?? null,
-      endpoint: cards?.get(name!)?.endpoint ?? null,
-      role: role!,
-      added_at_ms: cards?.get(name!)?.addedAt ?? null,
-      last_sync_ms: silence === null ? null : now - Number(silence),
+  const nodes = steering?.shape.node?.nodes() ?? steering?.peers?.()
+  const now = Date.now()
+  if (nodes === undefined) {
+    const alone = { address: null, endpoint: steering?.endpoint ?? null, role: 'primary', added_at_ms: null }
+    return [{ agent_id: house.nodeName, ...alone, last_sync_ms: now, reachable: true }]
+  }
+  const cards = steering!.cards()
+  return nodes
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, address, role, state, lastContactMs }) => ({
+      agent_id: name,
+      address,
+      endpoint: cards.get(name)?.endpoint ?? null,
+      role,
+      added_at_ms: cards.get(name)?.addedAt ?? null,
+      last_sync_ms:
+        state === 'unreachable' || lastContactMs === undefined
+          ? (cards.get(name)?.writtenAt ?? null)
+          : now - lastContactMs,
       reachable: state !== 'unreachable',
-    }),
-  )
+    }))
+}
+
+/** null: no primary says which commit is the newest. */
+async function tipOf(link: Link, call: Call): Promise<string | null> {
+  if (!nodesOf(call).some(({ role, reachable }) => role === 'primary' && reachable)) return null
+  return link.value('select pg_catalog.alopex_log_tip()').catch((error: unknown) => {
+    if (error instanceof SqlError && /^(?:57P|08)/.test(error.code)) return null
+    throw error
+  })
 }
 
 /** Not in a session: a change of the node's shape ends all of them. The one that is opened shows that the role may come in. */
@@ -58,17 +83,18 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/v1/cluster/nodes',
     summary: 'The nodes of the cluster.',
-    answer: inSession(async (link, call) => JSON.stringify({ nodes: await nodesOf(link, call) })),
+    answer: inSession(async (_, call) => JSON.stringify({ nodes: nodesOf(call) })),
   },
   {
     method: 'GET',
     path: '/v1/cluster/status',
-    summary: 'The nodes, and whether one of them is out of reach.',
+    summary: 'The nodes, whether one of them is out of reach, and a hash that names the newest commit.',
     answer: inSession(async (link, call) => {
-      const nodes = await nodesOf(link, call)
+      const tip = await tipOf(link, call)
+      const nodes = nodesOf(call)
       const { consistency = 'cp', shape } = call.house.options.steering ?? {}
       const quorum = consistency === 'ap' ? undefined : shape?.node?.agreement.needsAll === true ? 'all' : 'majority'
-      return JSON.stringify({ nodes, partitioned: nodes.some(({ reachable }) => !reachable), consistency, quorum })
+      return JSON.stringify({ nodes, partitioned: nodes.some(({ reachable }) => !reachable), consistency, quorum, tip })
     }),
   },
   {
@@ -77,7 +103,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     summary: 'Takes a replica out of the cluster.',
     answer: inSession(async (link, call) => {
       const name = call.params.agent_id!
-      if (!(await nodesOf(link, call)).some(({ agent_id }) => agent_id === name))
+      if (!nodesOf(call).some(({ agent_id }) => agent_id === name))
         throw new HttpError(404, '42704', `there is no node "${name}"`)
       await link.run('select pg_catalog.alopex_node_remove($1)', [name])
       return '{"ok":true}'
@@ -112,16 +138,28 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/v1/mesh/ingest',
     summary:
-      'What /v1/cluster/divide calls: this server, which is empty, joins a primary. With {} it only says whether it would.',
+      'What /v1/cluster/divide calls at an empty server. {}: would it? files: a transfer begins. block: the next one. primary: it joins.',
     body: {
-      ...objectOf({ primary: { type: 'string', pattern: '^.+:\\d{1,5}$' }, token: { type: 'string' } }),
-      dependencies: { primary: ['token'], token: ['primary'] },
+      ...objectOf({
+        files: { type: 'array', items: objectOf({ name: TEXT, bytes: COUNT }, 'name', 'bytes'), minItems: 1 },
+        transfer: TEXT,
+        block: COUNT,
+        sum: TEXT,
+        data: TEXT,
+        primary: { type: 'string', pattern: '^.+:\\d{1,5}$' },
+        token: TEXT,
+      }),
+      dependencies: { primary: ['token'], token: ['primary'], block: ['transfer', 'sum'], data: ['block'] },
     },
     example: {},
     answer: asSuperuser(async (helm, { body }) => {
-      if ('primary' in (body as object)) return helm.ingest(body as Invitation)
+      const { files, transfer, block, sum, data, primary } = body as Ingested
+      if (files !== undefined) return helm.beginTransfer(files)
+      if (block !== undefined)
+        return helm.takeBlock(transfer, { block, sum, bytes: data === undefined ? null : Buffer.from(data, 'base64') })
+      if (primary !== undefined) return helm.ingest(body as Invitation)
       helm.checkEmpty()
-      return { is_empty: true }
+      return { is_empty: true, takes_blocks: true }
     }),
   },
 ]

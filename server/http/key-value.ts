@@ -1,10 +1,10 @@
 /** Keys and values over the table alopex.kv; its rules are in its functions (sql/catalog/own-routines/key-value.ts). */
-import { sqlError } from '../../sql/types/error.ts'
+import { SqlError, sqlError } from '../../sql/types/error.ts'
 import type { Link, TextRow } from '../doors/link.ts'
 import { wellFormed } from '../doors/statements.ts'
 import { nodesOf } from './cluster.ts'
 import { printJson, textOf } from './json.ts'
-import { type Call, inFeature, inSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
+import { type Call, inFeature, inOwnSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
 import { Allowance, JsonRows } from './rows.ts'
 
 const KEY_BYTES_MAX = 1024
@@ -16,6 +16,8 @@ const NOT_FOUND = '{"found":false}'
 
 /** What alopex.kv_get does, as a look-up by the key. */
 const GET = 'select value, ts from alopex.kv where key = $1 and (expires_at is null or expires_at > pg_catalog.now())'
+
+const ROUTE = `select range, leader, to_json(array(select unnest(members) order by 1)) from alopex_route('alopex.kv', $1::text)`
 
 interface Operation {
   readonly op: 'get' | 'put' | 'delete'
@@ -59,10 +61,16 @@ function conditionOf({ 'if-match': match, 'if-none-match': none }: Call['headers
 /** Refused where too few nodes are there, and answered when enough have it. */
 async function withQuorum(link: Link, { query, house }: Call, work: () => Promise<string>): Promise<string> {
   const quorum = wholeNumber(query.quorum, 'quorum', 1, 1000) ?? 1
-  const answer = await writing(link, 'kv', async () => {
+  const write = async (): Promise<string> => {
     if (quorum > 1) await link.run('select alopex.kv_require_quorum($1)', [String(quorum)])
     return work()
-  })
+  }
+  // The write is committed, and the table works wherever it lies.
+  const place = (): Promise<unknown> =>
+    link
+      .transaction(() => link.run('select alopex.kv_place()'))
+      .catch((error: unknown) => house.options.log.warn(`alopex.kv_place() has failed: ${house.told(error).message}`))
+  const answer = await writing(link, 'kv', write, place)
   try {
     if (quorum > 1) await link.transaction(() => link.run('select alopex.kv_await_quorum($1)', [String(quorum)]))
   } catch (error) {
@@ -86,6 +94,23 @@ async function batch(link: Link, operations: readonly Operation[]): Promise<stri
     allowance.take(results.at(-1)!.length)
   }
   return `{"results":[${results.join(',')}]}`
+}
+
+async function routeOf(link: Link, call: Call): Promise<object> {
+  const key = checked(call.query.key!)
+  const { consistency, shape } = call.house.options.steering ?? {}
+  const unmade = [shape?.node?.distribution === undefined ? '1' : null, null, '[]']
+  const [[range, leader, members] = unmade] = await orEmpty(link.rows(ROUTE, [key]), []).catch((error: unknown) => {
+    if (error instanceof SqlError && error.code === '42501') return [[null, null, '[]']]
+    throw error
+  })
+  const number = range === null ? null : Number(range)
+  if (members !== '[]') return { key, shard: leader, range: number, nodes: JSON.parse(members!) as unknown }
+  // No Raft group is known to have it.
+  const nodes = nodesOf(call).filter(({ role }) => role !== 'witness')
+  const primary = nodes.find(({ role }) => role === 'primary')?.agent_id ?? null
+  const shard = consistency === 'ap' ? call.house.nodeName : primary
+  return { key, shard, range: number, nodes: nodes.map(({ agent_id }) => agent_id) }
 }
 
 export const KEY_VALUE_ROUTES: readonly Route[] = [
@@ -185,18 +210,9 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
   {
     method: 'GET',
     path: '/route',
-    summary: 'Which node writes a key (shard), and which have it. All keys lie in one range.',
+    summary: 'The range of a key, the node that writes it (shard), and those that have it.',
     query: KEY,
     required: ['key'],
-    answer: inSession(async (link, call) => {
-      const nodes = (await nodesOf(link, call)).filter(({ role }) => role !== 'witness')
-      const shard = nodes.find(({ role }) => role === 'primary')?.agent_id ?? null
-      return JSON.stringify({
-        key: checked(call.query.key!),
-        shard,
-        range: 1,
-        nodes: nodes.map(({ agent_id }) => agent_id),
-      })
-    }),
+    answer: inOwnSession(async (link, call) => JSON.stringify(await routeOf(link, call))),
   },
 ]

@@ -121,15 +121,22 @@ const isMissing = (error: unknown): boolean =>
   error instanceof SqlError && ['3F000', '42883', '42P01'].includes(error.code)
 
 /** One transaction. The first write of a feature makes its tables, in that transaction. */
-export async function writing<T>(link: Link, feature: string, work: () => Promise<T>): Promise<T> {
+export async function writing<T>(
+  link: Link,
+  feature: string,
+  work: () => Promise<T>,
+  afterMaking?: () => Promise<unknown>,
+): Promise<T> {
   try {
     return await link.transaction(work, 'isolation level read committed')
   } catch (error) {
     if (!isMissing(error)) throw error
-    return link.transaction(async () => {
+    const result = await link.transaction(async () => {
       await link.run('select pg_catalog.alopex_enable($1)', [feature])
       return work()
     }, 'isolation level read committed')
+    await afterMaking?.()
+    return result
   }
 }
 

@@ -8,6 +8,10 @@ export const AGREED_PARAMETER = 'alopex.replication'
 /** What a client takes from one node to another, to read there what it has written here. */
 export const SESSION_TOKEN = 'alopex.session_token'
 
+export const KV_SHARDS = 'alopex.kv_shards'
+/** Each is a range, and a cluster has room for few. */
+export const KV_SHARDS_MAX = 64
+
 export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
   ownParameter(AGREED_PARAMETER, 'enum', 'semi-sync', 'Sets which nodes must have a commit before it is answered.', {
     values: ['sync', 'semi-sync', 'async'],
@@ -26,6 +30,13 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
     '10000',
     'Sets how long a statement waits for a primary, or for the nodes to agree on a change.',
     { unit: 'ms', min: 1000, max: 2147483647, context: 'sighup' },
+  ),
+  ownParameter(
+    KV_SHARDS,
+    'integer',
+    '16',
+    'Sets into how many partitions a distributed cluster hashes a new table alopex.kv.',
+    { min: 1, max: KV_SHARDS_MAX },
   ),
   ownParameter(
     'alopex.max_replica_read',

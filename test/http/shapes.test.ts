@@ -57,10 +57,14 @@ test('a cell divides, and writes only while all of it is there', { timeout: LIMI
   expect((await query(b, 'insert into t default values')).status).toBe(200)
   await b.kill()
   await expect.poll(() => status(a)).toMatchObject({ partitioned: true, consistency: 'cp', quorum: 'all' })
+  const lastSync = async () => (await status(a)).nodes[1].last_sync_ms
+  const stoppedAt = await lastSync()
+  expect(stoppedAt).toBeGreaterThan(0)
   await expect.poll(async () => (await query(a, 'delete from t where id = 1')).status).toBe(503)
   await expect(sql(a, 'insert into t default values')).rejects.toMatchObject({ code: '57P03' })
   expect((await query(a, 'select 1 from t')).status).toBe(200)
   expect((await choose(a, 'ap')).status).toBe(503)
+  expect(await lastSync()).toBe(stoppedAt)
   await b.start()
   await expect.poll(async () => (await query(a, 'insert into t default values')).status).toBe(200)
   await choose(a, 'cp', { quorum: 'majority' })
@@ -112,6 +116,8 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
     await expect(sql(b, text)).rejects.toMatchObject({ code: '55000' })
   await sql(b, 'create temp table mine (id serial primary key); insert into mine default values')
   expect((await divide(a, urlOf(b))).status).toBe(409)
+  expect((await http(b, 'PUT /kv?key=k&quorum=2', '')).status).toBe(501)
+  expect((await http(b, 'GET /route?key=k')).json).toMatchObject({ shard: 'b', nodes: ['a', 'b', 'c'] })
 
   const write = async (at: TestServer, name: string) => {
     await sql(at, `update notes set title = '${name}', likes = likes + 1 where id = 1`)

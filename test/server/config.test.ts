@@ -154,6 +154,9 @@ auto_rebalance = true
     expect(read(['--config', file(text), '--replication', 'async']).replication).toBe('async')
     expect(read(['--config', file('replication = "async"')]).replication).toBe('async')
     expect(read([]).timing).toBeUndefined()
+    const shards = (table: string) => read(['--config', file(`[sharding]\n${table}`)]).settings.get('alopex.kv_shards')
+    const tables = ['shard_count = 8', 'shard_count = 1000', 'strategy = "range"', 'strategy = "hash"']
+    expect(tables.map(shards)).toEqual(['8', '64', '1', undefined])
   })
   test('beyond this machine by TLS or on demand', () => {
     expect(read(['--host', '0.0.0.0', '--insecure-listen']).insecureListen).toBe(true)

@@ -12,18 +12,20 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { alone, changingShape, type SteeringRequest } from '../../../sql/session/cluster.ts'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../contact.ts'
-import { copyAnew, isUnfinished, joinCluster } from '../copy.ts'
+import { connectAsMember, copyAnew, isUnfinished, joinCluster, PIECE_MS } from '../copy.ts'
 import { Entrance } from '../entrance.ts'
 import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../identity.ts'
 import { credentialsOf, Node } from '../node.ts'
 import { newcomerOf } from '../open-node.ts'
 import type { NodeOptions } from '../options.ts'
+import { giveStore, type Piece, type StoreFile } from '../pieces.ts'
 import type { Card } from '../roster.ts'
 import { type Shape, shapeOf } from '../shape.ts'
 import type { Steering } from '../steering.ts'
 import { askOnce, outOfReach, refuseOlder } from './calls.ts'
 import { type LastValues, OwnDatabase } from './databases.ts'
-import { type Division, divide, type Invitation } from './divide.ts'
+import { type Division, divide, type Invitation, type Parent } from './divide.ts'
+import { Intake, type Progress } from './intake.ts'
 import { Peers, peerIdOf } from './peers.ts'
 
 /** Who has asked for a change is answered before the sessions end. */
@@ -69,6 +71,7 @@ export class Helm {
   #peers: Peers | undefined
   /** While it is a peer. */
   #identity: Identity | undefined
+  #intake: Intake | undefined
   #isBusy = false
   #isClosed = false
   /** Closing one shape and opening the next. */
@@ -93,8 +96,8 @@ export class Helm {
         return this.#state()
       case 'divide':
         if (this.#peers !== undefined) throw onlyAsOne()
-        return divide(request.endpoint, request.token, this.#steering.options.isCareless, () =>
-          this.#byLeader({ kind: 'invite' }, () => this.#invite()),
+        return this.#byLeader(request, () =>
+          divide(request.endpoint, request.token, this.#steering.options.isCareless, () => this.#asParent()),
         )
       case 'invite':
         return this.#byLeader(request, () => this.#invite())
@@ -142,7 +145,7 @@ export class Helm {
   }
 
   async #alone<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#isBusy) throw sqlError('55006', 'another change of the cluster is under way')
+    if (this.#isBusy) throw underWay()
     this.#isBusy = true
     try {
       await this.#changing
@@ -208,22 +211,69 @@ export class Helm {
     return { primary: this.#options.address, token: node.inviteNewcomer() }
   }
 
+  async #asParent(): Promise<Parent> {
+    const node = await this.#steering.shape.found()
+    const { address, network } = this.#options
+    const secret = Buffer.from(node.identity.secret, 'hex')
+    return {
+      sharing: (work) => node.sharing(work),
+      async give(taker) {
+        try {
+          const client = await connectAsMember(addressOf(address), secret, network !== undefined, PIECE_MS)
+          return await giveStore(client, taker).finally(() => client.end())
+        } catch (error) {
+          const known = asSqlError(error)
+          throw known instanceof SqlError
+            ? known
+            : sqlError('57P03', `the store could not be read: ${(error as Error).message}`)
+        }
+      },
+      invite: async () => {
+        // Another history may have begun, of which that store is no part.
+        if (this.#node !== node) throw changingShape()
+        return this.#invite()
+      },
+    }
+  }
+
   /** Throws 55000. */
   checkEmpty(): void {
     if (this.#identity !== undefined || !this.#steering.shape.isEmpty())
       throw sqlError('55000', 'this server has data, or is part of a cluster: only an empty one becomes a replica')
   }
 
-  ingest(invitation: Invitation): Promise<Division> {
-    return this.#alone(() => {
+  /** What has arrived for a server that is not empty any more is thrown away. */
+  async #openIntake(): Promise<Intake> {
+    try {
       this.checkEmpty()
+    } catch (error) {
+      if (!this.#isBusy) await this.#intake?.discard()
+      throw error
+    }
+    return (this.#intake ??= new Intake(this.#options.folder))
+  }
+
+  async beginTransfer(files: readonly StoreFile[]): Promise<Progress> {
+    const intake = await this.#openIntake()
+    if (this.#isBusy) throw underWay()
+    return intake.begin(files)
+  }
+
+  async takeBlock(transfer: string, piece: Piece): Promise<Progress> {
+    return (await this.#openIntake()).take(transfer, piece)
+  }
+
+  async ingest(invitation: Invitation): Promise<Division> {
+    const intake = await this.#openIntake()
+    return this.#alone(async () => {
+      await (invitation.transfer === undefined ? intake.discard() : intake.finish(invitation.transfer))
       // A commit may have been under way.
-      return this.#join(invitation, () => this.checkEmpty())
+      return this.#join(invitation, () => this.checkEmpty()).finally(() => intake.discard())
     })
   }
 
   /** In place of the store that it has. Where it is not let in, it is what it was. */
-  async #join({ primary, token }: Invitation, check: () => void): Promise<Division> {
+  async #join({ primary, token, transfer }: Invitation, check: () => void): Promise<Division> {
     const options = { ...this.#options, primary: addressOf(primary), isForReads: false, isWitness: false }
     const { folder, network, switchboard } = options
     const known = this.#identity
@@ -233,7 +283,7 @@ export class Helm {
     const open = async (): Promise<Shape> => {
       try {
         check()
-        await joinCluster(options.primary, newcomer, folder, token, () => blocks++)
+        blocks = (await joinCluster(options.primary, newcomer, folder, token, transfer !== undefined)).blocks!
       } catch (error) {
         refusal = isUnfinished(folder) ? undefined : (error as Error)
         if (refusal !== undefined) return this.#openAlone()
@@ -278,8 +328,7 @@ export class Helm {
     try {
       for (const database of all) await work(database)
     } catch (error) {
-      const { code, message, detail } = error as { code?: string; message: string; detail?: string }
-      throw error instanceof SqlError || code?.length !== 5 ? error : sqlError(code, message, { detail })
+      throw asSqlError(error)
     } finally {
       await Promise.all(all.map((database) => database.close()))
     }
@@ -418,11 +467,11 @@ export class Helm {
   async #remove(name: string): Promise<null> {
     const member = this.#peers?.members.find((each) => each.name === name)
     if (member === undefined) throw sqlError('42704', `there is no node named "${name}"`)
-    if (this.#steering.peers!().find((node) => node.name === name)!.state !== 'unreachable')
+    if (await this.#peers!.isThere(member))
       throw sqlError('55000', `"${name}" takes writes that the others may not have yet`, {
         hint: 'Set the consistency to "cp" first.',
       })
-    await this.#alone(() => this.#removed([member.id]))
+    await this.#alone(() => (this.#peers === undefined ? Promise.reject(changingShape()) : this.#removed([member.id])))
     return null
   }
 
@@ -494,8 +543,16 @@ export class Helm {
   }
 }
 
+/** Of a session that the server has opened for itself. */
+function asSqlError(error: unknown): unknown {
+  const { code, message, detail } = error as { code?: string; message: string; detail?: string }
+  return error instanceof SqlError || code?.length !== 5 ? error : sqlError(code, message, { detail })
+}
+
 const addedAs = (known: Identity | undefined): Pick<Identity, 'addedAt'> =>
   known?.addedAt === undefined ? {} : { addedAt: known.addedAt }
+
+const underWay = (): SqlError => sqlError('55006', 'another change of the cluster is under way')
 
 const onlyAsOne = (): SqlError =>
   sqlError('55000', 'nodes cannot be added while the consistency is "ap"', { hint: 'Set it to "cp" first.' })

@@ -20,6 +20,7 @@ import type { State } from './helm.ts'
 
 const TICK_MS = 500
 const LOOK_MS = 1000
+const GONE_MS = SILENCE_MS + LOOK_MS
 /** For peers to exchange what they have, when they become one again. */
 const LEVEL_MS = 600_000
 
@@ -38,6 +39,7 @@ export class Peers {
   readonly #closing = new AbortController()
   readonly #loops: Promise<void>[] = []
   readonly #calls: Call[] = []
+  readonly #openedAt = Date.now()
 
   constructor(options: NodeOptions, identity: () => Identity) {
     this.#options = options
@@ -163,6 +165,13 @@ export class Peers {
     }
   }
 
+  /** False only when it has had the time to answer: a node that has just begun has heard nobody yet. */
+  async isThere({ id }: Member): Promise<boolean> {
+    if (id === this.#identity().id) return true
+    while (!this.#heard.has(id) && Date.now() - this.#openedAt < 2 * GONE_MS) await sleep(TICK_MS)
+    return Date.now() - (this.#heard.get(id)?.at ?? 0) < GONE_MS
+  }
+
   /** It takes writes, as far as this node has heard. */
   isApart({ id }: Member): boolean {
     const { epoch, isFrozen } = this.#heard.get(id)?.state ?? {}
@@ -177,7 +186,7 @@ export class Peers {
         name: member.name,
         address: member.address,
         role: place === 0 ? 'primary' : 'replica',
-        state: silence !== undefined && silence < SILENCE_MS + LOOK_MS ? 'syncing' : 'unreachable',
+        state: silence !== undefined && silence < GONE_MS ? 'syncing' : 'unreachable',
         votes: false,
         lagBytes: undefined,
         lagMs: undefined,
@@ -187,6 +196,7 @@ export class Peers {
         syncState: 'async',
         endpoint: heard?.state.endpoint,
         addedAt: heard?.state.addedAt,
+        writtenAt: heard?.at,
       }
     })
   }

@@ -2,15 +2,35 @@
  * Keys and values as a table, with functions that keep its rules: `ts` is the time of the write and grows with each one of a key,
  * a row past its time counts as not there, and a condition that fails is the error AX001. Values are json, not jsonb: they come
  * back as they were written. Writes with a time to live take away a few rows that have run out, so no worker is needed.
+ *
+ * In a distributed cluster the table is partitioned by the hash of the key, and `kv_place` gives each partition a range: keys that
+ * are written in order do not all meet in one. That is a step of its own, because only a table that is committed can be cut.
  */
-export const KEY_VALUE_SCRIPT = `
-CREATE TABLE IF NOT EXISTS alopex.kv (
+const TABLE = `alopex.kv (
   key text COLLATE "C" PRIMARY KEY CHECK (octet_length(key) BETWEEN 1 AND 1024),
   value json NOT NULL,
   ts bigint NOT NULL DEFAULT floor(extract(epoch FROM clock_timestamp()) * 1000),
   expires_at timestamptz
-);
-CREATE INDEX IF NOT EXISTS kv_expires_at ON alopex.kv (expires_at) WHERE expires_at IS NOT NULL;
+)`
+const INDEX = 'kv_expires_at ON alopex.kv (expires_at) WHERE expires_at IS NOT NULL'
+const SHARDS = "current_setting('alopex.kv_shards')::integer"
+
+export const KEY_VALUE_SCRIPT = `
+IF to_regclass('alopex.kv') IS NULL AND alopex_is_distributed() AND ${SHARDS} > 1 THEN
+  CREATE TABLE ${TABLE} PARTITION BY HASH (key);
+  -- Before the partitions: the index of each then lies behind its rows, in the same range.
+  CREATE INDEX ${INDEX};
+  FOR shard IN 0 .. ${SHARDS} - 1 LOOP
+    EXECUTE format('CREATE TABLE alopex.kv_%s PARTITION OF alopex.kv FOR VALUES WITH (MODULUS %s, REMAINDER %1$s)', shard, ${SHARDS});
+  END LOOP;
+END IF;
+CREATE TABLE IF NOT EXISTS ${TABLE};
+CREATE INDEX IF NOT EXISTS ${INDEX};
+
+CREATE OR REPLACE FUNCTION alopex.kv_place() RETURNS integer LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $f$
+  SELECT count(*) FILTER (WHERE alopex_split(relid, ''::text))::integer FROM pg_partition_tree('alopex.kv')
+  WHERE isleaf AND level > 0 AND alopex_is_distributed()
+$f$;
 
 CREATE OR REPLACE FUNCTION alopex.kv_get(key text) RETURNS TABLE (value json, ts bigint) LANGUAGE sql STABLE AS $f$
   SELECT kv.value, kv.ts FROM alopex.kv WHERE kv.key = $1 AND (kv.expires_at IS NULL OR kv.expires_at > pg_catalog.now())
@@ -77,22 +97,36 @@ LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
 DECLARE
   there integer := greatest(1, (SELECT count(*) FROM alopex_nodes WHERE state IN ('leading', 'streaming', 'catching up')));
 BEGIN
+  IF nodes > 1 AND alopex_consistency() = 'ap' THEN
+    RAISE feature_not_supported USING MESSAGE = 'a quorum with the consistency "ap" is not supported';
+  END IF;
   IF there < nodes THEN
     RAISE SQLSTATE 'AX002' USING MESSAGE = format('the quorum is %s nodes, and %s can be reached', nodes, there);
   END IF;
   -- Fails before anything is written, where it would afterwards.
-  IF nodes > 1 THEN PERFORM pg_current_wal_lsn(); END IF;
+  IF nodes > 1 AND NOT alopex_is_distributed() THEN PERFORM pg_current_wal_lsn(); END IF;
 END $f$;
 
 CREATE OR REPLACE FUNCTION alopex.kv_await_quorum(nodes integer) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
 DECLARE
-  deadline timestamptz := clock_timestamp() + current_setting('alopex.sync_timeout')::interval;
+  began timestamptz := clock_timestamp();
+  deadline timestamptz := began + current_setting('alopex.sync_timeout')::interval;
   wanted pg_lsn;
+  waited_ms numeric;
+  others integer;
 BEGIN
   IF nodes <= 1 THEN RETURN; END IF;
-  wanted := pg_current_wal_lsn();
-  WHILE (SELECT count(*) FROM pg_stat_get_wal_senders() WHERE flush_lsn >= wanted) + 1 < nodes LOOP
+  IF NOT alopex_is_distributed() THEN wanted := pg_current_wal_lsn(); END IF;
+  LOOP
+    -- Each range has a log of its own: there a node has the write when all that it lacks is younger.
+    waited_ms := extract(epoch FROM clock_timestamp() - began) * 1000;
+    IF wanted IS NULL THEN
+      others := (SELECT count(*) FROM alopex_nodes WHERE state = 'streaming' AND (lag_bytes = 0 OR lag_ms + 1 < waited_ms));
+    ELSE
+      others := (SELECT count(*) FROM pg_stat_get_wal_senders() WHERE flush_lsn >= wanted);
+    END IF;
+    EXIT WHEN others + 1 >= nodes;
     IF clock_timestamp() > deadline THEN
       RAISE SQLSTATE 'AX003' USING MESSAGE = format('the write is committed, but fewer than %s nodes have said that they have it', nodes);
     END IF;

@@ -170,6 +170,7 @@ export const CLUSTER_FUNCTION_OIDS = {
   ask: 15_937,
   divide: 15_938,
   consistency: 15_939,
+  tip: 15_947,
 } as const
 
 export const RANGE_FUNCTION_OIDS = { split: 15_955, merge: 15_956, mergeAll: 15_957, list: 15_958 } as const
@@ -225,6 +226,21 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     result: TEXT,
   },
   { oid: 15_929, name: 'alopex_consistency', result: TEXT },
+  { oid: CLUSTER_FUNCTION_OIDS.tip, name: 'alopex_log_tip', result: TEXT },
+  { oid: 15_948, name: 'alopex_is_distributed', result: BOOL },
+  {
+    oid: 15_949,
+    name: 'alopex_route',
+    arguments: AT_KEY.arguments,
+    isVariadic: true,
+    calledOnNull: true,
+    output: [
+      ['range', 'int8'],
+      ['leader', 'text'],
+      ['members', 'text[]'],
+      ['partition', 'regclass'],
+    ],
+  },
   { oid: 15_936, name: 'alopex_txn_outcome', arguments: [['id', 'text']], result: TEXT },
   { oid: CLUSTER_FUNCTION_OIDS.remove, name: 'alopex_node_remove', arguments: [['name', 'text']] },
   { oid: CLUSTER_FUNCTION_OIDS.promote, name: 'alopex_promote', arguments: [['forced', 'bool']], result: TEXT },

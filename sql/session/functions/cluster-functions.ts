@@ -1,4 +1,5 @@
 /** Functions about the nodes of a cluster (../cluster.ts): `alopex-cli replication` and joining nodes call them. */
+import { createHash } from 'node:crypto'
 import { millisecondsOf } from '../../../storage/keys/clock.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
@@ -39,6 +40,30 @@ function parsed(request: string): SteeringRequest {
   } catch {
     throw sqlError('22P02', 'the request is not JSON')
   }
+}
+
+/** A replica waits so long for what its primary has answered. */
+const TIP_MS = 3000
+
+/** Names the newest commit: no two of a history have the same timestamp. null: it is not known which that is. */
+function tipOf(session: Backend): string | null {
+  const { cluster, steering, kv, backups } = session.server
+  if (steering?.consistency === 'ap') return null
+  if (cluster?.isReplica === true) {
+    const hasCaughtUp = (): Promise<boolean> =>
+      new Promise((resolve) => {
+        const timer = setTimeout(resolve, TIP_MS, false)
+        const tell = (isSo: boolean) => (): void => {
+          clearTimeout(timer)
+          resolve(isSo)
+        }
+        cluster.catchUp().then(tell(true), tell(false))
+      })
+    if (session.suspend(hasCaughtUp, 'IPC') !== true) return null
+  }
+  return createHash('sha256')
+    .update(`${cluster?.id ?? backups.store}:${kv.now()}`)
+    .digest('hex')
 }
 
 function clusterOf(session: Backend): Cluster {
@@ -125,6 +150,8 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
     steer(session, () => consistencyRequest(consistency, quorum || undefined)),
   ),
   alopex_consistency: ofSession(({ server }) => server.steering?.consistency ?? 'cp'),
+  alopex_log_tip: ofSession(tipOf),
+  alopex_is_distributed: ofSession(({ server }) => server.cluster?.distribution !== undefined),
   alopex_node_remove: ofSession((session, name: string) => {
     if (session.server.steering?.consistency === 'ap') {
       steer(session, () => ({ kind: 'remove', name }))

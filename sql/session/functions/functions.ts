@@ -9,6 +9,7 @@ import { LARGE_OBJECT_FUNCTIONS } from './large-object-functions.ts'
 import { LOCK_FUNCTIONS } from './lock-functions.ts'
 import { PROGRESS_FUNCTIONS } from './progress-functions.ts'
 import { RANGE_FUNCTIONS } from './range-functions.ts'
+import { ROUTE_FUNCTION } from './route-function.ts'
 import { SEQUENCE_FUNCTIONS } from './sequence-functions.ts'
 import { SERVER_FUNCTIONS } from './server-functions.ts'
 import { SETTING_FUNCTIONS } from './setting-functions.ts'
@@ -33,6 +34,7 @@ export function installSessionFunctions(): void {
     BACKUP_FUNCTIONS,
     CLUSTER_FUNCTIONS,
     RANGE_FUNCTIONS,
+    ROUTE_FUNCTION,
     TRANSACTION_FUNCTIONS,
     STORE_FUNCTIONS,
   ])

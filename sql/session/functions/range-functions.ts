@@ -88,7 +88,7 @@ function tableToChange(session: Backend, relation: number, name: string): Relati
 }
 
 /** `values`: the first columns of the primary key, or all. They are read as the columns' types read their text. */
-function cutAt(
+export function cutAt(
   session: Backend,
   table: RelationRow,
   call: CallInfo,
@@ -146,7 +146,7 @@ function describeAll({ server: { kv, cluster }, isSuperuser }: Backend): readonl
     ])
 }
 
-function nodesOf(cluster: Cluster | undefined, { id }: RangeState): readonly [leader: Value, members: Value] {
+export function nodesOf(cluster: Cluster | undefined, { id }: RangeState): readonly [leader: Value, members: Value] {
   const nodes = cluster?.nodes().filter(({ role }) => role !== 'witness') ?? []
   const { leader, members } = cluster?.distribution?.nodesOf(id) ?? {
     leader: nodes.find(({ role }) => role === 'primary')?.name,
