@@ -20,6 +20,7 @@ import { invariant } from '../../storage/keys/invariant.ts'
 import { indexPrefix, prefixSpan, rowKeyPrefix, successor, tableSpan } from '../../storage/keys/map.ts'
 import type { Span } from '../../storage/kv/kv.ts'
 import type { Catalog, IndexKey, RelationRow } from '../catalog/catalog.ts'
+import { keyType } from '../catalog/collations.ts'
 import type { IndexBounds } from '../plan/plan.ts'
 import type { Type, TypeLookup } from '../types/type.ts'
 import type { ArrayValue, Row, Value } from '../types/value.ts'
@@ -52,8 +53,8 @@ export interface KeyColumn {
   readonly nullsFirst: boolean
 }
 
-export const keyColumn = (key: IndexKey, types: TypeLookup): KeyColumn => ({
-  type: types.type(key.type),
+export const keyColumn = (key: IndexKey, catalog: Catalog): KeyColumn => ({
+  type: keyType(catalog, key),
   descending: key.descending,
   nullsFirst: key.nullsFirst,
 })

@@ -29,12 +29,13 @@ import {
   typeName,
   wantAccess,
 } from './context.ts'
-import { bindExpression, bindSubscript, bindWithStars, locationOf, starOf } from './expression.ts'
+import { bindExpression, bindSubscript, bindWithStars, findCollation, locationOf, starOf } from './expression.ts'
 import { bindFrom, columnsOf, type FromBinders, outputColumns, requireRelation } from './from.ts'
 import { rowFields } from './row.ts'
 import { createScope, itemOf, type Scope, within } from './scope.ts'
 import { bindQuery, bindSelect, outputTargets, TargetList, viewQuery, WITH_BINDERS } from './select.ts'
 import { noteFilled } from './senses.ts'
+import { namesOf } from './typename.ts'
 import { overBase, throughViews, withBaseColumns } from './updatable.ts'
 import { bindWith, finishCte } from './with.ts'
 
@@ -582,6 +583,11 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
     }
     return within(scope, 'index expression', () => bindExpression(b, scope, element.IndexElem.expr!))
   })
+  const collations = (infer.indexElems ?? []).map((element) =>
+    'IndexElem' in element && element.IndexElem.collation !== undefined
+      ? findCollation(b, namesOf(element.IndexElem.collation))
+      : undefined,
+  )
   const condition =
     infer.whereClause &&
     within(scope, 'index predicate', () => coerceToBoolean(b, bindExpression(b, scope, infer.whereClause!), 'WHERE'))
@@ -607,9 +613,10 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
     )
     const same = (x: Expression, y: Expression) =>
       x.kind === 'var' && y.kind === 'var' ? x.column === y.column : sameExpression(x, y)
+    const isCollated = (at: number, i: number) => [undefined, index.keys[at]!.collation].includes(collations[i])
     return (
       keys.every((key) => elements.some((element) => same(key, element))) &&
-      elements.every((element) => keys.some((key) => same(key, element)))
+      elements.every((element, i) => keys.some((key, at) => same(key, element) && isCollated(at, i)))
     )
   })
   if (found.length === 0)

@@ -489,6 +489,8 @@ export interface IndexKey {
   readonly typmod: number
   readonly opclass: Oid
   readonly collation: Oid
+  /** Its collation is nondeterministic, and entries hold one spelling for all strings that are equal (types/text/fold.ts). */
+  readonly folded?: true
   readonly descending: boolean
   readonly nullsFirst: boolean
 }

@@ -74,6 +74,19 @@ export const hasKeyOrder = (catalog: Catalog, type: Oid, collation: Oid | undefi
     ? catalog.defaultLocale === undefined
     : collatedType(catalog, type, collation) === catalog.type(type))
 
+/** The type of an index's key as its entries have it. */
+export function keyType(catalog: Catalog, { type, collation, folded }: IndexKey): Type {
+  if (folded !== true) return catalog.type(type)
+  const { decodeKey: _, ...plain } = catalog.type(type)
+  const { fold } = collatorOf(catalog, collation)!
+  const bare = baseOf(catalog, type) === OID.bpchar ? trimBlanks : (s: string) => s
+  return { ...plain, encodeKey: (value, to) => to.text(fold(bare(value as string))) }
+}
+
+/** Whether the entries of a key are alike just where its values are equal by a collation. */
+export const keyHasEquality = (catalog: Catalog, key: IndexKey, collation: Oid | undefined): boolean =>
+  key.folded === true ? key.collation === collation : hasByteEquality(catalog, collation)
+
 /** Undefined for what is no text, and where its own order holds under the collation. */
 export function orderOfText(catalog: Catalog, type: Oid, collation: Oid | undefined): Collator | undefined {
   const base = baseOf(catalog, type)

@@ -27,7 +27,7 @@ import { dependencyGraph } from './dependency-graph.ts'
 import { drop } from './drop.ts'
 import { REWRITTEN, tableRewritten } from './event-firing.ts'
 import { exclusionOperator } from './exclusion.ts'
-import { defaultOpclass, findColumn } from './index-make.ts'
+import { defaultOpclass, findColumn, mayCluster, withFolding } from './index-make.ts'
 import { isVectorMethod } from './index-vector.ts'
 import { inChild } from './inherit.ts'
 import { parseOne, quoted } from './query.ts'
@@ -436,11 +436,14 @@ function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid
     const natural = naturalCollation(ddl.editor, table, retyped)
     // One that was written for the index alone stays.
     const isOwn = natural !== 0 && key.collation !== naturalCollation(ddl.editor, before, key)
-    return {
+    const next = {
       ...retyped,
       collation: isOwn ? key.collation : natural,
       opclass: retypedOpclass(ddl, key, type, method),
     }
+    // Entries that are not written anew keep their form.
+    const stays = next.collation === key.collation && key.folded !== true
+    return stays ? next : withFolding(ddl, next, index.method)
   })
   const predicate = uses(index.predicate) ? rebound(ddl, before, table, index.predicate!) : index.predicate
   const columns = row.columns.map((each, i) => {
@@ -450,7 +453,14 @@ function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid
       ? { ...each, type: column.type, typmod: column.typmod, collation: column.collation }
       : each
   })
-  update(ddl, { ...row, columns, index: { ...index, keys, ...(predicate === undefined ? {} : { predicate }) } })
+  const clustered = index.clustered && mayCluster(keys)
+  const storageId = clustered === index.clustered ? row.storageId : ddl.editor.nextStorageId()
+  update(ddl, {
+    ...row,
+    columns,
+    storageId,
+    index: { ...index, keys, clustered, ...(predicate === undefined ? {} : { predicate }) },
+  })
   retypeExclusion(ddl, table.oid, indexOid, keys)
 }
 

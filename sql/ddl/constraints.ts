@@ -5,7 +5,7 @@
 import type { Constraint, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bindTableCondition, canCoerce, errorAt, findBinaryOperator, namesOf, typeName } from '../binder/binder.ts'
-import type { ColumnRow, ConstraintRow, ForeignKeyAction, RelationRow } from '../catalog/catalog.ts'
+import type { ColumnRow, ConstraintRow, ForeignKeyAction, IndexKey, RelationRow } from '../catalog/catalog.ts'
 import { columnAllows, securable } from '../catalog/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
 import { sameExpression, some } from '../plan/walk.ts'
@@ -420,7 +420,10 @@ function matchingIndex(ddl: Ddl, target: RelationRow, columns: readonly ColumnRo
       index.keys.length !== columns.length
     )
       continue
-    if (!columns.every((column) => index.keys.some((key) => key.column === column.number))) continue
+    // An index with a collation of its own may find other parents than the column's does.
+    const finds = (key: IndexKey, { number, collation }: ColumnRow): boolean =>
+      key.column === number && (key.folded !== true || key.collation === collation)
+    if (!columns.every((column) => index.keys.some((key) => finds(key, column)))) continue
     if (index.immediate) return each
     deferrable = true
   }

@@ -1,6 +1,5 @@
 /** An index made again on another table: for LIKE … INCLUDING INDEXES, and for what a partitioned table's partitions have. */
 import type { Oid } from '../../storage/keys/brand.ts'
-import { clusteredIndex } from '../access/keys.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
 import { append } from './constraint-rows.ts'
@@ -22,7 +21,7 @@ export function copyIndex(
   const { method } = index
   const constraint = from.constraints.find((one) => one.index === wanted && one.type !== 'f')
   const table = current(ddl, tableOid)
-  if (index.primary && clusteredIndex(ddl.editor, table) !== undefined)
+  if (index.primary && table.indexes.some((each) => current(ddl, each).index!.primary))
     throw sqlError('42P16', `multiple primary keys for table "${table.name}" are not allowed`)
   const include = index.include.map((number) => columns[number]!)
   const keys = index.keys.map((key, i) => ({

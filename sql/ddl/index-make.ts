@@ -21,7 +21,8 @@ import { type IndexMethod, METHOD_PROPERTIES } from '../catalog/index-methods.ts
 import { CONFLICT, collationOf } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import { notSupported, sqlError } from '../types/error.ts'
-import { binder, current, type Ddl, schemaNamed, update } from './context.ts'
+import { OID } from '../types/oids.ts'
+import { binder, current, type Ddl, requireUpgraded, schemaNamed, update } from './context.ts'
 import { checkVectorKeys, isVectorMethod } from './index-vector.ts'
 import { indexColumnNames } from './names.ts'
 import { classOptions } from './options.ts'
@@ -62,7 +63,6 @@ export function findColumn(table: RelationRow, name: string): ColumnRow | undefi
 const SYSTEM_COLUMNS = new Set(['tableoid', 'cmax', 'xmax', 'cmin', 'xmin', 'ctid'])
 
 export function keyOfColumn(ddl: Ddl, column: ColumnRow, method: IndexMethod = 'btree'): KeySpec {
-  requireByteEquality(ddl, column.collation)
   return {
     name: column.name,
     column: column.number,
@@ -142,7 +142,6 @@ export function keyOfElement(ddl: Ddl, table: RelationRow, element: IndexElem, m
     throw sqlError('42P22', 'could not determine which collation to use for index expression', {
       hint: 'Use the COLLATE clause to set the collation explicitly.',
     })
-  requireByteEquality(ddl, collation)
   const descending = element.ordering === 'SORTBY_DESC'
   if (method !== 'btree' && element.ordering !== undefined && element.ordering !== 'SORTBY_DEFAULT')
     throw sqlError('0A000', `access method "${method}" does not support ASC/DESC options`)
@@ -252,17 +251,19 @@ export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow 
       dropped: false,
     }
   })
+  const keys = spec.keys.map(({ name: _, ...key }) => withFolding(ddl, key, spec.method))
+  const clustered = spec.clustered && mayCluster(keys)
   const index: IndexRow = {
     table: tableOid,
     method: spec.method,
-    keys: spec.keys.map(({ name: _, ...key }) => key),
+    keys,
     include: spec.include,
     unique: spec.unique,
     nullsNotDistinct: spec.nullsNotDistinct,
     primary: spec.primary,
     ...(spec.predicate === undefined ? {} : { predicate: spec.predicate }),
     valid: spec.valid ?? true,
-    clustered: spec.clustered,
+    clustered,
     immediate: spec.immediate,
   }
   const row: RelationRow = {
@@ -273,7 +274,7 @@ export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow 
     kind: 'i',
     persistence: table.persistence,
     rowType: oid(0),
-    storageId: spec.clustered ? 0 : ddl.editor.nextStorageId(),
+    storageId: clustered ? 0 : ddl.editor.nextStorageId(),
     columns,
     constraints: [],
     indexes: [],
@@ -291,8 +292,21 @@ export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow 
   return row
 }
 
-/** Entries are found by their bytes, which say nothing of what a nondeterministic collation calls equal. */
-function requireByteEquality(ddl: Ddl, collation: Oid): void {
-  if (!hasByteEquality(ddl.editor, collation === 0 ? undefined : collation))
-    throw notSupported(`an index by the nondeterministic collation "${ddl.editor.collation(collation)!.name}"`)
+/** The key, folded if its collation is nondeterministic. Throws 0A000 where entries cannot say what that calls equal. */
+export function withFolding(ddl: Ddl, { folded: _, ...key }: IndexKey, method: IndexMethod): IndexKey {
+  const { editor } = ddl
+  if (key.collation === 0 || hasByteEquality(editor, key.collation)) return key
+  const opclass = editor.opclass(key.opclass)!.name
+  if (opclass.endsWith('_pattern_ops'))
+    throw sqlError('0A000', `nondeterministic collations are not supported for operator class "${opclass}"`)
+  const by = `by the nondeterministic collation "${editor.collation(key.collation)!.name}"`
+  if (method !== 'btree' && method !== 'hash') throw notSupported(`a ${method} index ${by}`)
+  if (!FOLDED.has(editor.baseType(key.type)))
+    throw notSupported(`an index of type ${typeName(binder(ddl), key.type)} ${by}`)
+  requireUpgraded(ddl, 'indexes by nondeterministic collations')
+  return { ...key, folded: true }
 }
+const FOLDED: ReadonlySet<Oid> = new Set([OID.text, OID.varchar, OID.bpchar])
+
+/** Rows never lie under folded keys: what ICU has a say in stays where REINDEX can write it anew. */
+export const mayCluster = (keys: readonly IndexKey[]): boolean => keys.every((key) => key.folded !== true)

@@ -7,8 +7,8 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
-import type { Catalog, IndexRow, RelationRow } from '../catalog/catalog.ts'
-import { hasByteEquality, hasKeyOrder } from '../catalog/collations.ts'
+import type { Catalog, IndexKey, IndexRow, RelationRow } from '../catalog/catalog.ts'
+import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../catalog/collations.ts'
 import { systemColumn } from '../catalog/system-columns.ts'
 import { collationOf, commonCollation } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
@@ -184,10 +184,15 @@ export interface ColumnCondition {
 }
 
 /** `column op value` (either way round) where value does not read this relation. */
-export function columnCondition(r: ScanRequest, e: Expression, takesSubqueries = false): ColumnCondition | undefined {
+export function columnCondition(
+  r: ScanRequest,
+  e: Expression,
+  takesSubqueries = false,
+  key?: IndexKey,
+): ColumnCondition | undefined {
   if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
   const catalog = r.level.shared.catalog
-  if (!followsBytes(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3)) return undefined
+  if (!followsEntries(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3, key)) return undefined
   const usable = (value: Expression): boolean =>
     [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
     (!isVolatile(r.level, value) || (takesSubqueries && relationsIn(value).size === 0 && isRepeatable(catalog, value)))
@@ -253,7 +258,9 @@ function indexPaths(
   const isHash = info.method === 'hash'
   const { applies } = r.level.shared
   const parameterized = r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
-  const matches = r.conditions.map((e) => columnCondition(r, e, !parameterized && applies('subquery-as-bound')))
+  const matchesOf = (key?: IndexKey) =>
+    r.conditions.map((e) => columnCondition(r, e, !parameterized && applies('subquery-as-bound'), key))
+  const byBytes = matchesOf()
   const used = new Set<Expression>()
   const equal: IndexBounds['equal'][number][] = []
   let lowerBound: IndexBounds['lower']
@@ -274,6 +281,7 @@ function indexPaths(
   let multiple = 1
   for (let at = 0; at < info.keys.length; at++) {
     const key = info.keys[at]!
+    const matches = key.folded === true ? matchesOf(key) : byBytes
     const family = catalog.opclass(key.opclass)?.family
     // Operators are known by the families of b-trees.
     const isOfFamily = (each: Oid | undefined): boolean => isHash || each === family
@@ -300,7 +308,7 @@ function indexPaths(
       (e) =>
         e.kind === 'any-array' &&
         !e.all &&
-        hasByteEquality(catalog, commonCollation([e.left, e.right])) &&
+        keyHasEquality(catalog, key, commonCollation([e.left, e.right])) &&
         isKey(stripRelabel(e.left), at) &&
         catalog.btreeStrategy(e.operator)?.strategy === 3 &&
         isOfFamily(catalog.btreeStrategy(e.operator)?.family) &&
@@ -416,10 +424,17 @@ function indexPaths(
 
 /**
  * Index entries lie in the order of their bytes, whatever the collation: under one that has another order they serve `=`
- * alone, and under a nondeterministic one not even that.
+ * alone. A folded key serves the `=` of its own collation, and nothing else.
  */
-function followsBytes(catalog: Catalog, e: Expression & { kind: 'call' }, isEquality: boolean): boolean {
+function followsEntries(
+  catalog: Catalog,
+  e: Expression & { kind: 'call' },
+  isEquality: boolean,
+  key?: IndexKey,
+): boolean {
   const collation = commonCollation(e.args)
+  if (key?.folded === true)
+    return isEquality && key.collation === collation && e.args.every((arg) => arg.type !== OID.name)
   if (isEquality) return hasByteEquality(catalog, collation)
   return e.args.every((arg) => hasKeyOrder(catalog, arg.type, collation))
 }
@@ -455,6 +470,8 @@ function indexOrder(catalog: Catalog, info: IndexRow, at: number, relation: Rela
       nullsFirst: key.nullsFirst !== reverse,
     }
   })
-  const other = orders.findIndex(({ expression: e }) => !hasKeyOrder(catalog, e.type, collationOf(e)))
+  const other = orders.findIndex(
+    ({ expression: e }, i) => info.keys[i]!.folded === true || !hasKeyOrder(catalog, e.type, collationOf(e)),
+  )
   return other < 0 ? orders : orders.slice(0, other)
 }

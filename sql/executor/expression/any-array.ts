@@ -6,7 +6,7 @@
  */
 import type { Catalog } from '../../catalog/catalog.ts'
 import { hasByteEquality } from '../../catalog/collations.ts'
-import { collationPart, commonCollation } from '../../plan/collation.ts'
+import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -39,7 +39,11 @@ export interface ArraySite {
 export function arraySite(catalog: Catalog, e: AnyArray): ArraySite {
   const { right } = e
   const type = catalog.typeRow(right.type)?.element ?? OID.unknown
-  const element: Expression = { kind: 'case-test', type, typmod: -1, ...collationPart(right) }
+  const collation = commonCollation([e.left, right])
+  const each: Expression = { kind: 'case-test', type, typmod: -1 }
+  // As if by COLLATE: the array's may have been written, and win over the column's.
+  const element: Expression =
+    collation === undefined ? each : { kind: 'relabel', arg: each, display: 'implicit', type, typmod: -1, collation }
   return {
     compare: callSite(catalog, e.function, [e.left, element], OID.bool),
     all: e.all,

@@ -18,6 +18,7 @@ import { prefixSpan } from '../../../storage/keys/map.ts'
 import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, type KeySpace, pointWriter, rowSpan } from '../../access/keys.ts'
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
+import { hasByteEquality, keyHasEquality } from '../../catalog/collations.ts'
 import { domainDefault } from '../../catalog/domains.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { ancestorsOf, columnsIn, indexLine, isReferencedPart, membersOf } from '../../catalog/partitions.ts'
@@ -436,6 +437,8 @@ export class ForeignKey {
   readonly onDelete: ForeignKeyAction
   /** Both sides' values are the same in memory when they are equal. */
   readonly sameTypes: boolean
+  /** Keys are equal by the collations of the parent's columns; 0: the type has none. */
+  readonly #collations: readonly Oid[]
   readonly env: CompileEnv
   /** Of the catalog that it was made with. */
   readonly version: number
@@ -463,6 +466,7 @@ export class ForeignKey {
     this.parentPositions = foreignKey.columns.map((column) => parent.position[column]!)
     this.childTypes = constraint.columns.map((column) => baseType(catalog, childTable.columns[column - 1]!.type))
     this.parentTypes = foreignKey.columns.map((column) => baseType(catalog, parentTable.columns[column - 1]!.type))
+    this.#collations = foreignKey.columns.map((column) => parentTable.columns[column - 1]!.collation)
     this.sameTypes = this.childTypes.every((type, i) => alike(type, this.parentTypes[i]!))
   }
 
@@ -540,6 +544,7 @@ export class ForeignKey {
       for (const key of index.keys) {
         const at = key.column === 0 ? -1 : constraint.columns.indexOf(key.column)
         if (at < 0 || !alike(this.childTypes[at]!, this.parentTypes[at]!)) break
+        if (!keyHasEquality(this.env.catalog, key, this.#collations[at] || undefined)) break
         order.push(at)
       }
       if (order.length > (best?.order.length ?? 0)) best = { relation, space, clustered, order }
@@ -550,7 +555,8 @@ export class ForeignKey {
 
   /** Whether each child value equals its parent value. */
   equals(x: Execution): (parent: Row, child: Row) => boolean {
-    if (this.sameTypes) {
+    const isLoose = this.#collations.some((collation) => !hasByteEquality(x.catalog, collation || undefined))
+    if (this.sameTypes && !isLoose) {
       const keys = this.childTypes.map((type) => x.catalog.type(type).hashKey)
       return (parent, child) => {
         for (let i = 0; i < keys.length; i++) {
@@ -570,7 +576,11 @@ export class ForeignKey {
         return { type: cast === undefined ? type : declared[at]!, typmod: -1, convert: cast ?? same }
       }
       const [left, right] = [operand(this.parentTypes[i]!, 0), operand(this.childTypes[i]!, 1)]
-      const call = bindNullSafe(callSite(x.catalog, fn, [left, right], OID.bool), x.context)
+      const collation = this.#collations[i]!
+      const sides = [left, right].map(({ type }, index) =>
+        isLoose && collation !== 0 ? { kind: 'column', index, type, typmod: -1, collation } : { type, typmod: -1 },
+      )
+      const call = bindNullSafe(callSite(x.catalog, fn, sides, OID.bool), x.context)
       return (a, b) => call(left.convert(a!), right.convert(b!))
     })
     return (parent, child) => tests.every((test, i) => test(parent[i]!, child[i]!) === true)

@@ -11,6 +11,7 @@ import { notSupported, sqlError } from '../error.ts'
 import { type FunctionBody, scalar } from '../function.ts'
 import { initcap, lower, upper } from './case.ts'
 import { compareText, trimBlanks } from './chars.ts'
+import { folder } from './fold.ts'
 import { like } from './like.ts'
 
 export interface CollationLocale {
@@ -25,6 +26,8 @@ export interface Collator {
   compare(a: string, b: string): number
   /** Gives all equal strings one form. Made anew for each use: it remembers what it has seen. */
   canonical(): (s: string) => string
+  /** The same for good, as an index stores it (fold.ts). */
+  fold(s: string): string
   upper(s: string): string
   lower(s: string): string
   initcap(s: string): string
@@ -118,9 +121,11 @@ function makeCollator(provider: 'i' | 'c', name: string, isDeterministic: boolea
   const order = provider === 'c' ? systemOrder(language, options) : new Intl.Collator(language, options).compare
   const compare = (a: string, b: string): number =>
     a === b ? 0 : order(a, b) || (isDeterministic ? compareText(a, b) : 0)
+  let fold: ((s: string) => string) | undefined
   return {
     isDeterministic,
     compare,
+    fold: (s) => (isDeterministic ? s : (fold ??= folder(compare))(s)),
     canonical: () => (isDeterministic ? (s: string) => s : canonicalBy(compare)),
     ...(provider === 'i' ? fullCase(language) : simpleCase(language)),
   }
