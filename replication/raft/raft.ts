@@ -717,7 +717,8 @@ export class Raft {
       this.#append(from, true)
       return
     }
-    if (!progress.took(index) && !(progress.match === index && progress.state === 'probe')) return
+    // 0 answers a message of an earlier term: it does not say that the member lacks everything.
+    if (!progress.took(index) && !(index > 0 && progress.match === index && progress.state === 'probe')) return
     if (progress.state === 'probe') progress.replicate()
     else if (progress.state === 'replicate') progress.freeWindow(index)
     else if (progress.match + 1 >= this.log.firstIndex) {

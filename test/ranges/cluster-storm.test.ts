@@ -27,6 +27,10 @@ test(
   LIMIT_MS,
 )
 
+test('a late answer to an earlier term costs no copy of the store', async () => {
+  expect((await clusterStorm(19)).broken).toEqual([])
+})
+
 test('the same seed gives the same storm', async () => {
   expect(await clusterStorm(7)).toEqual(await clusterStorm(7))
 })
