@@ -7,7 +7,8 @@ import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import { COLUMN_FAMILIES } from '../../storage/engine/engine.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
-import { millisecondsOf } from '../../storage/keys/clock.ts'
+import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
+import { finishCommits } from '../../storage/kv/cuts.ts'
 import { type Archive, BackupError } from './archive.ts'
 import { changesAfter, type Frame, reachOf } from './changes.ts'
 import { type Base, locate } from './locate.ts'
@@ -63,6 +64,8 @@ async function replay(
   progress.begin('replaying changes')
   const engine = openRocksEngine({ path: folder })
   try {
+    // Afterwards, what the backup holds of a commit would be taken back though the changes have all of it.
+    await finishCommits(engine, systemClock)
     const batch = engine.createBatch()
     for await (const frame of frames) {
       batch.clear()

@@ -32,7 +32,7 @@ import { everyone } from '../raft/members.ts'
 import type { Entry, HardState, Members, MembersChange, Message, Position, Snapshot } from '../raft/message.ts'
 import { Raft, type Ready, type Refusal, type Role } from '../raft/raft.ts'
 import { SERVER_TIMING, type Ticks, type Timing, ticksOf } from '../raft/timing.ts'
-import { LOADS_VERSION, VERSION } from '../transport/version.ts'
+import { LOADS_VERSION, ROUNDS_VERSION, VERSION } from '../transport/version.ts'
 import { Commits, type Done, notLeader } from './commits.ts'
 import { CLUSTER, type Contacts, type EntryStore } from './entry-store.ts'
 import { type LeaseMessage, Leases, type Promised } from './leases.ts'
@@ -90,6 +90,8 @@ export interface GroupOptions {
   readonly isWitness?: boolean | undefined
   /** One of many beside the group of range 1 (range-groups.ts): that one's lease speaks for it, and all share a turn's fsync. */
   readonly isBeside?: boolean
+  /** In place of setImmediate: groups that work in one go share a write to each node. */
+  soon?(work: () => void): void
   /** `leadsForMs` holds no longer. Called before anybody is told. */
   leaseEnded?(): void
   /** Entries were applied. */
@@ -436,7 +438,8 @@ export class Group {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(this.#work)
+    if (this.#options.soon === undefined) setImmediate(this.#work)
+    else this.#options.soon(this.#work)
   }
 
   readonly #work = (): void => {
@@ -822,6 +825,7 @@ export class Group {
         this.#schedule()
       },
       takesLoads: () => this.#options.version() >= LOADS_VERSION,
+      takesRounds: () => this.#options.version() >= ROUNDS_VERSION,
       readBarrier: () => this.readBarrier(),
       members: () => {
         const { voters, learners, nextLearners } = this.members

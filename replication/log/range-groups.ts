@@ -27,6 +27,7 @@ import {
   split,
   writeChange,
 } from '../../storage/router/directory.ts'
+import { noteKeyOf } from '../../storage/router/service.ts'
 import { everyone, isJoint, NO_MEMBERS } from '../raft/members.ts'
 import { type Members, type MembersStep, NO_DATA } from '../raft/message.ts'
 import type { Timing } from '../raft/timing.ts'
@@ -94,6 +95,8 @@ export class RangeGroups {
   readonly #hosted = new Map<RangeId, Hosted>()
   /** Each is called whenever a group has applied something or changed its role, until it says that it is done. */
   readonly #watchers = new Set<() => boolean>()
+  /** What groups have to do in this turn of the event loop. */
+  readonly #due: (() => void)[] = []
   #lastId = 0
   #isStopping = false
   #isClosed = false
@@ -219,6 +222,7 @@ export class RangeGroups {
         machine,
         timing,
         isBeside: true,
+        soon: this.#soon,
         version: () => VERSION,
         send: (message) => this.#send(id, message),
         roleChanged: () => this.#roleChanged(hosted, group),
@@ -237,6 +241,13 @@ export class RangeGroups {
     this.#tellWatchers()
   }
 
+  readonly #soon = (work: () => void): void => {
+    if (this.#due.push(work) > 1) return
+    setImmediate(() => {
+      for (const each of this.#due.splice(0)) each()
+    })
+  }
+
   #send(range: RangeId, message: GroupMessage): void {
     if (message.kind === 'snapshot') this.keepFor(message.to)
     this.#options.send(message.to, { ...message, range })
@@ -249,6 +260,7 @@ export class RangeGroups {
       if (this.#isClosed) return undefined
       const batch = engine.createBatch()
       EntryStore.forget(batch, engine, id)
+      batch.deleteRaw('raft', noteKeyOf(id))
       batch.deleteRaw('state', appliedKeyOf(`range/${id}`))
       return engine.write(batch, 'buffered')
     }

@@ -7,7 +7,9 @@ import { type Key, type RangeId, rangeId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
 import { FIRST_KEY, type KeySpan, LAST_KEY, rangeKey } from '../keys/map.ts'
+import { openLocalLog } from '../range/local-log.ts'
 import type { OpenLog, RangeLog } from '../range/log.ts'
+import { openMachine } from '../range/machine.ts'
 import { kvError, type Range } from '../range/range.ts'
 import type { Router } from '../router/router.ts'
 
@@ -35,6 +37,14 @@ export const hasDirectory = (engine: Engine): boolean => engine.getRaw('state', 
 let loading: Promise<typeof import('../router/router.ts')> | undefined
 /** A simulation calls it beforehand: its time does not wait for a file. */
 export const loadRouter = (): NonNullable<typeof loading> => (loading ??= import('../router/router.ts'))
+
+/** Before anything is written past the router: no commit lies in some of its ranges alone any more. */
+export async function finishCommits(engine: Engine, clock: Clock): Promise<void> {
+  if (!hasDirectory(engine)) return
+  const machine = openMachine(engine, 'range/1', () => {})
+  const router = await new LocalCuts(engine, clock, openLocalLog(engine)).openRouted(rangeId(1), machine)
+  await router.close()
+}
 
 export class LocalCuts implements Cuts {
   readonly #engine: Engine

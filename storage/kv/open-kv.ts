@@ -156,7 +156,9 @@ export class LocalKv implements Kv {
     const scanner = this.engine.scan({ from: written, to: key(`${written}\0`), at, versions: true })
     try {
       const page = scanner.next(1)
-      if (page !== undefined && page.count > 0 && rowTimestamp(page.buffer, 0) === at) return true
+      if (page !== undefined && page.count > 0 && rowTimestamp(page.buffer, 0) === at)
+        // In a store that is cut, it may be in some of its ranges alone until it is visible.
+        return at > this.range.visible && this.cuts.isCut ? undefined : true
     } finally {
       scanner.close()
     }

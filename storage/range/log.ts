@@ -26,6 +26,8 @@ export interface RangeLog {
   appendParts?(parts: readonly Batch[], done: (error: Error | undefined, index: LogIndex) => void, load?: Load): void
   /** Whether every node understands a `load` with those (load.ts). */
   takesLoads?(): boolean
+  /** Whether every node could finish a round of a cut store (../router/rounds.ts). Absent: there are no others. */
+  takesRounds?(): boolean
   /**
    * A large commit as sorted rows instead of a batch, in order with `append` as its callback goes. Only a log whose entries
    * need not be shipped has it. A row without a value is a deletion mark.

@@ -1,13 +1,13 @@
 /** A batch of the whole store, taken apart by the ranges that its keys lie in. */
 import { forEachOperation, splitStored, WriteBatch } from '../engine/batch.ts'
-import { type Batch, COLUMN_FAMILIES } from '../engine/engine.ts'
+import { COLUMN_FAMILIES } from '../engine/engine.ts'
 import type { Key } from '../keys/brand.ts'
 import { type KeySpan, overlap } from '../keys/map.ts'
 import { commitKeyOf } from '../range/range.ts'
 import { type Directory, placeOf, type RangeEntry, rangesIn, SYSTEM_RANGE } from './directory.ts'
 
 /** A range's share is one piece up to so many bytes: no entry of a log grows with its commit. */
-const PIECE_BYTES = 1 << 20
+export const PIECE_BYTES = 1 << 20
 
 const COMMIT_MARK = commitKeyOf(SYSTEM_RANGE)
 
@@ -25,15 +25,19 @@ export interface Sorted {
   readonly state: WriteBatch
   /** What tells followers that the commit is there, where the store has some: no part of `state`, for it must not go ahead. */
   readonly mark: WriteBatch
-  /** They only remove old versions, and each key's in one piece: any of them may be written without the others. */
-  readonly areIndependent: boolean
+  /** No range has two pieces, and no span is removed. */
+  readonly isSmall: boolean
+  /** They write versions. */
+  readonly puts: boolean
+  /** They remove old versions. Of those that do no more, and are small, any may be written without the others. */
+  readonly purges: boolean
 }
 
-export function sortByRange(batch: Batch, directory: Directory): Sorted {
+export function sortByRange(batch: WriteBatch, directory: Directory): Sorted {
   const shares = new Map<RangeEntry, WriteBatch>()
   const state = new WriteBatch()
   const mark = new WriteBatch()
-  let onlyPurges = true
+  let puts = false
   const share = (range: RangeEntry): WriteBatch => shares.get(range) ?? shares.set(range, new WriteBatch()).get(range)!
   const shareOf = (key: Key): WriteBatch => share(directory.ranges[placeOf(directory, key)]!)
   forEachOperation(batch.serialize(), (operation) => {
@@ -42,7 +46,6 @@ export function sortByRange(batch: Batch, directory: Directory): Sorted {
         const { from, to } = overlap(range, spanOf(operation))
         share(range).purgeRange(from, to)
       }
-      onlyPurges = false
     } else if (operation.family !== 0) {
       const family = COLUMN_FAMILIES[operation.family]!
       if (operation.kind === 'put')
@@ -53,7 +56,7 @@ export function sortByRange(batch: Batch, directory: Directory): Sorted {
       if (operation.kind === 'delete') shareOf(user).purge(user, timestamp)
       else if (operation.value.length === 0) shareOf(user).remove(user, timestamp)
       else shareOf(user).put(user, timestamp, operation.value)
-      onlyPurges &&= operation.kind === 'delete'
+      puts ||= operation.kind === 'put'
     }
   })
   const pieces = [...shares]
@@ -61,7 +64,8 @@ export function sortByRange(batch: Batch, directory: Directory): Sorted {
     .flatMap(([range, all]) =>
       (all.bytes > PIECE_BYTES ? all.split(PIECE_BYTES) : [all]).map((batch) => ({ range, batch, bytes: batch.bytes })),
     )
-  return { pieces, state, mark, areIndependent: onlyPurges && pieces.length === shares.size }
+  const isSmall = pieces.length === shares.size && !batch.deletesRanges
+  return { pieces, state, mark, isSmall, puts, purges: batch.purges }
 }
 
 /** The spans that a batch removes for good: those of dropped tables. */

@@ -2,8 +2,12 @@
  * The router: the log of a store that is cut into ranges. Above it nothing changes: one node gives timestamps, holds the locks and
  * knows what is visible (../range/range.ts). Below it each range has a log of its own, and they know nothing of each other.
  *
- *     a commit ─▶ its state, ahead ─▶ in one range: one entry                  ─▶ answered, in the order of commits
- *                                     in several: prepare, record, resolve
+ *     commits that wait ─▶ as one ─▶ in one range: one entry                            ─▶ answered ─▶ the next
+ *                                    in several: an entry each, side by side (rounds.ts)
+ *                                    large, or of the catalog too: two-phase.ts
+ *
+ * Unversioned state (sequences, the clock's mark) is the system range's. No commit stands without the state that came with it or
+ * before it, or a row whose sequence was lost would get its number a second time. State that is ahead of its commit does no harm.
  *
  * A commit is answered when it is applied in all its ranges, and only then becomes visible. So a snapshot is one moment over all
  * ranges, and no reader meets a prepared write. For the same reason a commit whose outcome is not known ends the router: its
@@ -33,9 +37,9 @@ import {
   unite,
   writeChange,
 } from './directory.ts'
-import { type Piece, purgedSpans, type Sorted, sortByRange } from './pieces.ts'
-import { RangeService } from './service.ts'
-import { StateWriter } from './state-writer.ts'
+import { PIECE_BYTES, type Piece, purgedSpans, type Sorted, sortByRange } from './pieces.ts'
+import { Rounds } from './rounds.ts'
+import { noteKeyOf, RangeService } from './service.ts'
 import { all, Coordinator, isRefusal, isUnknown, notCommitted } from './two-phase.ts'
 
 type Done = (error: Error | undefined, index: LogIndex) => void
@@ -49,11 +53,12 @@ export interface RouterOptions {
   united(): void
 }
 
-interface Answer {
-  readonly done: Done
-  isSettled: boolean
-  error: Error | undefined
-  becameFirst?: () => void
+/** One, or several small ones that came behind each other. */
+interface Commits {
+  readonly parts: WriteBatch[]
+  readonly waiting: Done[]
+  /** What a log has answered to one before them. */
+  refusal?: Error
 }
 
 /** `system`: the log of range 1, which this node leads. Resolves when nothing is left of earlier coordinators' commits. */
@@ -73,18 +78,18 @@ export class Router implements RangeLog {
   readonly #system: RangeService
   readonly #services = new Map<RangeId, RangeService>()
   readonly #coordinator: Coordinator
-  readonly #state: StateWriter
+  readonly #rounds: Rounds
   #directory: Directory
-  /** Oldest first. */
-  readonly #answers: Answer[] = []
+  /** State that is not known to be written: what a log has refused goes with the next commit. */
+  readonly #state = new WriteBatch()
+  /** The last work that was asked for; each begins when the one before it has ended. */
+  #last: Promise<unknown> = Promise.resolve()
+  readonly #waiting = new Set<Commits>()
+  /** The last of them, while it takes more. */
+  #gathering: Commits | undefined
   #answered = 0
-  /** The last work that runs alone; and the commits that came behind it. */
-  #lastAlone: Promise<unknown> = Promise.resolve()
-  readonly #running = new Set<Promise<void>>()
   /** Why nothing more is committed. */
   #ended: KvError | undefined
-  /** A commit was answered so. One behind it must not become visible: that would be a moment which may lack the first. */
-  #unknown: Error | undefined
 
   constructor(system: RangeLog, options: RouterOptions) {
     this.#options = options
@@ -92,11 +97,12 @@ export class Router implements RangeLog {
     this.#system = new RangeService(this.#directory.ranges[0]!, system, options.engine)
     this.#services.set(SYSTEM_RANGE, this.#system)
     this.#coordinator = new Coordinator(this.#services, options.clock)
-    this.#state = new StateWriter(this.#system)
+    this.#rounds = new Rounds(this.#services, options.clock)
   }
 
   async open(): Promise<void> {
     await this.#follow(this.#directory)
+    await this.#rounds.finishLeftovers()
     await this.#coordinator.finishLeftovers()
   }
 
@@ -110,68 +116,134 @@ export class Router implements RangeLog {
   // ---- commits
 
   append(batch: Batch, done: Done): void {
+    const gathering = this.#gathering
+    const gathered = gathering?.parts[0]
+    const mayGather = !asWriteBatch(batch).deletesRanges
+    if (mayGather && gathered?.makesRoom === batch.makesRoom && gathered.bytes + batch.bytes <= PIECE_BYTES) {
+      gathered.append(batch)
+      gathering!.waiting.push(done)
+      return
+    }
     const copy = new WriteBatch(batch.bytes)
     copy.append(batch)
     copy.makesRoom = batch.makesRoom
-    this.appendParts([copy], done)
+    const commits = this.#enqueue([copy], done)
+    if (mayGather) this.#gathering = commits
   }
 
   appendParts(batches: readonly Batch[], done: Done): void {
-    const parts = batches.map(asWriteBatch)
-    const answer: Answer = { done, isSettled: false, error: undefined }
-    this.#answers.push(answer)
-    const commit = (): Promise<void> => this.#commit(parts, answer)
-    const failed = (error: Error): void => {
-      if (answer.isSettled || !isRefusal(error)) throw error
-      if (isUnknown(error)) this.#end()
-      this.#settle(answer, error)
-    }
-    const purged = parts.flatMap(purgedSpans)
-    if (purged.length > 0) {
-      // The cuts of a dropped table go first: after a crash its removal is found again, and they would not be.
-      this.#alone(() => this.#reshape(purged.reduce(merge, this.#directory)).then(commit)).catch(failed)
-      return
-    }
-    const running: Promise<void> = this.#lastAlone
-      .then(commit)
-      .catch(failed)
-      .finally(() => this.#running.delete(running))
-    this.#running.add(running)
+    this.#enqueue(batches.map(asWriteBatch), done)
   }
 
-  async #commit(parts: WriteBatch[], answer: Answer): Promise<void> {
+  #enqueue(parts: WriteBatch[], done: Done): Commits {
+    const commits: Commits = { parts, waiting: [done] }
+    const answer = (error?: Error): void => {
+      for (const each of commits.waiting.splice(0)) each(error, logIndex(++this.#answered))
+    }
+    const run = async (): Promise<void> => {
+      // Statements that have arrived may be commits too.
+      if (this.#gathering === commits) await new Promise<void>((resolve) => setImmediate(resolve))
+      if (this.#gathering === commits) this.#gathering = undefined
+      this.#waiting.delete(commits)
+      try {
+        await this.#commit(commits, () => answer())
+      } catch (error) {
+        if (commits.waiting.length === 0 || !isRefusal(error)) throw error
+        this.#refused(error as Error)
+        answer(error as Error)
+      }
+    }
+    this.#waiting.add(commits)
+    // A bug is to end the process.
+    void this.#inTurn(run).then(() => {})
+    return commits
+  }
+
+  /** As in one Raft group, no commit is written behind one that its log has refused before it could know. */
+  #refused(error: Error): void {
+    if (isUnknown(error)) this.#end()
+    if (!(error instanceof KvError)) return
+    for (const commits of this.#waiting) commits.refusal = notCommitted(error) as Error
+    this.#gathering = undefined
+  }
+
+  async #commit({ parts, refusal }: Commits, applied: () => void): Promise<void> {
     if (this.#ended !== undefined) throw this.#ended
     const { makesRoom } = parts[0]!
+    const purged = refusal === undefined ? parts.flatMap(purgedSpans) : []
+    const first = parts.shift()!
+    // The cuts of a dropped table go first: after a crash its removal is found again, and they would not be.
+    if (purged.length > 0) await this.#reshape(purged.reduce(merge, this.#directory))
+    const sorted = sortByRange(first, this.#directory)
+    this.#state.append(sorted.state)
+    if (refusal !== undefined) throw refusal
+    const { pieces, mark } = sorted
+    const isOfSystem = (pieces[0]?.range.id ?? SYSTEM_RANGE) === SYSTEM_RANGE
     if (isWhole(this.#directory)) {
       // Nobody would look for prepared writes in a store without a directory.
-      await this.#state.write(new WriteBatch(), makesRoom)
-      for (const part of parts.slice(1)) parts[0]!.append(part)
-      await this.#system.append(parts[0]!, makesRoom)
-      return this.#settle(answer, undefined)
-    }
-    const first = sortByRange(parts.shift()!, this.#directory)
-    await this.#state.write(first.state, makesRoom)?.catch((error: unknown) => {
-      throw notCommitted(error)
-    })
-    const isShown = first.mark.count > 0 && (first.pieces[0]?.range.id ?? SYSTEM_RANGE) === SYSTEM_RANGE
-    const applied = (): void => (isShown ? void this.#show(first.mark, answer) : this.#settle(answer, undefined))
-    if (parts.length > 0 || (first.pieces.length > 1 && !first.areIndependent))
-      return this.#coordinator.commit(this.#piecesOf(first, parts), makesRoom, applied)
-    await all(
-      first.pieces.map(({ range, batch }) => this.#services.get(range.id)!.write(range.epoch, batch, makesRoom)),
-    )
+      await this.#writeSystem([first, ...parts], makesRoom)
+    } else if (parts.length === 0 && isOfSystem && pieces.length <= 1) {
+      await this.#writeSystem([...pieces.map(({ batch }) => batch), mark], makesRoom)
+    } else if (parts.length > 0 || !this.#fitsOneStep(sorted, isOfSystem)) {
+      return await this.#commitInPhases(sorted, parts, makesRoom, isOfSystem && mark.count > 0, applied)
+    } else await this.#commitInOneStep(sorted, makesRoom)
     applied()
   }
 
-  /**
-   * Followers read the system range alone, to know who may log in. They are told of a commit there when it is applied, and all
-   * before it are.
-   */
-  async #show(mark: WriteBatch, answer: Answer): Promise<void> {
-    if (this.#answers[0] !== answer) await new Promise<void>((resolve) => (answer.becameFirst = resolve))
-    // The commit stands without it: a log that refuses gets a new leader, who begins with a mark.
-    if (this.#unknown === undefined) await Promise.allSettled([this.#state.write(mark, false)])
-    this.#settle(answer, undefined)
+  /** Followers read the system range alone, to know who may log in: no version there is taken back. */
+  #fitsOneStep({ pieces, isSmall, puts }: Sorted, isOfSystem: boolean): boolean {
+    return pieces.length === 1 || (isSmall && (!puts || (!isOfSystem && this.#takesRounds)))
+  }
+
+  get #takesRounds(): boolean {
+    return this.#system.log.takesRounds?.() ?? true
+  }
+
+  async #commitInOneStep({ pieces, puts, purges }: Sorted, makesRoom: boolean): Promise<void> {
+    // Nothing brings back what is purged: the mark that tells of it goes ahead.
+    if (purges || !puts || !this.#takesRounds) await this.#writeStateAhead(makesRoom)
+    const withState = [...pieces]
+    if (this.#state.count > 0) {
+      const batch = new WriteBatch()
+      batch.append(this.#state)
+      withState.unshift({ range: this.#system.entry, batch, bytes: batch.bytes })
+    }
+    if (puts && withState.length > 1) await this.#rounds.commit(withState, makesRoom)
+    else await all(pieces.map(({ range, batch }) => this.#services.get(range.id)!.write(range.epoch, batch, makesRoom)))
+    this.#state.clear()
+  }
+
+  /** `isShown`: followers are told of it when it is applied in all its ranges. */
+  async #commitInPhases(
+    first: Sorted,
+    parts: WriteBatch[],
+    makesRoom: boolean,
+    isShown: boolean,
+    applied: () => void,
+  ): Promise<void> {
+    await this.#writeStateAhead(makesRoom)
+    let shown: Promise<void> | undefined
+    // The commit stands without its mark: a log that refuses gets a new leader, who begins with one.
+    const show = (): void => {
+      shown = Promise.allSettled([this.#system.append(first.mark, false)]).then(applied)
+    }
+    await this.#coordinator.commit(this.#piecesOf(first, parts), makesRoom, isShown ? show : applied)
+    await shown
+  }
+
+  async #writeStateAhead(makesRoom: boolean): Promise<void> {
+    if (this.#state.count === 0) return
+    await this.#writeSystem([], makesRoom).catch((error: unknown) => {
+      throw notCommitted(error)
+    })
+  }
+
+  /** As one entry, behind the state. */
+  async #writeSystem(batches: readonly WriteBatch[], makesRoom: boolean): Promise<void> {
+    const batch = new WriteBatch()
+    for (const each of [this.#state, ...batches]) batch.append(each)
+    await this.#system.write(this.#system.entry.epoch, batch, makesRoom)
+    this.#state.clear()
   }
 
   /** A part is sorted when its turn comes, and its memory given back. */
@@ -184,17 +256,6 @@ export class Router implements RangeLog {
     }
   }
 
-  #settle(answer: Answer, error: Error | undefined): void {
-    answer.isSettled = true
-    answer.error = error
-    while (this.#answers[0]?.isSettled) {
-      const { done, error: own } = this.#answers.shift()!
-      if (isUnknown(own)) this.#unknown = own
-      done(own ?? this.#unknown, logIndex(++this.#answered))
-    }
-    this.#answers[0]?.becameFirst?.()
-  }
-
   #end(): void {
     this.#ended ??= new KvError({ kind: 'not-leader', leader: undefined }, 'an earlier commit has no outcome yet')
   }
@@ -203,19 +264,19 @@ export class Router implements RangeLog {
 
   /** False: a range begins there already. */
   split(key: Key, label: string | undefined): Promise<boolean> {
-    return this.#alone(() => this.#reshape(split(this.#directory, key, label)))
+    return this.#inTurn(() => this.#reshape(split(this.#directory, key, label)))
   }
 
   /** Takes the cuts in the span away. False: there were none. */
   merge(span: KeySpan): Promise<boolean> {
-    return this.#alone(() => this.#reshape(merge(this.#directory, span)))
+    return this.#inTurn(() => this.#reshape(merge(this.#directory, span)))
   }
 
   /** After all commits that came before, and before those that come later. */
-  #alone<T>(work: () => Promise<T>): Promise<T> {
-    const turn = Promise.allSettled([this.#lastAlone, ...this.#running]).then(work)
-    this.#running.clear()
-    this.#lastAlone = Promise.allSettled([turn])
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const turn = this.#last.then(work)
+    this.#last = Promise.allSettled([turn])
+    this.#gathering = undefined
     return turn
   }
 
@@ -226,6 +287,8 @@ export class Router implements RangeLog {
     if (this.#coordinator.hasLeftovers) await this.#coordinator.finishLeftovers()
     const batch = new WriteBatch()
     const after = this.#written(batch, wanted)
+    const staying = new Set(isWhole(after) ? [] : after.ranges.map(({ id }) => id))
+    for (const { id } of before.ranges) if (!staying.has(id)) batch.deleteRaw('raft', noteKeyOf(id))
     await this.#system.append(batch, true).catch((error: unknown) => {
       if (isUnknown(error)) this.#end()
       throw error
@@ -307,6 +370,6 @@ export class Router implements RangeLog {
     return this.#system.log.changeReplicas(change)
   }
   close(): Promise<void> {
-    return this.#alone(() => all(Array.from(this.#services.values(), ({ log }) => log.close())))
+    return this.#inTurn(() => all(Array.from(this.#services.values(), ({ log }) => log.close())))
   }
 }

@@ -4,6 +4,7 @@
  *
  *     /range/<range>/prepared/<commit>/<piece>    u32le the anchor's range | a serialized batch that is kept aside
  *     /range/<range>/record/<commit>              at the anchor: it is committed
+ *     /range/<range>/round                        f64le its last round (rounds.ts) | u32le the next range in it | a batch that takes it back
  *
  * A commit's piece 0 is its anchor, and the ticket for its record: `record` and `decide` both take it, and the log says which came
  * first. So whoever finds a prepared piece can learn what became of it, and a slow coordinator cannot commit after that.
@@ -26,7 +27,16 @@ export interface Prepared {
   readonly anchor: RangeId
 }
 
+export interface Note {
+  readonly round: number
+  readonly next: RangeId
+  readonly undo: WriteBatch
+}
+
+export const noteKeyOf = (range: RangeId): Key => rangeKey(`${range}/round`)
+
 const ANCHOR_BYTES = 4
+const NOTE_BYTES = 12
 const COMMITTED = Buffer.from([1])
 
 /** `makesRoom`, wherever it is asked: the entry is written on a full disk too. */
@@ -49,6 +59,37 @@ export class RangeService {
   async write(epoch: number, batch: Batch, makesRoom: boolean): Promise<void> {
     this.#admit(epoch)
     await this.append(batch, makesRoom)
+  }
+
+  /** Its part of a round. The note is added to the batch. */
+  async writeNoted(epoch: number, batch: Batch, note: Note, makesRoom: boolean): Promise<void> {
+    this.#putNote(batch, note)
+    await this.write(epoch, batch, makesRoom)
+  }
+
+  note(): Note | undefined {
+    const value = this.#engine.getRaw('raft', noteKeyOf(this.entry.id))
+    if (value === undefined) return undefined
+    const undo = WriteBatch.from(value.subarray(NOTE_BYTES))
+    return { round: value.readDoubleLE(0), next: rangeId(value.readUInt32LE(8)), undo }
+  }
+
+  /** Once: the timestamps may be given again. The note stays, or the round before would seem to lack this range. */
+  async takeBack(round: number): Promise<void> {
+    const note = this.note()
+    // Another coordinator has done so before it went on.
+    if (note?.round !== round || note.undo.count === 0) return
+    const { undo } = note
+    this.#putNote(undo, { ...note, undo: new WriteBatch() })
+    await this.append(undo, true)
+  }
+
+  #putNote(batch: Batch, { round, next, undo }: Note): void {
+    const value = Buffer.allocUnsafe(NOTE_BYTES + undo.bytes)
+    value.writeDoubleLE(round, 0)
+    value.writeUInt32LE(next, 8)
+    value.set(undo.serialize(), NOTE_BYTES)
+    batch.putRaw('raft', noteKeyOf(this.entry.id), value)
   }
 
   /** To be sent once: a second anchor would be a second ticket. */
@@ -106,12 +147,12 @@ export class RangeService {
 
   /** The commits whose records are here. */
   async records(): Promise<readonly CommitId[]> {
-    await this.#confirm()
+    await this.confirm()
     return Array.from(this.#under('record'), ([name]) => name)
   }
 
   async prepared(): Promise<readonly Prepared[]> {
-    await this.#confirm()
+    await this.confirm()
     return Array.from(this.#under('prepared'), ([name, value]) => {
       const [commit, piece] = name.split('/')
       return { commit: commit!, piece: Number(piece), anchor: rangeId(value.readUInt32LE()) }
@@ -131,7 +172,7 @@ export class RangeService {
   }
 
   /** What is in the store is all that this range has agreed on. */
-  async #confirm(): Promise<void> {
+  async confirm(): Promise<void> {
     await this.log.readBarrier()
     const role = this.log.role()
     if (role.kind !== 'leader') throw new KvError({ kind: 'not-leader', leader: role.leader })

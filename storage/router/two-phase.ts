@@ -1,5 +1,6 @@
 /**
- * A commit of several pieces, whole or not at all. Its coordinator keeps nothing: whoever comes after it finishes what it left.
+ * A commit that is too large for a round (rounds.ts), or changes the catalog too, whole or not at all. Its
+ * coordinator keeps nothing: whoever comes after it finishes what it left.
  *
  *     anchor's range    prepare ─┐               ┌─ record: the commit ─┐               ┌─ forget
  *     the others                 └─▶ prepare … ──┘                      └─▶ resolve … ──┘
@@ -17,7 +18,7 @@ import type { CommitId, Outcome, RangeService } from './service.ts'
 
 /** Of a large commit, so much is on its way to the logs at a time. */
 const IN_FLIGHT_BYTES = 4 << 20
-/** How soon a committed piece is tried again for which there was no room. */
+/** How soon an entry is tried again for which there was no room. */
 const RETRY_MS = 200
 
 export type Services = ReadonlyMap<RangeId, RangeService>
@@ -81,15 +82,8 @@ export class Coordinator {
   }
 
   /** Nothing can take a commit back: on a full disk it takes from the reserve, and then waits for room. */
-  async #apply(service: RangeService, commit: CommitId, piece: number, makesRoom: boolean): Promise<void> {
-    for (let tries = 0; ; tries++) {
-      try {
-        return await service.resolve(commit, piece, 'committed', makesRoom || tries > 0)
-      } catch (error) {
-        if (!lacksRoom(error)) throw error
-        await new Promise<void>((resolve) => this.#clock.after(Math.min(tries, 1) * RETRY_MS, resolve))
-      }
-    }
+  #apply(service: RangeService, commit: CommitId, piece: number, makesRoom: boolean): Promise<void> {
+    return untilThereIsRoom(this.#clock, (isAgain) => service.resolve(commit, piece, 'committed', makesRoom || isAgain))
   }
 
   /** No record was written, and none will be. */
@@ -142,6 +136,17 @@ export const notCommitted = (error: unknown): unknown =>
 
 const lacksRoom = (error: unknown): boolean =>
   error instanceof EngineError && (error.reason === 'disk-full' || error.reason === 'too-many-files')
+
+export async function untilThereIsRoom(clock: Clock, write: (isAgain: boolean) => Promise<void>): Promise<void> {
+  for (let tries = 0; ; tries++) {
+    try {
+      return await write(tries > 0)
+    } catch (error) {
+      if (!lacksRoom(error)) throw error
+      await new Promise<void>((resolve) => clock.after(Math.min(tries, 1) * RETRY_MS, resolve))
+    }
+  }
+}
 
 /** As Promise.all, but nothing is under way any more when it rejects. */
 export async function all(promises: readonly Promise<void>[]): Promise<void> {

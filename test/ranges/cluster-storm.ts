@@ -13,7 +13,7 @@ import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory
 import { rowsOf } from '../../storage/engine/page.ts'
 import { key, logIndex, type NodeId, nodeId, timestamp } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
-import { FIRST_KEY, LAST_KEY, rangeSpan } from '../../storage/keys/map.ts'
+import { FIRST_KEY, LAST_KEY } from '../../storage/keys/map.ts'
 import { loadRouter } from '../../storage/kv/cuts.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
@@ -21,7 +21,7 @@ import { openMachine } from '../../storage/range/machine.ts'
 import { readDirectory, readEntries } from '../../storage/router/directory.ts'
 import { World } from '../sim/world.ts'
 import { Clients, type Opened } from './clients.ts'
-import type { Course } from './storm.ts'
+import { type Course, hasLeftovers } from './storm.ts'
 
 const STORM_MS = 8000
 const HEALED_MS = 30_000
@@ -133,7 +133,13 @@ export async function clusterStorm(seed: number): Promise<Course> {
     life.system.close()
     life.ranges.close()
     // Once those who waited there have heard that their groups are closed.
-    world.after(0, () => (node.engine = node.engine.crash()), 0)
+    const losePower = (): void => {
+      const dead = node.engine
+      node.engine = dead.crash()
+      // Its clients are still refused here, and hand their locks on.
+      dead.newest = () => undefined
+    }
+    world.after(0, losePower, 0)
     for (const other of nodes)
       world.after(1, () => [other.life?.system, other.life?.ranges].map((each) => each?.lost(node.id)), other.id)
     world.after(1 + chance.below(1500), () => start(node), node.id)
@@ -229,8 +235,7 @@ export async function clusterStorm(seed: number): Promise<Course> {
 function unrestOf(nodes: readonly Node[]): string | undefined {
   if (new Set(nodes.map(({ engine }) => versionsOf(engine))).size > 1) return 'the nodes differ'
   for (const { engine, life } of nodes) {
-    const { from, to } = rangeSpan('')
-    if ([...engine.scanRaw('raft', from, to)].length > 0) return 'something is left of a commit'
+    if (hasLeftovers(engine)) return 'something is left of a commit'
     const logs = new Set(Array.from(engine.scanRaw('raft', key('g'), key('h')), ([name]) => name.split('/')[0]))
     const { ranges } = readDirectory(engine)
     if (readEntries(engine).length > ranges.length || logs.size !== ranges.length - 1)

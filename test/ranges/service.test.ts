@@ -1,10 +1,13 @@
 /** What a range's service promises to coordinators that race, and what the directory makes of splits and merges. */
 import { expect, test } from 'vitest'
+import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { systemClock } from '../../storage/keys/clock.ts'
 import { int32Key } from '../../storage/keys/encode.ts'
 import { rowKeyPrefix, tableSpan } from '../../storage/keys/map.ts'
 import { printKey, printSpan } from '../../storage/keys/print.ts'
+import { finishCommits } from '../../storage/kv/cuts.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { type Directory, merge, readDirectory, split, unite, writeChange } from '../../storage/router/directory.ts'
@@ -86,4 +89,46 @@ test('ids are never given twice, epochs grow with each change of a span, and the
     1.1 [/x00, /xff)
     1.2 [/x00, /table)  7.2 [/table, /table/5/1/pk/1)  8.1 [/table/5/1/pk/1, /xff)"
   `)
+})
+
+/** A commit of two ranges, of which the second has not got its part. */
+async function halfOfRound() {
+  const engine = openMemoryEngine()
+  const whole = readDirectory(engine)
+  const directory = split(whole, keyOf(10))
+  const batch = engine.createBatch()
+  writeChange(batch, whole, directory)
+  await engine.write(batch, 'synced')
+  const [entry, next] = [directory.ranges[1]!, directory.ranges[2]!]
+  const log = await openLocalLog(engine)(
+    entry.id,
+    openMachine(engine, 'range/2', () => {}),
+  )
+  const [writes, undo] = [new WriteBatch(), new WriteBatch()]
+  writes.put(keyOf(1), timestamp(7), Buffer.from('x'))
+  undo.purge(keyOf(1), timestamp(7))
+  await new RangeService(entry, log, engine).writeNoted(entry.epoch, writes, { round: 1, next: next.id, undo }, false)
+  return { engine, isThere: () => engine.get(keyOf(1), timestamp(7)) !== undefined }
+}
+
+test('the stored form of a note stays', async () => {
+  const { engine } = await halfOfRound()
+  const stored = [...engine.scanRaw('raft', '\x00' as never, '\xff' as never)]
+  expect(stored.map(([key, value]) => `${printKey(key)} ${value.toString('hex')}`)).toMatchInlineSnapshot(`
+    [
+      "/range/2/round 000000000000f03f030000000000000000000000010000000011080501001980000001fffffffffffffff8",
+    ]
+  `)
+})
+
+test('half of a round is taken back once: what a restore writes afterwards stays', async () => {
+  const { engine, isThere } = await halfOfRound()
+  expect(isThere()).toBe(true)
+  await finishCommits(engine, systemClock)
+  expect(isThere()).toBe(false)
+  const replayed = engine.createBatch()
+  replayed.put(keyOf(1), timestamp(7), Buffer.from('x'))
+  await engine.write(replayed, 'synced')
+  await finishCommits(engine, systemClock)
+  expect(isThere()).toBe(true)
 })

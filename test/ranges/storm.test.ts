@@ -1,7 +1,9 @@
 /** Storms over a store that is cut, each told by its seed. More: `RANGE_SEEDS=5000 npm test -- test/ranges/storm`. */
 import { afterEach, expect, test, vi } from 'vitest'
+import { WriteBatch } from '../../storage/engine/batch.ts'
+import { SYSTEM_RANGE } from '../../storage/router/directory.ts'
+import { Rounds } from '../../storage/router/rounds.ts'
 import { RangeService } from '../../storage/router/service.ts'
-import { StateWriter } from '../../storage/router/state-writer.ts'
 import { Coordinator } from '../../storage/router/two-phase.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { storm } from './storm.ts'
@@ -16,7 +18,7 @@ test(
     let acknowledged = 0
     let reshapes = 0
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const course = await storm(seed)
+      const course = await storm(seed, [0, 100, 80, 100][seed % 4])
       expect(course.broken, `seed ${seed}`).toEqual([])
       acknowledged += course.acknowledged
       reshapes += course.reshapes
@@ -32,8 +34,8 @@ test('the same seed gives the same storm', async () => {
   expect(await storm(7)).toEqual(await storm(7))
 })
 
-const { record, resolve, prepare } = RangeService.prototype
-const { write } = StateWriter.prototype
+const { record, resolve, prepare, note, writeNoted } = RangeService.prototype
+const { commit } = Rounds.prototype
 const ignore = (): void => {}
 
 const MISTAKES: Record<string, () => void> = {
@@ -58,18 +60,39 @@ const MISTAKES: Record<string, () => void> = {
     vi.spyOn(RangeService.prototype, 'resolve').mockImplementation(async function (this: RangeService, ...args) {
       resolve.apply(this, args).catch(ignore)
     }),
-  'commits do not wait for their state': () =>
-    vi.spyOn(StateWriter.prototype, 'write').mockImplementation(function (this: StateWriter, ...args) {
-      return void write.apply(this, args)?.catch(ignore)
+}
+
+const MISTAKES_OF_ROUNDS: typeof MISTAKES = {
+  'a round that some ranges lack is left as it is': () =>
+    vi.spyOn(RangeService.prototype, 'takeBack').mockResolvedValue(),
+  'the last round is taken back though it is whole': () =>
+    vi.spyOn(RangeService.prototype, 'note').mockImplementation(function (this: RangeService) {
+      const found = note.call(this)
+      return found && { ...found, next: SYSTEM_RANGE }
+    }),
+  'a round does not wait for all its ranges': () =>
+    vi.spyOn(RangeService.prototype, 'writeNoted').mockImplementation(async function (this: RangeService, ...args) {
+      const written = writeNoted.apply(this, args)
+      await (args[2].next > this.entry.id ? written : void written.catch(ignore))
+    }),
+  'a round stands without its state': () =>
+    vi.spyOn(Rounds.prototype, 'commit').mockImplementation(function (this: Rounds, pieces, makesRoom) {
+      const without = pieces.map((piece) =>
+        piece.range.id === SYSTEM_RANGE ? { ...piece, batch: new WriteBatch() } : piece,
+      )
+      return commit.call(this, without, makesRoom)
     }),
 }
 
-test.each(Object.keys(MISTAKES))(
+test.each([
+  ...Object.entries(MISTAKES).map(([name, plant]) => [name, plant, 0] as const),
+  ...Object.entries(MISTAKES_OF_ROUNDS).map(([name, plant]) => [name, plant, 100] as const),
+])(
   'a storm finds it when %s',
-  async (mistake) => {
-    MISTAKES[mistake]!()
+  async (_, plant, roundsPercent) => {
+    plant()
     for (let seed = 1; seed <= 2000; seed++) {
-      const { broken } = await storm(seed)
+      const { broken } = await storm(seed, roundsPercent)
       // Of what clients see, not of what lies about.
       if (broken.some((what) => what !== 'something is left of a commit')) return
     }

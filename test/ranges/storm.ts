@@ -4,7 +4,7 @@
  * clocks jump, and coordinators are replaced while the old ones go on. Meanwhile clients write, read, split and merge.
  */
 import { WriteBatch } from '../../storage/engine/batch.ts'
-import { EngineError } from '../../storage/engine/engine.ts'
+import { type Engine, EngineError } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { logIndex, term } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
@@ -13,6 +13,8 @@ import { loadRouter } from '../../storage/kv/cuts.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import type { RangeLog } from '../../storage/range/log.ts'
+import { isWhole, readDirectory } from '../../storage/router/directory.ts'
+import { noteKeyOf } from '../../storage/router/service.ts'
 import { World } from '../sim/world.ts'
 import { Clients, type Opened } from './clients.ts'
 
@@ -38,7 +40,8 @@ interface Lane {
   waiting: { isLost: boolean; readonly makesRoom: boolean }[]
 }
 
-export async function storm(seed: number): Promise<Course> {
+/** `roundsPercent`: how often commits may go in one step; the others go as beside an older node. */
+export async function storm(seed: number, roundsPercent = 80): Promise<Course> {
   await loadRouter()
   const world = new World(seed)
   const { chance } = world
@@ -75,6 +78,7 @@ export async function storm(seed: number): Promise<Course> {
     await new Promise<void>(inOrder)
     return {
       isReplicated: false,
+      takesRounds: () => chance.percent(roundsPercent),
       role: () => (lane.term === own ? { kind: 'leader', term: term(own) } : { kind: 'follower', leader: undefined }),
       append(batch, done) {
         if (lane.term !== own) return done(notLeader(), logIndex(0))
@@ -183,10 +187,17 @@ export async function storm(seed: number): Promise<Course> {
   })
   await world.run(() => broken !== undefined || failure !== undefined, HEALED_MS)
   await world.run(() => failure !== undefined, 1000)
-  const { from, to } = rangeSpan('')
-  const left = [...engine.scanRaw('raft', from, to)].length > 0 ? ['something is left of a commit'] : []
+  const left = hasLeftovers(engine) ? ['something is left of a commit'] : []
   const { acknowledged, reshapes } = clients
   const found =
     failure === undefined ? [...(broken ?? ['somebody waits for ever']), ...left] : [String((failure as Error).stack)]
   return { events: world.events, acknowledged, reshapes, broken: found }
+}
+
+/** Anything but a note for each range that there is. */
+export function hasLeftovers(engine: Engine): boolean {
+  const directory = readDirectory(engine)
+  const notes = isWhole(directory) ? [] : directory.ranges.map(({ id }) => noteKeyOf(id))
+  const { from, to } = rangeSpan('')
+  return [...engine.scanRaw('raft', from, to)].some(([key]) => !notes.includes(key))
 }
