@@ -6,6 +6,7 @@
  *     npm run bench -- copy insert    the steps whose names contain one of the words (and pgbench -i before them)
  *     npm run bench -- vector …       vector indexes beside pgvector (vector.ts says what may follow); docs/performance-vectors.md
  *     npm run bench -- replicated     three nodes beside PostgreSQL with two standbys and three of etcd (replicated.ts)
+ *     npm run bench -- distributed    three nodes with a Raft group for each range, beside one node and etcd (distributed.ts)
  *     npm run bench -- embedded       the library, Parquet and the viewer beside their peers (embedded/)
  *     npm run bench -- threads        one thread beside one a core, and PostgreSQL (threads.ts)
  *     npm run bench -- shop …         an analyst's 60 queries, before and after ANALYZE (shop/shop.ts says what may follow)
@@ -20,6 +21,7 @@ import { postgresBin, startAlopex, startPostgres, type TestServer } from '../sup
 import { isPgvectorInstalled } from '../support/target.ts'
 import { benchBefore } from './before.ts'
 import { contest, type Result } from './contest.ts'
+import { benchDistributed } from './distributed.ts'
 import { benchDoors } from './doors.ts'
 import { benchEmbedded } from './embedded/embedded.ts'
 import { benchReplicated } from './replicated.ts'
@@ -65,6 +67,7 @@ async function bench(words: readonly string[]): Promise<void> {
 const words = process.argv.slice(2)
 if (words.some((word) => word.startsWith('before='))) await benchBefore(words)
 else if (words.includes('replicated')) await benchReplicated(words)
+else if (words.includes('distributed')) await benchDistributed(words)
 else if (words.includes('threads')) await benchThreads(words)
 else if (words.includes('shop')) await benchShop(words)
 else if (words.includes('doors')) await benchDoors(words)

@@ -1,6 +1,7 @@
 /** Three members of etcd (Debian: etcd-server, etcd-client) on this machine, and how many keys they take. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
+import { type ClientHttp2Session, connect } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -52,6 +53,24 @@ export class Etcd {
     return Number(rate[1])
   }
 
+  /** By so many clients of its leader, each of which waits for its answer: small values under a few thousand keys. */
+  async putsPerSecondOf(clients: number, seconds: number): Promise<number> {
+    const { stdout } = await this.#ctl('endpoint', 'status')
+    const [leader] = stdout.split('\n').find((line) => line.split(', ')[4] === 'true')!.split(', ')
+    const began = performance.now()
+    let puts = 0
+    const client = async (): Promise<void> => {
+      const session = connect(leader!)
+      try {
+        for (; performance.now() - began < seconds * 1000; puts++) await put(session, `key ${puts % 5000}`, `${puts}`)
+      } finally {
+        session.close()
+      }
+    }
+    await Promise.all(Array.from({ length: clients }, client))
+    return (puts * 1000) / (performance.now() - began)
+  }
+
   #ctl(...args: readonly string[]): Promise<{ stdout: string }> {
     return run('etcdctl', ['--endpoints', this.#endpoints, ...args], { env: { ...process.env, ETCDCTL_API: '3' } })
   }
@@ -63,4 +82,17 @@ export class Etcd {
     }
     rmSync(this.#folder, { recursive: true, force: true })
   }
+}
+
+/** gRPC by hand, for texts of under 128 bytes: a library would take the processor from etcd. */
+function put(session: ClientHttp2Session, key: string, value: string): Promise<void> {
+  const fields = [0x0a, key.length, ...Buffer.from(key), 0x12, value.length, ...Buffer.from(value)]
+  const headers = { ':method': 'POST', ':path': '/etcdserverpb.KV/Put', 'content-type': 'application/grpc' }
+  return new Promise((resolve, reject) => {
+    let status: unknown
+    const stream = session.request({ ...headers, te: 'trailers' })
+    stream.on('trailers', (trailers) => (status = trailers['grpc-status']))
+    stream.on('error', reject).on('end', () => (status === '0' ? resolve() : reject(new Error('etcd refused a put'))))
+    stream.resume().end(Buffer.from([0, 0, 0, 0, fields.length, ...fields]))
+  })
 }
