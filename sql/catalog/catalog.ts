@@ -278,8 +278,10 @@ export interface RelationRow {
   readonly acl?: readonly string[]
   /** Temporary tables: the session that owns it. */
   readonly session?: number
-  /** DISABLE TRIGGER ALL: no foreign key is checked, nothing cascades. */
+  /** DISABLE TRIGGER ALL, as earlier releases know it: no foreign key is checked, nothing cascades. */
   readonly foreignKeysOff?: true
+  /** The triggers of foreign keys that are not enabled as usual, by their oids (key-triggers.ts). */
+  readonly keyTriggerStates?: Readonly<Record<number, TriggerRow['enabled']>>
   /** CLUSTER ON: the index by which dumps say that the table is to be ordered. Rows lie in the order of the primary key. */
   readonly clusterOn?: Oid
   /** REPLICA IDENTITY FULL, NOTHING or an index; absent: the default. Kept for dumps: nothing is replicated by rows. */

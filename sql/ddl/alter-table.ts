@@ -414,24 +414,13 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
     }
     case 'AT_EnableTrigUser':
     case 'AT_DisableTrigUser':
-      update(ddl, withSwitched(table, command))
-      return
-    case 'AT_EnableTrigAll': {
-      const { foreignKeysOff: _, ...rest } = withSwitched(table, command)
-      update(ddl, rest)
-      return
-    }
+    case 'AT_EnableTrigAll':
     case 'AT_DisableTrigAll':
-      // Foreign keys work by triggers: their checks and actions rest.
-      if (ddl.editor.role(ddl.session.userOid)?.superuser !== true && hasForeignKeys(ddl, table))
-        throw sqlError('42501', `permission denied: "RI_ConstraintTrigger" is a system trigger`)
-      update(ddl, { ...withSwitched(table, command), foreignKeysOff: true })
-      return
     case 'AT_EnableTrig':
     case 'AT_DisableTrig':
     case 'AT_EnableAlwaysTrig':
     case 'AT_EnableReplicaTrig':
-      update(ddl, withSwitched(table, command))
+      update(ddl, withSwitched(ddl, table, command))
       return
     case 'AT_ClusterOn': {
       const index = ddl.editor.relationByName(table.namespace, command.name!)
@@ -524,9 +513,6 @@ function withIdentity(ddl: Ddl, table: RelationRow, type: string | undefined, na
     )
   return { ...rest, replicaIdentity: row.oid }
 }
-
-const hasForeignKeys = (ddl: Ddl, table: RelationRow): boolean =>
-  table.constraints.some((each) => each.type === 'f') || ddl.editor.referencing(table.oid).length > 0
 
 function setDefault(ddl: Ddl, table: RelationRow, command: AlterTableCmd): void {
   const column = requireColumn(table, command.name!)

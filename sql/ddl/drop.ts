@@ -7,6 +7,7 @@ import { findType, namesOf, typeName } from '../binder/binder.ts'
 import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
 import type { ExtensionRow, FunctionRow, RelationRow, TypeRow } from '../catalog/catalog.ts'
 import { CLASS, CLASS_OF, KIND_OF } from '../catalog/classes.ts'
+import { keyTriggersOf } from '../catalog/key-triggers.ts'
 import { ownedBy } from '../catalog/privileges.ts'
 import type { MutableRow } from '../executor/operator.ts'
 import { preventInBlock } from '../session/control.ts'
@@ -512,6 +513,15 @@ async function resolve(
       if (trigger !== undefined) {
         requireOwner(ddl, row.owner, 'relation', row.name)
         return { classOid: CLASS.trigger, object: trigger.oid, sub: 0 }
+      }
+      const key =
+        type === 'OBJECT_TRIGGER' ? keyTriggersOf(ddl.editor, row).find((each) => each.name === name) : undefined
+      if (key !== undefined) {
+        const owner = name.includes('_c_') ? row : ddl.editor.relation(key.constraint!.from!)!
+        const whole = `constraint ${key.key.name} on table ${owner.name}`
+        throw sqlError('2BP01', `cannot drop trigger ${name} on table ${row.name} because ${whole} requires it`, {
+          hint: `You can drop ${whole} instead.`,
+        })
       }
       const policy = type === 'OBJECT_POLICY' ? row.policies?.find((each) => each.name === name) : undefined
       if (policy !== undefined) {

@@ -3,6 +3,7 @@ import type { AlterTableCmd, CreateTrigStmt, RenameStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bindTriggerCondition, namesOf } from '../binder/binder.ts'
 import type { FunctionRow, RelationRow, TriggerConstraint, TriggerOperation, TriggerRow } from '../catalog/catalog.ts'
+import { keyTriggersOf } from '../catalog/key-triggers.ts'
 import { routinePath } from '../catalog/names.ts'
 import { compileEnv } from '../executor/executor.ts'
 import { triggersOf } from '../executor/modify/triggers.ts'
@@ -16,6 +17,7 @@ import {
   current,
   type Ddl,
   defineDdl,
+  isUpgraded,
   lockPartitions,
   lockRelation,
   lookUpRelation,
@@ -23,6 +25,7 @@ import {
   openRelation,
   requireRelationOwner,
   requireRight,
+  requireUpgraded,
   schemaNamed,
   shownName,
   stringNode,
@@ -310,22 +313,60 @@ const STATES: Readonly<Partial<Record<NonNullable<AlterTableCmd['subtype']>, Tri
 }
 
 /** The table with its triggers switched, all or the one that is named. Throws 42704. */
-export function withSwitched(table: RelationRow, { subtype, name }: AlterTableCmd): RelationRow {
-  const isOne = name !== undefined && name !== ''
-  if (isOne && table.triggers?.some((each) => each.name === name) !== true)
-    throw sqlError('42704', `trigger "${name}" for table "${table.name}" does not exist`)
-  if (table.triggers === undefined) return table
+export function withSwitched(ddl: Ddl, given: RelationRow, command: AlterTableCmd): RelationRow {
+  const { subtype, name } = command
   const enabled = STATES[subtype!]!
-  const triggers = table.triggers.map((each) => (!isOne || each.name === name ? { ...each, enabled } : each))
+  const ofKeys = switchedKeyTriggers(ddl, given, command)
+  if (name && ofKeys.length === 0 && given.triggers?.some((each) => each.name === name) !== true)
+    throw sqlError('42704', `trigger "${name}" for table "${given.name}" does not exist`)
+  if (ofKeys.length > 0 && ddl.editor.role(ddl.session.userOid)?.superuser !== true)
+    throw sqlError('42501', `permission denied: "${ofKeys[0]!.name}" is a system trigger`)
+  const table = withKeyTriggers(ddl, given, ofKeys, enabled)
+  if (table.triggers === undefined) return table
+  const triggers = table.triggers.map((each) => (!name || each.name === name ? { ...each, enabled } : each))
   return { ...table, triggers }
 }
 
+const switchedKeyTriggers = (ddl: Ddl, table: RelationRow, { subtype, name }: AlterTableCmd): TriggerRow[] =>
+  keyTriggersOf(ddl.editor, table).filter((each) => subtype!.endsWith('All') || each.name === name)
+
+/** The table with these triggers of foreign keys switched. */
+function withKeyTriggers(
+  ddl: Ddl,
+  table: RelationRow,
+  switched: readonly TriggerRow[],
+  enabled: TriggerRow['enabled'],
+): RelationRow {
+  const { foreignKeysOff: _, keyTriggerStates: __, ...rest } = table
+  const all = keyTriggersOf(ddl.editor, table)
+  const states = all
+    .map((each) => [each.oid, switched.some(({ oid }) => oid === each.oid) ? enabled : each.enabled] as const)
+    .filter(([, state]) => state !== 'O')
+  if (states.length === 0) return rest
+  if (!isUpgraded(ddl) && states.filter(([, state]) => state === 'D').length === all.length)
+    return { ...rest, foreignKeysOff: true }
+  requireUpgraded(ddl, "states of foreign keys' triggers")
+  return { ...rest, keyTriggerStates: Object.fromEntries(states) }
+}
+
 /** After a command that switches triggers, their copies in partitions follow. */
-export async function switchCopies(ddl: Ddl, table: RelationRow, { subtype, name }: AlterTableCmd): Promise<void> {
+export async function switchCopies(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<void> {
+  const { subtype, name } = command
   const enabled = STATES[subtype!]
   if (enabled === undefined || table.partitioning === undefined) return
   for (const trigger of table.triggers ?? [])
     if (!name || trigger.name === name) await changeWithCopies(ddl, table.oid, trigger.oid, () => ({ enabled }))
+  const switchBelow = async (above: RelationRow, switched: readonly TriggerRow[]): Promise<void> => {
+    for (const { oid } of switched.length === 0 ? [] : ddl.editor.children(above.oid)) {
+      await lockRelation(ddl, oid, 'share-row-exclusive')
+      const child = current(ddl, oid)
+      const copies = keyTriggersOf(ddl.editor, child).filter(({ parent }) =>
+        switched.some((each) => each.oid === parent),
+      )
+      await switchBelow(update(ddl, withKeyTriggers(ddl, child, copies, enabled)), copies)
+    }
+  }
+  await switchBelow(table, switchedKeyTriggers(ddl, table, command))
 }
 
 /** The table without a trigger. */

@@ -8,8 +8,9 @@ import { quoteLiteral } from '../../types/text/quote.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
 import { allExtensions } from '../available-extensions.ts'
 import { supportFunction } from '../builtin.ts'
-import type { Catalog, ConstraintRow, FunctionRow, RelationRow } from '../catalog.ts'
+import type { Catalog, ConstraintRow, FunctionRow, RelationRow, TriggerRow } from '../catalog.ts'
 import { INDEX_PROPERTIES, METHOD_PROPERTIES } from '../index-methods.ts'
+import { isKeyTrigger, keyTriggersOf } from '../key-triggers.ts'
 import { nameLookup } from '../lookup.ts'
 import { formatType, qualifiedRelationName, quoteIdentifier, quoteQualified, relationName } from '../names.ts'
 import {
@@ -612,7 +613,8 @@ const NAME_ARRAY = oid(1003)
 /** By pg_trigger.oid. */
 export function findTrigger(c: CatalogCallContext, wanted: number) {
   for (const table of c.catalog.relations()) {
-    const trigger = table.triggers?.find((each) => each.oid === wanted)
+    const triggers = isKeyTrigger(wanted) ? keyTriggersOf(c.catalog, table) : table.triggers
+    const trigger: TriggerRow | undefined = triggers?.find((each) => each.oid === wanted)
     if (trigger !== undefined) return { table, trigger }
   }
   return undefined

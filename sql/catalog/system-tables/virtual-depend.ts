@@ -7,6 +7,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { AggregateDefinition, FunctionRow, RelationRow, TypeRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
 import { isMember, membersOf } from '../extension-home.ts'
+import { keyTriggersOf } from '../key-triggers.ts'
 import { NAMED_KINDS, type NamedKind } from '../named-objects.ts'
 import type { RowOf } from '../objects.ts'
 import { isReferencedPart } from '../partitions.ts'
@@ -409,8 +410,19 @@ function* indexDependencies(view: CatalogView, row: RelationRow, self: ObjectAdd
   for (const to of others) yield { from: self, to, type: 'n' }
 }
 
+/** With those of foreign keys' triggers, which nothing has to drop. */
+function* shownDependencies(view: CatalogView): Iterable<Dependency> {
+  yield* dependencies(view)
+  for (const table of userRows(view, 'relation', undefined))
+    for (const { oid: object, key, parent } of keyTriggersOf(view, table)) {
+      const from = address(CLASS.trigger, object)
+      yield { from, to: address(CLASS.constraint, key.oid), type: 'i' }
+      if (parent !== undefined) yield* partOf(from, address(CLASS.trigger, parent), table.oid)
+    }
+}
+
 function* dependRows(view: CatalogView): Iterable<RowRecord> {
-  for (const { from, to, type } of dependencies(view)) {
+  for (const { from, to, type } of shownDependencies(view)) {
     yield {
       classid: from.classOid,
       objid: from.object,

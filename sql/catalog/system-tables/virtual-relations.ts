@@ -3,6 +3,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
 import type { ColumnRow, ConstraintRow, ForeignKeyAction, RelationRow } from '../catalog.ts'
+import { type KeyTrigger, keyTriggersOf } from '../key-triggers.ts'
 import type { NameScope } from '../names.ts'
 import { storedText, systemScope } from '../print/deparse.ts'
 import { valueText } from '../print/deparse-expression.ts'
@@ -527,10 +528,10 @@ function* statisticRows(view: CatalogView, lookup: Parameters<RowSource>[1]): It
 /** pg_trigger.tgtype. */
 const TRIGGER_BITS = { row: 1, before: 2, insert: 4, delete: 8, update: 16, truncate: 32, instead: 64 } as const
 
-/** Users' triggers; those of foreign keys are no rows here. */
 function* triggerRows(view: CatalogView): Iterable<RowRecord> {
   for (const table of userRows(view, 'relation', undefined, 'oid'))
-    for (const trigger of table.triggers ?? []) {
+    for (const trigger of [...(table.triggers ?? []), ...keyTriggersOf(view, table)]) {
+      const key = 'key' in trigger ? (trigger as KeyTrigger).key : undefined
       const bits = trigger.operations.reduce((sum, operation) => sum + TRIGGER_BITS[operation], 0)
       const { level, timing, constraint } = trigger
       yield {
@@ -541,9 +542,9 @@ function* triggerRows(view: CatalogView): Iterable<RowRecord> {
         tgfoid: trigger.function,
         tgtype: bits + (level === 'row' ? TRIGGER_BITS.row : 0) + (timing === 'after' ? 0 : TRIGGER_BITS[timing]),
         tgenabled: trigger.enabled,
-        tgisinternal: false,
+        tgisinternal: key !== undefined,
         tgconstrrelid: constraint?.from ?? 0,
-        tgconstrindid: 0,
+        tgconstrindid: key?.index ?? 0,
         tgconstraint: constraint?.oid ?? 0,
         tgdeferrable: constraint?.deferrable === true,
         tginitdeferred: constraint?.initiallyDeferred === true,

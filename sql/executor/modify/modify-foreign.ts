@@ -12,6 +12,7 @@
  * Either table may be partitioned. A parent is looked for in the partition that its key belongs to; children in all of
  * theirs, each of which has the constraint as its own. A parent row that moves to another partition is an update.
  */
+
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { prefixSpan } from '../../../storage/keys/map.ts'
@@ -21,6 +22,7 @@ import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow, TriggerOper
 import { hasByteEquality, keyHasEquality } from '../../catalog/collations.ts'
 import { domainDefault } from '../../catalog/domains.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
+import { type KeyDuty, keyTriggerState } from '../../catalog/key-triggers.ts'
 import { ancestorsOf, columnsIn, indexLine, isReferencedPart, membersOf } from '../../catalog/partitions.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -107,16 +109,23 @@ export class ForeignQueue {
 
   // ---- what happened
 
+  /** Whether the trigger would fire that has this duty in PostgreSQL. */
+  #fires({ table }: TableWriter, constraint: ConstraintRow, duty: KeyDuty): boolean {
+    const { settings } = this.#x.context
+    const state = table.keyTriggerStates === undefined ? 'O' : keyTriggerState(table, constraint, duty)
+    return state === 'O' ? settings.checksForeignKeys : state === 'A' || (state === 'R' && settings.isReplica)
+  }
+
   inserted(writer: TableWriter, key: Key, row: Row): void {
-    if (this.#x.context.settings.checksForeignKeys)
-      for (const constraint of writer.foreignKeys) this.#child(writer, constraint, key, row)
+    for (const constraint of writer.foreignKeys)
+      if (this.#fires(writer, constraint, 'child-insert')) this.#child(writer, constraint, key, row)
     this.#tell(this.#triggers(writer)?.after('insert', undefined, row))
     if (!this.isMoving) this.#gather(writer, 'insert', undefined, row)
   }
 
   /** `isOwn`: the transaction itself has written `old`. */
   updated(writer: TableWriter, key: Key, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
-    if (this.#x.context.settings.checksForeignKeys) this.#referencesChanged(writer, key, old, newKey, row, isOwn)
+    this.#referencesChanged(writer, key, old, newKey, row, isOwn)
     this.#tell(this.#triggers(writer)?.after('update', old, row))
     this.#gather(writer, 'update', old, row)
   }
@@ -125,6 +134,7 @@ export class ForeignQueue {
     // Actions come before checks: a row may point at itself.
     this.#parentsChanged(writer, old, row)
     for (const constraint of writer.foreignKeys) {
+      if (!this.#fires(writer, constraint, 'child-update')) continue
       const fk = this.#foreignKey(writer.table, constraint)
       // A deferred check of the row at its old place no longer finds it.
       const moved = key !== newKey && this.#x.deferred?.waits(constraint) === true
@@ -136,6 +146,7 @@ export class ForeignQueue {
 
   #parentsChanged(writer: TableWriter, old: Row, row: Row): void {
     for (const { table, constraint } of writer.referencing) {
+      if (!this.#fires(writer, constraint, 'parent-update')) continue
       const fk = this.#foreignKey(table, constraint)
       if (
         constraint.foreignKey!.columns.some(
@@ -148,9 +159,9 @@ export class ForeignQueue {
 
   /** `moves`: the row goes to another partition. Only foreign keys to this very partition lose it. */
   deleted(writer: TableWriter, old: Row, moves: boolean): void {
-    if (this.#x.context.settings.checksForeignKeys)
-      for (const { table, constraint } of writer.referencing)
-        if (!moves || constraint.parent === undefined) this.#parent(this.#foreignKey(table, constraint), old, undefined)
+    for (const { table, constraint } of writer.referencing)
+      if ((!moves || constraint.parent === undefined) && this.#fires(writer, constraint, 'parent-delete'))
+        this.#parent(this.#foreignKey(table, constraint), old, undefined)
     this.#tell(this.#triggers(writer)?.after('delete', old, undefined))
     if (!moves) this.#gather(writer, 'delete', old, undefined)
   }
