@@ -69,13 +69,19 @@ export async function readStatus(client: pg.Client): Promise<Status> {
   const { rows } = await client.query<{ cluster: string; term: string; policy: string }>(
     'select * from alopex_replication',
   )
-  if (rows[0] === undefined)
-    throw new Error('this server is on its own: alopex-cli replication enable gives it replicas')
   const nodes = await client.query<NodeRow>(
     // A node of an earlier release has no lag_ms.
     `select name, address, role, state, votes, lag_bytes::float8, to_jsonb(node) -> 'lag_ms' as lag_ms, last_contact_ms::float8
        from alopex_nodes node order by role, name`,
   )
+  if (rows[0] === undefined && nodes.rows.length > 0) {
+    const peers = nodes.rows.map(({ name, address, state }) => [name, address, state])
+    throw new Error(
+      `the consistency is "ap": nothing is replicated, these nodes write apart and merge\n${printTable(peers)}`,
+    )
+  }
+  if (rows[0] === undefined)
+    throw new Error('this server is on its own: alopex-cli replication enable gives it replicas')
   return { ...rows[0], term: Number(rows[0].term), nodes: nodes.rows }
 }
 

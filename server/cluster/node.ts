@@ -32,7 +32,7 @@ import type {
 } from '../../sql/session/cluster.ts'
 import { changingShape, cutStore } from '../../sql/session/cluster.ts'
 import { toSqlError } from '../../sql/session/sqlstate-of.ts'
-import { sqlError } from '../../sql/types/error.ts'
+import { type SqlError, sqlError } from '../../sql/types/error.ts'
 import { type Engine, EngineError } from '../../storage/engine/engine.ts'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
@@ -420,11 +420,24 @@ export class Node implements Cluster {
     const { needsAll, apart } = this.#agreement
     if (apart !== undefined) throw changingShape()
     const roster = this.#roster
-    const gone = needsAll && replicasOf(roster.holders, this.#self).find((node) => !roster.isThere(node))
+    const gone = needsAll && (this.#replicas.find((node) => !roster.isThere(node)) ?? this.#outOfStep[0])
     if (gone)
       throw sqlError('57P03', `nothing is written while the node "${roster.nameOf(gone)}" is out of reach`, {
         hint: "Remove it, or let a majority do: SELECT alopex_set_consistency('cp', 'majority').",
       })
+  }
+  unconfirmed(): SqlError | undefined {
+    const gone = this.#agreement.needsAll === true ? this.#outOfStep[0] : undefined
+    return (
+      gone && sqlError('AX003', `the write is committed, but the node "${this.#roster.nameOf(gone)}" may not have it`)
+    )
+  }
+  get #replicas(): readonly NodeId[] {
+    return replicasOf(this.#roster.holders, this.#group.leader ?? this.#self)
+  }
+  /** Commits do not wait for them. */
+  get #outOfStep(): readonly NodeId[] {
+    return this.#replicas.filter((node) => !this.#agreement.inStep.includes(node))
   }
   nodes(): readonly ClusterNode[] {
     return this.#roster.nodes()
@@ -519,6 +532,11 @@ export class Node implements Cluster {
     if (change.needsAll === true && this.#roster.version < QUORUM_VERSION)
       throw sqlError('55000', 'commits can wait for all nodes only when all have been upgraded')
     await this.#membership.agree(change)
+  }
+  /** Commits wait for every replica that can be reached. */
+  get isInStep(): boolean {
+    const reached = this.nodes().filter(({ state }) => state !== 'unreachable')
+    return this.#outOfStep.every((node) => !reached.some(({ name }) => name === this.#roster.nameOf(node)))
   }
   members(): readonly Member[] {
     return [...this.#roster.contacts()].map(([id, contact]) => ({ ...contact, id }))

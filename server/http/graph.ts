@@ -25,6 +25,7 @@ export const GRAPH_ROUTES: readonly Route[] = [
       source: 'its column for where an edge begins (source)',
       target: 'and for where it ends (target)',
       max_edges: 'more edges are an error (10000)',
+      require_complete: 'changes nothing: a part that cannot be reached is always an error',
     },
     required: ['from'],
     answer: overEdges(async (link, { query }) => {

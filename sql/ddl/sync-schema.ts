@@ -180,10 +180,11 @@ BEGIN
       RAISE foreign_key_violation USING MESSAGE = format('row %s of table "%s" still depends on it', coalesce(old_key, new_key), TG_ARGV[0]);
     END IF;
   END IF;
+  -- Keys and values merge as whole rows: a value must not get another write's time to live.
   IF old_key = new_key THEN
     INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)
     SELECT TG_ARGV[0], new_key, 'update', array_agg(f.key) FROM jsonb_each(later) f
-    WHERE f.value <> earlier -> f.key OR TG_ARGV[0] = '${STORE}';
+    WHERE f.value <> earlier -> f.key OR TG_ARGV[0] = '${STORE}' OR (TG_TABLE_SCHEMA = 'alopex' AND TG_TABLE_NAME = 'kv');
     RETURN NULL;
   END IF;
   IF old_key IS NOT NULL THEN

@@ -376,6 +376,7 @@ export abstract class Backend implements ContextHost {
       settings,
       isReadOnly: server.isSnapshot || server.cluster?.isReplica === true,
       beforeCommit: () => this.#beforeCommit(),
+      unconfirmed: () => (this.#isServers ? undefined : server.cluster?.unconfirmed()),
       ended: (committed, hasWritten) => this.#transactionEnded(committed, hasWritten),
       onLongWait: (wait) => this.log.waits(wait),
       onCommitting:
@@ -719,9 +720,14 @@ export abstract class Backend implements ContextHost {
     })()
   }
 
+  /** No client's: the server has opened it for itself. */
+  get #isServers(): boolean {
+    return this.identity.worker !== undefined || this.identity.options.isSteering === true
+  }
+
   #checkCommit(): void {
     const { steering, cluster } = this.server
-    if (this.identity.worker !== undefined || this.identity.options.isSteering === true) return
+    if (this.#isServers) return
     cluster?.checkCommit()
     if (steering !== undefined) checkCommit(steering, this.transaction)
   }

@@ -162,6 +162,8 @@ export interface Cluster {
   readonly leadsForMs: number
   /** On a primary, before a commit: throws 57P03 where the nodes have agreed that there be none now. */
   checkCommit(): void
+  /** After it: AX003 where all nodes were to have it, and one was given up on meanwhile. */
+  unconfirmed(): SqlError | undefined
   /** Some member still runs an earlier release. */
   readonly hasOlderNodes: boolean
   nodes(): readonly ClusterNode[]

@@ -49,6 +49,8 @@ export interface TransactionHost {
   readonly isReadOnly: boolean
   /** Before the commit goes out, inside the transaction: deferred constraints, ON COMMIT actions. May wait. */
   beforeCommit(): Promise<void> | undefined
+  /** After a commit that wrote: what its client is told in place of success. */
+  unconfirmed(): Error | undefined
   /** After the end, whichever way. */
   ended(committed: boolean, hasWritten: boolean): void
   /** A lock is waited for long. */
@@ -289,7 +291,9 @@ export class Transaction {
       txn.commitThen((error) => {
         if (error === undefined) {
           this.#finish(true, true)
-          resolve()
+          const unconfirmed = this.#host.unconfirmed()
+          if (unconfirmed === undefined) resolve()
+          else reject(unconfirmed)
         } else {
           this.#finish(false)
           reject(toSqlError(error) as Error)

@@ -6,7 +6,7 @@ async function open() {
   const { ask, close, database } = await openEmbedded()
   onTestFinished(close)
   await ask('set enable_seqscan = off')
-  const cluster = { hasOlderNodes: true, checkCommit() {} }
+  const cluster = { hasOlderNodes: true, checkCommit() {}, unconfirmed() {} }
   Object.assign(database, { cluster })
   return { ask, upgrade: () => Object.assign(cluster, { hasOlderNodes: false }) }
 }

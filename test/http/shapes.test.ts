@@ -1,7 +1,7 @@
 /** Cell division, and the two consistencies. A node that is killed is one that the others cannot reach; nodes that run in turns are partitioned. */
 import { expect, test } from 'vitest'
 import type { ClusterNode } from '../../server/http/cluster.ts'
-import { LIMIT_MS, nodeStarter } from '../support/cluster.ts'
+import { LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
 import { freePort, type TestServer } from '../support/server.ts'
 
@@ -55,6 +55,16 @@ test('a cell divides, and writes only while all of it is there', { timeout: LIMI
 
   expect((await choose(b, 'cp')).json).toEqual({ consistency: 'cp', previous: 'cp' })
   expect((await query(b, 'insert into t default values')).status).toBe(200)
+  // A node that is stopped seems to be there for a moment: no write succeeds without it.
+  await waitForReplicas(a, '1s')
+  process.kill(b.pid, 'SIGSTOP')
+  const { error } = (await query(a, 'insert into t (id) values (0)')).json
+  const written = (await sql(a, 'select from t where id = 0')).length
+  expect([
+    ['AX003', 1],
+    ['57P03', 0],
+  ]).toContainEqual([error?.code, written])
+  await waitForReplicas(a, '10s')
   await b.kill()
   await expect.poll(() => status(a)).toMatchObject({ partitioned: true, consistency: 'cp', quorum: 'all' })
   const lastSync = async () => (await status(a)).nodes[1].last_sync_ms
@@ -126,7 +136,7 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
       `insert into notes (title, code) values ('new of ${name}', 7); insert into events (node) values ('${name}')`,
     )
     answered.push(name)
-    expect((await http(at, 'PUT /kv?key=k', name)).status).toBe(200)
+    expect((await http(at, `PUT /kv?key=k${name === 'a' ? '&ttl=1000' : ''}`, name)).status).toBe(200)
   }
   await Promise.all([b.kill(), c.kill()])
   await write(a, 'a')
@@ -146,6 +156,8 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
         ['kv', '"b"', 'b', '"a"', 'a'],
         ['notes', 'b', 'b', 'a', 'a'],
       ])
+  expect(await sql(a, 'select value, expires_at from alopex.kv')).toEqual([['b', null]])
+  expect((await cli(a, 'replication', 'status')).err).toMatch(/consistency is "ap"/)
   await sql(c, `update alopex_conflicts set decision = 'lost' where column_name = 'title'`)
   await expect.poll(() => sql(a, 'select title from notes where id = 1')).toEqual([['a']])
 

@@ -109,7 +109,8 @@ async function post(
   const limit = limitMs !== undefined && { signal: AbortSignal.timeout(limitMs) }
   const [status, text] = await new Promise<[number, string]>((resolve, reject) => {
     const fail = ({ code, name, message }: NodeJS.ErrnoException): void => {
-      const why = name === 'AbortError' ? `no answer in ${limitMs! / 1000} s` : message
+      const other = code?.startsWith('HPE_') === true ? 'that is no HTTP port' : message
+      const why = name === 'AbortError' ? `no answer in ${limitMs! / 1000} s` : other
       reject(noNewcomer(url, code === 'ECONNREFUSED' ? 'connection refused' : why))
     }
     const sent = request(new URL('/v1/mesh/ingest', url), { method: 'POST', headers, agent: false, ...limit })

@@ -192,6 +192,7 @@ export class Helm {
       const node = this.#node
       if (node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming').length !== nodes)
         return false
+      if (node.agreement.needsAll === true && !node.isInStep) return false
       // One follows the log before it lets clients in.
       const asked = node.members().map((each) => askOnce(each, node.identity.secret, { kind: 'state' }))
       return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled')
@@ -216,7 +217,11 @@ export class Helm {
     const { address, network } = this.#options
     const secret = Buffer.from(node.identity.secret, 'hex')
     return {
-      sharing: (work) => node.sharing(work),
+      sharing: async (work) => {
+        const result = await node.sharing(work)
+        if (node.agreement.needsAll === true) await this.#untilInStep(node)
+        return result
+      },
       async give(taker) {
         try {
           const client = await connectAsMember(addressOf(address), secret, network !== undefined, PIECE_MS)
@@ -317,10 +322,17 @@ export class Helm {
     else if (this.#node !== undefined) {
       if (this.#node.agreement.apart !== undefined) throw changingShape()
       await this.#node.agree({ needsAll })
+      if (needsAll) await this.#untilInStep(this.#node)
       // What a crash on the way to "ap" has left.
       await this.#inEach((database) => database.restore([]))
     }
     return switched
+  }
+
+  /** So that the next write is not refused for a replica that has only just come. */
+  async #untilInStep(node: Node): Promise<void> {
+    const end = performance.now() + this.#options.clusterTimeoutMs()
+    while (!node.isInStep && performance.now() < end) await sleep(50)
   }
 
   async #inEach(work: (database: OwnDatabase) => Promise<unknown>): Promise<void> {

@@ -57,7 +57,8 @@ BEGIN
     RAISE SQLSTATE 'AX001' USING MESSAGE = CASE if_ts WHEN 0 THEN format('key "%s" is there already', kv_put.key)
       ELSE format('key "%s" does not have the ts %s', kv_put.key, if_ts) END;
   END IF;
-  IF ttl IS NOT NULL AND has_table_privilege('alopex.kv', 'delete') THEN
+  -- A peer may have written such a key anew, and would lose it.
+  IF ttl IS NOT NULL AND has_table_privilege('alopex.kv', 'delete') AND alopex_consistency() = 'cp' THEN
     DELETE FROM alopex.kv WHERE kv.key = ANY (ARRAY(
       SELECT old.key FROM alopex.kv old WHERE old.expires_at <= moment ORDER BY old.expires_at LIMIT 8 FOR UPDATE SKIP LOCKED));
   END IF;
