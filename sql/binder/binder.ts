@@ -171,13 +171,16 @@ function rowsScope(table: RelationRow, only?: 'old' | 'new'): Scope {
   return scope
 }
 
-/** A trigger's WHEN, a rule's WHERE. */
-export const bindTriggerCondition = (
-  b: BindContext,
-  table: RelationRow,
-  node: Node,
-  only?: 'old' | 'new',
-): Expression => coerceToBoolean(b, bindExpression(b, rowsScope(table, only), node), 'WHEN')
+/** A trigger's WHEN. */
+export const bindTriggerCondition = (b: BindContext, table: RelationRow, node: Node): Expression =>
+  coerceToBoolean(b, bindExpression(b, rowsScope(table), node), 'WHEN')
+
+/** A rule's WHERE. */
+export function bindRuleCondition(b: BindContext, table: RelationRow, node: Node, only?: 'old' | 'new'): Expression {
+  const scope = rowsScope(table, only)
+  scope.clause = 'where'
+  return coerceToBoolean(b, bindExpression(b, scope, node), 'WHERE')
+}
 
 /** A rule's action by itself, to learn what it names. */
 export function bindRuleAction(b: BindContext, table: RelationRow, node: Node): Query {

@@ -54,6 +54,7 @@ interface Made {
   readonly node: Node
   readonly context: BindContext
   readonly instead: boolean
+  readonly isShown: boolean
   readonly returning: readonly Node[]
 }
 
@@ -127,11 +128,11 @@ function rewrite(
   for (const rule of rules) {
     const context = ownersContext(b, table, rule)
     const condition = conditionOf(b, table, rule)
-    const when = condition && happening.put(condition)
+    const when = condition && (withOwnersQueries(context, happening.put(condition)) as Node)
     if (rule.instead && when === undefined) isReplaced = true
     if (rule.instead && when !== undefined) unless.push(when)
-    for (const text of rule.actions)
-      made.push({ ...happening.action(statementOf(text), when), context, instead: rule.instead })
+    for (const action of rule.actions.map(statementOf))
+      made.push({ ...happening.action(action, when), context, instead: rule.instead, isShown: 'SelectStmt' in action })
   }
   const returning = body.returningClause?.exprs ?? []
   const standing = isReplaced ? made.filter((each) => each.instead) : []
@@ -162,6 +163,7 @@ function rewrite(
       ctequery: ownQuery((scope) => bindAction(each.context, scope, finished(each))),
       ctematerialized: 'CTEMaterializeDefault',
       isFirst: i < place,
+      isShown: each.isShown,
     }
     return each === main ? [] : [{ CommonTableExpr: action }]
   })
@@ -215,6 +217,14 @@ function conditionOf(b: BindContext, table: RelationRow, rule: RuleRow): Node | 
   return target !== undefined && 'ResTarget' in target ? target.ResTarget.val : undefined
 }
 
+/** Subqueries of a condition are the rule's, also where it comes to stand in the statement itself. They stay to be seen, for `namedIn`. */
+function withOwnersQueries(context: BindContext, tree: unknown): unknown {
+  if (Array.isArray(tree)) return tree.map((each) => withOwnersQueries(context, each))
+  if (typeof tree !== 'object' || tree === null) return tree
+  if ('SelectStmt' in tree) return { ...ownQuery((parent) => bindAction(context, parent, tree as Node)), written: tree }
+  return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, withOwnersQueries(context, value)]))
+}
+
 // ── Parse trees ────────────────────────────────────────────────────────────────────────────────────────────────
 
 const string = (sval: string): Node => ({ String: { sval } })
@@ -225,6 +235,11 @@ const both = (conditions: readonly (Node | undefined)[]): { whereClause?: Node }
   const args = conditions.filter((each) => each !== undefined)
   if (args.length < 2) return args[0] === undefined ? {} : { whereClause: args[0] }
   return { whereClause: { BoolExpr: { boolop: 'AND_EXPR', args } } }
+}
+function isBareStar(item: Node): boolean {
+  const val = 'ResTarget' in item ? item.ResTarget.val : undefined
+  const fields = val !== undefined && 'ColumnRef' in val ? (val.ColumnRef.fields ?? []) : []
+  return fields.length === 1 && 'A_Star' in fields[0]!
 }
 const isNotTrue = (arg: Node): Node => ({ BooleanTest: { arg, booltesttype: 'IS_NOT_TRUE' } })
 const subselect = (aliasname: string, select: SelectStmt, lateral = false): Node => ({
@@ -411,7 +426,8 @@ class Happening {
 
   #select(select: SelectStmt, when: Node | undefined): SelectStmt {
     const rows = this.#rows([select, when])
-    if (select.targetList === undefined)
+    // `*` does not mean the statement's rows.
+    if (select.targetList === undefined || select.targetList.some(isBareStar))
       return {
         ...plainSelect,
         targetList: [target(star(ACTION))],
@@ -424,11 +440,7 @@ class Happening {
   /** `*` means the changed table, not the rows beside it. */
   #ofTarget(returning: readonly Node[], { alias, relname }: RangeVar, others: readonly Node[]): readonly Node[] {
     if (others.length > 0) return returning
-    return returning.map((each) => {
-      const val = 'ResTarget' in each ? each.ResTarget.val : undefined
-      const fields = val !== undefined && 'ColumnRef' in val ? (val.ColumnRef.fields ?? []) : []
-      return fields.length === 1 && 'A_Star' in fields[0]! ? target(star(alias?.aliasname ?? relname!)) : each
-    })
+    return returning.map((each) => (isBareStar(each) ? target(star(alias?.aliasname ?? relname!)) : each))
   }
 
   #insert(node: InsertStmt, when: Node | undefined): InsertStmt {

@@ -16,6 +16,8 @@ import { namesOf } from './typename.ts'
 export interface RuleAction extends CommonTableExpr {
   /** Comes before the statement itself. */
   readonly isFirst?: boolean
+  /** A SELECT, whose rows are for the client. */
+  readonly isShown?: boolean
   /** A query of the statement's own WITH that has come to stand before an action: the statement's context. */
   readonly context?: BindContext
 }
@@ -115,6 +117,7 @@ function bindOne(b: BindContext, scope: Scope, node: CommonTableExpr, mayRecur: 
     recursive: cte.recursive,
     references: recursive ? references : 0,
     ...(isRuleAction(node) ? { isFirst: (node as RuleAction).isFirst === true } : {}),
+    ...((node as RuleAction).isShown === true ? { isShown: true } : {}),
     ...(written === undefined ? {} : { written }),
   }
 }

@@ -3,9 +3,10 @@
  * things are named with their schemas (kept-texts.ts).
  * https://www.postgresql.org/docs/15/sql-createrule.html
  */
+
 import type { AlterTableCmd, InsertStmt, Node, RenameStmt, RuleStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
-import { bind, bindTriggerCondition } from '../binder/binder.ts'
+import { bind, bindRuleCondition } from '../binder/binder.ts'
 import type { RelationRow, RuleRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
 import { references } from '../catalog/system-tables/virtual-depend.ts'
@@ -15,6 +16,7 @@ import type { Query } from '../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { binder, bindLocked, type Ddl, defineDdl, requireOpen, requireRelationOwner, update } from './context.ts'
 import { actionWithSchemas, usesOfActions } from './kept-texts.ts'
+import { createViewRule } from './view-rule.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -35,7 +37,7 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const event = EVENTS[node.event ?? '']
   const table = await requireOpen(ddl, node.relation!, 'access-exclusive', requireRelationOwner)
   if (table.kind !== 'r' && table.kind !== 'v') throw sqlError('42809', `relation "${table.name}" cannot have rules`)
-  if (event === undefined) throw notSupported('CREATE RULE … ON SELECT')
+  if (event === undefined) return createViewRule(ddl, table, node)
   const name = node.rulename!
   if (name === '_RETURN') throw sqlError('42P17', `non-view rule for "${table.name}" must not be named "_RETURN"`)
   const existing = table.rules?.find((each) => each.name === name)
@@ -47,7 +49,7 @@ async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const when =
     node.whereClause === undefined
       ? undefined
-      : (await bindLocked(ddl, (b) => bindTriggerCondition(b, table, node.whereClause!, ONLY_ROW[event])))[0]
+      : (await bindLocked(ddl, (b) => bindRuleCondition(b, table, node.whereClause!, ONLY_ROW[event])))[0]
   const rule: RuleRow = {
     oid: existing?.oid ?? ddl.editor.nextOid(),
     name,

@@ -5,9 +5,9 @@
 import type { ViewStmt } from '@pgsql/types'
 import { oid } from '../../storage/keys/brand.ts'
 import { bind, coerceTo, namesOf, notUpdatable, outputColumns, settle, typeName } from '../binder/binder.ts'
-import type { ColumnRow, PolicyRow, RelationRow } from '../catalog/catalog.ts'
+import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { CONFLICT } from '../plan/collation.ts'
-import type { ColumnInfo, FromItem, Query } from '../plan/query.ts'
+import type { ColumnInfo, FromItem, Query, Relation } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import {
@@ -72,12 +72,9 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
     if (existing.kind !== 'v') throw sqlError('42809', `"${existing.name}" is not a view`)
     requireOwner(ddl, existing.owner, KIND_WORDS.v, existing.name)
     checkReplacement(ddl, existing, columns)
-    if (contains(query, existing.oid))
-      throw sqlError('42P17', `infinite recursion detected in rules for relation "${existing.name}"`)
     const { options: _, ...rest } = existing
     const merged = columns.map((column, i) => ({ ...existing.columns[i], ...column }))
-    update(ddl, { ...rest, columns: merged, view: { query }, ...(options === undefined ? {} : { options }) })
-    replaceInside(ddl, existing.oid, query)
+    redefineView(ddl, { ...rest, columns: merged, ...(options === undefined ? {} : { options }) }, query)
     return
   }
   const row: RelationRow = {
@@ -99,6 +96,14 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
   freeTypeName(ddl, row.namespace, row.name, true)
   update(ddl, row)
   putRowType(ddl, row)
+}
+
+/** Gives a view another query, here and wherever it is read. Throws 42P17. */
+export function redefineView(ddl: Ddl, view: RelationRow, query: Query): void {
+  if (contains(query, view.oid))
+    throw sqlError('42P17', `infinite recursion detected in rules for relation "${view.name}"`)
+  update(ddl, { ...view, view: { query } })
+  replaceInside(ddl, view.oid, query)
 }
 
 /** WITH (…) and WITH CHECK OPTION, which only a view that can be written through may have. */
@@ -180,23 +185,35 @@ function checkReplacement(ddl: Ddl, existing: RelationRow, columns: readonly Col
   })
 }
 
+/** Whether it is the view as an item of FROM, or the table that the view was. */
+function isReading(tree: object, view: RelationRow['oid']): tree is Relation {
+  const { kind, oid, viewOid } = tree as { kind?: unknown; oid?: unknown; viewOid?: unknown }
+  return (kind === 'table' ? oid : viewOid) === view
+}
+
 /** True when a query reads the view, at any depth. */
 const contains = (tree: unknown, view: RelationRow['oid']): boolean => {
   if (typeof tree !== 'object' || tree === null) return false
   if (Array.isArray(tree)) return tree.some((each) => contains(each, view))
   if (Object.getPrototypeOf(tree) !== Object.prototype) return false
-  if ((tree as { viewOid?: unknown }).viewOid === view) return true
+  if (isReading(tree, view)) return true
   return Object.values(tree).some((each) => contains(each, view))
 }
 
-/** Every stored query that reads the view gets its new definition, those in policies too. */
+/** Every stored query that reads the view gets its new definition, those in policies and rules too. */
 function replaceInside(ddl: Ddl, view: RelationRow['oid'], query: Query): void {
+  changeQueries(ddl, (tree) => (contains(tree, view) ? replaced(tree, view, query) : tree))
+}
+
+/** Over the parts of relations that hold queries; `change` gives the same tree where there is nothing to do. */
+function changeQueries(ddl: Ddl, change: (tree: unknown) => unknown): void {
   for (const row of [...ddl.editor.ownAll('relation')]) {
-    if (contains(row.policies, view))
-      update(ddl, { ...row, policies: replaced(row.policies, view, query) as readonly PolicyRow[] })
-    if (row.view === undefined || !('query' in row.view) || row.oid === view || !contains(row.view.query, view))
-      continue
-    update(ddl, { ...row, view: { query: replaced(row.view.query, view, query) as Query } })
+    let next = row
+    for (const part of ['view', 'policies', 'rules'] as const) {
+      const changed = change(row[part])
+      if (changed !== row[part]) next = { ...next, [part]: changed }
+    }
+    if (next !== row) update(ddl, next)
   }
 }
 
@@ -204,19 +221,18 @@ function replaced(tree: unknown, view: RelationRow['oid'], query: Query): unknow
   if (typeof tree !== 'object' || tree === null) return tree
   if (Array.isArray(tree)) return tree.map((each) => replaced(each, view, query))
   if (Object.getPrototypeOf(tree) !== Object.prototype) return tree
-  if ((tree as { viewOid?: unknown }).viewOid === view) return { ...tree, query }
+  if (isReading(tree, view)) {
+    const { alias, aliased, columns, lateral } = tree
+    return tree.kind === 'table'
+      ? { kind: 'subquery', query, viewOid: view, alias, aliased, columns, lateral }
+      : { ...tree, query }
+  }
   return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, replaced(value, view, query)]))
 }
 
 /** Tables, views and columns are called by their new names in stored queries, where those did not give them names of their own. */
 export function renameInside(ddl: Ddl, relation: RelationRow['oid'], from: string, to: string, column: number): void {
-  for (const row of [...ddl.editor.ownAll('relation')]) {
-    const policies = renamed(row.policies, relation, from, to, column) as typeof row.policies
-    if (policies !== undefined && policies !== row.policies) update(ddl, { ...row, policies })
-    if (row.view === undefined || !('query' in row.view)) continue
-    const query = renamed(row.view.query, relation, from, to, column)
-    if (query !== row.view.query) update(ddl, { ...row, view: { query: query as Query } })
-  }
+  changeQueries(ddl, (tree) => renamed(tree, relation, from, to, column))
   for (const row of [...ddl.editor.ownAll('function')]) {
     const statements = renamed(row.statements, relation, from, to, column) as typeof row.statements
     if (statements !== undefined && statements !== row.statements) ddl.editor.put('function', { ...row, statements })

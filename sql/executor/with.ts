@@ -41,14 +41,14 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
       try {
         for (let i = 0; i < ctes.length; i++) {
           if (ctes[i]!.isFirst !== true) continue
-          yield* replays[i]!.finish()
+          yield* finish(x, ctes[i]!, replays[i]!)
           txn.hideFrom(txn.written)
         }
         yield* body.run(x)
         for (let i = 0; i < ctes.length; i++) {
           if (!ctes[i]!.modifies || ctes[i]!.isFirst === true) continue
           if (ctes[i]!.isFirst === false) txn.hideFrom(txn.written)
-          yield* replays[i]!.finish()
+          yield* finish(x, ctes[i]!, replays[i]!)
         }
         if (hasActions) txn.hideFrom(outer)
         if (endings !== undefined) yield* runEndings(x, endings)
@@ -57,6 +57,25 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
       }
     },
   }
+}
+
+/** What a rule's SELECT has given. */
+export interface Shown {
+  readonly columns: NonNullable<Of<'with'>['ctes'][number]['shown']>
+  readonly rows: Row[]
+}
+const SHOWN = Symbol("the results of rules' SELECT actions")
+export const shownBy = (x: Execution): readonly Shown[] => (x.kept.get(SHOWN) as Shown[] | undefined) ?? []
+
+/** Runs a CTE to its end. */
+function* finish(x: Execution, { shown: columns }: Of<'with'>['ctes'][number], replay: Replay): Steps {
+  if (columns === undefined) return yield* replay.finish()
+  const rows: Row[] = []
+  for (const step of replay.read(true)) {
+    if (step instanceof Pause) yield step
+    else rows.push(...step)
+  }
+  x.kept.set(SHOWN, [...shownBy(x), { columns, rows }])
 }
 
 /** The rows a WITH's statement changes are not those of the command that the client hears of. */

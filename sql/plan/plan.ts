@@ -265,6 +265,8 @@ export type PlanNode =
         readonly modifies: boolean
         /** A rule's action: runs before the body or after it, whoever reads it. */
         readonly isFirst?: boolean
+        /** A rule's SELECT: its columns as the client is told them. */
+        readonly shown?: readonly { readonly name: string; readonly type: Oid; readonly typmod: number }[]
       }[]
       readonly body: Plan
     }

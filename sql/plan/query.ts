@@ -179,6 +179,8 @@ export interface Cte {
   }
   /** A rule's action: whether it comes before the statement it stands beside. */
   readonly isFirst?: boolean
+  /** A rule's SELECT, whose rows are for the client. */
+  readonly isShown?: true
   /** Counted by the binder. */
   readonly references: number
 }

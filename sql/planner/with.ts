@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../storage/keys/invariant.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { Cte, Query } from '../plan/query.ts'
+import type { ColumnInfo, Cte, Query } from '../plan/query.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { passOuter } from './outer.ts'
 import { mayInline } from './pull-up.ts'
@@ -16,6 +16,7 @@ export interface PlannedCte {
   readonly plan: Plan
   readonly modifies: boolean
   readonly isFirst?: boolean
+  readonly shown?: Cte['columns']
 }
 
 export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): PlannedCte[] {
@@ -40,12 +41,16 @@ export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): P
         plan,
         modifies,
         ...(cte.isFirst === undefined ? {} : { isFirst: cte.isFirst }),
+        ...(cte.isShown === true ? { shown: cte.columns.map(withoutRow) } : {}),
       })
     }
     level.ctes.set(cte.name, { kind: 'slot', slot, rows: planned.at(-1)!.plan.estimate.rows })
   }
   return planned
 }
+
+/** Rules see OLD and NEW as columns that are called `new.a` (binder/rules.ts). */
+const withoutRow = (column: ColumnInfo): ColumnInfo => ({ ...column, name: column.name.replace(/^(old|new)\./, '') })
 
 /** The CTE's column names on its query's targets. */
 const renamed = (cte: Cte): Query => {

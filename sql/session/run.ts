@@ -23,6 +23,7 @@ import {
 } from '../executor/operator.ts'
 import { RowStore } from '../executor/row-store.ts'
 import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
+import { shownBy } from '../executor/with.ts'
 import type { TableLock } from '../plan/plan.ts'
 import { Calls } from '../types/calls.ts'
 import { withInterludes } from '../types/deadline.ts'
@@ -38,6 +39,7 @@ import { crowded, sliceOver } from './scheduler.ts'
 import type { Format, MaybePromise, Sink } from './session.ts'
 import {
   changedResult,
+  fieldOf,
   isCurrent,
   type PreparedQuery,
   prepareQuery,
@@ -296,10 +298,29 @@ export class Runner implements Runs {
       refuseGiven(this.#session, portal.prepared!, portal.parameters)
       const { fields } = portal
       const tell = announce && fields !== undefined ? () => sink.fields(fields, NO_FORMATS) : undefined
-      if (portal.prepared!.planned.command !== 'select') return this.#startPortal(portal, maxRows, sink, tell)
+      if (portal.prepared!.planned.command !== 'select') {
+        const tag = this.#startPortal(portal, maxRows, sink, tell)
+        const mayShow = announce && fields === undefined && portal.prepared!.query.ctes.length > 0 && this.#inside === 0
+        if (!mayShow) return tag
+        return tag instanceof Promise
+          ? tag.then((done) => this.#show(portal, sink, done))
+          : this.#show(portal, sink, tag)
+      }
       tell?.()
       return this.#startPortal(portal, maxRows, sink)
     })
+  }
+
+  /** The rows of rules' SELECT actions come before the tag. As in PostgreSQL, only where no result was described beforehand. */
+  #show({ execution }: Portal, sink: Sink, tag: string | undefined): string | undefined {
+    for (const { columns, rows } of shownBy(execution!)) {
+      sink.fields(
+        columns.map((column) => fieldOf(this.#session.catalog, column)),
+        NO_FORMATS,
+      )
+      for (const row of rows) sink.row(row)
+    }
+    return tag
   }
 
   openPortal(portal: Portal): MaybePromise<ReadView> {
