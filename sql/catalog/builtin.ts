@@ -277,6 +277,14 @@ export function aggregate(fn: Oid): AggregateRow | undefined {
   return row
 }
 
+const aggregatesByFinal = groupedBy('pg_aggregate', 'aggfinalfn')
+/** The aggregates that end with a function, and the function that takes each from row to row. */
+export const aggregatesEndingWith = (final: Oid): { readonly function: Oid; readonly step: Oid }[] =>
+  readersOf(dataTable('pg_aggregate'), aggregatesByFinal().get(final)).map((r) => ({
+    function: oid(r.number('aggfnoid')),
+    step: oid(r.number('aggtransfn')),
+  }))
+
 const functionName = (number: number): string => (number === 0 ? '' : (functions.byOid(oid(number))?.name ?? ''))
 
 export const operators = new Table<OperatorRow>('pg_operator', (r) => ({

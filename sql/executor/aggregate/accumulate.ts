@@ -17,7 +17,7 @@ import type { CompileEnv } from '../env.ts'
 import { type KeyTable, keyTable } from '../hashing.ts'
 import { type ColumnOrder, rowOrder } from '../order.ts'
 import { sortNow } from '../sort-rows.ts'
-import { definedAggregate, definedOrderedSet } from './defined.ts'
+import { builtinTwin, definedAggregate, definedOrderedSet, inPlaceOf } from './defined.ts'
 import { orderedSet } from './ordered-set.ts'
 import { bareSum } from './sums.ts'
 
@@ -81,6 +81,8 @@ export function plainAggregate(
 ): { readonly strict: boolean; readonly counts: boolean; make(context: CallContext): Accumulator } {
   const { catalog } = env
   const row = catalog.aggregate(call.function)
+  const twin = row?.definition && builtinTwin(catalog, row.definition)
+  if (twin !== undefined) return inPlaceOf(catalog, call.function, plainAggregate({ ...call, function: twin }, env))
   if (row?.definition !== undefined) return definedAggregate(catalog, row.definition, call)
   const name = catalog.function(call.function)?.name ?? String(call.function)
   const signature = row?.signature ?? `${name}()`
@@ -107,6 +109,9 @@ export function aggregateSite(call: AggregateOfPlan, env: CompileEnv): Aggregate
   const row = env.catalog.aggregate(call.function)
   if (row !== undefined && row.kind !== 'n') {
     if (row.definition === undefined) return orderedSetSite(call, env)
+    const twin = builtinTwin(env.catalog, row.definition)
+    if (twin !== undefined)
+      return inPlaceOf(env.catalog, call.function, orderedSetSite({ ...call, function: twin }, env))
     return definedOrderedSet(env.catalog, row.definition, call)
   }
   const plain = plainAggregate(call, env)

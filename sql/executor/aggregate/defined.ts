@@ -6,7 +6,9 @@
  * Without INITCOND the first value is a strict function's first state. A strict function is not asked about NULLs: as an argument
  * they leave the state as it is, and a state that is NULL stays so (PostgreSQL 15 manual, 38.12).
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { aggregatesEndingWith } from '../../catalog/builtin.ts'
 import type { AggregateDefinition, Catalog } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { allows, securable } from '../../catalog/privileges.ts'
@@ -14,7 +16,7 @@ import { sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
-import { alone, bindNullSafe, type Callable, callSite } from '../expression/functions.ts'
+import { alone, bindNullSafe, type Callable, callSite, isBuiltIn } from '../expression/functions.ts'
 import type { Accumulator, AggregateCall, AggregateOfPlan, AggregateSite } from './accumulate.ts'
 
 export function definedAggregate(
@@ -67,6 +69,39 @@ export function definedOrderedSet(
   }
 }
 
+/** Steps whose states keep a count and a sum, whatever else; and the sums and averages of their values' type. */
+const SUMMING = /^(numeric|int[248])_(avg_)?accum$/
+const OF_SUMS = /^numeric_(poly_)?(sum|avg)$/
+
+/**
+ * A state of type `internal` is known only to the built-in functions that share it, and here they are one body: the built-in
+ * aggregate that does the same. Undefined for other states, and for functions that do not belong together.
+ */
+export function builtinTwin(catalog: Catalog, { stateType, step, final }: AggregateDefinition): Oid | undefined {
+  if (stateType !== OID.internal || final === undefined) return undefined
+  const same = aggregatesEndingWith(final).find((each) => each.step === step)
+  if (same !== undefined) return same.function
+  const from = SUMMING.exec(catalog.function(step)!.source)?.[1]
+  const name = OF_SUMS.exec(catalog.function(final)!.source)?.[2]
+  if (from === undefined || name === undefined) return undefined
+  const type = from === 'numeric' ? OID.numeric : OID.int8
+  return catalog.functionsByName(name).find((row) => isBuiltIn(row.oid) && row.argTypes[0] === type)?.oid
+}
+
+/** A twin's site, for those who may execute the user's aggregate `fn`. */
+export const inPlaceOf = <S extends Pick<AggregateSite, 'make'>>(catalog: Catalog, fn: Oid, site: S): S => ({
+  ...site,
+  make(context: CallContext) {
+    requireExecute(catalog, fn, context)
+    return site.make(context)
+  },
+})
+
+function requireExecute(catalog: Catalog, fn: Oid, context: CallContext): void {
+  if (!allows(catalog, (context as CatalogCallContext).userOid, securable(catalog, 'function', fn)!, 'X'))
+    throw sqlError('42501', `permission denied for aggregate ${catalog.function(fn)!.name}`)
+}
+
 /** Before the first row of an aggregate whose first value is its state. */
 const NOTHING = Symbol('no state yet')
 
@@ -79,10 +114,8 @@ function accumulator(
   stepTypes: readonly Oid[],
   context: CallContext,
 ): Omit<Accumulator, 'final'> & { final(state: unknown, direct?: readonly Value[]): Value } {
-  const { name, argTypes: declared } = catalog.function(call.function)!
-  const { userOid } = context as CatalogCallContext
-  if (!allows(catalog, userOid, securable(catalog, 'function', call.function)!, 'X'))
-    throw sqlError('42501', `permission denied for aggregate ${name}`)
+  const declared = catalog.function(call.function)!.argTypes
+  requireExecute(catalog, call.function, context)
   const stateType = settledType(catalog, definition.stateType, declared, types)
   const typed = (type: Oid) => ({ type, typmod: -1 })
   const bind = (fn: Oid, args: readonly Oid[], result: Oid): Callable =>
