@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import { startAlopex, startCluster, type TestServer } from '../support/server.ts'
 import { median } from './contest.ts'
 import { Etcd } from './etcd.ts'
 import { writeResults } from './results.ts'
@@ -50,17 +50,14 @@ export async function benchDistributed(words: readonly string[]): Promise<void> 
   const folder = mkdtempSync(join(tmpdir(), 'alopex-distributed-'))
   const servers: TestServer[] = []
   const etcd = new Etcd()
-  const start = async (...args: string[]): Promise<TestServer> =>
-    servers[servers.push(await startAlopex({ args: [...ARGS, ...args] })) - 1]!
   const run = (server: TestServer, script: 'read' | 'transfer', clients: number): Promise<number> => {
     const file = join(folder, script)
     writeFileSync(file, scriptsOf(accounts)[script])
     return tps({ seconds }, server, ['-M', 'prepared', '-c', `${clients}`, '-j', '2', '-f', file])
   }
   try {
-    const [alone, leader] = [await start(), await start('--mode', 'cluster')]
-    const following = ['--mode', 'replica', '--primary', `127.0.0.1:${leader.port}`]
-    const [, third] = [await start('--name', 'second', ...following), await start('--name', 'third', ...following)]
+    servers.push(await startAlopex({ args: ARGS }), ...(await startCluster(3, { args: ARGS })))
+    const [alone, leader, , third] = servers as [TestServer, TestServer, TestServer, TestServer]
     for (const server of [alone, leader]) await fill(server, accounts)
     const share = accounts / RANGES
     await sql(leader, `select alopex_split('accounts', i) from generate_series(${share}, ${accounts - 1}, ${share}) i`)

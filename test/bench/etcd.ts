@@ -56,7 +56,10 @@ export class Etcd {
   /** By so many clients of its leader, each of which waits for its answer: small values under a few thousand keys. */
   async putsPerSecondOf(clients: number, seconds: number): Promise<number> {
     const { stdout } = await this.#ctl('endpoint', 'status')
-    const [leader] = stdout.split('\n').find((line) => line.split(', ')[4] === 'true')!.split(', ')
+    const [leader] = stdout
+      .split('\n')
+      .find((line) => line.split(', ')[4] === 'true')!
+      .split(', ')
     const began = performance.now()
     let puts = 0
     const client = async (): Promise<void> => {

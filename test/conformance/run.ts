@@ -18,7 +18,7 @@ import { basename, join } from 'node:path'
 import pg from 'pg'
 import { lineDiff } from '../support/line-diff.ts'
 import { psql } from '../support/psql.ts'
-import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { postgresBin, startAlopex, startCluster, startPostgres, type TestServer } from '../support/server.ts'
 import { cut, expectedBlocks, type Grade, grade, marked, printedBlocks, type ScriptBlock } from './blocks.ts'
 import { inCorpus, readStatements } from './corpus.ts'
 import { replay } from './etcd-raft.ts'
@@ -59,10 +59,8 @@ async function withServers<T>(
 async function startTried(others: TestServer[]): Promise<TestServer> {
   const nodes = Number(process.env.TEST_NODES ?? 1)
   if (nodes === 1) return await startAlopex()
-  others.push(await startAlopex({ args: ['--mode', 'cluster'] }))
-  const args = ['--mode', 'replica', '--primary', `127.0.0.1:${others[0]!.port}`]
-  while (others.length < nodes - 1) others.push(await startAlopex({ args }))
-  return await startAlopex({ args })
+  others.push(...(await startCluster(nodes)))
+  return others.pop()!
 }
 
 function report(score: FileScore, milliseconds: number): void {

@@ -75,6 +75,14 @@ export async function startAlopex(options: StartOptions = {}): Promise<TestServe
   return server
 }
 
+/** The nodes of a distributed cluster; the first one leads. */
+export async function startCluster(count: number, { args = [], ...options }: StartOptions = {}): Promise<TestServer[]> {
+  const nodes = [await startAlopex({ ...options, args: ['--mode', 'cluster', ...args] })]
+  const following = ['--mode', 'replica', '--primary', `127.0.0.1:${nodes[0]!.port}`, ...args]
+  while (nodes.length < count) nodes.push(await startAlopex({ ...options, args: following }))
+  return nodes
+}
+
 /** With the settings initdb leaves behind. Throws when PostgreSQL 15 is not installed: ask `postgresBin` first. */
 export async function startPostgres(options: StartOptions = {}): Promise<TestServer> {
   const server = new Postgres(options)
