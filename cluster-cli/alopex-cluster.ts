@@ -2,7 +2,9 @@
  * The command `alopex-cluster`: a distributed cluster, and the certificates of any.
  *
  *     alopex-cluster init | start | stop                   its nodes on this machine
+ *     alopex-cluster join                                  a further node, in the foreground
  *     alopex-cluster status | ranges | split               asked of any node
+ *     alopex-cluster decommission | check                  likewise
  *     alopex-cluster cert create-ca                        an authority
  *     alopex-cluster cert create-node HOST [HOST…]         a server's certificate
  *     alopex-cluster cert create-client ROLE               a client's
@@ -20,13 +22,17 @@ interface Where {
   readonly days: number
 }
 
-export async function main(args: readonly string[]): Promise<void> {
+/** Gives the arguments of the server that this process is to become, if any. */
+export async function main(args: readonly string[]): Promise<readonly string[] | undefined> {
+  let server: readonly string[] | undefined
   const program = new Command('alopex-cluster')
     .description('Runs a distributed cluster of Alopex servers. A primary and its replicas: alopex-cli replication.')
     .version(version)
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(text.replace(/^error: /, 'alopex-cluster: ')) })
-  addClusterCommands(program)
+  addClusterCommands(program, (given) => {
+    server = given
+  })
   const cert = program.command('cert').description('Certificates of an authority that you keep.')
   const making = (command: Command, days: string): Command =>
     command
@@ -52,6 +58,7 @@ export async function main(args: readonly string[]): Promise<void> {
       process.exitCode = 1
     }
   }
+  return server
 }
 
 const say = (files: readonly string[]): void => void process.stdout.write(`${files.join('\n')}\n`)

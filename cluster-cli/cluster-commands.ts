@@ -1,11 +1,12 @@
 /** The commands of `alopex-cluster` that start, stop and ask the nodes of a distributed cluster. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import type pg from 'pg'
+import { check, printVerdict } from './check/check.ts'
 import { LocalCluster, type LocalNode, NODES_MAX } from './local-cluster.ts'
 import { explained } from './printing.ts'
-import { clusterStatus, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
-import { connected } from './replication.ts'
+import { clusterStatus, decommission, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
+import { addNode, connected, readStatus } from './replication.ts'
 
 const FOLDER = './cluster'
 
@@ -24,7 +25,8 @@ interface InitOptions {
   readonly clusterPort: number
 }
 
-export function addClusterCommands(program: Command): void {
+/** `serve` is given the arguments of a server that this process is to become. */
+export function addClusterCommands(program: Command, serve: (args: readonly string[]) => void): void {
   const local = (name: string): Command =>
     program.command(name).option('--data <folder>', "the cluster's folder", FOLDER)
   local('init')
@@ -48,11 +50,27 @@ export function addClusterCommands(program: Command): void {
       const stopped = await new LocalCluster(data).stop()
       say(stopped.length === 0 ? 'no node was running' : `stopped ${stopped.map(({ name }) => name).join(', ')}`)
     })
+  program
+    .command('join')
+    .description(
+      'Runs a server that is a node of a cluster, until it is stopped. It takes the options of alopex-server.',
+    )
+    .requiredOption(
+      '--seed <host:port>',
+      'where clients reach a node of the cluster; status --join prints all it takes',
+    )
+    .allowUnknownOption()
+    .allowExcessArguments()
+    .action(({ seed }: { readonly seed: string }, { args }: Command) =>
+      serve(['--mode', 'replica', '--primary', seed, ...args]),
+    )
   addQuestions(program)
+  addTasks(program)
 }
 
-function addQuestions(program: Command): void {
-  const asking = (name: string, database: string): Command =>
+const askingOf =
+  (program: Command) =>
+  (name: string, database: string): Command =>
     program
       .command(name)
       .helpOption('--help', 'show this')
@@ -61,11 +79,16 @@ function addQuestions(program: Command): void {
       .option('-p, --port <port>', 'its port (PGPORT, 5432)', upTo(65_535))
       .option('-U, --username <name>', 'as whom (PGUSER, postgres); the password: PGPASSWORD or ~/.pgpass')
       .option('-d, --dbname <name>', `database (PGDATABASE, ${database})`)
+
+function addQuestions(program: Command): void {
+  const asking = askingOf(program)
   asking('status', 'postgres')
     .description('The nodes, their ranges, and who leads them.')
     .option('--json', 'for programs')
     .option('--watch', 'again every second')
-    .action(async (options: Place & { readonly watch?: true }) => {
+    .addOption(new Option('--join', 'print the command by which another node joins').conflicts(['json', 'watch']))
+    .action(async (options: Place & { readonly watch?: true; readonly join?: true }) => {
+      if (options.join) return say(await ofAnyNode(options, 'postgres', joinCommand))
       const look = async (): Promise<string> => {
         const status = await ofAnyNode(options, 'postgres', clusterStatus)
         return options.json ? JSON.stringify(status) : printClusterStatus(status)
@@ -95,15 +118,62 @@ function addQuestions(program: Command): void {
     })
 }
 
+/** A server on its own is not made a primary by that. */
+async function joinCommand(at: pg.ClientConfig): Promise<string> {
+  await connected(at, readStatus)
+  return await addNode(at, 'alopex-cluster join --seed')
+}
+
+function addTasks(program: Command): void {
+  const asking = askingOf(program)
+  asking('decommission', 'postgres')
+    .description('Takes a node out of the cluster for good, where three others have all ranges.')
+    .argument('<node>', 'its name')
+    .action(async (name: string, options: Place) => {
+      await ofAnyNode(options, 'postgres', (at) => decommission(at, name))
+      const cluster = localClusterOf(options)
+      const own = cluster?.nodes.find((node) => node.name === name)
+      if (own !== undefined) await cluster!.forget(own)
+      say(
+        `${name} is a member no longer, ${own ? 'and does not run' : 'and can be stopped'}; its folder can be deleted`,
+      )
+    })
+  asking('check', 'alopex')
+    .description('Runs transactions through all nodes, in a schema of its own, and checks all that they saw.')
+    .option('--time <seconds>', 'for how long', upTo(604_800), 60)
+    .action(async (options: Place & { readonly time: number }) => {
+      const at = await ofAnyNode(options, 'alopex', (node) => connected(node, async () => node))
+      const stopping = new AbortController()
+      for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.abort())
+      let committed = 0
+      let isWrong = false
+      for await (const verdict of check(at, options.time, stopping.signal)) {
+        say(printVerdict(verdict))
+        committed += verdict.committed
+        isWrong ||= verdict.anomalies.length > 0
+      }
+      if (isWrong) throw new Error('transactions saw what their isolation level does not allow')
+      if (committed === 0) throw new Error('no transaction was committed: nothing is checked')
+      say(`${committed} transactions: none that was acknowledged is lost, and none saw what its level forbids`)
+    })
+}
+
+/** Undefined: a node is named, or none of a folder is meant. */
+function localClusterOf({ data, host, port }: Place): LocalCluster | undefined {
+  const isNamed = (host ?? port) !== undefined
+  if (isNamed && data !== undefined) throw new Error('either --data, or -h and -p')
+  if (data !== undefined) return new LocalCluster(data)
+  const isElsewhere = isNamed || (process.env.PGHOST ?? process.env.PGPORT) !== undefined
+  return isElsewhere || !LocalCluster.isIn(FOLDER) ? undefined : new LocalCluster(FOLDER)
+}
+
 /** Of a folder's nodes, the first that is there is asked. */
 async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientConfig) => Promise<T>): Promise<T> {
-  const { PGHOST, PGPORT, PGUSER = 'postgres', PGDATABASE = database } = process.env
+  const { PGHOST, PGUSER = 'postgres', PGDATABASE = database } = process.env
   const as = { user: place.username ?? PGUSER, database: place.dbname ?? PGDATABASE }
-  const isNamed = (place.host ?? place.port) !== undefined
-  if (isNamed && place.data !== undefined) throw new Error('either --data, or -h and -p')
-  if (place.data === undefined && (isNamed || (PGHOST ?? PGPORT) !== undefined || !LocalCluster.isIn(FOLDER)))
+  const cluster = localClusterOf(place)
+  if (cluster === undefined)
     return await ask({ ...as, host: place.host ?? PGHOST ?? 'localhost', ...(place.port && { port: place.port }) })
-  const cluster = new LocalCluster(place.data ?? FOLDER)
   let failure: unknown = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)
   for (const node of cluster.nodes) {
     try {

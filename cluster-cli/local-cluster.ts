@@ -12,6 +12,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -65,7 +66,7 @@ export class LocalCluster {
         if ((await freePortFrom(wanted)) !== wanted)
           throw new Error(`port ${wanted} is in use: choose others by ${option}`)
     mkdirSync(folder, { recursive: true, mode: 0o700 })
-    writeFileSync(join(folder, 'cluster.json'), `${JSON.stringify({ nodes }, undefined, 2)}\n`, { flush: true })
+    writeNodes(folder, nodes)
     const cluster = new LocalCluster(folder)
     try {
       await cluster.start()
@@ -90,6 +91,7 @@ export class LocalCluster {
 
   /** Starts the nodes that do not run, and gives them. Resolves when all serve. */
   async start(): Promise<readonly LocalNode[]> {
+    if (this.nodes.length === 0) return []
     const stopped = this.nodes.filter((node) => this.pidOf(node) === undefined)
     const members = this.nodes.filter(({ name }) => existsSync(join(this.folder, name, 'node.json')))
     // Together: each waits for a majority.
@@ -166,8 +168,8 @@ export class LocalCluster {
   }
 
   /** Stops the nodes that `start` has started, and gives them. */
-  async stop(): Promise<readonly LocalNode[]> {
-    const running = this.nodes.filter((node) => {
+  async stop(nodes = this.nodes): Promise<readonly LocalNode[]> {
+    const running = nodes.filter((node) => {
       const pid = this.pidOf(node)
       return pid !== undefined && process.kill(pid, 'SIGTERM')
     })
@@ -176,8 +178,17 @@ export class LocalCluster {
       if (slow === undefined) break
       if (performance.now() > end) throw new Error(`${slow.name} has not stopped: process ${this.pidOf(slow)}`)
     }
-    for (const node of this.nodes) rmSync(this.#pidFile(node), { force: true })
+    for (const node of nodes) rmSync(this.#pidFile(node), { force: true })
     return running
+  }
+
+  /** Stops a node that is a member no longer, for good. Its store stays. */
+  async forget(node: LocalNode): Promise<void> {
+    writeNodes(
+      this.folder,
+      this.nodes.filter((each) => each !== node),
+    )
+    await this.stop([node])
   }
 
   /** Undefined when it does not run. After a crash its number may be another program's. */
@@ -191,6 +202,12 @@ export class LocalCluster {
   #pidFile({ name }: LocalNode): string {
     return join(this.folder, `${name}.pid`)
   }
+}
+
+function writeNodes(folder: string, nodes: readonly LocalNode[]): void {
+  const file = join(folder, 'cluster.json')
+  writeFileSync(`${file}.new`, `${JSON.stringify({ nodes }, undefined, 2)}\n`, { flush: true })
+  renameSync(`${file}.new`, file)
 }
 
 /** Empty when there is no such process. */

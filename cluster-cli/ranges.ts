@@ -1,7 +1,7 @@
 /** What `alopex-cluster` asks of a node: the cluster's state, and a table's ranges. */
 import type pg from 'pg'
 import { printTable, size } from './printing.ts'
-import { connected, type NodeRow, readStatus } from './replication.ts'
+import { addressOf, connected, type NodeRow, readStatus, replicationStatus, switchOver } from './replication.ts'
 
 export interface RangeRow {
   readonly range: number
@@ -24,6 +24,8 @@ export interface ClusterStatus {
     readonly leads: number
   })[]
 }
+
+const COPIES_MIN = 3
 
 /** Without a table: all of the store. */
 export async function readRanges(client: pg.Client, table?: string): Promise<readonly RangeRow[]> {
@@ -67,6 +69,26 @@ export async function splitTable(client: pg.Client, table: string, key: readonly
     [table, ...key],
   )
   return rows[0]!.made
+}
+
+/** The node hands over what it leads, and is a member no longer. */
+export async function decommission(connection: pg.ClientConfig, name: string): Promise<void> {
+  const { nodes } = await replicationStatus(connection)
+  const leaving = nodes.find((node) => node.name === name)
+  if (leaving === undefined) throw new Error(`there is no node "${name}": ${nodes.map((node) => node.name).join(', ')}`)
+  const staying = nodes.filter(
+    ({ name: other, role, state }) =>
+      other !== name && (state === 'leading' || (role === 'replica' && state === 'streaming')),
+  )
+  if (staying.length < COPIES_MIN)
+    throw new Error(
+      `without ${name}, only ${staying.length} would have every range, and it takes ${COPIES_MIN} to survive the loss of one: let another join first`,
+    )
+  const now = leaving.role === 'primary' ? (await switchOver(connection, undefined)).nodes : nodes
+  const leader = now.find(({ role }) => role === 'primary')!
+  await connected({ ...connection, ...addressOf(leader.address) }, (client) =>
+    client.query('select pg_catalog.alopex_node_remove($1)', [name]),
+  )
 }
 
 export function printClusterStatus({ cluster, ranges, under_replicated: lacking, nodes }: ClusterStatus): string {

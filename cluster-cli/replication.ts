@@ -23,25 +23,28 @@ export interface Status {
 }
 
 export async function connected<T>(connection: pg.ClientConfig, use: (client: pg.Client) => Promise<T>): Promise<T> {
-  const open = async (options: pg.ClientConfig): Promise<pg.Client> => {
-    const opened = new pg.Client({ ...connection, ...options, application_name: 'alopex-cli replication' })
-    opened.on('error', () => {}) // the query that runs throws it too
-    await opened.connect()
-    return opened
-  }
-  // As psql does: over TLS where there is some. On this machine nobody listens in.
-  const prefersTls = process.env.PGSSLMODE === undefined && !isHere(connection.host ?? 'localhost')
-  const client = await (prefersTls
-    ? open({ ssl: { rejectUnauthorized: false }, enableChannelBinding: true }).catch((error: Error) => {
-        if (!error.message.includes('does not support SSL')) throw error
-        return open({})
-      })
-    : open({}))
+  const client = await opened(connection)
   try {
     return await use(client)
   } finally {
     await client.end().catch(() => {})
   }
+}
+
+export function opened(connection: pg.ClientConfig): Promise<pg.Client> {
+  const open = async (options: pg.ClientConfig): Promise<pg.Client> => {
+    const client = new pg.Client({ ...connection, ...options, application_name: 'alopex-cli replication' })
+    client.on('error', () => {}) // the query that runs throws it too
+    await client.connect()
+    return client
+  }
+  // As psql does: over TLS where there is some. On this machine nobody listens in.
+  const prefersTls = process.env.PGSSLMODE === undefined && !isHere(connection.host ?? 'localhost')
+  if (!prefersTls) return open({})
+  return open({ ssl: { rejectUnauthorized: false }, enableChannelBinding: true }).catch((error: Error) => {
+    if (!error.message.includes('does not support SSL')) throw error
+    return open({})
+  })
 }
 
 /** From the primary, where it can be reached: only it knows how far the others are. */
@@ -132,7 +135,10 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
  * The command that joins another machine, asked of the primary; its token holds for an hour, and once. A primary that only its own
  * machine reaches takes nodes of that one, without a token.
  */
-export async function addNode(connection: pg.ClientConfig): Promise<string> {
+export async function addNode(
+  connection: pg.ClientConfig,
+  command = 'alopex-server --mode replica --primary',
+): Promise<string> {
   const { nodes } = await statusOfPrimary(connection)
   const primary = nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) throw new Error('there is no primary to join')
@@ -150,9 +156,8 @@ export async function addNode(connection: pg.ClientConfig): Promise<string> {
       if ((error as pg.DatabaseError).code !== '55000' || !isHere(host)) throw error
       return { rows: [] }
     })
-  if (rows[0] === undefined)
-    return `alopex-server --mode replica --primary ${primary.address} --port ${await freePortFrom(port + 1)}`
-  return `alopex-server --mode replica --primary ${primary.address} --host '*' --token ${rows[0].token}`
+  if (rows[0] === undefined) return `${command} ${primary.address} --port ${await freePortFrom(port + 1)}`
+  return `${command} ${primary.address} --host '*' --token ${rows[0].token}`
 }
 
 /**

@@ -2,4 +2,8 @@
 import { load } from '../../server/bin/run.js'
 
 const { main } = await load('cluster-cli/alopex-cluster.ts')
-await main(process.argv.slice(2))
+const server = await main(process.argv.slice(2))
+if (server !== undefined) {
+  process.argv = [...process.argv.slice(0, 2), ...server]
+  await import('../../server/bin/alopex-server.js')
+}

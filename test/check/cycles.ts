@@ -7,9 +7,9 @@
  */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
+import type { Level } from '../../cluster-cli/check/list-append.ts'
 import { chance } from '../concurrency/random.ts'
 import { FAULTS, runCycle } from './faults.ts'
-import type { Level } from './list-append.ts'
 import { Namespaces } from './namespaces.ts'
 import { Nodes } from './nodes.ts'
 

@@ -1,9 +1,9 @@
 /** What clients of three nodes see while one of them is killed, stopped, cut off or full. More: `npx tsx test/check/cycles.ts 1000`. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Level } from '../../cluster-cli/check/list-append.ts'
 import { chance } from '../concurrency/random.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { FAULTS, runCycle } from './faults.ts'
-import type { Level } from './list-append.ts'
 import { Nodes } from './nodes.ts'
 
 const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializable']

@@ -8,9 +8,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
+import { type Anomaly, anomalies, type Level } from '../../cluster-cli/check/list-append.ts'
+import { FORMS, Lists, settings, TABLES } from '../../cluster-cli/check/lists.ts'
 import type { Chance } from '../concurrency/random.ts'
-import { type Anomaly, anomalies, type Level } from './list-append.ts'
-import { FORMS, Lists, settings, TABLES } from './lists.ts'
 import type { Node, Nodes } from './nodes.ts'
 
 type Heal = () => unknown

@@ -2,8 +2,9 @@
  * Histories that others recorded, for checkers that must come to the same verdict: Jepsen's runs against etcd and a key-value
  * store, from porcupine; list-append in EDN, from elle.
  */
+
+import type { Step, Transaction } from '../../cluster-cli/check/list-append.ts'
 import type { Operation } from './linearizable.ts'
-import type { Step, Transaction } from './list-append.ts'
 
 // ── One register of etcd ─────────────────────────────────────────────────────────────────────────────────────────
 

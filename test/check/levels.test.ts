@@ -4,11 +4,11 @@
  */
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { anomalies, type Level } from '../../cluster-cli/check/list-append.ts'
+import { FORMS, Lists, settings, TABLES } from '../../cluster-cli/check/lists.ts'
 import { chance } from '../concurrency/random.ts'
 import type { TestServer } from '../support/server.ts'
 import { startTarget } from '../support/target.ts'
-import { anomalies, type Level } from './list-append.ts'
-import { FORMS, Lists, settings, TABLES } from './lists.ts'
 
 const SESSIONS = 6
 const TRANSACTIONS = Number(process.env.TRANSACTIONS ?? 600)

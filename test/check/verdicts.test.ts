@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { anomalies, type Level, type Step, type Transaction } from '../../cluster-cli/check/list-append.ts'
 import { inCorpus } from '../conformance/corpus.ts'
 import { keyHistory, listHistory, registerHistory } from './histories.ts'
 import { findWrongKey, isLinearizable, type Operation } from './linearizable.ts'
-import { anomalies, type Level, type Step, type Transaction } from './list-append.ts'
 
 // ── Lists ────────────────────────────────────────────────────────────────────────────────────────────────────────
 

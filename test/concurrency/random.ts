@@ -1,11 +1,7 @@
 /** Chance by seed: the same seed makes the same choices for ever. */
-export interface Chance {
-  /** 0 … below - 1 */
-  below(bound: number): number
-  pick<T>(from: readonly T[]): T
-  /** True in so many of a hundred cases. */
-  percent(of: number): boolean
-}
+import type { Chance } from '../../cluster-cli/check/lists.ts'
+
+export type { Chance }
 
 export function chance(seed: number): Chance {
   let state = Math.imul(seed + 1, 0x9e3779b1) >>> 0

@@ -1,12 +1,14 @@
 /** A distributed cluster as `alopex-cluster` makes it: three processes, of which each is killed once while all are used. */
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { freePortFrom } from '../../cluster-cli/free-port.ts'
 import type { ClusterStatus } from '../../cluster-cli/ranges.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until } from '../support/cluster.ts'
+import { psql } from '../support/psql.ts'
 import { freePort, type TestServer } from '../support/server.ts'
 import { audit, BALANCED, openBank, Tellers } from './bank.ts'
 
@@ -114,4 +116,33 @@ test('transfers go on through all nodes while the leader and another are killed,
   expect((await cluster('status')).text).toContain('no node of the cluster runs')
   expect((await cluster('start')).code).toBe(0)
   for (const node of nodes) expect(await ask(node, audit(tellers.acknowledged))).toEqual(BALANCED)
+})
+
+test('a fourth node joins, the leader is decommissioned, and a check beside that finds nothing', {
+  timeout: LIMIT_MS,
+}, async () => {
+  expect(await cluster('decommission', 'node1')).toEqual({ code: 1, text: expect.stringContaining('only 2 would') })
+  expect((await cluster('decommission', 'node7')).text).toContain('there is no node "node7"')
+  const { text } = await cluster('status', '--join')
+  expect(text).toMatch(/^alopex-cluster join --seed 127.0.0.1:\d+ --port \d+\n$/)
+  const words = [...text.split(' ').slice(1, 4), '--port', `${await freePort()}`, '--name', 'node4', '--data', 'node4']
+  const fourth = spawn(process.execPath, [COMMAND, ...words], { cwd: folder, env, stdio: 'ignore' })
+  onTestFinished(async () => void (fourth.kill('SIGKILL') && (await once(fourth, 'exit'))))
+  await until(async () => {
+    const { nodes: all, ranges, under_replicated: lacking } = await status()
+    return all.length === 4 && lacking === 0 && all.every((node) => node.ranges === ranges)
+  })
+  const leader = (await status()).nodes.find(({ state }) => state === 'leading')!.name
+  const checking = cluster('check', '--time', '3')
+  const schemas = "select count(*)::int from pg_namespace where nspname like 'alopex_check%'"
+  const hasSchema = async (node: TestServer) => (await psql(node, ['-Atc', schemas])).out === '1\n'
+  let isOver = false
+  void checking.then(() => (isOver = true))
+  await until(async () => isOver || (await hasSchema(nodes[0]!)))
+  expect((await cluster('decommission', leader)).text).toContain(`${leader} is a member no longer, and does not run`)
+  expect(await checking).toEqual({ code: 0, text: expect.stringMatching(/\n\d+ transactions: none that was/) })
+  expect(await hasSchema(nodes[leader === 'node1' ? 1 : 0]!)).toBe(false)
+  await until(async () => (await status()).nodes.filter(({ votes }) => votes).length === 3)
+  expect((await status()).nodes.map(({ name }) => name)).not.toContain(leader)
+  expect((await cluster('start')).text).toBe('all nodes run already\n')
 })

@@ -8,8 +8,15 @@
  *     rows      a row for each number, behind the last one that the statement sees
  */
 import pg from 'pg'
-import type { Chance } from '../concurrency/random.ts'
 import type { Level, Step, Transaction } from './list-append.ts'
+
+export interface Chance {
+  /** 0 … bound - 1 */
+  below(bound: number): number
+  pick<T>(from: readonly T[]): T
+  /** True in so many of a hundred cases. */
+  percent(of: number): boolean
+}
 
 export const FORMS = ['keyed', 'indexed', 'locked', 'rows'] as const
 export type Form = (typeof FORMS)[number]
@@ -40,9 +47,10 @@ const APPEND: Record<Form, string> = {
   rows: 'insert into rows select $1, coalesce(max(place), 0) + 1, $2 from rows where list = $1',
 }
 
-/** What a session says first. */
+/** What a session says first. Only a superuser may have deadlocks looked for sooner. */
 export const settings = (level: Level): string =>
-  `set default_transaction_isolation = '${level}'; set deadlock_timeout = '20ms'`
+  `set default_transaction_isolation = '${level}';
+  select set_config('deadlock_timeout', '20ms', false) where current_setting('is_superuser')::boolean`
 
 export interface Workload {
   readonly forms: readonly Form[]
@@ -141,7 +149,7 @@ export class Lists {
 }
 
 /** The session's end, or an outcome that the server does not know itself. */
-const isLost = (code = ''): boolean => code.startsWith('08') || code.startsWith('57P')
+export const isLost = (code = ''): boolean => code.startsWith('08') || code.startsWith('57P')
 
 async function carryOut(client: pg.Client, [what, name, value]: Step): Promise<readonly number[]> {
   const [form, list] = name.split(' ') as [Form, string]
