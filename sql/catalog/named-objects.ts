@@ -2,7 +2,9 @@
  * Objects that are a name, an owner and a definition. They are all found, described, renamed, handed over and dropped in the same
  * way, so one table says what tells their kinds apart.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from './bootstrap.ts'
 import type { Catalog } from './catalog.ts'
 import { type NameScope, namespaceUnless, quoteQualified } from './names.ts'
 import type { RowOf } from './objects.ts'
@@ -29,7 +31,12 @@ export const NAMED_KINDS = Object.keys(NAMED) as readonly NamedKind[]
 const builtin = <K extends NamedKind>(catalog: Catalog, kind: K) => NAMED[kind].builtin(catalog) as readonly RowOf[K][]
 
 export const namedByOid = <K extends NamedKind>(catalog: Catalog, kind: K, wanted: number): RowOf[K] | undefined =>
-  catalog.own(kind, wanted as Oid) ?? builtin(catalog, kind).find((row) => row.oid === wanted)
+  wanted >= FIRST_USER_OID ? catalog.own(kind, wanted as Oid) : builtin(catalog, kind).find((row) => row.oid === wanted)
+
+export const allNamed = <K extends NamedKind>(catalog: Catalog, kind: K): RowOf[K][] => [
+  ...[...catalog.ownAll(kind)].filter((row) => row.oid >= FIRST_USER_OID),
+  ...builtin(catalog, kind),
+]
 
 /** In the first of these schemas that has one. */
 export function namedIn<K extends NamedKind>(
@@ -38,7 +45,7 @@ export function namedIn<K extends NamedKind>(
   namespaces: readonly Oid[],
   name: string,
 ): RowOf[K] | undefined {
-  const rows = [...catalog.ownAll(kind), ...builtin(catalog, kind)].filter((row) => row.name === name)
+  const rows = allNamed(catalog, kind).filter((row) => row.name === name)
   return namespaces.flatMap((namespace) => rows.filter((row) => row.namespace === namespace))[0]
 }
 

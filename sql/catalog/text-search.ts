@@ -1,4 +1,7 @@
-/** Text search configurations and dictionaries as descriptors. PostgreSQL's own are read from the data when first asked for. */
+/**
+ * Text search configurations and dictionaries as descriptors. PostgreSQL's own are read from the data when first asked for;
+ * once a database alters one, it has a descriptor of the same oid.
+ */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { SearchConfiguration, SearchDictionary } from '../types/type.ts'
 import type { Catalog } from './catalog.ts'
@@ -25,7 +28,14 @@ const named = (row: FieldReader, prefix: string): NamedObject => ({
 })
 
 let configurations: readonly ConfigurationRow[] | undefined
-export function builtinConfigurations(): readonly ConfigurationRow[] {
+export function builtinConfigurations(catalog: Catalog): readonly ConfigurationRow[] {
+  const rows = initialConfigurations()
+  const isUntouched = catalog.ownAll('search-configuration')[Symbol.iterator]().next().done === true
+  return isUntouched ? rows : rows.map((row) => catalog.own('search-configuration', row.oid) ?? row)
+}
+
+/** As they are before any is altered. */
+export function initialConfigurations(): readonly ConfigurationRow[] {
   if (configurations !== undefined) return configurations
   const made = rowsOf('pg_ts_config').map((row) => ({ ...named(row, 'cfg'), mapping: {} as Record<number, Oid[]> }))
   for (const row of rowsOf('pg_ts_config_map')) {
@@ -42,7 +52,10 @@ export function builtinDictionaries(catalog: Catalog): readonly DictionaryRow[] 
     template: oid(row.number('dicttemplate')),
     options: row.nullable('dictinitoption') ?? '',
   }))
-  return present(catalog, dictionaries)
+  return present(catalog, dictionaries).map((row) => {
+    const altered = catalog.own('search-dictionary', row.oid)
+    return altered === undefined ? row : { ...row, options: altered.options }
+  })
 }
 
 export const templates = (catalog: Catalog): readonly NamedObject[] =>

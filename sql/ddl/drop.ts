@@ -158,8 +158,13 @@ function tableOfConstraint(ddl: Ddl, graph: Graph, constraint: Oid): RelationRow
 
 function remove(ddl: Ddl, graph: Graph, address: ObjectAddress, rewritten: Map<Oid, RelationRow>): void {
   const { editor } = ddl
-  // What an extension brings is built in: only what uses it goes.
-  if (address.object < FIRST_USER_OID && address.classOid !== CLASS.namespace) return
+  // What an extension brings is built in: only what uses it goes, and what was altered of it.
+  if (address.object < FIRST_USER_OID && address.classOid !== CLASS.namespace) {
+    for (const kind of ['search-configuration', 'search-dictionary'] as const)
+      if (CLASS_OF[kind] === address.classOid && editor.own(kind, address.object) !== undefined)
+        editor.remove(kind, address.object)
+    return
+  }
   switch (address.classOid) {
     case CLASS.relation: {
       const row = editor.relation(address.object)

@@ -42,11 +42,17 @@ export function requireNamed<K extends NamedKind>(ddl: Ddl, kind: K, parts: read
   return row
 }
 
-/** One that the user may change. */
-export function ownNamed<K extends NamedKind>(ddl: Ddl, kind: K, parts: readonly Node[]): RowOf[K] {
+/** One whose definition the user may change. */
+export function alterableNamed<K extends NamedKind>(ddl: Ddl, kind: K, parts: readonly Node[]): RowOf[K] {
   const row = requireNamed(ddl, kind, parts)
   requireOwner(ddl, row.owner, kind === 'foreign-server' ? 'foreign server' : NAMED[kind].word, row.name)
-  if (row.oid < FIRST_USER_OID) throw notSupported(`altering a built-in ${NAMED[kind].word}`)
+  return row
+}
+
+/** One that the user may change in any way. */
+export function ownNamed<K extends NamedKind>(ddl: Ddl, kind: K, parts: readonly Node[]): RowOf[K] {
+  const row = alterableNamed(ddl, kind, parts)
+  if (row.oid < FIRST_USER_OID) throw notSupported(`this change of a built-in ${NAMED[kind].word}`)
   return row
 }
 

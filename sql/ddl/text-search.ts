@@ -5,7 +5,7 @@
 import type { AlterTSConfigurationStmt, DefElem, DefineStmt, Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { namesOf } from '../binder/binder.ts'
-import type { NamedKind, NamedObject } from '../catalog/named-objects.ts'
+import { allNamed, type NamedKind, type NamedObject } from '../catalog/named-objects.ts'
 import { quoteIdentifier } from '../catalog/names.ts'
 import { type ConfigurationRow, templates } from '../catalog/text-search.ts'
 import { sqlError } from '../types/error.ts'
@@ -23,16 +23,18 @@ import {
   requireUpgraded,
   roleOf,
 } from './context.ts'
-import { ownNamed, partsOf, requireNamed, schemasFor } from './named-objects.ts'
+import { alterableNamed, partsOf, requireNamed, schemasFor } from './named-objects.ts'
 
 export function registerTextSearchStatements(): void {
   defineDdl('AlterTSConfigurationStmt', 'ALTER TEXT SEARCH CONFIGURATION', (ddl, node) => {
-    const row = ownNamed(ddl, 'search-configuration', node.cfgname!)
+    const row = alterableNamed(ddl, 'search-configuration', node.cfgname!)
+    requireUpgraded(ddl, 'text search objects')
     ddl.editor.put('search-configuration', { ...row, mapping: changedMapping(ddl, row, node) })
     return 'ALTER TEXT SEARCH CONFIGURATION'
   })
   defineDdl('AlterTSDictionaryStmt', 'ALTER TEXT SEARCH DICTIONARY', (ddl, node) => {
-    const row = ownNamed(ddl, 'search-dictionary', node.dictname!)
+    const row = alterableNamed(ddl, 'search-dictionary', node.dictname!)
+    requireUpgraded(ddl, 'text search objects')
     const options = new Map(parseOptions(row.options))
     for (const option of elementsOf(node.options)) {
       options.delete(option.defname!)
@@ -40,7 +42,7 @@ export function registerTextSearchStatements(): void {
     }
     ddl.editor.put('search-dictionary', { ...row, options: checkedOptions(row.template, [...options]) })
     // What was compiled from a configuration is kept with its descriptor.
-    for (const each of [...ddl.editor.ownAll('search-configuration')])
+    for (const each of allNamed(ddl.editor, 'search-configuration'))
       if (Object.values(each.mapping).flat().includes(row.oid)) ddl.editor.put('search-configuration', { ...each })
     return 'ALTER TEXT SEARCH DICTIONARY'
   })

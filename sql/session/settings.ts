@@ -7,7 +7,7 @@
  * SET inside a transaction is undone when it rolls back; SET LOCAL always ends with it.
  */
 
-import { builtinConfigurations } from '../catalog/text-search.ts'
+import { initialConfigurations } from '../catalog/text-search.ts'
 import { dataTable, fields } from '../catalog/tsv.ts'
 import { parseDateStyle, parseIntervalStyle, parseTimeZone, printDateStyle } from '../types/datetime/session.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
@@ -402,7 +402,7 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
   default_text_search_config: (value) => {
     const name = value.replace(/^"?pg_catalog"?\./, '').replaceAll('"', '')
     // One of a user's can only be checked in its database: see `resolveSearchConfig`.
-    return builtinConfigurations().some((row) => row.name === name) ? `pg_catalog.${name}` : value
+    return initialConfigurations().some((row) => row.name === name) ? `pg_catalog.${name}` : value
   },
   'plpgsql.extra_errors': extraChecks('extra_errors'),
   'plpgsql.extra_warnings': extraChecks('extra_warnings'),

@@ -144,6 +144,8 @@ const NEEDS: { readonly [K in DependentKind]: (view: CatalogView, row: RowOf[K])
       if (mayGo(CLASS.tsDict, to)) yield { from, to: address(CLASS.tsDict, to), type: 'n' }
   },
   *'search-dictionary'(_, row) {
+    // A built-in one that was altered needs no more than before.
+    if (row.oid < FIRST_USER_OID) return
     const from = address(CLASS.tsDict, row.oid)
     yield* inNamespace(from, row.namespace)
     if (mayGo(CLASS.tsTemplate, row.template)) yield { from, to: address(CLASS.tsTemplate, row.template), type: 'n' }

@@ -1,7 +1,9 @@
 /** System tables about everything but relations: types, functions, operators, schemas, roles, databases, comments, extensions. */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { FunctionRow, TypeRow } from '../catalog.ts'
 import { isSharedClass } from '../classes.ts'
+import { namedByOid } from '../named-objects.ts'
 import { defaultText, expressionText, storedText, systemScope } from '../print/deparse.ts'
 import { isStandard } from '../print/routine-text.ts'
 import { DEFAULT_PARSER } from '../text-search.ts'
@@ -433,7 +435,7 @@ export const OBJECT_ROWS: Readonly<Record<string, RowSource>> = {
       yield {
         oid: row.oid,
         dictname: row.name,
-        dictnamespace: row.namespace,
+        dictnamespace: (namedByOid(view, 'search-dictionary', row.oid) ?? row).namespace,
         dictowner: row.owner,
         dicttemplate: row.template,
         dictinitoption: row.options || null,

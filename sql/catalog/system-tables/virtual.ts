@@ -189,10 +189,19 @@ function* seenRows(view: CatalogView, name: string, lookup: VirtualLookup | unde
   }
 }
 
+/** Tables whose built-in rows give way to those of a descriptor with the oid in their first column. */
+const SUPERSEDED: Readonly<Record<string, DescriptorKind>> = {
+  pg_ts_config: 'search-configuration',
+  pg_ts_config_map: 'search-configuration',
+  pg_ts_dict: 'search-dictionary',
+}
+
 function* ownBuiltinRows(view: CatalogView, name: string, lookup: VirtualLookup | undefined): Iterable<Row> {
   const rows = seenRows(view, name, lookup)
   const replaced = REPLACED[name]
   if (name === 'pg_attribute') return yield* builtinAttributes(view, rows)
+  const kind = SUPERSEDED[name]
+  if (kind !== undefined) return yield* [...rows].filter((row) => view.own(kind, oid(row[0] as number)) === undefined)
   if (replaced === undefined || view.ownCount(replaced.kind) === 0) return yield* rows
   const columns = dataTable(name).columns
   for (const row of rows) {
