@@ -47,6 +47,8 @@ export class LocalConnection extends EventEmitter implements Sink {
   // node-postgres keeps its own books here.
   readonly parsedStatements: Record<string, string> = {}
   readonly submittedNamedStatements: Record<string, string> = {}
+  /** Without it, a client's `end` does nothing. */
+  _connecting = false
   readonly stream = new LocalStream((error) => this.#end(error))
   readonly #database: Database
   #session: Session | undefined
@@ -64,6 +66,7 @@ export class LocalConnection extends EventEmitter implements Sink {
   }
 
   connect(): void {
+    this._connecting = true
     queueMicrotask(() => this.emit('connect'))
   }
 
@@ -86,6 +89,8 @@ export class LocalConnection extends EventEmitter implements Sink {
         this.#end()
       },
     })
+    // It was ended meanwhile.
+    if (!this.stream.writable) return this.#end()
     this.emit('backendKeyData', { processID: this.#session.pid, secretKey: this.#session.secret })
     this.emit('readyForQuery', { status: 'I' })
   }
@@ -153,6 +158,7 @@ export class LocalConnection extends EventEmitter implements Sink {
     this.#runSoon()
   }
   end(): void {
+    if (this.#session === undefined) this.#end()
     this.#add(true, () => this.#end())
     this.#runSoon()
   }

@@ -54,6 +54,7 @@ test('a cell divides, and writes only while all of it is there', { timeout: LIMI
     ])
 
   expect((await choose(b, 'cp')).json).toEqual({ consistency: 'cp', previous: 'cp' })
+  await expect.poll(() => sql(a, `select from pg_stat_activity where application_name = 'alopex peer'`)).toEqual([])
   expect((await query(b, 'insert into t default values')).status).toBe(200)
   // A node that is stopped seems to be there for a moment: no write succeeds without it.
   await waitForReplicas(a, '1s')

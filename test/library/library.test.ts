@@ -272,6 +272,15 @@ test('statements answer as the pool does, and share a single session with it', a
   await expect(db.query('SELECT $1::vector', [[Number.NaN]])).rejects.toThrow('NaN not allowed in vector')
 })
 
+test('a session that the pool throws away ends, and lets go of its locks', async () => {
+  const db = await open()
+  const client = await db.pool.connect()
+  await client.query('BEGIN; SELECT pg_advisory_xact_lock(1)')
+  client.release(true)
+  await expect.poll(() => db.query('SELECT pg_try_advisory_lock(1) AS free')).toEqual([{ free: true }])
+  expect(await db.query('SELECT FROM pg_stat_activity')).toHaveLength(1)
+})
+
 test('a session that is ended fails its own work only', async () => {
   const db = await open()
   const work = db.transaction(async (tx) => {
