@@ -228,6 +228,7 @@ Status Store::OpenDatabase() {
 
   const auto memory = std::make_shared<BlockMemory>();
   cache_ = std::make_shared<CountedCache>(rocksdb::NewLRUCache(options_.cache_bytes, -1, false, 0.5, memory), memory);
+  stretches_ = std::make_unique<Stretches>(cache_);
   const char* names[kFamilies] = {"default", "raft", "state", "local"};
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (uint32_t id = 0; id < kFamilies; id++) families.emplace_back(names[id], FamilyOptions(options_, cache_, id));

@@ -117,7 +117,7 @@ class Store {
   std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(files_);
   rocksdb::Options data_options_;
   std::shared_ptr<rocksdb::Cache> cache_;
-  std::unique_ptr<Stretches> stretches_ = std::make_unique<Stretches>(options_.cache_bytes / 4);
+  std::unique_ptr<Stretches> stretches_;
   rocksdb::DB* db_ = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families_;
 

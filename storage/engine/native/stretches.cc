@@ -13,6 +13,7 @@ constexpr size_t kWatchesMax = 32;       // each written key is compared with al
 constexpr size_t kWrittenMax = 1024;     // keys that a watch remembers
 constexpr size_t kBookkeepingBytes = 320;  // of a stretch
 constexpr uint32_t kKeysAtOnce = 256;    // of a batch, before readers have their turn
+constexpr size_t kSteps = 32;            // in which the block cache gives up its quarter
 // Only what has been unused for so long makes room: scans that go round in more than there is room for would else find nothing.
 constexpr auto kUnused = std::chrono::seconds(10);
 constexpr auto kForgotten = std::chrono::seconds(60);
@@ -80,6 +81,7 @@ void Stretches::Keep(const Stretch& stretch, const Watch& watch) {
     ages_.push_back({std::make_shared<const Stretch>(stretch), now});
     index_.emplace(ages_.back().stretch->to, std::prev(ages_.end()));
     bytes_ += BytesOf(stretch);
+    if (bytes_ + blocks_->GetCapacity() > shared_bytes_) ResizeBlocks();
   }
   Settle();
 }
@@ -140,6 +142,14 @@ void Stretches::ForgetUnused() {
   const auto now = Clock::now();
   while (!ages_.empty() && now - ages_.front().used > kForgotten) Remove(index_.find(ages_.front().stretch->to));
   Settle();
+  ResizeBlocks();
+}
+
+// In steps, for it takes all of the cache's locks. Writers leave it to ForgetUnused.
+void Stretches::ResizeBlocks() {
+  const size_t step = bytes_max_ / kSteps + 1;
+  const size_t capacity = shared_bytes_ - std::min(bytes_max_, (bytes_ + step - 1) / step * step);
+  if (capacity != blocks_->GetCapacity()) blocks_->SetCapacity(capacity);
 }
 
 void Stretches::ForgetKey(std::string_view key) {

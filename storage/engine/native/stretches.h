@@ -8,8 +8,10 @@
 // something is written there: every write makes the stretches of its keys go before it is acknowledged. A scan reads the store as
 // it was at its start, so it watches what is written from before that moment on, and keeps no stretch that has been written to.
 //
-// Their memory is bounded, and free again when they have not been used for a minute. Thread-safe.
+// Their memory is taken from the block cache's, a quarter of it at most, and goes back when they have not been used for a minute.
+// Thread-safe.
 #pragma once
+#include <rocksdb/cache.h>
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
@@ -41,7 +43,8 @@ class Stretches {
     bool is_lost = false;  // too much to remember
   };
 
-  explicit Stretches(size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit Stretches(std::shared_ptr<rocksdb::Cache> blocks)
+      : blocks_(std::move(blocks)), shared_bytes_(blocks_->GetCapacity()), bytes_max_(shared_bytes_ / 4) {}
 
   // Before the scan's iterator is made. False: too many others do, this scan keeps nothing.
   bool BeginWatch(Watch* watch);
@@ -77,8 +80,10 @@ class Stretches {
   void ForgetSpan(std::string_view from, std::string_view to);
   Index::iterator Remove(Index::iterator place);
   void Settle() { is_in_use_ = !index_.empty() || !watches_.empty(); }
+  void ResizeBlocks();
 
-  const size_t bytes_max_;
+  const std::shared_ptr<rocksdb::Cache> blocks_;
+  const size_t shared_bytes_, bytes_max_;
   std::atomic<bool> is_in_use_{false};  // else writes have nothing to do here
   std::mutex mutex_;
   Ages ages_;  // the longest unused first
