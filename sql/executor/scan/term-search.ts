@@ -24,6 +24,8 @@ export type Searching<T> = Generator<number, readonly T[] | undefined, undefined
 /** How the loose or the packed part of an index is read. */
 export interface Part<T extends RowName> {
   readonly pageRecords: number
+  /** Rows of a list that are read before the next list of an `and` has its turn. */
+  readonly turnRows: number
   /** Reading so many rows of a list costs as much as fetching and checking one. */
   readonly checkCost: number
   /** Answers how many the page has. It may leave out those that are not `among` these. */
@@ -35,6 +37,7 @@ export interface Part<T extends RowName> {
 
 export const LOOSE: Part<string> = {
   pageRecords: 256,
+  turnRows: 256,
   checkCost: 4,
   addRows({ buffer, bytes, count }, rows, _, prefixLength) {
     const view = viewOf(buffer)
@@ -61,6 +64,7 @@ const LEAP = 8
 
 export const PACKED: Part<number> = {
   pageRecords: 4,
+  turnRows: 8192,
   checkCost: 128,
   addRows: unpack,
   sorted: (rows) => new Float64Array(rows).sort(),
@@ -122,15 +126,14 @@ function* rowsIn<T extends RowName>(
 ): Generator<number, T[], undefined> {
   const rows: T[] = []
   const scanner = txn.scan(span)
-  let [records, read] = [0, 0]
+  let read = 0
   try {
     for (let page = scanner.next(part.pageRecords); page !== undefined; page = scanner.next(part.pageRecords)) {
-      records += page.count
       read += part.addRows(page, rows, common?.rows, prefixLength)
       // A short list of an `and` ends in one turn: the next ones need keep only its rows.
-      if (common !== undefined && records < part.pageRecords) continue
+      if (common !== undefined && read < part.turnRows) continue
       yield read
-      records = read = 0
+      read = 0
     }
   } finally {
     scanner.close()

@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "scattered.h"
+
 namespace alopex {
 
 struct BlockCounts {
@@ -43,6 +45,7 @@ class CountedCache final : public rocksdb::Cache {
   Handle* Lookup(const rocksdb::Slice& key, rocksdb::Statistics* statistics) override {
     Handle* const found = blocks_->Lookup(key, statistics);
     (found ? ThreadBlocks().found : ThreadBlocks().read)++;
+    if (found) Scattered::Found(blocks_.get(), found);
     return found;
   }
 
