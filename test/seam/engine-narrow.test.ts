@@ -31,7 +31,7 @@ function randomOf(seed: number) {
 /** Says which row and version it is; some are shorter than what scans ask for. */
 const value = (i: number, at: number) => Buffer.from(`${at}.${i}`.padEnd(i % 7 === 0 ? 0 : 150, '-'))
 
-async function filled(cacheBytes: number): Promise<Engine> {
+async function filled(cacheBytes: number) {
   const engine = openRocksEngine({ path: join(root, String(open.length)), cacheBytes })
   open.push(engine)
   const batch = engine.createBatch()
@@ -172,4 +172,13 @@ test('the next scan looks at no block but those around a write', async () => {
   await engine.write(batch, 'buffered')
   expect(looks(2)).toBeLessThan(first / 4)
   expect(looks(2)).toBe(Math.ceil(ROWS / 1024))
+})
+
+test('what scans keep is taken from the cache of blocks', async () => {
+  const engine = await filled(8 << 20)
+  const capacity = () => Number(engine.property('data', 'rocksdb.block-cache-capacity'))
+  expect(capacity()).toBe(8 << 20)
+  expect(reading(engine, { ...ALL, at: t(1), valueBytes: 40 }, 40).rest().count).toBe(ROWS)
+  expect(capacity()).toBeLessThanOrEqual((8 << 20) - 40 * ROWS)
+  expect(capacity()).toBeGreaterThanOrEqual(6 << 20)
 })
