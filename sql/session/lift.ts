@@ -10,6 +10,8 @@
  * BETWEEN, in VALUES rows and in assigned values. Others (LIKE, LIMIT, ORDER BY 2, typed literals, function arguments) stay,
  * and statements that differ in them have plans of their own. Where a value decides which plan is best, there is one for each
  * order of magnitude (variants.ts).
+ *
+ * Of a search, `… order by v <-> '[1,2,3]'`, only the vector varies: no plan depends on it, and all that one does depend on stays.
  */
 import type { Node } from '@pgsql/types'
 import { LRUCache } from 'lru-cache'
@@ -17,12 +19,15 @@ import type { Places, Taken } from '../executor/exchange/loans.ts'
 import { catalogEditOf } from '../parser/catalog-edit.ts'
 import { tagOf } from '../parser/parser.ts'
 import type { Value } from '../types/value.ts'
-import { fixedText, literalAt, type Shape, valuesAt } from './shape.ts'
+import { fixedText, literalAt, type Shape, TEXT_MAX, valuesAt } from './shape.ts'
 import type { Statement } from './statement.ts'
 
 /** What is known of a shape: which literals stay, and the statement for each combination of those. */
 interface Known extends Places {
   readonly statements: Map<string, Statement>
+  readonly isSearch: boolean
+  /** Under this version of the catalog its texts run as they are written. */
+  declinedAt?: number
 }
 
 const MINUS = 45
@@ -33,7 +38,13 @@ export interface Lifted {
   readonly statement: Statement
   /** Values of its parameters; strings of unknown type still as text. */
   readonly values: readonly Value[]
-  readonly places: Places
+  readonly places: Known
+}
+
+/** Texts of this shape are not to be lifted while the catalog stays as it is. */
+export function decline({ places }: Lifted, catalogVersion: number): void {
+  places.declinedAt = catalogVersion
+  places.statements.clear()
 }
 
 /** The statements that are kept by shape. */
@@ -49,22 +60,27 @@ export class ShapeCache {
   }
 
   /** Makes (and keeps) the statement with parameters from the parsed text; undefined when nothing in it may vary. */
-  lift(shape: Shape, node: Node, sql: string): Lifted | undefined {
-    if (!LIFTABLE.has(tagOf(node))) return undefined
+  lift(shape: Shape, node: Node, sql: string, catalogVersion: number): Lifted | undefined {
+    let known = this.#shapes.get(shape.key)
+    if (!LIFTABLE.has(tagOf(node)) || known?.declinedAt === catalogVersion) return undefined
+    const vector = searchedVector(node)
+    if (vector === undefined && sql.length > TEXT_MAX) return undefined
     const lifted: Taken[] = []
-    const replaced = replaceLiterals(node, 'fixed', (location, value) => {
+    const lift: Lift = (location, value) => {
       const taken = takenAt(shape, sql, location)
       // A string that goes on in the next line is one literal of the grammar and two of the scanner.
       if (taken === undefined || literalAt(taken, shape) !== value || lifted.some(({ at }) => at === taken.at))
         return undefined
       return lifted.push(taken)
-    }) as Node
+    }
+    const replaced = (
+      vector === undefined ? replaceLiterals(node, 'fixed', lift) : replaceOne(node, vector, lift)
+    ) as Node
     if (lifted.length === 0) return undefined
     // Which literals may vary depends on the shape alone.
     const fixed = shape.starts.map((_, i) => i).filter((i) => !lifted.some(({ at }) => at === i))
-    let known = this.#shapes.get(shape.key)
     if (known === undefined || known.statements.size >= STATEMENTS_PER_SHAPE) {
-      known = { fixed, lifted, statements: new Map() }
+      known = { fixed, lifted, statements: new Map(), isSearch: vector !== undefined }
       this.#shapes.set(shape.key, known)
     }
     const types = lifted.map(({ at }) => shape.types[at]!)
@@ -96,6 +112,36 @@ function takenAt(shape: Shape, sql: string, location: number): Taken | undefined
 const LIFTABLE = new Set(['SelectStmt', 'InsertStmt', 'UpdateStmt', 'DeleteStmt'])
 
 type Lift = (location: number, value: number | string) => number | undefined
+
+const DISTANCES = new Set(['<->', '<=>', '<#>', '<+>'])
+
+/** The one string that an ordered query measures a distance to. Of two, the planner has to see whether they are the same. */
+function searchedVector(node: Node): Node | undefined {
+  if (!('SelectStmt' in node) || node.SelectStmt.sortClause === undefined) return undefined
+  const [vector] = measuredStrings([node.SelectStmt.sortClause, node.SelectStmt.targetList])
+  return vector !== undefined && measuredStrings(node).length === 1 ? vector : undefined
+}
+
+function measuredStrings(tree: unknown, found: Node[] = []): Node[] {
+  if (typeof tree !== 'object' || tree === null) return found
+  const node = tree as Node
+  if ('A_Expr' in node && DISTANCES.has(operatorOf(node.A_Expr))) {
+    for (const side of [node.A_Expr.lexpr, node.A_Expr.rexpr]) {
+      const isCast = side !== undefined && 'TypeCast' in side && side.TypeCast.typeName?.typmods === undefined
+      const bare = isCast ? side.TypeCast.arg : side
+      if (bare !== undefined && 'A_Const' in bare && bare.A_Const.sval !== undefined) found.push(bare)
+    }
+  }
+  for (const each of Object.values(tree)) measuredStrings(each, found)
+  return found
+}
+
+function replaceOne(tree: unknown, literal: Node, lift: Lift): unknown {
+  if (tree === literal) return replaceLiterals(tree, 'value', lift)
+  if (typeof tree !== 'object' || tree === null) return tree
+  if (Array.isArray(tree)) return tree.map((each) => replaceOne(each, literal, lift))
+  return Object.fromEntries(Object.entries(tree).map(([name, each]) => [name, replaceOne(each, literal, lift)]))
+}
 
 /**
  * Where a node stands. 'condition': inside WHERE or ON, where operands of comparisons may vary; 'value': a VALUES item or an assigned
@@ -170,9 +216,13 @@ function isConstant(tree: unknown): boolean {
 const ARITHMETIC = new Set(['+', '-', '*', '/', '%'])
 
 /** 1 + 2 as an operand: computed when the statement runs. */
-function isArithmetic(node: Record<string, unknown>): boolean {
-  const name = node['name'] as { String?: { sval?: string } }[] | undefined
-  return node['kind'] === 'AEXPR_OP' && name?.length === 1 && ARITHMETIC.has(name[0]?.String?.sval ?? '')
+const isArithmetic = (node: Record<string, unknown>): boolean =>
+  node['kind'] === 'AEXPR_OP' && ARITHMETIC.has(operatorOf(node))
+
+/** Empty where it is named with its schema. */
+function operatorOf({ name }: { readonly name?: unknown }): string {
+  const parts = name as { String?: { sval?: string } }[] | undefined
+  return parts?.length === 1 ? (parts[0]?.String?.sval ?? '') : ''
 }
 
 /** a = 1, a > 1, a IN (1, 2), a = ANY ('{1,2}'), a BETWEEN 1 AND 2. */
@@ -183,10 +233,8 @@ function isComparison(node: Record<string, unknown>): boolean {
       return true
     case 'AEXPR_OP':
     case 'AEXPR_IN':
-    case 'AEXPR_OP_ANY': {
-      const name = node['name'] as { String?: { sval?: string } }[] | undefined
-      return name?.length === 1 && COMPARISONS.has(name[0]?.String?.sval ?? '')
-    }
+    case 'AEXPR_OP_ANY':
+      return COMPARISONS.has(operatorOf(node))
     default:
       return false
   }

@@ -5,7 +5,10 @@ import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 
 /** Longer texts are parsed as they are. */
-const TEXT_MAX = 4096
+export const TEXT_MAX = 4096
+/** But for those with one vector, which may be long. */
+const SEARCH_TEXT_MAX = 65_536
+const BY_DISTANCE = /<[-=#+]>\s*'/g
 const LITERALS_MAX = 64
 
 export interface Shape {
@@ -34,8 +37,9 @@ const isWord = (c: number): boolean =>
  */
 export function shapeOf(sql: string): Shape | undefined {
   const { length } = sql
+  if (length > TEXT_MAX && (length > SEARCH_TEXT_MAX || sql.match(BY_DISTANCE)?.length !== 1)) return undefined
   // The parser's locations count bytes, this scanner characters.
-  if (length > TEXT_MAX || NOT_ASCII.test(sql)) return undefined
+  if (NOT_ASCII.test(sql)) return undefined
   const starts: number[] = []
   const values: (number | string)[] = []
   const types: Oid[] = []
@@ -93,7 +97,7 @@ export function shapeOf(sql: string): Shape | undefined {
   }
   if (starts.length === 0) return undefined
   key += sql.slice(from)
-  return { key, starts, values, types }
+  return key.length > TEXT_MAX ? undefined : { key, starts, values, types }
 }
 
 function integerAt(sql: string, start: number, end: number): number {

@@ -10,11 +10,18 @@ import { SqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
-import type { Lifted } from './lift.ts'
+import { decline, type Lifted } from './lift.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
 import { shapeOf } from './shape.ts'
-import { makeStatement, type PreparedQuery, prepareQuery, type Statement, variantFor } from './statement.ts'
+import {
+  hasVectorIndex,
+  makeStatement,
+  type PreparedQuery,
+  prepareQuery,
+  type Statement,
+  variantFor,
+} from './statement.ts'
 
 /** Statements that end the implicit transaction wherever they stand in the string. */
 const IMPLICIT_END = new Set(['TransactionStmt'])
@@ -45,7 +52,7 @@ export class SimpleQuery {
       if (known !== undefined) return this.#only(known, sink)
       const parsed = parseQuery(sql)
       if (shape !== undefined && !(parsed instanceof Promise) && parsed.length === 1) {
-        const made = cache.shapes.lift(shape, parsed[0]!.node, sql)
+        const made = cache.shapes.lift(shape, parsed[0]!.node, sql, this.#session.catalog.version)
         if (made !== undefined) return this.#runLifted(made, sql, sink)
       }
       return parsed instanceof Promise
@@ -97,7 +104,10 @@ export class SimpleQuery {
     let parameters: Value[] | undefined
     try {
       const prepared = prepareQuery(this.#session, statement, true)
-      if (!this.#hasPartialIndex(prepared)) {
+      if (lifted.places.isSearch) {
+        if (this.#isExactSearch(prepared)) parameters = this.#literalValues(prepared, lifted.values)
+        else decline(lifted, this.#session.catalog.version)
+      } else if (!this.#hasPartialIndex(prepared)) {
         parameters = this.#literalValues(prepared, lifted.values)
         statement = variantFor(this.#session, statement, prepared, parameters)
         if (isLong(statement.prepared ?? prepared)) parameters = undefined
@@ -120,6 +130,11 @@ export class SimpleQuery {
         : this.#several(sql, parsed, sink)
     }
     return this.#runSimpleWith(statement, parameters, sink, true)
+  }
+
+  /** Whether an index is to be used depends on the table's size of the moment, and for other types on the value. */
+  #isExactSearch({ parameterTypes: [type], planned }: PreparedQuery): boolean {
+    return (type === OID.vector || type === OID.halfvec) && !hasVectorIndex(this.#session.catalog, planned.reads)
   }
 
   /** Conditions with constants may match a partial index; with parameters they cannot. */

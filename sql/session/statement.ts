@@ -306,9 +306,11 @@ export function variantFor(
 }
 
 /** Whether the query's tables have vector indexes: how to search them depends most on what filters keep. */
-export function searchesVectors(catalog: Catalog, { relationsUsed, query }: PreparedQuery): boolean {
-  if (query.orderBy.length === 0) return false
-  for (const table of relationsUsed)
+export const searchesVectors = (catalog: Catalog, { relationsUsed, query }: PreparedQuery): boolean =>
+  query.orderBy.length > 0 && hasVectorIndex(catalog, relationsUsed)
+
+export function hasVectorIndex(catalog: Catalog, tables: Iterable<Oid>): boolean {
+  for (const table of tables)
     for (const oid of catalog.relation(table)?.indexes ?? []) {
       const method = catalog.relation(oid)?.index?.method
       if (method === 'hnsw' || method === 'ivfflat') return true

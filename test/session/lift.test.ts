@@ -4,6 +4,8 @@
  */
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { parseQuery } from '../../sql/parser/parser.ts'
+import { ShapeCache } from '../../sql/session/lift.ts'
 import type { Field, Session, Sink } from '../../sql/session/session.ts'
 import { shapeOf } from '../../sql/session/shape.ts'
 import type { SqlError } from '../../sql/types/error.ts'
@@ -313,5 +315,56 @@ describe('lifted literals', () => {
     expect(shapeOf(`select * from t where bool ?s and a = 1`)?.key).not.toBe(
       shapeOf(`select * from t where bool 's' and a = 1`)?.key,
     )
+  })
+})
+
+describe('searches by distance', () => {
+  const DIMENSIONS = 900
+  const long = (first: number) => `[${first}${',0.125'.repeat(DIMENSIONS - 1)}]`
+  beforeAll(async () => {
+    for (const sql of [
+      `create table near (id int primary key, part int, v vector(2), p point, wide vector(${DIMENSIONS}))`,
+      `insert into near select g, g % 3, array[g, g * g % 17], point(g, 1), array[g::real] || array_fill(0.125::real, array[${DIMENSIONS - 1}])
+         from generate_series(1, 40) g`,
+    ])
+      expect(await embedded.ask(sql)).not.toContain('ERROR')
+  })
+
+  test.each([
+    'select id from near order by v <-> ▯, id limit 3',
+    'select id from near where part = 1 order by v <=> ▯::vector, id limit 3',
+    'select id, ▯ <#> v as d from near where part = 2 order by d, id limit 2',
+    'select distinct v <-> ▯ from near order by v <-> ▯ limit 3',
+    'select id from near where v <-> ▯ < 9 order by v <-> ▯, id',
+    'select id from near order by v <+> ▯::vector(2), id limit 3',
+    'select id from near order by p <-> ▯::point, id limit 3',
+    'select id from near order by v <-> ▯ limit 0',
+  ])('%s', async (text) => {
+    for (const value of ['[1,2]', '[30,4]', '[1,2,3]', '(7,1)', '[1,', '[9,9]'])
+      await same(text.replaceAll('▯', `'${value}'`))
+  })
+
+  test('the vector varies, however long it is, and nothing else', async () => {
+    const cache = new ShapeCache()
+    const search = (first: number, part = 1) =>
+      `select id from near where part = ${part} order by wide <-> '${long(first)}' limit 1`
+    const made = cache.lift(shapeOf(search(1))!, (await parseQuery(search(1)))[0]!.node, search(1), 1)!
+    expect(cache.find(shapeOf(search(7))!)).toMatchObject({ statement: made.statement, values: [long(7)] })
+    expect(cache.find(shapeOf(search(7, 2))!)).toBeUndefined()
+    for (const first of [4, 22, 31]) expect(await answer(search(first))).toContain(`\n${first}\n`)
+  })
+
+  test('a search that can use an index is planned for the table as it is then', async () => {
+    const { ask } = embedded
+    await ask('create table grown (id int primary key, v vector(2))')
+    const search = (x: number) => ask(`select id from grown order by v <-> '[${x},0]' limit 1`)
+    await search(1)
+    await ask('create index grown_v on grown using hnsw (v vector_l2_ops)')
+    await search(2)
+    await ask('insert into grown select g, array[g, 0] from generate_series(1, 3000) g')
+    const scans = async () => Number.parseInt(await ask("select pg_stat_get_numscans('grown_v'::regclass)"), 10)
+    const before = await scans()
+    expect([await search(3), await search(4)]).toEqual(['3\nSELECT 1', '4\nSELECT 1'])
+    expect(await scans()).toBe(before + 2)
   })
 })
