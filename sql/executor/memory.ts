@@ -9,7 +9,7 @@ export const hashMemoryBytes = (x: Execution): number => 2 * x.workMemBytes
 /** A row's fixed part: the array and its header. */
 const ROW_BYTES = 40
 
-function valueBytes(value: Value): number {
+export function valueBytes(value: Value): number {
   if (typeof value === 'string') return 24 + value.length
   if (value === null || typeof value !== 'object') return 8
   if (ArrayBuffer.isView(value)) return 120 + value.byteLength

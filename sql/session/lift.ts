@@ -84,6 +84,8 @@ export class ShapeCache {
       this.#shapes.set(shape.key, known)
     }
     const types = lifted.map(({ at }) => shape.types[at]!)
+    const { statements } = known
+    const key = fixedText(known, shape)
     const statement: Statement = {
       node: replaced,
       tag: tagOf(replaced),
@@ -92,9 +94,10 @@ export class ShapeCache {
       source: sql,
       givenTypes: types,
       prepared: undefined,
+      forget: () => statements.delete(key),
       uses: 0,
     }
-    known.statements.set(fixedText(known, shape), statement)
+    statements.set(key, statement)
     return { statement, values: valuesAt(lifted, shape), places: known }
   }
 }

@@ -17,6 +17,7 @@ import {
   constantError,
   constantFold,
   constantTester,
+  type FoldNotes,
   givenConstants,
   givenError,
 } from '../executor/expression/evaluate.ts'
@@ -51,6 +52,8 @@ const VARIANTS_MAX = 20
 export interface PreparedQuery {
   readonly query: Query
   readonly planned: PlannedStatement
+  /** Its plan holds large values, such as `repeat('x', 100000000)` makes. */
+  readonly isLarge: boolean
   /** It fails before it begins. Described it can be. */
   readonly failure: SqlError | undefined
   /** What its parameters make constant, and may refuse. */
@@ -111,6 +114,8 @@ export interface Statement {
   prepared: PreparedQuery | undefined
   /** The same with other plans, by what literals or parameters select (variants.ts). */
   variants?: Map<string, Statement>
+  /** Takes it out of the cache that all sessions share. */
+  forget?: () => void
   /** Times it was bound, to choose between walking and generated code. */
   uses: number
 }
@@ -127,27 +132,42 @@ export interface StatementHost {
 const CACHE_STATEMENTS = 2000
 const CACHED_PATHS = 256
 const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
+/** Of the texts in one cache: trees and plans take up to a hundred times as much. */
+const CACHE_CHARACTERS = 2_000_000
+const CONSTANT_BYTES_MAX = 256 << 10
+
+const statementsByText = () =>
+  new LRUCache<string, Statement>({
+    max: CACHE_STATEMENTS,
+    maxSize: CACHE_CHARACTERS,
+    sizeCalculation: ({ text }) => text.length + 1,
+  })
+
+function keep(cache: LRUCache<string, Statement>, key: string, statement: Statement): void {
+  if (key.length > CACHE_TEXT_MAX || statement.prepared?.isLarge === true) return
+  statement.forget = () => cache.delete(key)
+  cache.set(key, statement)
+}
 
 export const isQueryNode = (node: Node): boolean => isQuery(node) && catalogEditOf(node) === undefined
 
 /** The kept statements of one database, search path and choice of plans, by text. Shared by all sessions that agree in them. */
 export class StatementCache {
   /** Simple queries. */
-  readonly simple = new LRUCache<string, Statement>({ max: CACHE_STATEMENTS })
+  readonly simple = statementsByText()
   /** Of the extended protocol: the text may hold parameters, whose given types are part of the key. */
-  readonly #extended = new LRUCache<string, Statement>({ max: CACHE_STATEMENTS })
+  readonly #extended = statementsByText()
   /** Simple queries with their literals lifted out. */
   readonly shapes = new ShapeCache()
 
   keepSimple(text: string, statement: Statement): void {
-    if (text.length <= CACHE_TEXT_MAX) this.simple.set(text, statement)
+    keep(this.simple, text, statement)
   }
   extended(text: string, types: readonly Oid[]): Statement | undefined {
     return this.#extended.get(types.length === 0 ? text : `${types.join(',')}|${text}`)
   }
   keepExtended(text: string, types: readonly Oid[], statement: Statement): void {
-    if (text.length <= CACHE_TEXT_MAX)
-      this.#extended.set(types.length === 0 ? text : `${types.join(',')}|${text}`, statement)
+    keep(this.#extended, types.length === 0 ? text : `${types.join(',')}|${text}`, statement)
   }
 }
 
@@ -245,6 +265,7 @@ export function prepareQuery(
     const query = bind(b, statement.node)
     const prepared = planQuery(host, b, query, statement.uses++ > 0 || parameters, peek)
     statement.prepared = prepared
+    if (prepared.isLarge) statement.forget?.()
     return prepared
   })
 }
@@ -329,10 +350,8 @@ export function planQuery(
   const reader = readerOf(host)
   const allowed = secured(b, query, reader)
   checkAccess(host.catalog, host.context.userOid, b, query)
-  let hasConstantError = false
-  const plan = planOnly(host, allowed, peek, () => {
-    hasConstantError = true
-  })
+  const folded: FoldNotes = { hasError: false, bytes: 0 }
+  const plan = planOnly(host, allowed, peek, folded)
   const views = viewLocks(host.catalog, b)
   const unread = unreadLocks(host.catalog, b, plan)
   const planned = views.length + unread.length === 0 ? plan : { ...plan, locks: [...views, ...plan.locks, ...unread] }
@@ -342,7 +361,8 @@ export function planQuery(
   return {
     query,
     planned,
-    failure: hasConstantError ? constantError(planned.plan, host.catalog, host.context) : undefined,
+    isLarge: folded.bytes > CONSTANT_BYTES_MAX,
+    failure: folded.hasError ? constantError(planned.plan, host.catalog, host.context) : undefined,
     given: b.parameters.length === 0 ? [] : givenConstants(planned.plan, host.catalog),
     fields:
       (query.replaces ?? query.command) !== 'select' && columns.length === 0
@@ -411,14 +431,14 @@ export function planOnly(
   host: StatementHost,
   query: Query,
   peek?: readonly Value[],
-  onConstantError?: () => void,
+  folded?: FoldNotes,
 ): PlannedStatement {
   return plan(query, host.catalog, {
     sizes: host.sizes,
     tempNamespace: host.tempNamespace,
     ...(peek === undefined ? {} : { peek: (parameter: number) => peek[parameter - 1] }),
     context: host.context,
-    fold: (e) => constantFold(e, host.catalog, host.context, onConstantError),
+    fold: (e) => constantFold(e, host.catalog, host.context, folded),
     tester: (e) => constantTester(e, host.catalog, host.context),
     enabled: (name) => host.settings.bool(name),
     disabledRules: rulesIn(host.settings.get(DISABLED_RULES)),

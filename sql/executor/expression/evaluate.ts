@@ -16,6 +16,7 @@ import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
+import { valueBytes } from '../memory.ts'
 import type { Execution } from '../operator.ts'
 import { ArrayTest, arraySite } from './any-array.ts'
 import { domainRules, obey } from './domain.ts'
@@ -248,20 +249,27 @@ const NEVER = (): never => {
   throw sqlError('XX000', 'a constant expression reached for its execution')
 }
 
+export interface FoldNotes {
+  hasError: boolean
+  /** Of the values that were computed, about. */
+  bytes: number
+}
+
 /**
  * The expression with immutable calls on constants replaced by their values, for the planner. What throws is left as it
- * is, and told to `onError`: whether it is still there in the plan, `constantError` finds. Lazy branches are folded only as
+ * is, and noted: whether it is still there in the plan, `constantError` finds. Lazy branches are folded only as
  * far as their conditions are constant.
  */
-export function constantFold(e: Expression, catalog: Catalog, context: CallContext, onError?: () => void): Expression {
+export function constantFold(e: Expression, catalog: Catalog, context: CallContext, notes?: FoldNotes): Expression {
   const fold = (node: Expression): Expression => {
     const folded = simplify(mapChildren(node, fold), catalog)
     const value = isFoldable(folded, catalog) ? constantValue(folded, catalog, context) : undefined
     if (value === undefined) return folded
     if (value instanceof SqlError) {
-      onError?.()
+      if (notes !== undefined) notes.hasError = true
       return folded
     }
+    if (notes !== undefined) notes.bytes += valueBytes(value)
     const { type, typmod } = folded
     return { kind: 'const', value, type, typmod, ...collationPart(folded) }
   }

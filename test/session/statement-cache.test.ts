@@ -1,0 +1,33 @@
+/** What the cache that all sessions share keeps, and what it does not. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ClientSession } from '../../sql/session/client-session.ts'
+import type { Sink } from '../../sql/session/session.ts'
+import { shapeOf } from '../../sql/session/shape.ts'
+import { type Embedded, openEmbedded } from './embedded.ts'
+
+let embedded: Embedded
+let session: ClientSession
+beforeAll(async () => {
+  embedded = await openEmbedded()
+  session = (await embedded.session()) as ClientSession
+})
+afterAll(() => embedded.close())
+
+async function lengthOf(sql: string): Promise<number> {
+  let length = 0
+  const ignore = () => {}
+  const row = ([text]: string[]) => (length = text!.length)
+  await session.query(sql, { fields: ignore, flow: ignore, commandComplete: ignore, row } as unknown as Sink)
+  return length
+}
+
+test.each([10, 1_000_000])('a plan with a text of %i characters is kept only if that is short', async (length) => {
+  const plain = `select repeat('x', ${length})`
+  const lifted = `${plain} from generate_series(1, 2) g where g = 1`
+  for (const sql of [plain, lifted, plain, lifted]) expect(await lengthOf(sql)).toBe(length)
+  const { cache } = session.path()
+  expect([cache.simple.has(plain), cache.shapes.find(shapeOf(lifted)!) !== undefined]).toEqual([
+    length === 10,
+    length === 10,
+  ])
+})
