@@ -1,10 +1,12 @@
 /** Connections to foreign servers, through the pg driver, which is loaded with the first of them. */
+
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import type pg from 'pg'
 import { type Connect, type Link, REMOTE_COMMAND, type Reply } from '../sql/foreign/remote.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
+import { hasRoomFor } from '../sql/types/heap.ts'
 
 type Options = ReadonlyMap<string, string>
 type Result = pg.QueryArrayResult<(string | null)[]>
@@ -18,6 +20,9 @@ const ORDERS = ['MDY', 'DMY', 'YMD'] as const
 const INTERVALS = ['postgres', 'postgres_verbose', 'sql_standard', 'iso_8601'] as const
 const CANCEL_REQUEST = 80_877_102
 const CANCEL_MS_MAX = 10_000
+const CHECKED_EVERY_BYTES = 2 ** 16
+/** As of a client's message. */
+const ROW_BYTES_MAX = 2 ** 28
 
 export const connectForeign: Connect = (server, options, needsPassword) => {
   if (needsPassword && !options.get('password'))
@@ -37,6 +42,8 @@ class DriverLink implements Link {
   /** Of the last command; the driver's result has only its first word. */
   #tag = ''
   #styles: Reply['styles'] = {}
+  /** Why the connection was cut from this side. */
+  #refusal: SqlError | undefined
   readonly #connected: Promise<void>
   #turn: Promise<unknown>
 
@@ -101,6 +108,25 @@ class DriverLink implements Link {
         detail: 'Non-superuser cannot connect if the server does not request a password.',
       })
     this.#isConnected = true
+    this.#watch(client)
+  }
+
+  /** The driver gathers a whole reply, and makes a text of each value: the connection is cut before either is too much for the heap. */
+  #watch({ connection }: pg.Client): void {
+    /** Of the message that is arriving, and since the heap was looked at. */
+    let [bytes, unchecked] = [0, 0]
+    const whole = () => {
+      bytes = 0
+    }
+    for (const message of ['dataRow', 'notice', 'notification', 'readyForQuery']) connection.on(message, whole)
+    connection.stream.prependListener('data', (chunk: Buffer) => {
+      bytes += chunk.length
+      unchecked += chunk.length
+      if (unchecked < CHECKED_EVERY_BYTES) return
+      unchecked = 0
+      this.#refusal ??= refusalOf(bytes)
+      if (this.#refusal !== undefined) connection.stream.destroy()
+    })
   }
 
   query(text: string): Promise<Reply> {
@@ -116,6 +142,9 @@ class DriverLink implements Link {
         const { rows, rowCount, fields } = [results].flat().at(-1)!
         return { rows, count: rowCount ?? 0, width: fields.length, tag: this.#tag, styles: this.#styles }
       } catch (error) {
+        const refusal = this.#refusal
+        this.#refusal = undefined
+        if (refusal !== undefined) throw refusal
         const { severity, code, message, detail, hint } = error as pg.DatabaseError
         throw sqlError(severity === undefined ? '08006' : code!, message, {
           ...(detail && { detail }),
@@ -152,6 +181,17 @@ class DriverLink implements Link {
     this.isClosed = true
     void this.#client?.end()
   }
+}
+
+/** Why no more of a reply can be taken, of whose present row so many bytes have come. */
+function refusalOf(rowBytes: number): SqlError | undefined {
+  if (rowBytes > ROW_BYTES_MAX) return sqlError('54000', 'a row from the foreign server is larger than 256 MiB')
+  // A byte may become a character of two.
+  if (hasRoomFor(2 * rowBytes)) return undefined
+  return sqlError('53200', 'out of memory', {
+    detail: "The foreign server's reply does not fit into this server's heap. The connection to it was closed.",
+    hint: 'Ask for fewer rows at once: with FETCH from a cursor, or a smaller fetch_size.',
+  })
 }
 
 /** By libpq's sslmode. As there, a root certificate that is given is checked. */

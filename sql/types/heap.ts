@@ -13,6 +13,7 @@ import { runInNewContext } from 'node:vm'
 import { sqlError } from './error.ts'
 
 const REFUSED_FROM = 0.8
+const TAKEN_UP_TO = 0.75
 /** The limit includes what young objects have; they do not stay there. */
 const YOUNG_BYTES = 48 * 2 ** 20
 /** By then a refused statement has let go of what it held. */
@@ -23,6 +24,14 @@ let bytesMax = Number.POSITIVE_INFINITY
 /** This thread's share, where that is less than V8 allows: --max-old-space-size holds for each thread. */
 export function limitHeap(bytes: number): void {
   bytesMax = bytes
+}
+
+/** For what arrives from outside of any statement's work: it stops short of where statements are refused. */
+export function hasRoomFor(bytes: number): boolean {
+  const { used_heap_size: used, heap_size_limit } = getHeapStatistics()
+  if (used + bytes < TAKEN_UP_TO * Math.min(heap_size_limit - YOUNG_BYTES, bytesMax)) return true
+  setTimeout(collect, LET_GO_MS).unref()
+  return false
 }
 
 export function checkHeap(): void {
