@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 import { SqlError } from '../sql/types/error.ts'
 import { ConfigError, readConfig } from './config.ts'
 import { serve } from './serve.ts'
+import { avoidHugePages } from './socket-pump.ts'
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string }
 
@@ -18,6 +19,7 @@ export async function main(args: readonly string[]): Promise<void> {
       process.stdout.write(config.text)
       return
     }
+    if (/^(?:off|false|no|0)$/i.test(config.settings.get('huge_pages') ?? '')) avoidHugePages()
     // Loaded only when it is needed: --help and --version answer without the store's code.
     const { openTopology } = await import('./topology.ts')
     await serve(config, version, openTopology)

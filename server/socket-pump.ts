@@ -40,6 +40,7 @@ interface NativePump {
   arrived?(): boolean
   readNow?(): boolean
   linger?(): void
+  avoidHugePages?(): void
 }
 interface NativeModule extends Partial<TextMemory> {
   open(control: Buffer, outbox: Buffer, onReads: () => void, onLeftOver: () => void): NativePump
@@ -287,6 +288,9 @@ export const serveArrivals = (): void => loadPump()?.serveNow()
 
 /** There is a core to spare: the thread stays awake a moment for a lone client that keeps asking (native/lingering.h). */
 export const lingerForLoneClients = (): void => loadPump()?.native.linger?.()
+
+/** From now on the process gets none: not for its heap, nor for the store (native/heap_pages.cc). */
+export const avoidHugePages = (): void => loadPump()?.native.avoidHugePages?.()
 
 /** Takes over the reading and writing of a plain socket, which must be paused; undefined where that cannot be. */
 export function pumpSocket(socket: Socket, connection: Pumped): PumpedSocket | undefined {

@@ -31,6 +31,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "heap_pages.h"
 #include "lingering.h"
 #include "text.h"
 
@@ -392,6 +393,12 @@ napi_value Slab(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
+// avoidHugePages()
+napi_value NoHugePages(napi_env, napi_callback_info) {
+  AvoidHugePages();
+  return nullptr;
+}
+
 // linger(): from now on a lone client is waited for (lingering.h).
 napi_value MayLinger(napi_env env, napi_callback_info info) {
   Arguments(env, info).pump->may_linger = true;
@@ -473,7 +480,8 @@ napi_value Open(napi_env env, napi_callback_info info) {
     napi_callback function;
   } functions[] = {{"attach", Attach}, {"detach", Detach},       {"read", Read},
                    {"send", Send},     {"sendBytes", SendBytes}, {"slab", Slab},
-                   {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger}};
+                   {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger},
+                   {"avoidHugePages", NoHugePages}};
   for (const auto& f : functions) {
     napi_value function;
     napi_create_function(env, f.name, NAPI_AUTO_LENGTH, f.function, pump, &function);
@@ -482,8 +490,17 @@ napi_value Open(napi_env env, napi_callback_info info) {
   return result;
 }
 
+// useHugePages(): whether the heap grows in them from now on.
+napi_value UseHugePages(napi_env env, napi_callback_info) {
+  napi_value result;
+  napi_get_boolean(env, UseHugePagesForHeap(), &result);
+  return result;
+}
+
 napi_value Init(napi_env env, napi_value exports) {
-  napi_value open, words;
+  napi_value open, words, use_huge_pages;
+  napi_create_function(env, "useHugePages", NAPI_AUTO_LENGTH, UseHugePages, nullptr, &use_huge_pages);
+  napi_set_named_property(env, exports, "useHugePages", use_huge_pages);
   napi_create_function(env, "open", NAPI_AUTO_LENGTH, Open, nullptr, &open);
   napi_set_named_property(env, exports, "open", open);
   napi_create_uint32(env, kControlWords, &words);

@@ -19,7 +19,7 @@ const WORKS: ReadonlySet<string> = new Set(
    enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join
    max_parallel_workers_per_gather max_parallel_workers parallel_setup_cost parallel_tuple_cost
    min_parallel_table_scan_size parallel_leader_participation force_parallel_mode
-   enable_seqscan enable_sort extra_float_digits hba_file idle_in_transaction_session_timeout
+   enable_seqscan enable_sort extra_float_digits hba_file huge_pages idle_in_transaction_session_timeout
    idle_session_timeout listen_addresses lock_timeout log_autovacuum_min_duration log_connections
    log_disconnections log_duration log_error_verbosity log_line_prefix log_lock_waits log_temp_files
    log_min_duration_statement log_min_error_statement log_min_messages log_statement maintenance_work_mem
@@ -32,6 +32,7 @@ const WORKS: ReadonlySet<string> = new Set(
 
 /** What one that works leaves out. */
 const LIMITS: Readonly<Record<string, string>> = {
+  huge_pages: 'transparent ones, where the kernel has them; on is as try',
   log_autovacuum_min_duration: 'tells of ANALYZE: there is no vacuum that runs by itself',
   log_error_verbosity: 'verbose adds the SQLSTATE and the place where PostgreSQL raises an error; not that of RAISE',
   log_temp_files: 'the files of one sort, join or grouping are one',

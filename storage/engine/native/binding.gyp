@@ -47,7 +47,8 @@
     },
     {
       'target_name': 'engine',
-      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'log_check.cc', 'many.cc', 'narrow.cc',
+      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'huge_pages.cc',
+        'log_check.cc', 'many.cc', 'narrow.cc',
         'older_glibc.cc', 'reserve.cc', 'scattered.cc', 'store.cc', 'stretches.cc', 'writer.cc'],
       'dependencies': ['rocksdb', 'checksums'],
       'include_dirs': ['<(rocksdb)/rocksdb'],  # scattered.cc knows what a block is
@@ -56,7 +57,7 @@
       'conditions': [
         # The C++ library comes along: the addon also loads where an older one is installed. libgcc is the one of Node.js:
         # a static one of GCC 12 wants glibc 2.35.
-        ['OS=="linux"', { 'ldflags': ['-static-libstdc++', '-Wl,--exclude-libs,ALL'] }],
+        ['OS=="linux"', { 'ldflags': ['-static-libstdc++', '-Wl,--exclude-libs,ALL', '-Wl,--wrap=mmap,--wrap=mmap64'] }],
       ],
     },
   ],

@@ -24,15 +24,8 @@ void BlockMemory::Unlink(Span** list, Span* span) {
 
 // nullptr: no memory.
 BlockMemory::Chunk* BlockMemory::NewChunk() {
-  void* mapped = mmap(nullptr, 2 * kChunkBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (mapped == MAP_FAILED) return nullptr;
-  char* const from = static_cast<char*>(mapped);
-  char* const at = reinterpret_cast<char*>((reinterpret_cast<uintptr_t>(from) + kChunkBytes - 1) & ~(kChunkBytes - 1));
-  if (at > from) munmap(from, static_cast<size_t>(at - from));
-  munmap(at + kChunkBytes, static_cast<size_t>(from + kChunkBytes - at));
-#ifdef MADV_HUGEPAGE
-  madvise(at, kChunkBytes, MADV_HUGEPAGE);
-#endif
+  char* const at = MapHugePages(kChunkBytes);
+  if (!at) return nullptr;
   auto& chunk = chunks_[reinterpret_cast<uintptr_t>(at)];
   chunk.reset(new Chunk);
   for (size_t i = kSpans; i-- > 0;) {

@@ -14,6 +14,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "huge_pages.h"
+
 namespace alopex {
 
 class BlockMemory final : public rocksdb::MemoryAllocator {
@@ -27,7 +29,7 @@ class BlockMemory final : public rocksdb::MemoryAllocator {
 
  private:
   static constexpr size_t kStep = 512, kBlockMax = size_t{32} << 10, kClasses = kBlockMax / kStep + 1;
-  static constexpr size_t kSpanBytes = size_t{256} << 10, kChunkBytes = size_t{2} << 20;
+  static constexpr size_t kSpanBytes = size_t{256} << 10, kChunkBytes = kHugePageBytes;
   static constexpr size_t kSpans = kChunkBytes / kSpanBytes;
   static size_t ClassOf(size_t size) { return (size + kStep - 1) / kStep; }
 

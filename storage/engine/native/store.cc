@@ -28,6 +28,7 @@
 #include "garbage.h"
 #include "history.h"
 #include "keys.h"
+#include "huge_pages.h"
 #include "log_check.h"
 
 namespace alopex {
@@ -148,6 +149,8 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const OpenOptions& options, const std
     family.comparator = Order();
     family.prefix_extractor = std::make_shared<UserKeyTransform>();
     family.memtable_prefix_bloom_size_ratio = 0.02;
+    // A search of the skip list touches some thirty places all over it.
+    if (family.write_buffer_size >= 8 * kHugePageBytes) family.arena_block_size = family.memtable_huge_page_size = kHugePageBytes;
     family.compaction_filter_factory = std::make_shared<GarbageFilterFactory>();
     family.sst_partitioner_factory = std::make_shared<TableBordersFactory>();
     family.table_properties_collector_factories.push_back(std::make_shared<NewestVersionCollectorFactory>());

@@ -1,0 +1,8 @@
+// See heap_pages.cc.
+#pragma once
+
+// From now on, for the whole process. False: it cannot be had here, and everything stays as it is.
+bool UseHugePagesForHeap();
+
+// The kernel gives the process no more of them, whoever asks.
+void AvoidHugePages();
