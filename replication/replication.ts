@@ -1,6 +1,6 @@
 /**
  * The package's door `alopex/replication`: parts of the server for programs of their own. Data that is agreed on (Raft), data that
- * need not be (CRDTs, vector clocks), and where data lies (hashing).
+ * need not be (CRDTs, vector clocks), where data lies (hashing), and transactions over several databases.
  */
 export { GCounter, PNCounter } from './crdt/counter.ts'
 export { LWWRegister } from './crdt/register.ts'
@@ -12,3 +12,4 @@ export { HashRing } from './hash/ring.ts'
 export { NotLeaderError, type RaftConfig, RaftNode } from './node/raft-node.ts'
 export { MemoryStorage, type RaftStorage, type Saved } from './node/storage.ts'
 export { MemoryTransport, TcpTransport, type TcpTransportOptions, type Transport } from './node/transport.ts'
+export { InDoubtError, type Shard, TransactionCoordinator, TwoPhaseCommit } from './transaction/coordinator.ts'

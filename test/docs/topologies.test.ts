@@ -1,9 +1,9 @@
 /** From a program to a server to replicas by the commands that people type, with nothing added but ports. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { LIMIT_MS } from '../support/cluster.ts'
-import { Project } from '../support/project.ts'
+import { Project, ROOT } from '../support/project.ts'
 import { clientProgram, freePort } from '../support/server.ts'
 
 const READY = ' is ready on '
@@ -50,3 +50,12 @@ test.skipIf(clientProgram('psql') === undefined)(
     expect(await psql(port, routed)).toBe('New Product|t\n')
   },
 )
+
+test('the example of alopex/replication', async () => {
+  const project = new Project()
+  for (const entry of ['server/library/alopex.ts', 'replication/replication.ts']) await project.build(entry)
+  cpSync(join(ROOT, 'docs/examples/replication.mjs'), join(project.folder, 'example.mjs'))
+  expect(await project.run('node example.mjs')).toBe(
+    'SET x = 1\n3 true\n7\n13\nCount: 7\nvalue false\nConcurrent events\nHappened after / Happened before\n',
+  )
+})
