@@ -52,7 +52,7 @@ const RELATIONS: Partial<
 
 export function registerComment(): void {
   defineDdl('CommentStmt', 'COMMENT', async (ddl, node) => {
-    const [classOid, object, sub] = await resolve(ddl, node)
+    const [classOid, object, sub] = await ownedObject(ddl, node)
     setComment(ddl, classOid, object, sub, node.comment ?? '')
     return 'COMMENT'
   })
@@ -65,7 +65,11 @@ async function requireNamed(ddl: Ddl, names: readonly Node[]): Promise<RelationR
   return row
 }
 
-async function resolve(ddl: Ddl, node: CommentStmt): Promise<readonly [Oid, Oid, number]> {
+/** Class, oid and column of an object that the user owns. */
+export async function ownedObject(
+  ddl: Ddl,
+  node: Pick<CommentStmt, 'objtype' | 'object'>,
+): Promise<readonly [Oid, Oid, number]> {
   const type = node.objtype!
   const object = node.object!
   const relation = RELATIONS[type]

@@ -25,6 +25,7 @@ import {
   requireSchema,
   roleOf,
 } from './context.ts'
+import { changeMembers } from './extension-members.ts'
 import { runScripts } from './extension-scripts.ts'
 import { createPostgresWrapper } from './foreign-servers.ts'
 
@@ -47,6 +48,13 @@ export function registerExtensions(): void {
     const row = requireExtension(ddl, node.extname!)
     requireOwner(ddl, row.owner, 'extension', row.name)
     await update(ddl, row, optionsOf(node.options ?? []).get('new_version'))
+    return 'ALTER EXTENSION'
+  })
+
+  defineDdl('AlterExtensionContentsStmt', 'ALTER EXTENSION', async (ddl, node) => {
+    const row = requireExtension(ddl, node.extname!)
+    requireOwner(ddl, row.owner, 'extension', row.name)
+    await changeMembers(ddl, row, node)
     return 'ALTER EXTENSION'
   })
 }
@@ -110,8 +118,13 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   setComment(ddl, CLASS.extension, row.oid, 0, available.comment)
   createMembers(ddl, row)
   if (name === 'postgres_fdw') createPostgresWrapper(ddl, row)
-  if (files !== undefined)
-    ddl.editor.put('extension', { ...row, members: await runScripts(ddl, files, namespace.name, scripts) })
+  if (files !== undefined) addMembers(ddl, name, version, await runScripts(ddl, files, namespace.name, scripts))
+}
+
+/** After its scripts, which may have added and dropped members themselves. */
+function addMembers(ddl: Ddl, name: string, version: string, made: NonNullable<ExtensionRow['members']>): void {
+  const row = requireExtension(ddl, name)
+  ddl.editor.put('extension', { ...row, version, members: [...(row.members ?? []), ...made] })
 }
 
 async function createRequired(
@@ -159,7 +172,7 @@ async function update(ddl: Ddl, row: ExtensionRow, wanted: string | undefined): 
     )
   const scripts = scriptsTo(files, row.version, version)
   const made = await runScripts(ddl, files, ddl.editor.namespace(row.namespace)!.name, scripts, row.members)
-  ddl.editor.put('extension', { ...row, version, members: [...(row.members ?? []), ...made] })
+  addMembers(ddl, row.name, version, made)
 }
 
 /** ALTER EXTENSION … SET SCHEMA: what is built in is seen where the extension is. */

@@ -18,7 +18,6 @@ const NAMES = {
   CreateTableSpaceStmt: 'CREATE TABLESPACE',
   AlterTableSpaceOptionsStmt: 'ALTER TABLESPACE',
   AlterObjectDependsStmt: 'ALTER ... DEPENDS ON EXTENSION',
-  AlterExtensionContentsStmt: 'ALTER EXTENSION ... ADD or DROP',
   AlterTableMoveAllStmt: 'ALTER TABLE ALL IN TABLESPACE',
   AlterDatabaseRefreshCollStmt: 'ALTER DATABASE ... REFRESH COLLATION VERSION',
   SecLabelStmt: 'SECURITY LABEL',
