@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
@@ -138,6 +139,7 @@ class Arena {
 
 // Never freed: V8 gives pages back until the process has ended.
 Arena* arena = nullptr;
+std::atomic<bool> is_avoided{false};
 
 // Of v8::PageAllocator::Permission.
 constexpr int kNoAccess = 0, kReadWrite = 2;
@@ -151,7 +153,7 @@ bool (*v8_discard)(void*, void*, size_t);
 bool IsOrdinary(size_t bytes, int access) { return bytes == kPageBytes && (access == kNoAccess || access == kReadWrite); }
 
 void* Allocate(void* self, void* hint, size_t bytes, size_t alignment, int access) {
-  void* const page = alignment == kPageBytes && IsOrdinary(bytes, access) ? arena->Take() : nullptr;
+  void* const page = alignment == kPageBytes && IsOrdinary(bytes, access) && !is_avoided ? arena->Take() : nullptr;
   return page ? page : v8_allocate(self, hint, bytes, alignment, access);
 }
 
@@ -173,10 +175,24 @@ bool Protect(void* self, void* at, size_t bytes, int access) {
 // Only advice: that a part of a page is not needed for now.
 bool Discard(void* self, void* at, size_t bytes) { return arena->Holds(at) || v8_discard(self, at, bytes); }
 
-// nullptr: the kernel has no huge pages, or addresses are scarce.
+bool Says(const char* path, const char* words) {
+  FILE* const file = fopen(path, "re");
+  if (!file) return false;
+  char line[128];
+  const bool is_said = fgets(line, sizeof line, file) && strstr(line, words);
+  fclose(file);
+  return is_said;
+}
+
+bool IsLimited(int resource) {
+  rlimit limit;
+  return getrlimit(resource, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY;
+}
+
+// nullptr: there are no huge pages, or addresses count against a limit: the arena keeps those that it has used.
 char* Reserve() {
-  rlimit addresses;
-  if (getrlimit(RLIMIT_AS, &addresses) != 0 || addresses.rlim_cur != RLIM_INFINITY) return nullptr;
+  if (Says("/sys/kernel/mm/transparent_hugepage/enabled", "[never]") || prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0) == 1) return nullptr;
+  if (IsLimited(RLIMIT_AS) || IsLimited(RLIMIT_DATA) || Says("/proc/sys/vm/overcommit_memory", "2")) return nullptr;
   const size_t bytes = kArenaBytes + kChunkBytes;
   void* const mapped = mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (mapped == MAP_FAILED) return nullptr;
@@ -252,7 +268,10 @@ bool UseHugePagesForHeap() {
   return is_installed;
 }
 
-void AvoidHugePages() { prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); }
+void AvoidHugePages() {
+  is_avoided = true;
+  prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+}
 
 #else
 

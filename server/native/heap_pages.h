@@ -4,5 +4,5 @@
 // From now on, for the whole process. False: it cannot be had here, and everything stays as it is.
 bool UseHugePagesForHeap();
 
-// The kernel gives the process no more of them, whoever asks.
+// The kernel gives the process no more of them, whoever asks, and the heap grows in V8's own way again.
 void AvoidHugePages();

@@ -1,12 +1,17 @@
 /** The heap in huge pages holds what any heap holds, and gives its memory back. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { psql } from '../support/psql.ts'
 import { startAlopex } from '../support/server.ts'
 
 const MODULE = new URL('../../server/bin/huge-pages.js', import.meta.url).href
-const hasThem = process.platform === 'linux' && /THP_enabled:\s+1/.test(readFileSync('/proc/self/status', 'latin1'))
+const says = (file: string, words: RegExp): boolean => existsSync(file) && words.test(readFileSync(file, 'latin1'))
+const hasThem =
+  says('/proc/self/status', /THP_enabled:\s+1/) &&
+  says('/sys/kernel/mm/transparent_hugepage/enabled', /\[(always|madvise)]/) &&
+  says('/proc/self/limits', /data size +unlimited.*address space +unlimited/s) &&
+  !says('/proc/sys/vm/overcommit_memory', /2/)
 
 /** Fills the heap on two threads, keeps a little of each page, and lets the rest go: three times over. */
 const CHURN = `

@@ -315,7 +315,10 @@ void Store::CountMemory() {
     uint64_t bytes = 0;
     // Without those that are in files and that somebody still reads.
     db_->GetIntProperty(family, rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
-    in_memory_ += bytes;
+    // A memtable's filter goes to no file. In a huge page it would make an empty one seem worth flushing.
+    const rocksdb::Options options = db_->GetOptions(family);
+    const uint64_t filter = options.memtable_prefix_bloom_size_ratio > 0 ? options.memtable_huge_page_size : 0;
+    in_memory_ += bytes - std::min(bytes, filter);
   }
 }
 
