@@ -234,8 +234,9 @@ const tableOf = ({ catalog }: BindContext, type: Oid): RelationRow | undefined =
   return row?.kind === 'c' ? catalog.relation(row.relation) : undefined
 }
 
-/** The table of row type `target`, when that of row type `type` inherits from it. */
+/** The table of row type `target`, when that of row type `type` inherits from it, or is a table OF it. */
 export function parentTable(b: BindContext, type: Oid, target: Oid): RelationRow | undefined {
+  if (tableOf(b, type)?.ofType === target) return tableOf(b, target)
   for (const each of tableOf(b, type)?.parents ?? []) {
     const parent = b.catalog.relation(each)!
     const found = parent.rowType === target ? parent : parentTable(b, parent.rowType, target)

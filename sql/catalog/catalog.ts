@@ -254,6 +254,8 @@ export interface RelationRow {
   readonly policies?: readonly PolicyRow[]
   /** What it inherits from, in the order it was said; of an index: the partitioned table's index that it is a part of. */
   readonly parents?: readonly Oid[]
+  /** CREATE TABLE … OF: the composite type whose columns it has. */
+  readonly ofType?: Oid
   /** How its rows are shared out among its partitions. */
   readonly partitioning?: Partitioning
   /** Which rows of its one parent are here. */

@@ -3,7 +3,7 @@
  * in PostgreSQL's passes: drops first, then types, then columns, then constraints.
  */
 
-import type { AlterTableCmd, AlterTableStmt, ColumnRef } from '@pgsql/types'
+import type { AlterTableCmd, AlterTableStmt, ColumnRef, TypeName } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { TABLE_LOCK_MODES, type TableLockMode } from '../../storage/kv/kv.ts'
 import { namesOf } from '../binder/binder.ts'
@@ -54,6 +54,7 @@ import { sequenceOptions } from './sequence-options.ts'
 import { changeSequence } from './sequences.ts'
 import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
 import { switchCopies, withSwitched } from './triggers.ts'
+import { checkTyped, makeTyped, makeUntyped, typedTablesOf } from './typed-tables.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
 type Subtype = NonNullable<AlterTableCmd['subtype']>
@@ -120,18 +121,27 @@ export function registerAlterTable(): void {
       const ordered = commands
         .map((command, i) => ({ command, i, at: dropsWhatIsRead(command, types) ? TYPES_PASS + 1 : pass(command) }))
         .sort((a, b) => a.at - b.at || a.i - b.i)
+      for (const command of commands) checkTyped(row, command)
+      const ofColumns = commands.filter(({ subtype }) => subtype !== 'AT_ChangeOwner')
+      const cascades = ofColumns.every(({ behavior }) => behavior === 'DROP_CASCADE')
+      const typed = ofColumns.length === 0 ? [] : await typedTablesOf(ddl, row, cascades)
       for (const { command } of ordered) {
-        if (!types.includes(command)) await runOnAll(ddl, row.oid, command, node, true)
-        else if (command === types[0]) await retype(ddl, row.oid, types, node.relation!.inh !== true)
+        for (const { oid } of ofColumns.includes(command) ? [row, ...typed] : [row]) {
+          if (!types.includes(command)) await runOnAll(ddl, oid, command, node, true)
+          else if (command === types[0]) await retype(ddl, oid, types, isOnly(node))
+        }
         if (row.foreign !== undefined && command.subtype === 'AT_AddColumn')
           setColumnOptions(ddl, row.oid, command.def!)
       }
-      requireSyncKept(ddl, row)
+      for (const each of [row, ...typed]) requireSyncKept(ddl, each)
       await alterSync(ddl, row.oid, commands)
       return alterTag(node.objtype)
     },
   )
 }
+
+/** The grammar has no ONLY for a type, whose tables' children follow it. */
+const isOnly = (node: AlterTableStmt): boolean => node.relation!.inh !== true && node.objtype !== 'OBJECT_TYPE'
 
 async function openAltered(ddl: Ddl, node: AlterTableStmt): Promise<RelationRow | undefined> {
   const row = await openRelation(ddl, node.relation!, lockOf(node), (_, found) => {
@@ -265,7 +275,7 @@ async function runOnAll(
   node: AlterTableStmt,
   isNamed: boolean,
 ): Promise<void> {
-  const only = node.relation!.inh !== true
+  const only = isOnly(node)
   const table = current(ddl, oid)
   if (isNamed && table.kind === 'r') checkFamily(ddl, table, command, only)
   await run(ddl, oid, command, node)
@@ -279,7 +289,7 @@ async function runOnAll(
 async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableStmt): Promise<void> {
   const table = current(ddl, oid)
   const subtype = command.subtype!
-  const only = node.relation!.inh !== true
+  const only = isOnly(node)
   checkAction(table, subtype)
   switch (subtype) {
     case 'AT_GenericOptions':
@@ -480,6 +490,10 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
       return (isConcurrentDetach(command) ? detachConcurrently : detachPartition)(ddl, table, command)
     case 'AT_DetachPartitionFinalize':
       return finalizeDetach(ddl, table, command)
+    case 'AT_AddOf':
+      return makeTyped(ddl, table, (command.def as { TypeName: TypeName }).TypeName)
+    case 'AT_DropOf':
+      return makeUntyped(ddl, table)
     case 'AT_AddInherit':
       return inherit(ddl, table, command)
     case 'AT_DropInherit':

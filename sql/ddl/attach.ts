@@ -35,6 +35,7 @@ export async function attachPartition(ddl: Ddl, parent: RelationRow, command: Al
   const child = await requireOpen(ddl, name!, 'access-exclusive', requireRelationOwner)
   if (child.kind !== 'r') throw sqlError('42809', `"${child.name}" is not a table`)
   if (child.bound !== undefined) throw sqlError('42809', `"${child.name}" is already a partition`)
+  if (child.ofType !== undefined) throw sqlError('42809', 'cannot attach a typed table as partition')
   if (child.parents !== undefined) throw sqlError('42809', 'cannot attach inheritance child as partition')
   if (child.partitioning === undefined && ddl.editor.children(child.oid).length > 0)
     throw sqlError('42809', 'cannot attach inheritance parent as partition')

@@ -1,4 +1,5 @@
 /** ALTER … OWNER TO, SET SCHEMA, RENAME. What belongs to a table (indexes, sequences, types) moves and changes hands with it. */
+
 import type { AlterObjectSchemaStmt, AlterOwnerStmt, Node, RenameStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { typeName } from '../binder/binder.ts'
@@ -46,6 +47,7 @@ import { changeStatistics, ownStatistics } from './statistics.ts'
 import { requireSyncKept } from './sync.ts'
 import { renameTrigger } from './triggers.ts'
 import { requireType } from './type-statements.ts'
+import { typedTablesOf } from './typed-tables.ts'
 import { changeType, freeTypeName } from './types.ts'
 import { renameInside } from './views.ts'
 
@@ -409,7 +411,9 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
         throw sqlError('42P16', `cannot rename inherited column "${node.subname}"`)
       if (node.relation!.inh !== true && ddl.editor.children(row.oid).length > 0)
         throw sqlError('42P16', `inherited column "${node.subname}" must be renamed in child tables too`)
-      await renameColumns(ddl, row, node.subname!, name)
+      if (row.ofType !== undefined) throw sqlError('42809', 'cannot rename column of typed table')
+      for (const each of [row, ...(await typedTablesOf(ddl, row, node.behavior === 'DROP_CASCADE'))])
+        await renameColumns(ddl, each, node.subname!, name)
       return
     }
     case 'OBJECT_TABCONSTRAINT': {

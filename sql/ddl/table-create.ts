@@ -41,6 +41,7 @@ import { partitioningOf } from './partition-bounds.ts'
 import { becomePartition, inheritParts, partitionDraft } from './partitions.ts'
 import { isSyncOption, setSync } from './sync.ts'
 import { onCommit, prepareTemporary } from './temporary.ts'
+import { openRowType, optionsDraft, typedDrafts } from './typed-tables.ts'
 import { freeTypeName, putRowType } from './types.ts'
 
 const LIKE = {
@@ -107,7 +108,6 @@ export async function createTable(
   more: Pick<RelationRow, 'foreign'> = {},
 ): Promise<Oid | undefined> {
   const name = node.relation!
-  if (node.ofTypename !== undefined) throw notSupported('CREATE TABLE OF')
   if (node.tablespacename !== undefined && node.tablespacename !== '' && node.tablespacename !== 'pg_default')
     throw sqlError('42704', `tablespace "${node.tablespacename}" does not exist`)
   if (node.accessMethod !== undefined && node.accessMethod !== '' && node.accessMethod !== 'heap')
@@ -124,6 +124,10 @@ export async function createTable(
   const isPartition = node.partbound !== undefined
   const parents = await openParents(ddl, node.inhRelations ?? [], base.persistence, isPartition)
   const { drafts, conflicting } = inheritedDrafts(ddl, parents)
+  const type = node.ofTypename && (await openRowType(ddl, node.ofTypename))
+  if (type !== undefined) drafts.push(...typedDrafts(type))
+  /** All columns are there already: those that are written only add to them. */
+  const given = isPartition ? partitionDraft : type && optionsDraft
   const constraints: { readonly node: Constraint; readonly column: string | undefined }[] = []
   const liked: Liked[] = []
   const named = new Set<string>()
@@ -134,15 +138,15 @@ export async function createTable(
     named.add(column)
     const at = inherited.get(column)
     if (at === undefined) drafts.push(draft)
-    else drafts[at] = isPartition ? draft : mergedDraft(ddl, drafts[at]!, draft, named.size)
+    else drafts[at] = given !== undefined ? draft : mergedDraft(ddl, drafts[at]!, draft, named.size)
     if (draft.default !== undefined || draft.serial) conflicting.delete(column)
     for (const each of draft.constraints) constraints.push({ node: each, column })
   }
   for (const element of node.tableElts ?? []) {
     if ('ColumnDef' in element)
       add(
-        isPartition
-          ? partitionDraft(ddl, base.name, drafts, element.ColumnDef)
+        given !== undefined
+          ? given(ddl, base.name, drafts, element.ColumnDef)
           : draftColumn(ddl, base.name, element.ColumnDef, drafts.length + 1),
       )
     else if ('Constraint' in element) constraints.push({ node: element.Constraint, column: undefined })
@@ -173,6 +177,7 @@ export async function createTable(
     ...base,
     ...more,
     columns: drafts.map((draft) => draft.row),
+    ...(type === undefined ? {} : { ofType: type.rowType }),
     ...(parents.length === 0 ? {} : { parents: parents.map((parent) => parent.oid) }),
     ...(options === undefined ? {} : { options }),
     ...(commit === undefined ? {} : { onCommit: commit }),

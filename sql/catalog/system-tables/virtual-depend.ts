@@ -279,6 +279,7 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
     yield* inNamespace(self, row.namespace)
   }
   if (row.index !== undefined) yield* indexDependencies(view, row, self)
+  if (row.ofType !== undefined) yield { from: self, to: address(CLASS.type, row.ofType), type: 'n' }
   if (row.foreign !== undefined) yield { from: self, to: address(CLASS.server, row.foreign.server), type: 'n' }
   yield* partitionKeyDependencies(view, row, self)
   for (const parent of row.parents ?? []) {

@@ -35,7 +35,7 @@ function* classRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
       relname: row.name,
       relnamespace: row.namespace,
       reltype: row.rowType,
-      reloftype: 0,
+      reloftype: row.ofType ?? 0,
       relowner: row.owner,
       relam: row.kind === 'i' ? methodOid(view, row.index!.method) : hasRows(row) && stored ? HEAP : 0,
       relfilenode: stored ? row.storageId || row.oid : 0,
