@@ -94,6 +94,8 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
      create table events (id bigint generated always as identity primary key, node text);
      create table keyless (n int)`,
   )
+  await sql(a, 'create sequence tickets', { database: 'postgres' })
+  const ticket = async (at: TestServer) => (await sql(at, "select nextval('tickets')", { database: 'postgres' }))[0]![0]
   await http(a, 'PUT /kv?key=k', 'first')
   expect(outcome(await divide(a, urlOf(b)))).toEqual([200, expect.anything()])
   await sql(b, `select alopex_divide('${urlOf(c)}')`)
@@ -125,6 +127,7 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
     'select lo_create(0)',
   ])
     await expect(sql(b, text)).rejects.toMatchObject({ code: '55000' })
+  const tickets = await Promise.all([a, b, c, c].map(ticket))
   await sql(b, 'create temp table mine (id serial primary key); insert into mine default values')
   expect((await divide(a, urlOf(b))).status).toBe(409)
   expect((await http(b, 'PUT /kv?key=k&quorum=2', '')).status).toBe(501)
@@ -182,6 +185,9 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
     )
   }
   expect(await sql(a, `select (max(id) - min(id))::int from events where node in ('x', 'y')`)).toEqual([[1]])
+  // Of a database that has no table.
+  for (const at of [a, a, a]) tickets.push(await ticket(at))
+  expect([...new Set(tickets)]).toEqual(tickets)
 
   // Once more, and without a node that is gone for good.
   await expect.poll(async () => (await choose(a, 'ap')).status).toBe(200)

@@ -106,7 +106,9 @@ export class OwnDatabase {
   async declare(writer: string): Promise<readonly string[]> {
     const tables = await this.#run((sql) => sql.query<{ name: string; maySync: boolean }>(UNDECLARED))
     const left = tables.filter(({ maySync }) => !maySync).map(({ name }) => name)
-    if (left.length === tables.length && !(await this.#run(hasSchema))) return left
+    // Sequences give numbers also where no table can be written.
+    const hasSequences = (await this.#run((sql) => sql.query(`${SEQUENCES} LIMIT 1`))).length > 0
+    if (left.length === tables.length && !hasSequences && !(await this.#run(hasSchema))) return left
     await this.#run((sql) => this.#claim(sql, writer))
     for (const { name } of tables.filter(({ maySync }) => maySync))
       await this.#run(async (sql) => {
