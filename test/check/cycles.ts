@@ -4,6 +4,7 @@
  *
  *     npx tsx test/check/cycles.ts CYCLES [FILE] [FAULT]
  *     NETWORK=namespaces unshare --net npx tsx test/check/cycles.ts …     over the kernel's network instead of proxies
+ *     MODE=cluster npx tsx test/check/cycles.ts …                         a distributed cluster, whose ranges split and merge
  */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
@@ -18,7 +19,12 @@ const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializ
 const done = existsSync(file) ? readFileSync(file, 'utf8').split('\n').length - 1 : 0
 let wrong = 0
 
-const nodes = await Nodes.start(1000, process.env.NETWORK === 'namespaces' ? new Namespaces() : undefined)
+const isDistributed = process.env.MODE === 'cluster'
+const nodes = await Nodes.start(
+  1000,
+  process.env.NETWORK === 'namespaces' ? new Namespaces() : undefined,
+  isDistributed,
+)
 try {
   for (let number = done + 1; number <= Number(cycles); number++) {
     const seeded = chance(number)
@@ -26,7 +32,7 @@ try {
       FAULTS.filter(({ name, isPossible }) => (isPossible?.(nodes) ?? true) && (only ?? name) === name),
     )
     const level = seeded.pick(LEVELS)
-    const policy = seeded.percent(30) ? 'sync' : 'semi-sync'
+    const policy = seeded.percent(30) && !isDistributed ? 'sync' : 'semi-sync'
     const { found, ...outcome } = await runCycle(nodes, { number, fault, level, policy, chance: seeded })
     const line = { number, fault: fault.name, level, policy, ...outcome, found: found.map(({ name }) => name) }
     appendFileSync(file, `${JSON.stringify(line)}\n`)

@@ -35,16 +35,19 @@ export class Nodes {
   readonly #config = join(this.#folder, 'alopex.toml')
   readonly #hba = join(this.#folder, 'hba.conf')
 
-  private constructor(network: Network | undefined) {
+  readonly #isDistributed: boolean
+
+  private constructor(network: Network | undefined, isDistributed: boolean) {
+    this.#isDistributed = isDistributed
     this.network = network ?? new Proxies(() => new Map(this.all.map(({ name, server }) => [name, server.pid])))
     this.canFill = spawnSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder]).status === 0
     if (this.canFill) execFileSync('umount', [this.#folder])
     process.once('exit', this.#remove)
   }
 
-  /** A node that says nothing for `patienceMs` is replaced, and waited for no more. */
-  static async start(patienceMs: number, network?: Network): Promise<Nodes> {
-    const nodes = new Nodes(network)
+  /** A node that says nothing for `patienceMs` is replaced, and waited for no more. A distributed cluster splits and merges all the time. */
+  static async start(patienceMs: number, network?: Network, isDistributed = false): Promise<Nodes> {
+    const nodes = new Nodes(network, isDistributed)
     writeFileSync(
       nodes.#config,
       `[raft]\nelection_timeout_min = ${patienceMs}\nelection_timeout_max = ${patienceMs * 1.5}\n` +
@@ -52,7 +55,7 @@ export class Nodes {
     )
     writeFileSync(nodes.#hba, 'host all postgres all trust\nhostssl all all all scram-sha-256\n')
     try {
-      const first = await nodes.#start('a', '--mode', 'primary')
+      const first = await nodes.#start('a', '--mode', isDistributed ? 'cluster' : 'primary')
       for (const name of ['b', 'c']) {
         const [{ token }] = (await nodes.ask(first, 'select alopex_node_invite() as token')) as [{ token: string }]
         await nodes.#start(
@@ -93,6 +96,7 @@ export class Nodes {
       ],
       env: {
         ALOPEX_CONFIG: this.#config,
+        ...(this.#isDistributed && { ALOPEX_TEST_RANGE_ROWS: '40' }),
         ...(FAKE_TIME && {
           LD_PRELOAD: FAKE_TIME,
           FAKETIME_TIMESTAMP_FILE: clock,

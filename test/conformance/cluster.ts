@@ -30,12 +30,14 @@ interface Suite {
 type Part = <T>(all: readonly T[]) => readonly T[]
 
 const SCRIPT_MS_MAX = 120_000
+/** They print ports, process ids and who is connected. */
+const OF_THE_NODE = ['scripts/session/functions.txt', 'scripts/session/notify.txt']
 const TESTS = new URL('..', import.meta.url).pathname
 
 function golden(part: Part): Suite {
   const scripts = ['ddl/cases', 'routines/cases', 'scripts/session', 'scripts/explain'].flatMap((folder) =>
     readdirSync(join(TESTS, folder))
-      .filter((file) => /\.(sql|txt)$/.test(file))
+      .filter((file) => /\.(sql|txt)$/.test(file) && !OF_THE_NODE.includes(`${folder}/${file}`))
       .map((file) => {
         const text = readFileSync(join(TESTS, folder, file), 'utf8')
         // Of several sessions' statements, those of the first.
