@@ -9,7 +9,7 @@ import { compileRow } from './expression/compile.ts'
 import { keyTable } from './hashing.ts'
 import { batchBytes, hashMemoryBytes } from './memory.ts'
 import { type MutableRow, type Operator, Pause, SLICE_OVER, type Steps } from './operator.ts'
-import { cut, rowOrder, sortColumns } from './order.ts'
+import { cut, isOrderedByNumber, rowOrder, sortColumns } from './order.ts'
 import { inBatches } from './simple.ts'
 
 /** A kept row's share of the table. */
@@ -35,6 +35,18 @@ export function compileGroupTop(plan: Extract<Plan, { kind: 'group-top' }>, env:
     return best.length - before
   }
 
+  const [first] = keys.columns
+  const leadAt = first !== undefined && isOrderedByNumber(first.type) ? first.column : undefined
+  const sign = first?.descending === true ? -1 : 1
+  /** `leads`: the first key of each group's row, or NaN. They lie together, and most often decide without a look at that row. */
+  const offerFirst = (firsts: MutableRow[], leads: number[], id: number, row: MutableRow): void => {
+    const value = leadAt === undefined ? null : row[leadAt]
+    const lead = typeof value === 'number' ? sign * value : Number.NaN
+    if (id < firsts.length && !(lead < leads[id]!) && (lead > leads[id]! || order(row, firsts[id]!) >= 0)) return
+    firsts[id] = row
+    leads[id] = lead
+  }
+
   return {
     *run(x) {
       const groupOf = group.bind(x)
@@ -43,6 +55,7 @@ export function compileGroupTop(plan: Extract<Plan, { kind: 'group-top' }>, env:
       let groups: MutableRow[][] = []
       /** In their place, where one row of each is wanted. */
       let firsts: MutableRow[] = []
+      const leads: number[] = []
       let bytes = 0
       function* handOn(): Steps {
         const rows = isOne ? firsts : groups.flat()
@@ -63,9 +76,8 @@ export function compileGroupTop(plan: Extract<Plan, { kind: 'group-top' }>, env:
         for (const row of step) {
           const id = table.add(groupOf(row))
           if (id === (isOne ? firsts : groups).length) added++
-          if (isOne) {
-            if (id === firsts.length || order(row, firsts[id]!) < 0) firsts[id] = row
-          } else if (id === groups.length) groups.push([row])
+          if (isOne) offerFirst(firsts, leads, id, row)
+          else if (id === groups.length) groups.push([row])
           else added += offer(groups[id]!, row)
         }
         bytes += added * (batchBytes(step) / step.length + ENTRY_BYTES)

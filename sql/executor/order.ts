@@ -34,11 +34,8 @@ const NUMBERS: ReadonlySet<Oid> = new Set([
 /** Whether `<` between two values, where it holds, says that SQL's order has them so: NaN, which it never holds with, comes last. */
 export const isOrderedByNumber = (type: Oid): boolean => NUMBERS.has(type) || type === OID.float4 || type === OID.float8
 
-const compareNumbers: Compare = (a, b) => (a! < b! ? -1 : a! > b! ? 1 : 0)
-
 /** The type's default order. Throws 42883 when it has none. */
 function typeOrder(catalog: Catalog, type: Oid, collation: Oid | undefined): Compare {
-  if (NUMBERS.has(type)) return compareNumbers
   const { compare, name } = collatedType(catalog, type, collation)
   if (compare === undefined)
     throw sqlError('42883', `could not identify an ordering operator for type ${name}`, {
@@ -60,9 +57,15 @@ function columnCompare(
   catalog: Catalog,
   { type, descending, nullsFirst, collation }: Omit<ColumnOrder, 'column'>,
 ): Compare {
-  const compare = typeOrder(catalog, type, collation)
   const nullOrder = nullsFirst ? -1 : 1
-  const sign = descending ? -1 : 1
+  const [sign, before] = descending ? [-1, 1] : [1, -1]
+  // Code of their own: where values of all types meet, V8 calls out for each comparison.
+  if (NUMBERS.has(type))
+    return (a, b) => {
+      if (a === null) return b === null ? 0 : nullOrder
+      return b === null ? -nullOrder : a < b ? before : a > b ? sign : 0
+    }
+  const compare = typeOrder(catalog, type, collation)
   return (a, b) => {
     if (a === b) return 0
     if (a === null) return nullOrder

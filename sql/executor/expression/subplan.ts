@@ -270,6 +270,7 @@ function* array(operator: Operator, x: Execution, nested: boolean): Asking<Value
 
 /** The rows of an uncorrelated subquery, those without NULL found by hash. */
 interface Kept {
+  /** Of single values that are hashed, only the first. */
   readonly rows: readonly Row[]
   readonly table: KeyTable | undefined
   readonly withNull: readonly Row[]
@@ -321,9 +322,11 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
       }
       for (const full of step) {
         const row = full.length > width ? full.slice(0, width) : full
-        rows.push(row)
-        if (row.includes(null)) withNull.push(row)
-        else table?.add(row)
+        // Single values are in the table, and one NULL says as much as many.
+        const isOnlyHashed = table !== undefined && width === 1
+        if (!isOnlyHashed || rows.length === 0) rows.push(row)
+        if (!row.includes(null)) table?.add(row)
+        else if (!isOnlyHashed || withNull.length === 0) withNull.push(row)
       }
     }
     return { rows, table, withNull }

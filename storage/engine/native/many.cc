@@ -28,7 +28,7 @@ Slice NextKey(const char** p) {
 // Hands `add` the parts of each row that exists, as a page has them, and counts the rows.
 template <typename Add>
 Status ReadKeys(PointReader* points, const char* keys, uint32_t count, uint64_t at, uint32_t* rows, Add add) {
-  const Scattered scattered(count >= kPieceKeys && !points->is_walking());
+  const Scattered scattered(count > 1 && !points->is_walking());
   for (; count > 0; count--) {
     const Slice key = NextKey(&keys);
     Version version;
