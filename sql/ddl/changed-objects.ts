@@ -3,20 +3,24 @@
  * from the editor's changes, a table's constraints, triggers and columns too. What is gone can no longer be looked up, so that it
  * is described from what the changes remember.
  */
+
 import type { RangeVar } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type {
+  CastRow,
   CollationRow,
   CommentRow,
   ExtensionRow,
   FunctionRow,
   NamespaceRow,
+  OperatorRow,
   RelationRow,
   TypeRow,
 } from '../catalog/catalog.ts'
-import { CLASS } from '../catalog/classes.ts'
+import { CLASS, CLASS_OF } from '../catalog/classes.ts'
 import type { Change, Editor } from '../catalog/editor.ts'
-import { functionSignature, namespaceNamed, quoteIdentifier } from '../catalog/names.ts'
+import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../catalog/named-objects.ts'
+import { formatType, functionSignature, namespaceNamed, quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import type { Backend, ChangedObject, DroppedObject } from '../session/backend.ts'
 
 interface Command {
@@ -99,6 +103,9 @@ const MAIN: Partial<Record<Change['kind'], Oid>> = {
   namespace: CLASS.namespace,
   extension: CLASS.extension,
   collation: CLASS.collation,
+  cast: CLASS.cast,
+  operator: CLASS.operator,
+  ...Object.fromEntries(NAMED_KINDS.map((kind) => [kind, CLASS_OF[kind]])),
 }
 
 function creation({ kind, oid: object, row }: Fate, tag: string): ChangedObject[] {
@@ -117,16 +124,26 @@ function creation({ kind, oid: object, row }: Fate, tag: string): ChangedObject[
   return [{ classOid, object, sub: 0, tag: (isPart && CREATES[relation.kind]) || tag }]
 }
 
-/** CREATE and ALTER TRIGGER change what stands in the table's row. */
+/** What stands in its table's row, by the last word of its commands. */
+const PARTS = {
+  TRIGGER: { list: 'triggers', classOid: CLASS.trigger },
+  RULE: { list: 'rules', classOid: CLASS.rewrite },
+  POLICY: { list: 'policies', classOid: CLASS.policy },
+  STATISTICS: { list: 'statisticsObjects', classOid: CLASS.statisticsObject },
+} as const
+
 function partsOf(fates: readonly Fate[], tag: string): ChangedObject | undefined {
-  if (!tag.endsWith(' TRIGGER')) return undefined
-  for (const { kind, old, row } of fates) {
-    if (kind !== 'relation') continue
-    const before = (old as RelationRow | undefined)?.triggers ?? []
-    const trigger = (row as RelationRow).triggers?.find((each) => !before.includes(each))
-    if (trigger !== undefined) return { classOid: CLASS.trigger, object: trigger.oid, sub: 0, tag }
+  const word = tag.split(' ').at(-1)!
+  if (!Object.hasOwn(PARTS, word)) return undefined
+  const { list, classOid } = PARTS[word as keyof typeof PARTS]
+  const relations = fates.filter(({ kind }) => kind === 'relation')
+  for (const { old, row } of relations) {
+    const before: readonly object[] = (old as RelationRow | undefined)?.[list] ?? []
+    const part = (row as RelationRow)[list]?.find((each) => !before.includes(each))
+    if (part !== undefined) return { classOid, object: part.oid, sub: 0, tag }
   }
-  return undefined
+  // A view's own rule has the view's oid.
+  return word === 'RULE' && relations.length > 0 ? { classOid, object: relations[0]!.oid, sub: 0, tag } : undefined
 }
 
 /** The table that the statement is about. */
@@ -157,6 +174,11 @@ export function droppedBy(editor: Editor, changes: readonly Change[], tag: strin
     const name = editor.namespace(namespace)?.name ?? schemas.get(namespace) ?? ''
     return name.startsWith('pg_temp_') ? 'pg_temp' : name
   }
+  const typeOf = (type: Oid): string => {
+    const gone = fates.find((fate) => fate.kind === 'type' && fate.oid === type)?.old as TypeRow | undefined
+    if (gone !== undefined) return quoteQualified(schemaOf(gone.namespace), gone.name)
+    return formatType({ catalog: editor, searchPath: [] }, type)
+  }
   const dropped: DroppedObject[] = []
   const word = tag.startsWith('DROP ') ? tag.slice('DROP '.length).toLowerCase() : undefined
   const add = (
@@ -168,7 +190,10 @@ export function droppedBy(editor: Editor, changes: readonly Change[], tag: strin
     identity: string,
     sub = 0,
   ) => {
-    const isAsked = type === word || (word === 'domain' && type === 'type') || word === 'routine'
+    const isAsked =
+      type.replace('-', ' ').replace(/ object$/, '') === word ||
+      (word === 'domain' && type === 'type') ||
+      word === 'routine'
     const isOriginal = word === undefined ? sub > 0 : isAsked && !identity.endsWith('[]')
     dropped.push({ classOid, object, sub, isOriginal, isTemporary: schema === 'pg_temp', type, schema, name, identity })
   }
@@ -180,6 +205,12 @@ export function droppedBy(editor: Editor, changes: readonly Change[], tag: strin
       const whole = `${quoteIdentifier(schema)}.${quoteIdentifier(relation.name)}`
       if (row === undefined) add(CLASS.relation, object, RELATIONS[relation.kind], schema, relation.name, whole)
       addParts(relation, row as RelationRow | undefined, schema, whole, add)
+      for (const each of relation.statisticsObjects ?? []) {
+        if ((row as RelationRow | undefined)?.statisticsObjects?.some((kept) => kept.oid === each.oid) === true)
+          continue
+        const home = schemaOf(each.namespace)
+        add(CLASS.statisticsObject, each.oid, 'statistics object', home, each.name, quoteQualified(home, each.name))
+      }
     } else if (row !== undefined) continue
     else if (kind === 'type') {
       const { name, namespace, isArray, element } = old as TypeRow
@@ -205,19 +236,46 @@ export function droppedBy(editor: Editor, changes: readonly Change[], tag: strin
       const { name, namespace } = old as CollationRow
       const schema = schemaOf(namespace)
       add(CLASS.collation, object, 'collation', schema, name, `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`)
+    } else if (kind === 'cast') {
+      const { source, target } = old as CastRow
+      add(CLASS.cast, object, 'cast', null, null, `(${typeOf(source)} AS ${typeOf(target)})`)
+    } else if (kind === 'operator') {
+      const { name, namespace, left, right } = old as OperatorRow
+      const schema = schemaOf(namespace)
+      const operands = `${left === 0 ? 'NONE' : typeOf(left)},${typeOf(right)}`
+      add(CLASS.operator, object, 'operator', schema, null, `${quoteIdentifier(schema)}.${name}(${operands})`)
+    } else if (Object.hasOwn(NAMED, kind)) {
+      const { name, namespace } = old as NamedObject
+      const schema = namespace === 0 ? null : schemaOf(namespace)
+      add(
+        CLASS_OF[kind],
+        object,
+        NAMED[kind as NamedKind].word,
+        schema,
+        name,
+        quoteQualified(schema ?? undefined, name),
+      )
     }
   }
   // What the command names stands before what went with it.
   return dropped.sort((a, b) => Number(b.isOriginal) - Number(a.isOriginal))
 }
 
-/** Columns (of a table that is still there), constraints and triggers. */
+/** Columns (of a table that is still there), constraints, triggers, rules and policies. */
 function addParts(
   old: RelationRow,
   row: RelationRow | undefined,
   schema: string,
   whole: string,
-  add: (classOid: Oid, object: Oid, type: string, schema: string, name: null, identity: string, sub?: number) => void,
+  add: (
+    classOid: Oid,
+    object: Oid,
+    type: string,
+    schema: string | null,
+    name: null,
+    identity: string,
+    sub?: number,
+  ) => void,
 ): void {
   if (row !== undefined)
     for (const column of old.columns)
@@ -241,7 +299,17 @@ function addParts(
         null,
         `${quoteIdentifier(constraint.name)} on ${whole}`,
       )
-  for (const trigger of old.triggers ?? [])
-    if (row?.triggers?.some((each) => each.oid === trigger.oid) !== true)
-      add(CLASS.trigger, trigger.oid, 'trigger', schema, null, `${quoteIdentifier(trigger.name)} on ${whole}`)
+  for (const word of ['TRIGGER', 'RULE', 'POLICY'] as const) {
+    const { list, classOid } = PARTS[word]
+    for (const part of old[list] ?? [])
+      if (row?.[list]?.some((each) => each.oid === part.oid) !== true)
+        add(
+          classOid,
+          part.oid,
+          word.toLowerCase(),
+          word === 'RULE' ? null : schema,
+          null,
+          `${quoteIdentifier(part.name)} on ${whole}`,
+        )
+  }
 }

@@ -15,7 +15,7 @@ import {
   settle,
   typeName,
 } from '../binder/binder.ts'
-import type { ColumnRow, IndexKey, IndexRow, RelationRow } from '../catalog/catalog.ts'
+import type { Catalog, ColumnRow, IndexKey, IndexRow, RelationRow } from '../catalog/catalog.ts'
 import { hasByteEquality } from '../catalog/collations.ts'
 import { type IndexMethod, METHOD_PROPERTIES } from '../catalog/index-methods.ts'
 import { CONFLICT, collationOf } from '../plan/collation.ts'
@@ -199,14 +199,20 @@ export function includeColumns(
 }
 
 /** Two equal rows must meet in one partition. Throws 0A000. */
-function checkPartitionKey({ name, partitioning, columns }: RelationRow, { primary, keys }: IndexSpec): void {
+function checkPartitionKey(
+  catalog: Catalog,
+  { name, partitioning, columns }: RelationRow,
+  { primary, keys }: IndexSpec,
+): void {
   const word = primary ? 'PRIMARY KEY' : 'UNIQUE'
   for (const key of partitioning!.keys) {
     if (key.expression !== undefined)
       throw sqlError('0A000', `unsupported ${word} constraint with partition key definition`, {
         detail: `${word} constraints cannot be used when partition keys include expressions.`,
       })
-    if (keys.some((each) => each.column === key.column)) continue
+    const meets = (each: IndexKey) =>
+      each.collation === key.collation || hasByteEquality(catalog, each.collation || undefined)
+    if (keys.some((each) => each.column === key.column && meets(each))) continue
     throw sqlError('0A000', 'unique constraint on partitioned table must include all partitioning columns', {
       detail: `${word} constraint on table "${name}" lacks column "${columns[key.column - 1]!.name}" which is part of the partition key.`,
     })
@@ -233,7 +239,7 @@ export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow 
         throw notSupported(`operator class "${ddl.editor.opclass(key.opclass)!.name}" of ${spec.method} indexes`)
     if (isVectorMethod(spec.method)) checkVectorKeys(ddl, spec, spec.method)
   }
-  if (spec.unique && table.partitioning !== undefined) checkPartitionKey(table, spec)
+  if (spec.unique && table.partitioning !== undefined) checkPartitionKey(ddl.editor, table, spec)
   const names = indexColumnNames([
     ...spec.keys.map((key) => key.name),
     ...spec.include.map((number) => table.columns[number - 1]!.name),

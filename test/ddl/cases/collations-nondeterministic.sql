@@ -100,3 +100,5 @@ create table cs (s text collate czech unique);
 insert into cs values ('chata'), ('CHATA'), ('cHata'), ('cHATA') on conflict do nothing returning s;
 create table nu (s text collate numbers unique);
 insert into nu values ('a-01'), ('a1'), ('A1'), ('a10'), ('a 1-0'), ('a1.00') on conflict do nothing returning s;
+-- Equal keys must meet in one partition.
+create table split (s text collate ci unique) partition by list (s collate "C");

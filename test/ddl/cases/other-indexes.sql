@@ -75,3 +75,8 @@ create index on r using nothing (during);
 drop extension btree_gist;
 drop extension btree_gist cascade;
 create index on r using gist (big);
+create table summed (n int);
+create index summed_n on summed using brin (n);
+select brin_summarize_range('summed_n', 0), brin_desummarize_range('summed_n', 0);
+select brin_summarize_range('summed_n', -1);
+select brin_desummarize_range('summed', 0);
