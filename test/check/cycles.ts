@@ -40,6 +40,9 @@ try {
     for (const { name, story } of found) console.log(`${name}\n${story}`)
     if (found.length > 0) wrong++
   }
+} catch (error) {
+  console.error(await nodes.describe())
+  throw error
 } finally {
   await nodes.dispose()
 }

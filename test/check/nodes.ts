@@ -91,7 +91,7 @@ export class Nodes {
       folder: join(folder, 'data'),
       launcher,
       args: [
-        ...['--name', name, '--log-level', 'error', '--port', `${port}`, '--cluster-port', `${clusterPort}`],
+        ...['--name', name, '--log-level', 'info', '--port', `${port}`, '--cluster-port', `${clusterPort}`],
         ...['--host', host, '--advertise', `${advertised}:${port}`, '--hba', this.#hba, ...args],
       ],
       env: {
@@ -142,6 +142,22 @@ export class Nodes {
       return node
     })
     return await Promise.any(answers).catch(() => undefined)
+  }
+
+  /** What each node says of itself, for who has to find out why nothing goes on. */
+  async describe(): Promise<string> {
+    const questions = [
+      'select * from alopex_replication',
+      'select * from alopex_nodes',
+      'select pid, state, wait_event, xact_start, left(query, 80) as query from pg_stat_activity',
+      'select pid, locktype, mode from pg_locks where not granted',
+    ]
+    const parts = this.all.map(async (node) => {
+      const answers = await Promise.all(questions.map((text) => this.ask(node, text).catch(String)))
+      const lines = answers.flat().map((row) => JSON.stringify(row))
+      return [`${node.name} ${node.server.running ? 'runs' : 'has ended'}`, ...lines, node.server.said].join('\n')
+    })
+    return (await Promise.all(parts)).join('\n')
   }
 
   /** Up to the last byte, while the node goes on writing. */

@@ -22,6 +22,8 @@ export interface TestServer {
   readonly pid: number
   /** Alopex's, of its last start. */
   readonly readyLine: string
+  /** The end of what it wrote on stderr. */
+  readonly said: string
   /** False before the first start, after stop and kill, and when it ended by itself. */
   readonly running: boolean
   /** Starts again on the same store and port. Resolves when it is ready, with the milliseconds that took. */
@@ -149,8 +151,7 @@ abstract class Child implements TestServer {
   readonly folder: string
   protected readonly options: StartOptions
   protected child: ChildProcess | undefined
-  /** The end of what it wrote on stderr, for error messages. */
-  protected said = ''
+  said = ''
 
   constructor(options: StartOptions, name: string) {
     this.options = options
