@@ -19,7 +19,7 @@ import { credentialsOf, Node } from '../node.ts'
 import { newcomerOf } from '../open-node.ts'
 import type { NodeOptions } from '../options.ts'
 import { giveStore, type Piece, type StoreFile } from '../pieces.ts'
-import type { Card } from '../roster.ts'
+import { type Card, SILENCE_MS } from '../roster.ts'
 import { type Shape, shapeOf } from '../shape.ts'
 import type { Steering } from '../steering.ts'
 import { askOnce, outOfReach, refuseOlder } from './calls.ts'
@@ -273,7 +273,11 @@ export class Helm {
     return this.#alone(async () => {
       await (invitation.transfer === undefined ? intake.discard() : intake.finish(invitation.transfer))
       // A commit may have been under way.
-      return this.#join(invitation, () => this.checkEmpty()).finally(() => intake.discard())
+      const division = await this.#join(invitation, () => this.checkEmpty()).finally(() => intake.discard())
+      // So that the list of nodes has their endpoints: those come with the primary's heartbeats.
+      for (const end = performance.now() + SILENCE_MS; this.#steering.cards().size < 2 && performance.now() < end; )
+        await sleep(50)
+      return division
     })
   }
 
