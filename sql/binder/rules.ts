@@ -376,6 +376,10 @@ class Happening {
   #replaced(tree: unknown): unknown {
     if (Array.isArray(tree)) return tree.flatMap((each: unknown) => this.#expanded(each) ?? [this.#replaced(each)])
     if (typeof tree !== 'object' || tree === null) return tree
+    const { name, val } = 'ResTarget' in tree ? (tree.ResTarget as ResTarget) : ({} as ResTarget)
+    const whole = name === undefined ? rowOf(val) : undefined
+    // A column that is OLD or NEW whole is called so.
+    if (whole !== undefined && whole.name === undefined) return target(this.#replaced(val) as Node, whole.of)
     const row = rowOf(tree)
     if (row?.name !== undefined) {
       if (!this.#columns.some(({ name }) => name === row.name))

@@ -19,6 +19,7 @@ import {
   binder,
   type Ddl,
   defineDdl,
+  describe,
   forbidSystemCatalog,
   itemsOf,
   KIND_WORDS,
@@ -537,6 +538,13 @@ async function resolve(
       if (rule !== undefined) {
         requireOwner(ddl, row.owner, 'relation', row.name)
         return { classOid: CLASS.rewrite, object: rule.oid, sub: 0 }
+      }
+      if (type === 'OBJECT_RULE' && name === '_RETURN' && row.view !== undefined) {
+        requireOwner(ddl, row.owner, 'relation', row.name)
+        const whole = describe(ddl, CLASS.relation, row.oid)
+        throw sqlError('2BP01', `cannot drop rule _RETURN on ${whole} because ${whole} requires it`, {
+          hint: `You can drop ${whole} instead.`,
+        })
       }
       const word = type.slice('OBJECT_'.length).toLowerCase()
       return skip(

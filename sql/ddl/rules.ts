@@ -36,6 +36,7 @@ export function registerRules(): void {
 async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
   const event = EVENTS[node.event ?? '']
   const table = await requireOpen(ddl, node.relation!, 'access-exclusive', requireRelationOwner)
+  if (table.kind === 'm') throw sqlError('0A000', 'rules on materialized views are not supported')
   if (table.kind !== 'r' && table.kind !== 'v') throw sqlError('42809', `relation "${table.name}" cannot have rules`)
   if (event === undefined) return createViewRule(ddl, table, node)
   const name = node.rulename!
@@ -166,6 +167,8 @@ const withRule = (table: RelationRow, rule: RuleRow): RelationRow => ({
 export async function renameRule(ddl: Ddl, node: RenameStmt): Promise<void> {
   const name = node.newname!
   const table = await requireOpen(ddl, node.relation!, 'access-exclusive', requireRelationOwner)
+  if (node.subname === '_RETURN' && table.view !== undefined)
+    throw sqlError('42P17', 'renaming an ON SELECT rule is not allowed')
   const rule = requireRule(table, node.subname!)
   if (table.rules?.some((each) => each.name === name))
     throw sqlError('42710', `rule "${name}" for relation "${table.name}" already exists`)
