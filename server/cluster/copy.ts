@@ -187,7 +187,8 @@ async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
     const isRefused = code === '28P01' || code === '28000'
     const why =
       isRefused && login !== undefined ? (keys === undefined ? NOT_LET_IN : `${message} (--tls-ca there?)`) : message
-    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}`, { cause: code })
+    const hint = message.includes('terminated unexpectedly') ? ' (it takes the port of SQL, not the cluster port)' : ''
+    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}${hint}`, { cause: code })
   }
   return client
 }
