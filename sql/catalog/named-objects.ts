@@ -4,7 +4,6 @@
  */
 
 import type { Oid } from '../../storage/keys/brand.ts'
-import { FIRST_USER_OID } from './bootstrap.ts'
 import type { Catalog } from './catalog.ts'
 import { type NameScope, namespaceUnless, quoteQualified } from './names.ts'
 import type { RowOf } from './objects.ts'
@@ -28,6 +27,7 @@ export const NAMED = {
 export type NamedKind = keyof typeof NAMED
 export const NAMED_KINDS = Object.keys(NAMED) as readonly NamedKind[]
 
+const FIRST_USER_OID = 16384
 const builtin = <K extends NamedKind>(catalog: Catalog, kind: K) => NAMED[kind].builtin(catalog) as readonly RowOf[K][]
 
 export const namedByOid = <K extends NamedKind>(catalog: Catalog, kind: K, wanted: number): RowOf[K] | undefined =>

@@ -38,6 +38,7 @@ import { registerTriggers } from './triggers.ts'
 import { registerTruncate } from './truncate.ts'
 import { registerTypes } from './type-statements.ts'
 import { registerUnsupported } from './unsupported.ts'
+import { createViewRule } from './view-rule.ts'
 import { registerViews } from './views.ts'
 
 export function registerDdl(): void {
@@ -67,7 +68,7 @@ export function registerDdl(): void {
   registerRoles()
   registerRoutines()
   registerTriggers()
-  registerRules()
+  registerRules(createViewRule)
   registerEventTriggers()
   registerPolicies()
   registerStatistics()

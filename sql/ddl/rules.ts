@@ -16,7 +16,6 @@ import type { Query } from '../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { binder, bindLocked, type Ddl, defineDdl, requireOpen, requireRelationOwner, update } from './context.ts'
 import { actionWithSchemas, usesOfActions } from './kept-texts.ts'
-import { createViewRule } from './view-rule.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -26,14 +25,17 @@ const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
 
 const ONLY_ROW = { insert: 'new', update: undefined, delete: 'old' } as const
 
-export function registerRules(): void {
+/** What ON SELECT does (view-rule.ts): it needs views, which need DROP, which needs this file. */
+type ViewRule = (ddl: Ddl, row: RelationRow, node: RuleStmt) => Promise<void>
+
+export function registerRules(createViewRule: ViewRule): void {
   defineDdl('RuleStmt', 'CREATE RULE', async (ddl, node) => {
-    await createRule(ddl, node)
+    await createRule(ddl, node, createViewRule)
     return 'CREATE RULE'
   })
 }
 
-async function createRule(ddl: Ddl, node: RuleStmt): Promise<void> {
+async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): Promise<void> {
   const event = EVENTS[node.event ?? '']
   const table = await requireOpen(ddl, node.relation!, 'access-exclusive', requireRelationOwner)
   if (table.kind === 'm') throw sqlError('0A000', 'rules on materialized views are not supported')
