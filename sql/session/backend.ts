@@ -785,6 +785,14 @@ export abstract class Backend implements ContextHost {
     this.takeTurn()
   }
 
+  /** The commit of statements without BEGIN, which have ended, takes its time: the session runs again, and nobody rolls back under it. */
+  beginSync(): void {
+    if (this.#running) return
+    this.#running = this.#isAtSync = true
+    clearTimeout(this.#idleTimer)
+  }
+  #isAtSync = false
+
   takeTurn(): void {
     setDeadline(this.deadline, this.#checkInterrupts)
     quoteAs(this.settings.quick)
@@ -861,7 +869,10 @@ export abstract class Backend implements ContextHost {
 
   idle(): void {
     const now = this.#running
-    this.#running = false
+    const wasAtSync = this.#isAtSync
+    this.#running = this.#isAtSync = false
+    // A cancel that came too late for a commit is not meant for the next statement.
+    if (now && this.transaction.block === 'idle') this.#interrupt = undefined
     this.transaction.statementEnded()
     if (this.#reloads) this.reloadSettings()
     this.tablesInUse.release()
@@ -893,10 +904,12 @@ export abstract class Backend implements ContextHost {
       this.identity.options.onTerminate(this.#terminated)
       return
     }
+    const since = wasAtSync ? this.stateChange : this.queryStart
     this.stateChange = clockMicros()
-    this.counters.activeMs += (this.stateChange - this.queryStart) / 1000
+    const tookMs = (this.stateChange - since) / 1000
+    this.counters.activeMs += tookMs
     const { quick } = this.settings
-    if (quick.logMinDurationMs >= 0 || quick.logsDurations) this.log.ended((this.stateChange - this.queryStart) / 1000)
+    if (!wasAtSync && (quick.logMinDurationMs >= 0 || quick.logsDurations)) this.log.ended(tookMs)
     this.watchIdling(true)
   }
 
@@ -947,7 +960,8 @@ export abstract class Backend implements ContextHost {
     this.#terminated = error
     this.waits.wake()
     if (!this.#running) {
-      this.transaction.rollback()
+      // One that is closing may be dropping its temporary objects.
+      if (!this.#closed) this.transaction.rollback()
       this.identity.options.onTerminate(error)
     }
   }
@@ -963,6 +977,9 @@ export abstract class Backend implements ContextHost {
 
   close(): MaybePromise<void> {
     if (this.#closed) return undefined
+    const { committing } = this.transaction
+    // Its client hears how it has ended.
+    if (committing !== undefined) return Promise.allSettled([committing]).then(() => this.close())
     this.#closed = true
     clearTimeout(this.#statementTimer)
     clearTimeout(this.#idleTimer)

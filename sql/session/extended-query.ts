@@ -327,7 +327,10 @@ export class ExtendedQuery implements NamedQueries {
       }
       if (this.#session.transaction.block === 'implicit') {
         const waiting = this.#session.transaction.commit()
-        if (waiting !== undefined) return waiting.then(end)
+        if (waiting !== undefined) {
+          this.#session.beginSync()
+          return waiting.then(end)
+        }
       }
       end()
       return undefined

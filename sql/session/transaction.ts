@@ -287,7 +287,7 @@ export class Transaction {
       if (failure !== undefined) throw toSqlError(failure)
       return undefined
     }
-    return new Promise((resolve, reject) => {
+    const committing = new Promise<void>((resolve, reject) => {
       txn.commitThen((error) => {
         if (error === undefined) {
           this.#finish(true, true)
@@ -300,7 +300,12 @@ export class Transaction {
         }
       })
     })
+    // It may have been refused at once.
+    if (this.txn === txn) this.committing = committing
+    return committing
   }
+  /** Its writes are with the log: it cannot be rolled back any more. */
+  committing: Promise<void> | undefined
 
   rollback(): void {
     this.txn?.rollback()
@@ -309,7 +314,7 @@ export class Transaction {
 
   #finish(committed: boolean, hasWritten = false): void {
     const editor = this.#editor
-    this.txn = undefined
+    this.txn = this.committing = undefined
     this.#editor = this.kept = undefined
     if (this.#levels.length > 0) this.#levels = []
     this.block = 'idle'

@@ -152,8 +152,10 @@ export async function runCycle(nodes: Nodes, { number, fault, level, policy, cha
   const goOn = async (when: string) => {
     const enough = committed() + STRETCH
     await succeed(`going on ${when} (${fault.name})`, new Set(), async () => {
-      if (committed() < enough) throw new Error(`${enough - committed()} transactions are missing`)
+      if (committed() < enough && nodes.crashed === undefined)
+        throw new Error(`${enough - committed()} transactions are missing`)
     })
+    if (nodes.crashed !== undefined) throw new Error(`${nodes.crashed.name} has ended:\n${nodes.crashed.server.said}`)
   }
 
   const sessions = Array.from({ length: SESSIONS }, (_, session) => lists.run(session, () => !isOver))

@@ -144,6 +144,11 @@ export class Nodes {
     return await Promise.any(answers).catch(() => undefined)
   }
 
+  /** One that has ended, and was not killed. */
+  get crashed(): Node | undefined {
+    return this.all.find(({ server }) => server.hasFailed)
+  }
+
   /** What each node says of itself, for who has to find out why nothing goes on. */
   async describe(): Promise<string> {
     const questions = [

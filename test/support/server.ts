@@ -26,6 +26,8 @@ export interface TestServer {
   readonly said: string
   /** False before the first start, after stop and kill, and when it ended by itself. */
   readonly running: boolean
+  /** It has ended by itself, with an error. */
+  readonly hasFailed: boolean
   /** Starts again on the same store and port. Resolves when it is ready, with the milliseconds that took. */
   start(): Promise<number>
   /** In good order (SIGTERM, PostgreSQL: fast shutdown); resolves with the exit code. */
@@ -164,6 +166,10 @@ abstract class Child implements TestServer {
 
   get running(): boolean {
     return this.child !== undefined && this.child.exitCode === null && this.child.signalCode === null
+  }
+
+  get hasFailed(): boolean {
+    return (this.child?.exitCode ?? 0) !== 0 || ['SIGSEGV', 'SIGABRT', 'SIGTRAP'].includes(this.child?.signalCode ?? '')
   }
 
   abstract start(): Promise<number>
