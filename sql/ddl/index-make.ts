@@ -16,7 +16,7 @@ import {
   typeName,
 } from '../binder/binder.ts'
 import type { Catalog, ColumnRow, IndexKey, IndexRow, RelationRow } from '../catalog/catalog.ts'
-import { hasByteEquality } from '../catalog/collations.ts'
+import { collatorOf, hasByteEquality } from '../catalog/collations.ts'
 import { type IndexMethod, METHOD_PROPERTIES } from '../catalog/index-methods.ts'
 import { CONFLICT, collationOf } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
@@ -309,6 +309,8 @@ export function withFolding(ddl: Ddl, { folded: _, ...key }: IndexKey, method: I
   if (method !== 'btree' && method !== 'hash') throw notSupported(`a ${method} index ${by}`)
   if (!FOLDED.has(editor.baseType(key.type)))
     throw notSupported(`an index of type ${typeName(binder(ddl), key.type)} ${by}`)
+  if (collatorOf(editor, key.collation)?.canFold === false)
+    throw notSupported(`an index ${by}`, { detail: 'Indexes do not know which strings are equal in its locale.' })
   requireUpgraded(ddl, 'indexes by nondeterministic collations')
   return { ...key, folded: true }
 }

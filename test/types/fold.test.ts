@@ -1,6 +1,7 @@
 /** What indexes store under nondeterministic collations. */
 import { expect, test } from 'vitest'
 import { collatorFor } from '../../sql/types/text/collator.ts'
+import { SPELLED_LANGUAGES } from '../../sql/types/text/fold.ts'
 
 const collator = (name: string) => collatorFor({ provider: 'i', name, isDeterministic: false })
 
@@ -13,6 +14,10 @@ test.each([
   ['de-u-co-phonebk-ks-level1', 'Müller', 'mueller'],
   ['tr-u-ks-level2', 'Iİ', 'Ii'],
   ['cs-u-ks-level2', 'C\u00adHata', 'c\u034fhata'],
+  ['ja-u-ks-level2', 'コーヒー いすゞ', 'こぉひぃ ぃすす\u3099'],
+  ['hu-u-ks-level2', 'Asszony', 'aszszony'],
+  ['en-u-ks-level1', 'Col·la', 'colla'],
+  ['en-u-ks-level1', 'เกาะ น\u0e49\u0e4d\u0e32', 'กเ\u034fาะ น\u0e33'],
   ['und-u-kn-true-ka-shifted', 'A-007', 'A7'],
 ])('%s spells %s as ever', (name, text, spelled) => {
   expect(collator(name).fold(text)).toBe(spelled)
@@ -34,4 +39,40 @@ test.each([
   expect(sorted.filter((s) => compare(fold(s), s) !== 0)).toEqual([])
   const apart = sorted.filter((s, i) => i > 0 && compare(sorted[i - 1]!, s) === 0 && fold(sorted[i - 1]!) !== fold(s))
   expect(apart).toEqual([])
+})
+
+/** Words are drawn from few letters at a time, so that many are equal. */
+const LATIN = ['aAåäe\u00ad', 'lLŀł·\u00ad', 'cChHsS\u00ad', 'dDzžǆjlǉ', 'sSzZßc\u00ad', 'nNyYgtij', 'oOøöœeuü']
+const OTHER = [
+  'иИйеёіїѓг\u0306',
+  'นก\u0e49\u0e33\u0e4dาเ\u00ad',
+  'ນ\u0ec9\u0eb3\u0ecdາເ',
+  'かカがｶあアーｰゝゞヽ',
+  'וװױי',
+  'եւևվԵ',
+  'اأآءيئ\u064b',
+  'कष\u094d\u093c\u0902ो',
+]
+const LOCALES = [...SPELLED_LANGUAGES.map((each) => `${each}-u`), 'de-u-co-phonebk', 'es-u-co-trad', 'zh-u-co-stroke']
+
+test.each(LOCALES)('under %s words are spelled alike just where they are equal', (locale) => {
+  let seed = 1
+  const below = (n: number) => (seed = (seed * 48271) % 2147483647) % n
+  const count = /^(und|ja|hu)-/.test(locale) ? 600 : 60
+  const words = [...LATIN, ...OTHER].flatMap((letters) =>
+    Array.from({ length: count }, () =>
+      Array.from({ length: 1 + below(5) }, () => letters[below(letters.length)]).join(''),
+    ),
+  )
+  for (const level of [1, 2, 3]) {
+    const { compare, fold } = collator(`${locale}-ks-level${level}`)
+    const keys = words.sort(compare).map((word) => fold(word))
+    expect(words.filter((word, i) => compare(keys[i]!, word) !== 0)).toEqual([])
+    const apart = words.flatMap((word, i) =>
+      i > 0 && keys[i - 1] !== keys[i] && compare(words[i - 1]!, word) === 0
+        ? [`${level}: ${words[i - 1]} ${word}`]
+        : [],
+    )
+    expect(apart).toEqual([])
+  }
 })

@@ -11,7 +11,7 @@ import { notSupported, sqlError } from '../error.ts'
 import { type FunctionBody, scalar } from '../function.ts'
 import { initcap, lower, upper } from './case.ts'
 import { compareText, trimBlanks } from './chars.ts'
-import { folder } from './fold.ts'
+import { folder, isSpelled } from './fold.ts'
 import { like } from './like.ts'
 
 export interface CollationLocale {
@@ -28,6 +28,8 @@ export interface Collator {
   canonical(): (s: string) => string
   /** The same for good, as an index stores it (fold.ts). */
   fold(s: string): string
+  /** False where `fold` does not know the language's rules. */
+  readonly canFold: boolean
   upper(s: string): string
   lower(s: string): string
   initcap(s: string): string
@@ -126,6 +128,7 @@ function makeCollator(provider: 'i' | 'c', name: string, isDeterministic: boolea
     isDeterministic,
     compare,
     fold: (s) => (isDeterministic ? s : (fold ??= folder(compare))(s)),
+    canFold: isDeterministic || isSpelled(language),
     canonical: () => (isDeterministic ? (s: string) => s : canonicalBy(compare)),
     ...(provider === 'i' ? fullCase(language) : simpleCase(language)),
   }

@@ -1,0 +1,25 @@
+/** Keys under nondeterministic collations, where the answers are not PostgreSQL's. */
+import { expect, test } from 'vitest'
+import { openMemory, runScript } from './run.ts'
+
+async function run(script: string): Promise<string[]> {
+  const server = await openMemory()
+  const session = await server.connect()
+  await runScript(session, "create collation ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false);\n")
+  const text = await runScript(session, script)
+  await session.close()
+  await server.close()
+  return text.split('\n').filter((line) => !/^(>> |CREATE |INSERT |[A-Z]+ NAME:|$)/.test(line))
+}
+
+test('an index is refused in a locale whose equal strings it would tell apart', async () => {
+  expect(
+    await run(`
+create collation ko (provider = icu, locale = 'ko-u-ks-level1', deterministic = false);
+create table t (k text collate ko unique);
+`),
+  ).toEqual([
+    'ERROR:  0A000: an index by the nondeterministic collation "ko" is not supported',
+    'DETAIL:  Indexes do not know which strings are equal in its locale.',
+  ])
+})
