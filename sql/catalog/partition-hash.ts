@@ -1,16 +1,22 @@
 /**
  * The number that PARTITION BY HASH shares rows out by: PostgreSQL's own, so that a partition's rows belong to the same
- * partition there. NULLs do not count.
+ * partition there. NULLs do not count. Only text under a nondeterministic collation differs: it goes by its bytes, so equal
+ * strings may lie apart.
  */
 import { invariant } from '../../storage/keys/invariant.ts'
 import { type CallContext, functionBodies } from '../types/function.ts'
 import { OID } from '../types/oids.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
 import type { Catalog, Partitioning } from './catalog.ts'
+import { hasByteEquality } from './collations.ts'
 
 const SEED = 0x7a5b22367996dcfdn
 const COMBINE = 0x49a0f4dd15e5a8e3n
 const wide = (value: bigint): bigint => BigInt.asUintN(64, value)
+
+/** Whether rows with equal keys lie in one partition. */
+export const keepsEqualsTogether = (catalog: Catalog, { strategy, keys }: Partitioning): boolean =>
+  strategy !== 'hash' || keys.every(({ collation }) => hasByteEquality(catalog, collation || undefined))
 
 export function partitionHash(catalog: Catalog, { keys }: Partitioning, context: CallContext): (values: Row) => bigint {
   const hashers = keys.map(({ type, typmod, opclass }) => {

@@ -11,7 +11,7 @@ import type { PartitionTest } from '../plan/plan.ts'
 import type { CallContext } from '../types/function.ts'
 import type { ArrayValue, Row, Value } from '../types/value.ts'
 import type { Catalog, PartitionBound, RangeEnd, RelationRow } from './catalog.ts'
-import { partitionHash } from './partition-hash.ts'
+import { keepsEqualsTogether, partitionHash } from './partition-hash.ts'
 import { columnsIn, compareEnds, type Partitions, partitionsOf } from './partitions.ts'
 
 /** undefined: not known yet. */
@@ -140,6 +140,7 @@ const equalTo = ({ limits }: Wanted): NonNullable<Value> | undefined =>
 const only = (found: RelationRow | undefined): Found => (found === undefined ? NONE : new Set([found]))
 
 function byHash({ catalog, partitions, context }: Question, wanted: readonly Wanted[]): Found {
+  if (!keepsEqualsTogether(catalog, partitions.partitioning)) return undefined
   const values: Value[] = []
   for (const each of wanted) {
     const value = each.isNull ? null : equalTo(each)

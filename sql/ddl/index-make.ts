@@ -212,7 +212,14 @@ function checkPartitionKey(
       })
     const meets = (each: IndexKey) =>
       each.collation === key.collation || hasByteEquality(catalog, each.collation || undefined)
-    if (keys.some((each) => each.column === key.column && meets(each))) continue
+    const meeting = keys.filter((each) => each.column === key.column && meets(each))
+    // Hash partitions go by bytes (catalog/partition-hash.ts).
+    const isLoose = (each: IndexKey) => !hasByteEquality(catalog, each.collation || undefined)
+    if (partitioning!.strategy === 'hash' && meeting.length > 0 && meeting.every(isLoose))
+      throw notSupported(
+        `a ${word} constraint on a hash partition key with the nondeterministic collation "${catalog.collation(key.collation)!.name}"`,
+      )
+    if (meeting.length > 0) continue
     throw sqlError('0A000', 'unique constraint on partitioned table must include all partitioning columns', {
       detail: `${word} constraint on table "${name}" lacks column "${columns[key.column - 1]!.name}" which is part of the partition key.`,
     })

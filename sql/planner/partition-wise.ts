@@ -5,6 +5,7 @@
  *     a ⋈ b   =   a1 ⋈ b1,  a2 ⋈ b2,  …          hash tables are as large as one partition
  */
 import type { Catalog, PartitionBound, PartitionKey } from '../catalog/catalog.ts'
+import { keepsEqualsTogether } from '../catalog/partition-hash.ts'
 import { compareEnds, type Partitions, partitionsOf } from '../catalog/partitions.ts'
 import { collationOf, DEFAULT_COLLATION } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
@@ -45,6 +46,7 @@ export function splitByPartition(
   const groupsApart =
     shared.enabled('enable_partitionwise_aggregate') && query.groupingSets === undefined && tables.some(holdsGroups)
   if (tables.length > 1 ? !shared.enabled('enable_partitionwise_join') : !groupsApart) return undefined
+  if (!tables.every(({ partitions }) => keepsEqualsTogether(catalog, partitions.partitioning))) return undefined
   if (!tables.every((table) => haveSameBounds(table.partitions, tables[0]!.partitions))) return undefined
   const queries = tables[0]!.partitions.all.map((_, i) => ({
     ...query,

@@ -12,6 +12,23 @@ async function run(script: string): Promise<string[]> {
   return text.split('\n').filter((line) => !/^(>> |CREATE |INSERT |[A-Z]+ NAME:|$)/.test(line))
 }
 
+test('a unique key that hash partitions could not keep is refused', async () => {
+  const refusal = (word: string) =>
+    `ERROR:  0A000: a ${word} constraint on a hash partition key with the nondeterministic collation "ci" is not supported`
+  expect(
+    await run(`
+create table h (k text collate ci primary key) partition by hash (k);
+create table h (k text collate ci) partition by hash (k);
+create unique index on h (k);
+create unique index on h (k collate "C");
+create table top (k text collate ci primary key) partition by list (k);
+create table below partition of top default partition by hash (k);
+alter table h alter k set not null;
+alter table top attach partition h default;
+`),
+  ).toEqual([refusal('PRIMARY KEY'), refusal('UNIQUE'), refusal('PRIMARY KEY'), 'ALTER TABLE', refusal('PRIMARY KEY')])
+})
+
 test('an index is refused in a locale whose equal strings it would tell apart', async () => {
   expect(
     await run(`
