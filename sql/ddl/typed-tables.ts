@@ -7,7 +7,16 @@ import { resolveTypeName, typeName } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
 import { type ColumnDraft, draftColumn } from './columns.ts'
-import { binder, current, type Ddl, lockRelation, requireRight, requireUpgraded, update } from './context.ts'
+import {
+  binder,
+  current,
+  type Ddl,
+  lockRelation,
+  requireRelationOwner,
+  requireRight,
+  requireUpgraded,
+  update,
+} from './context.ts'
 import { requireNotInUse } from './in-use.ts'
 
 /** The composite type that OF names, as its relation. Throws 42809. */
@@ -81,7 +90,10 @@ export function checkTyped(table: RelationRow, { subtype }: AlterTableCmd): void
   if (message !== undefined) throw sqlError('42809', message)
 }
 
-/** The tables that follow a change of a composite type's columns, locked. Throws 2BP01 when there are some, without CASCADE. */
+/**
+ * The tables that follow a change of a composite type's columns, locked. Throws 2BP01 when there are some, without CASCADE, and 42501
+ * where one of them, or of their children, is another's.
+ */
 export async function typedTablesOf(ddl: Ddl, type: RelationRow, cascades: boolean): Promise<RelationRow[]> {
   if (type.kind !== 'c') return []
   const tables = [...ddl.editor.ownAll('relation')].filter(({ ofType }) => ofType === type.rowType)
@@ -89,9 +101,13 @@ export async function typedTablesOf(ddl: Ddl, type: RelationRow, cascades: boole
     throw sqlError('2BP01', `cannot alter type "${type.name}" because it is the type of a typed table`, {
       hint: 'Use ALTER ... CASCADE to alter the typed tables too.',
     })
-  for (const table of tables) {
-    await lockRelation(ddl, table.oid, 'access-exclusive')
+  const family = new Set(tables.map(({ oid }) => oid))
+  for (const oid of family) {
+    await lockRelation(ddl, oid, 'access-exclusive')
+    const table = current(ddl, oid)
+    requireRelationOwner(ddl, table)
     requireNotInUse(ddl, table, 'ALTER TABLE')
+    for (const child of ddl.editor.children(oid)) family.add(child.oid)
   }
   return tables.map(({ oid }) => current(ddl, oid))
 }
