@@ -9,7 +9,7 @@ import { trimBlanks } from '../types/text/chars.ts'
 import { type Collator, collatorFor, isByteOrder } from '../types/text/collator.ts'
 import type { Type } from '../types/type.ts'
 import type { ArrayValue, RecordValue } from '../types/value.ts'
-import type { Catalog, IndexKey, RelationRow } from './catalog.ts'
+import type { Catalog, ConstraintRow, IndexKey, RelationRow } from './catalog.ts'
 
 const POSIX = 951
 
@@ -86,6 +86,17 @@ export function keyType(catalog: Catalog, { type, collation, folded }: IndexKey)
 /** Whether the entries of a key are alike just where its values are equal by a collation. */
 export const keyHasEquality = (catalog: Catalog, key: IndexKey, collation: Oid | undefined): boolean =>
   key.folded === true ? key.collation === collation : hasByteEquality(catalog, collation)
+
+/** What a foreign key compares by: the referenced columns' collations, but C where their unique index tells equal strings apart. */
+export function referencedCollations(catalog: Catalog, { foreignKey, index }: ConstraintRow): Oid[] {
+  const { columns } = catalog.relation(foreignKey!.table)!
+  const keys = index === undefined ? undefined : catalog.relation(index)?.index?.keys
+  return foreignKey!.columns.map((number) => {
+    const { collation } = columns[number - 1]!
+    const isFolded = keys?.some((key) => key.column === number && key.folded === true) === true
+    return isFolded || hasByteEquality(catalog, collation || undefined) ? collation : C_COLLATION
+  })
+}
 
 /** Undefined for what is no text, and where its own order holds under the collation. */
 export function orderOfText(catalog: Catalog, type: Oid, collation: Oid | undefined): Collator | undefined {

@@ -119,6 +119,7 @@ export function isShare(
         key.column === (theirs.column === 0 ? 0 : columns[theirs.column]) &&
         key.opclass === theirs.opclass &&
         key.collation === theirs.collation &&
+        key.folded === theirs.folded &&
         same(key.expression, theirs.expression)
       )
     }) &&

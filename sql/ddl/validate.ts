@@ -2,6 +2,7 @@
 
 import { bind } from '../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../catalog/catalog.ts'
+import { referencedCollations } from '../catalog/collations.ts'
 import { bindContext } from '../session/statement.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
@@ -48,8 +49,10 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
   const own = constraint.columns.map((number) => table.columns[number - 1]!)
   const theirs = key.columns.map((number) => target.columns[number - 1]!)
   // Keys are equal by the collation of the table that has them.
-  const collate = (column: ColumnRow, other: ColumnRow): string => {
-    const row = column.collation === other.collation ? undefined : ddl.editor.collation(other.collation)
+  const collations = referencedCollations(ddl.editor, constraint)
+  const collate = (i: number): string => {
+    const isShared = [own[i]!, theirs[i]!].every(({ collation }) => collation === collations[i])
+    const row = isShared ? undefined : ddl.editor.collation(collations[i]!)
     return row === undefined
       ? ''
       : ` COLLATE ${quoted(ddl.editor.namespace(row.namespace)?.name ?? 'pg_catalog')}.${quoted(row.name)}`
@@ -57,7 +60,7 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
   const on = own
     .map((column, i) => {
       const other = theirs[i]!
-      return `pk.${quoted(other.name)} OPERATOR(pg_catalog.=) fk.${quoted(column.name)}${collate(column, other)}`
+      return `pk.${quoted(other.name)} OPERATOR(pg_catalog.=) fk.${quoted(column.name)}${collate(i)}`
     })
     .join(' AND ')
   const given = own

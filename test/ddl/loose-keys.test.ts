@@ -40,3 +40,27 @@ create table t (k text collate ko unique);
     'DETAIL:  Indexes do not know which strings are equal in its locale.',
   ])
 })
+
+test('a foreign key compares bytes where the referenced index does', async () => {
+  expect(
+    await run(`
+create table p (k text collate ci);
+create unique index on p (k collate "C");
+create table c (k text collate ci references p (k) on delete cascade);
+create index on c (k);
+insert into p values ('a'), ('A');
+insert into c values ('a'), ('A');
+delete from p where k collate "C" = 'a';
+table c;
+create table late (k text collate ci);
+insert into late values ('a');
+alter table late add foreign key (k) references p (k);
+`),
+  ).toEqual([
+    'DELETE 1',
+    'k',
+    'A',
+    'ERROR:  23503: insert or update on table "late" violates foreign key constraint "late_k_fkey"',
+    'DETAIL:  Key (k)=(a) is not present in table "p".',
+  ])
+})

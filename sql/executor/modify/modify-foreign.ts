@@ -19,7 +19,7 @@ import { prefixSpan } from '../../../storage/keys/map.ts'
 import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, type KeySpace, pointWriter, rowSpan } from '../../access/keys.ts'
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
-import { hasByteEquality, keyHasEquality } from '../../catalog/collations.ts'
+import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/collations.ts'
 import { domainDefault } from '../../catalog/domains.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { type KeyDuty, keyTriggerState } from '../../catalog/key-triggers.ts'
@@ -448,7 +448,7 @@ export class ForeignKey {
   readonly onDelete: ForeignKeyAction
   /** Both sides' values are the same in memory when they are equal. */
   readonly sameTypes: boolean
-  /** Keys are equal by the collations of the parent's columns; 0: the type has none. */
+  /** What keys are equal by; 0: the type has none. */
   readonly #collations: readonly Oid[]
   readonly env: CompileEnv
   /** Of the catalog that it was made with. */
@@ -477,7 +477,7 @@ export class ForeignKey {
     this.parentPositions = foreignKey.columns.map((column) => parent.position[column]!)
     this.childTypes = constraint.columns.map((column) => baseType(catalog, childTable.columns[column - 1]!.type))
     this.parentTypes = foreignKey.columns.map((column) => baseType(catalog, parentTable.columns[column - 1]!.type))
-    this.#collations = foreignKey.columns.map((column) => parentTable.columns[column - 1]!.collation)
+    this.#collations = referencedCollations(catalog, constraint)
     this.sameTypes = this.childTypes.every((type, i) => alike(type, this.parentTypes[i]!))
   }
 
