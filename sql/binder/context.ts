@@ -15,6 +15,8 @@ import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 
 export interface BindContext {
+  /** Stands for the rule whose condition or action is being bound. */
+  readonly rule?: symbol
   readonly catalog: Catalog
   /** Namespace oids in order, pg_catalog included (first unless it is listed); the temporary schema first of all. */
   readonly searchPath: readonly Oid[]

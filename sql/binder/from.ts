@@ -153,7 +153,7 @@ export function requireRelation(b: BindContext, node: RangeVar): RelationRow {
 function bindTable(b: BindContext, scope: Scope, node: RangeVar, binders: FromBinders): Bound {
   const alias = node.alias?.aliasname
   if (node.schemaname === undefined) {
-    const found = findCte(scope, node.relname!)
+    const found = findCte(scope, node.relname!, b.rule)
     if (found !== undefined) return bindCteReference(b, scope, node, found)
     const transition = b.transitions?.get(node.relname!)
     if (transition !== undefined) return bindTransition(b, scope, node, transition)

@@ -56,10 +56,11 @@ export function checkedApart(b: BindContext, bind: (b: BindContext) => Query): Q
   return query
 }
 
-/** For a rule's actions: no variable of the caller's is seen there, nor a function or operator in a schema of theirs. */
+/** For a rule's actions: no variable or WITH query of the caller's is seen there, nor a function or operator in a schema of theirs. */
 export function ownersContext(b: BindContext, table: RelationRow, rule: RuleRow): BindContext {
   const inner = derived(b, {
     owner: table.owner,
+    rule: Symbol(rule.name),
     searchPath: ownersPath(b, table.owner, rule.uses),
     viewAccesses: b.checked ?? b.viewAccesses,
   })

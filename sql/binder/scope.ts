@@ -42,6 +42,8 @@ export interface CteScope {
   /** Mutable while its own definition is bound. */
   columns: readonly ColumnInfo[]
   query: Cte | undefined
+  /** The rule that it is written in: BindContext.rule. */
+  readonly rule: symbol | undefined
   /** Inside its own recursive definition. */
   self: boolean
   recursive: boolean
@@ -331,10 +333,15 @@ export function wholeRow(item: Item, level: number): Expression {
   }
 }
 
-export function findCte(scope: Scope, name: string): { readonly cte: CteScope; readonly level: number } | undefined {
+/** A rule and the statement that sets it off do not see each other's. */
+export function findCte(
+  scope: Scope,
+  name: string,
+  rule: symbol | undefined,
+): { readonly cte: CteScope; readonly level: number } | undefined {
   let level = 0
   for (let s: Scope | undefined = scope; s !== undefined; s = s.parent, level++) {
-    const cte = s.ctes.find((each) => each.name === name)
+    const cte = s.ctes.find((each) => each.name === name && each.rule === rule)
     if (cte !== undefined) return { cte, level }
   }
   return undefined

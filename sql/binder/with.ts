@@ -73,6 +73,7 @@ function bindOne(b: BindContext, scope: Scope, node: CommonTableExpr, mayRecur: 
   const name = node.ctename!
   const materialized = MATERIALIZED[node.ctematerialized ?? 'CTEMaterializeDefault']
   const cte: CteScope = {
+    rule: b.rule,
     name,
     columns: [],
     query: undefined,
