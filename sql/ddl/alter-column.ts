@@ -22,7 +22,7 @@ import { addConstraintToAll, childrenOf, mergeColumn, refuseKeyColumn, withoutPa
 import { requireColumn, withColumn } from './alter-target.ts'
 import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
 import { keyOperators, usedColumns } from './constraints.ts'
-import { binder, CLASS, current, type Ddl, describe, notice, update } from './context.ts'
+import { binder, CLASS, current, type Ddl, describe, lockRelation, notice, update } from './context.ts'
 import { dependencyGraph } from './dependency-graph.ts'
 import { drop } from './drop.ts'
 import { REWRITTEN, tableRewritten } from './event-firing.ts'
@@ -160,8 +160,32 @@ interface Retyping {
   readonly conversion: Expression
 }
 
-/** All such changes of one statement: each USING reads the row as it was before any of them, and rows are written once. */
-export async function alterTypes(ddl: Ddl, table: RelationRow, commands: readonly AlterTableCmd[]): Promise<void> {
+/** In a table and those below it. Foreign keys, from and to them, are checked once all have their new values. */
+export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: readonly AlterTableCmd[]): Promise<void> {
+  const converted = new Map<Oid, readonly number[]>()
+  for (const oid of family) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands))
+  const isConverted = (table: Oid, columns: readonly number[]): boolean =>
+    columns.some((number) => converted.get(table)?.includes(number) === true)
+  const holders = [...converted.keys()].flatMap((oid) => [
+    oid,
+    ...ddl.editor.referencing(oid).map(({ table }) => table.oid),
+  ])
+  for (const oid of new Set(holders)) {
+    const table = current(ddl, oid)
+    for (const constraint of table.constraints) {
+      const { foreignKey: key, validated, columns } = constraint
+      if (key === undefined || !validated || isReferencedPart(table, constraint)) continue
+      if (isConverted(oid, columns) || isConverted(key.table, key.columns))
+        await validateForeignKey(ddl, table, constraint)
+    }
+  }
+}
+
+/**
+ * All such changes of one statement: each USING reads the row as it was before any of them, and rows are written once. Gives the
+ * columns that were written.
+ */
+async function alterTypesIn(ddl: Ddl, table: RelationRow, commands: readonly AlterTableCmd[]): Promise<number[]> {
   const changes: Retyping[] = []
   for (const command of commands) {
     const change = retyping(ddl, table, command)
@@ -169,6 +193,9 @@ export async function alterTypes(ddl: Ddl, table: RelationRow, commands: readonl
       throw sqlError('0A000', `cannot alter type of column "${command.name}" twice`)
     changes.push(change)
   }
+  for (const { table: other, constraint } of ddl.editor.referencing(table.oid))
+    if (changes.some(({ number }) => constraint.foreignKey!.columns.includes(number)))
+      await lockRelation(ddl, other.oid, 'access-exclusive')
   const rewritten: Retyping[] = []
   for (const change of changes) {
     const now = current(ddl, table.oid)
@@ -182,6 +209,7 @@ export async function alterTypes(ddl: Ddl, table: RelationRow, commands: readonl
     else if (before.missing !== undefined) update(ddl, withColumn(after, { ...next, missing: before.missing }))
   }
   if (rewritten.length > 0) await convertRows(ddl, table, rewritten)
+  return rewritten.map(({ number }) => number)
 }
 
 function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retyping {
@@ -258,8 +286,6 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
   for (const constraint of now.constraints) {
     if (constraint.type === 'c' && constraint.validated && usedColumns(constraint.check!).some(changed))
       await validateCheck(ddl, now, constraint)
-    if (constraint.type !== 'f' || isReferencedPart(now, constraint)) continue
-    if (constraint.validated && constraint.columns.some(changed)) await validateForeignKey(ddl, now, constraint)
   }
 }
 

@@ -265,7 +265,7 @@ async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], on
       throw sqlError('42P16', `cannot alter inherited column "${name}" of relation "${shared.name}"`)
   }
   for (const each of family) for (const { name } of commands) refuseKeyColumn(current(ddl, each), name!, 'alter')
-  for (const each of family) await alterTypes(ddl, current(ddl, each), commands)
+  await alterTypes(ddl, family, commands)
 }
 
 async function runOnAll(

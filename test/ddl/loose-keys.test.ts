@@ -64,3 +64,18 @@ alter table late add foreign key (k) references p (k);
     'DETAIL:  Key (k)=(a) is not present in table "p".',
   ])
 })
+
+test('a stricter collation does not leave children without their parent', async () => {
+  expect(
+    await run(`
+create table p (k text collate ci primary key);
+create table c (k text references p);
+insert into p values ('a');
+insert into c values ('A');
+alter table p alter k type text collate "C";
+`),
+  ).toEqual([
+    'ERROR:  23503: insert or update on table "c" violates foreign key constraint "c_k_fkey"',
+    'DETAIL:  Key (k)=(A) is not present in table "p".',
+  ])
+})

@@ -1,0 +1,24 @@
+-- Foreign keys still hold after the column that they point at has changed its type.
+create table p (k text primary key);
+create table c (k text references p);
+insert into p values ('a');
+insert into c values ('a');
+alter table p alter k type text using k || 'x';
+alter table p alter k type varchar(5) using lower(k);
+alter table c drop constraint c_k_fkey, add foreign key (k) references p not valid;
+alter table p alter k type text using k || 'x';
+create table tree (id int primary key, up int references tree);
+insert into tree values (1, null), (2, 1);
+alter table tree alter id type bigint using id + 10;
+alter table tree alter id type bigint using id + 10, alter up type bigint using up + 10;
+select * from tree order by id;
+create table whole (part int, id int, up int, primary key (part, id)) partition by list (part);
+create table whole_1 partition of whole for values in (1);
+create table whole_2 partition of whole for values in (2);
+create table kids (part int, id int, foreign key (part, id) references whole) partition by list (part);
+create table kids_all partition of kids default;
+insert into whole values (1, 1), (2, 2);
+insert into kids values (1, 1), (2, 2);
+alter table whole alter id type bigint;
+alter table whole alter id type int using id * id;
+select * from whole order by id;
