@@ -1,6 +1,6 @@
-/** Runs an extension's scripts, and tells what they have made: DROP EXTENSION takes it away, and dumps leave it out. */
+/** Runs an extension's scripts, and records what they have made: DROP EXTENSION takes it away, and dumps leave it out. */
 import type { Node } from '@pgsql/types'
-import type { ExtensionRow } from '../catalog/catalog.ts'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { CLASS } from '../catalog/classes.ts'
 import type { Change } from '../catalog/editor.ts'
 import type { ExtensionFiles } from '../catalog/extension-files.ts'
@@ -10,18 +10,16 @@ import { silentSink } from '../routines/silent-sink.ts'
 import { makeStatement } from '../session/statement.ts'
 import { sqlError } from '../types/error.ts'
 import { type Ddl, describe } from './context.ts'
-
-type Members = NonNullable<ExtensionRow['members']>
+import { gatherMembers, isMember } from './extension-members.ts'
 
 export async function runScripts(
   ddl: Ddl,
+  extension: Oid,
   { name, isRelocatable }: ExtensionFiles,
   schema: string,
   scripts: readonly string[],
-  own: Members = [],
-): Promise<Members> {
+): Promise<void> {
   const { session, editor } = ddl
-  const mark = editor.mark()
   const leave = session.settings.enter(
     new Map([
       ['search_path', `${quoteIdentifier(schema)}, pg_temp`],
@@ -29,7 +27,7 @@ export async function runScripts(
       ['check_function_bodies', 'off'],
     ]),
   )
-  try {
+  const run = async (): Promise<void> => {
     for (const script of scripts) {
       const source = script
         .replaceAll(/^\\.*$/gm, '')
@@ -38,13 +36,15 @@ export async function runScripts(
       for (const { node, text } of await parseQuery(source)) {
         const before = editor.mark()
         await session.runner.runInside(makeStatement(node, text, source, []), [], silentSink(session, 'an extension'))
-        if (isReplacing(node)) checkReplaced(ddl, name, editor.changes.slice(before), own)
+        if (isReplacing(node)) checkReplaced(ddl, extension, name, editor.changes.slice(before))
       }
     }
+  }
+  try {
+    await gatherMembers(ddl, extension, run)
   } finally {
     leave(true)
   }
-  return editor.changes.slice(mark).flatMap((change) => memberOf(ddl, change))
 }
 
 const isReplacing = (node: Node): boolean =>
@@ -52,32 +52,12 @@ const isReplacing = (node: Node): boolean =>
   (Object.values(node)[0] as { replace?: boolean }).replace === true
 
 /** Somebody else's function of that name would stay theirs, to be changed later behind the extension's back. */
-function checkReplaced(ddl: Ddl, extension: string, changes: readonly Change[], own: Members): void {
+function checkReplaced(ddl: Ddl, extension: Oid, name: string, changes: readonly Change[]): void {
   for (const { kind, oid, old, row } of changes) {
     if (old === undefined || row === undefined || (kind !== 'function' && kind !== 'relation')) continue
-    if (own.some(({ object }) => object === oid)) continue
-    throw sqlError('55000', `${describe(ddl, CLASS[kind], oid)} is not a member of extension "${extension}"`, {
+    if (isMember(ddl, extension, CLASS[kind], oid)) continue
+    throw sqlError('55000', `${describe(ddl, CLASS[kind], oid)} is not a member of extension "${name}"`, {
       detail: 'An extension is not allowed to replace an object that it does not own.',
     })
   }
-}
-
-const CLASSES: Partial<Record<Change['kind'], (typeof CLASS)[keyof typeof CLASS]>> = {
-  relation: CLASS.relation,
-  type: CLASS.type,
-  function: CLASS.function,
-  operator: CLASS.operator,
-  cast: CLASS.cast,
-  collation: CLASS.collation,
-  namespace: CLASS.namespace,
-}
-
-/** What stands by itself: neither an index, nor the type of a table's rows. */
-function memberOf({ editor }: Ddl, { kind, oid, old, row }: Change): Members {
-  const classOid = CLASSES[kind]
-  if (classOid === undefined || old !== undefined || row === undefined) return []
-  if ('isArray' in row && (row.isArray || (row.relation !== 0 && editor.relation(row.relation)?.kind !== 'c')))
-    return []
-  if ('persistence' in row && ['i', 't', 'c'].includes(row.kind)) return []
-  return [{ classOid, object: oid }]
 }

@@ -118,13 +118,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   setComment(ddl, CLASS.extension, row.oid, 0, available.comment)
   createMembers(ddl, row)
   if (name === 'postgres_fdw') createPostgresWrapper(ddl, row)
-  if (files !== undefined) addMembers(ddl, name, version, await runScripts(ddl, files, namespace.name, scripts))
-}
-
-/** After its scripts, which may have added and dropped members themselves. */
-function addMembers(ddl: Ddl, name: string, version: string, made: NonNullable<ExtensionRow['members']>): void {
-  const row = requireExtension(ddl, name)
-  ddl.editor.put('extension', { ...row, version, members: [...(row.members ?? []), ...made] })
+  if (files !== undefined) await runScripts(ddl, row.oid, files, namespace.name, scripts)
 }
 
 async function createRequired(
@@ -171,8 +165,8 @@ async function update(ddl: Ddl, row: ExtensionRow, wanted: string | undefined): 
       `extension "${row.name}" has no update path from version "${row.version}" to version "${version}"`,
     )
   const scripts = scriptsTo(files, row.version, version)
-  const made = await runScripts(ddl, files, ddl.editor.namespace(row.namespace)!.name, scripts, row.members)
-  addMembers(ddl, row.name, version, made)
+  await runScripts(ddl, row.oid, files, ddl.editor.namespace(row.namespace)!.name, scripts)
+  ddl.editor.put('extension', { ...requireExtension(ddl, row.name), version })
 }
 
 /** ALTER EXTENSION … SET SCHEMA: what is built in is seen where the extension is. */

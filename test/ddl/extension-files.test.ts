@@ -19,6 +19,21 @@ const FILES = {
   'taker.control': "default_version = '2'\n",
   'taker--1.sql': "CREATE OR REPLACE FUNCTION hijack() RETURNS int LANGUAGE sql AS 'SELECT 2';\n",
   'taker--1--2.sql': "CREATE OR REPLACE FUNCTION hijack() RETURNS int LANGUAGE sql AS 'SELECT 3';\n",
+  'keeper.control': "default_version = '1'\n",
+  'keeper--1.sql': `ALTER EXTENSION keeper ADD FUNCTION adopted();
+CREATE OR REPLACE FUNCTION adopted() RETURNS int LANGUAGE sql AS 'SELECT 2';
+CREATE FUNCTION twice() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE OR REPLACE FUNCTION twice() RETURNS int LANGUAGE sql AS 'SELECT 2';
+CREATE TABLE freed (a int);
+ALTER EXTENSION keeper DROP TABLE freed;
+CREATE TABLE back (a int);
+ALTER EXTENSION keeper DROP TABLE back;
+ALTER EXTENSION keeper ADD TABLE back;
+CREATE TABLE passing (a int);
+DROP TABLE passing;`,
+  'keeper--1--2.sql': 'CREATE TABLE again (a int); ALTER EXTENSION keeper ADD TABLE again;',
+  'keeper--1--3.sql': `ALTER EXTENSION keeper DROP FUNCTION twice();
+CREATE OR REPLACE FUNCTION twice() RETURNS int LANGUAGE sql AS 'SELECT 3';`,
   'native.control': "default_version = '1'\nmodule_pathname = '$libdir/native'\n",
   'native--1.sql': "CREATE FUNCTION fast() RETURNS int AS 'MODULE_PATHNAME' LANGUAGE C;\n",
 }
@@ -158,6 +173,45 @@ SELECT hijack();
     >> SELECT hijack()
     hijack
     3
+    "
+  `)
+})
+
+test('a script sees the members that it has made, added and dropped', async () => {
+  expect(
+    await run(`
+CREATE FUNCTION adopted() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE EXTENSION keeper;
+SELECT pg_describe_object(classid, objid, 0) FROM pg_depend WHERE deptype = 'e' AND classid <> 'pg_type'::regclass AND refobjid = (SELECT oid FROM pg_extension WHERE extname = 'keeper') ORDER BY 1;
+ALTER EXTENSION keeper UPDATE TO '2';
+ALTER EXTENSION keeper UPDATE TO '3';
+SELECT adopted(), twice();
+DROP EXTENSION keeper;
+SELECT to_regclass('freed'), to_regclass('back'), to_regproc('adopted');
+`),
+  ).toMatchInlineSnapshot(`
+    ">> CREATE FUNCTION adopted() RETURNS int LANGUAGE sql AS 'SELECT 1'
+    CREATE FUNCTION
+    >> CREATE EXTENSION keeper
+    CREATE EXTENSION
+    >> SELECT pg_describe_object(classid, objid, 0) FROM pg_depend WHERE deptype = 'e' AND classid <> 'pg_type'::regclass AND refobjid = (SELECT oid FROM pg_extension WHERE extname = 'keeper') ORDER BY 1
+    pg_describe_object
+    function adopted()
+    function twice()
+    table back
+    >> ALTER EXTENSION keeper UPDATE TO '2'
+    ERROR:  55000: table again is already a member of extension "keeper"
+    >> ALTER EXTENSION keeper UPDATE TO '3'
+    ERROR:  55000: function twice() is not a member of extension "keeper"
+    DETAIL:  An extension is not allowed to replace an object that it does not own.
+    >> SELECT adopted(), twice()
+    adopted|twice
+    2|2
+    >> DROP EXTENSION keeper
+    DROP EXTENSION
+    >> SELECT to_regclass('freed'), to_regclass('back'), to_regproc('adopted')
+    to_regclass|to_regclass|to_regproc
+    freed||
     "
   `)
 })
