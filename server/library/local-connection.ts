@@ -54,6 +54,10 @@ export class LocalConnection extends EventEmitter implements Sink {
   #session: Session | undefined
   #queue: Work[] = []
   #isBusy = false
+  /** The session is in the middle of a statement, or of its commit. */
+  #isWorking = false
+  /** Ended meanwhile: it is closed when that work has stopped. */
+  #ending: Session | undefined
   #isSkipping = false
   #done = 0
   #fields: readonly Field[] | undefined
@@ -85,6 +89,7 @@ export class LocalConnection extends EventEmitter implements Sink {
       clientPort: undefined,
       idleSink: this,
       onTerminate: (error) => {
+        if (!this.stream.writable) return
         this.emit('errorMessage', reported(error, 'FATAL'))
         this.#end()
       },
@@ -159,7 +164,10 @@ export class LocalConnection extends EventEmitter implements Sink {
   }
   end(): void {
     if (this.#session === undefined) this.#end()
-    this.#add(true, () => this.#end())
+    this.#add(true, () => {
+      this.#isWorking = false
+      this.#end()
+    })
     this.#runSoon()
   }
   sendCopyFromChunk(chunk: Uint8Array): void {
@@ -186,6 +194,7 @@ export class LocalConnection extends EventEmitter implements Sink {
     await (++this.#done % STATEMENTS_PER_TURN === 0 ? nextTurn() : undefined)
     try {
       if (this.#session === undefined) throw sqlError('57P01', 'terminating connection due to administrator command')
+      this.#isWorking = true
       try {
         const running = call.run(session)
         if (running !== undefined) await running
@@ -219,6 +228,7 @@ export class LocalConnection extends EventEmitter implements Sink {
     while (this.#queue.length > 0 && this.#session !== undefined) {
       const work = this.#queue.shift()!
       if (this.#isSkipping && !work.isBarrier) continue
+      this.#isWorking = true
       try {
         const waiting = work.run(this.#session)
         if (waiting === undefined) continue
@@ -231,11 +241,15 @@ export class LocalConnection extends EventEmitter implements Sink {
         this.#failed(error, work)
       }
     }
-    this.#isBusy = false
+    this.#isBusy = this.#isWorking = false
+    const ending = this.#ending
+    this.#ending = undefined
+    if (ending !== undefined) this.#close(ending)
   }
   #failed(error: unknown, { isBarrier }: Work): void {
+    if (this.#session === undefined) return
     // The session has put its transaction in order where the error is its own.
-    if (!(error instanceof SqlError)) this.#session?.fail()
+    if (!(error instanceof SqlError)) this.#session.fail()
     this.emit('errorMessage', reported(error, 'ERROR'))
     if (isBarrier) this.#ready()
     else this.#isSkipping = true
@@ -250,6 +264,17 @@ export class LocalConnection extends EventEmitter implements Sink {
     this.stream.writable = false
     this.#queue = []
     if (error !== undefined) this.emit('error', error)
+    if (session === undefined || !this.#isWorking) {
+      this.#close(session)
+      return
+    }
+    // Closed now, the rest of its statements would go on in a transaction of their own.
+    this.#ending = session
+    session.terminate()
+    this.stream.fail('the connection has ended')
+    this.stream.resume()
+  }
+  #close(session: Session | undefined): void {
     Promise.resolve(session?.close()).then(
       () => this.emit('end'),
       (reason: unknown) => this.emit('error', reason),
@@ -268,8 +293,9 @@ export class LocalConnection extends EventEmitter implements Sink {
     else this.#fields = fields
   }
   row(values: Row): void {
+    if (this.#session === undefined) return
     const fields = (this.#fields ??= this.#fieldsOfPortal())
-    const context = this.#session!.typeContext
+    const context = this.#session.typeContext
     const texts = values.map((value, i) => (value === null ? null : fields[i]!.type.output(value, context)))
     this.emit('dataRow', { fields: texts })
   }

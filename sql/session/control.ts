@@ -116,14 +116,17 @@ export function registerControl(): void {
           warn(session, '25P01', 'there is no transaction in progress')
           return 'ROLLBACK'
         }
-        return session.server.prepared.prepare(session, node.gid!).then(() => 'PREPARE TRANSACTION')
+        return session.server.prepared.prepare(session, node.gid!).then(() => confirmed(session, 'PREPARE TRANSACTION'))
       }
       case 'TRANS_STMT_COMMIT_PREPARED':
       case 'TRANS_STMT_ROLLBACK_PREPARED': {
         const isCommit = node.kind === 'TRANS_STMT_COMMIT_PREPARED'
         const tag = isCommit ? 'COMMIT PREPARED' : 'ROLLBACK PREPARED'
         preventInBlock(session, call, tag)
-        return session.server.prepared.end(session, node.gid!, isCommit).then(() => tag)
+        if (isCommit) session.server.cluster?.checkCommit()
+        return session.server.prepared
+          .end(session, node.gid!, isCommit)
+          .then(() => (isCommit ? confirmed(session, tag) : tag))
       }
     }
   })
@@ -386,4 +389,11 @@ function withParts(relations: readonly RelationRow[], constraints: readonly Oid[
     for (const { oid, parent } of parts) if (all.has(parent!)) all.add(oid)
   }
   return [...all]
+}
+
+/** The tag, unless all nodes were to have what was written and one was given up on. */
+function confirmed(session: Backend, tag: string): string {
+  const unconfirmed = session.server.cluster?.unconfirmed()
+  if (unconfirmed !== undefined) throw unconfirmed
+  return tag
 }

@@ -2,6 +2,7 @@
  * Sessions that end at any moment must not harm the server: `npx tsx test/check/abrupt.ts [SECONDS] [SEED]`. Each does one kind of work
  * again and again until it is reset, closed, terminated, cancelled or timed out.
  */
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { chance } from '../concurrency/random.ts'
@@ -79,7 +80,7 @@ async function strike(session: number, watcher: pg.Client): Promise<void> {
     if (end.startsWith('pg_')) await watcher.query(`select ${end}(${client.processID})`)
     isOver = true
     const { stream } = client.connection
-    if (end === 'reset' && !stream.destroyed) (stream as import('node:net').Socket).resetAndDestroy()
+    if (end === 'reset' && !stream.destroyed) (stream as Socket).resetAndDestroy()
     else stream.destroy()
     await working
   }

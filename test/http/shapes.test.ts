@@ -15,7 +15,7 @@ const outcome = ({ status, json }: Awaited<ReturnType<typeof http>>) => [status,
 
 test('a cell divides, and writes only while all of it is there', { timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
-  const [a, b] = await Promise.all([start('a'), start('b')])
+  const [a, b] = await Promise.all([start('a', '-c', 'max_prepared_transactions=1'), start('b')])
   await sql(a, 'create table t (id serial primary key); insert into t select from generate_series(1, 1000)')
   await sql(a, 'create role app login')
   for (const [path, body] of [
@@ -56,6 +56,7 @@ test('a cell divides, and writes only while all of it is there', { timeout: LIMI
   expect((await choose(b, 'cp')).json).toEqual({ consistency: 'cp', previous: 'cp' })
   await expect.poll(() => sql(a, `select from pg_stat_activity where application_name = 'alopex peer'`)).toEqual([])
   expect((await query(b, 'insert into t default values')).status).toBe(200)
+  await sql(a, "begin; insert into t (id) values (-1); prepare transaction 'late'")
   // A node that is stopped seems to be there for a moment: no write succeeds without it.
   await waitForReplicas(a, '1s')
   process.kill(b.pid, 'SIGSTOP')
@@ -73,11 +74,13 @@ test('a cell divides, and writes only while all of it is there', { timeout: LIMI
   expect(stoppedAt).toBeGreaterThan(0)
   await expect.poll(async () => (await query(a, 'delete from t where id = 1')).status).toBe(503)
   await expect(sql(a, 'insert into t default values')).rejects.toMatchObject({ code: '57P03' })
+  await expect(sql(a, "commit prepared 'late'")).rejects.toMatchObject({ code: '57P03' })
   expect((await query(a, 'select 1 from t')).status).toBe(200)
   expect((await choose(a, 'ap')).status).toBe(503)
   expect(await lastSync()).toBe(stoppedAt)
   await b.start()
   await expect.poll(async () => (await query(a, 'insert into t default values')).status).toBe(200)
+  await sql(a, "rollback prepared 'late'")
   await choose(a, 'cp', { quorum: 'majority' })
   expect((await status(a)).quorum).toBe('majority')
 })

@@ -281,6 +281,26 @@ test('a session that the pool throws away ends, and lets go of its locks', async
   expect(await db.query('SELECT FROM pg_stat_activity')).toHaveLength(1)
 })
 
+const REST = 'DO $$ BEGIN PERFORM pg_advisory_xact_lock(1); END $$'
+test.each([
+  `BEGIN; INSERT INTO t VALUES (1); ${REST}; INSERT INTO t VALUES (2); COMMIT`,
+  `INSERT INTO t VALUES (1); ${REST}; INSERT INTO t VALUES (2)`,
+  `${REST}; BEGIN; LOCK t`,
+])('one that is thrown away in the middle of its statements leaves nothing: %s', async (text) => {
+  const db = await open()
+  await db.query('CREATE TABLE t (n int)')
+  const [holder, client] = [await db.pool.connect(), await db.pool.connect()]
+  await holder.query('SELECT pg_advisory_lock(1)')
+  const failed = client.query(text).catch(({ message }) => message)
+  await expect.poll(() => db.query('SELECT FROM pg_locks WHERE NOT granted')).toHaveLength(1)
+  client.release(true)
+  await holder.query('SELECT pg_advisory_unlock(1)')
+  expect(await failed).toBe('Connection terminated')
+  await holder.query('BEGIN; LOCK t NOWAIT; COMMIT')
+  holder.release()
+  expect(await db.query('SELECT * FROM t')).toEqual([])
+})
+
 test('a session that is ended fails its own work only', async () => {
   const db = await open()
   const work = db.transaction(async (tx) => {

@@ -1,5 +1,6 @@
 /** A statement without BEGIN commits at Sync, after it has ended. Whatever ends its session meanwhile lets that commit finish. */
 import { once } from 'node:events'
+import type { Socket } from 'node:net'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startAlopex, type TestServer } from '../support/server.ts'
@@ -41,7 +42,7 @@ test('the client resets its connection', async () => {
       connection.flush()
       await once(connection, 'commandComplete')
       sync()
-      setImmediate(() => connection.stream.resetAndDestroy())
+      setImmediate(() => (connection.stream as Socket).resetAndDestroy())
     }
     await insert(client, `reset ${round}`)
   }
