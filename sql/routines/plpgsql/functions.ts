@@ -217,7 +217,7 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
   readonly #session: Backend
   readonly #row: FunctionRow
   readonly #event: TriggerEvent
-  #width = 0
+  #types: readonly Oid[] = []
   constructor(session: Backend, row: FunctionRow, event: TriggerEvent) {
     super()
     this.#session = session
@@ -230,7 +230,7 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
     const event = this.#event
     const ready = readyTrigger(session, this.#row, event)
     const { types, names } = ready
-    this.#width = types.length
+    this.#types = types
     const values = ready.values.slice()
     if (event.old !== undefined) values[ready.old] = new RecordValue(event.old, types, names)
     if (event.new !== undefined) values[ready.new] = new RecordValue(event.new, types, names)
@@ -243,14 +243,31 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
     return frame
   }
 
-  protected result({ result }: Frame): Row | undefined {
+  protected result({ result, code }: Frame): Row | undefined {
     if (!(result instanceof RecordValue)) return undefined
     const { level, timing } = this.#event.on
-    if (level === 'row' && timing !== 'after' && result.values.length !== this.#width)
-      throw sqlError('42804', 'returned row structure does not match the structure of the triggering table', {
-        detail: `Number of returned columns (${result.values.length}) does not match expected column count (${this.#width}).`,
-      })
+    if (level === 'row' && timing !== 'after' && result.types !== this.#types) {
+      const caller = { context: `PL/pgSQL function ${code.signature} during function exit` }
+      inside(this.#session, caller, () => this.#checkStructure(result.types))
+    }
     return result.values
+  }
+
+  /** The row is stored as it is: a value of another type would get past its column's type and domain. */
+  #checkStructure(types: readonly Oid[]): void {
+    const wanted = this.#types
+    const refuse = (detail: string) =>
+      sqlError('42804', 'returned row structure does not match the structure of the triggering table', { detail })
+    if (types.length !== wanted.length)
+      throw refuse(
+        `Number of returned columns (${types.length}) does not match expected column count (${wanted.length}).`,
+      )
+    const name = (type: Oid): string => this.#session.context.names.typeName(type) ?? String(type)
+    const i = wanted.findIndex((type, place) => type !== types[place])
+    if (i >= 0)
+      throw refuse(
+        `Returned type ${name(types[i]!)} does not match expected type ${name(wanted[i]!)} in column ${i + 1}.`,
+      )
   }
 }
 /** A row that is not written yet has zeros. */
