@@ -12,6 +12,7 @@ import type { RelationRow, TriggerOperation, TriggerRow } from '../../catalog/ca
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { refuseRestricted } from '../../catalog/privileges.ts'
 import { namesSystemColumns } from '../../catalog/system-columns.ts'
+import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapChildren } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -332,7 +333,8 @@ function overBoth(when: Expression, table: RelationRow): Expression {
     if (e.kind !== 'var') return mapChildren(e, lower)
     const first = e.relation === 0 ? 0 : live.length
     if (e.column < 0) return { kind: 'const', value: table.oid, type: OID.oid, typmod: -1 }
-    if (e.column > 0) return { kind: 'column', index: first + position[e.column]!, type: e.type, typmod: e.typmod }
+    if (e.column > 0)
+      return { kind: 'column', index: first + position[e.column]!, type: e.type, typmod: e.typmod, ...collationPart(e) }
     const fields = live.map(
       (column, i): Expression => ({ kind: 'column', index: first + i, type: column.type, typmod: column.typmod }),
     )

@@ -1,0 +1,10 @@
+CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+CREATE COLLATION en (provider = icu, locale = 'en');
+CREATE TABLE t (a text COLLATE en, b text COLLATE ci);
+CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE '%', tg_name; RETURN new; END$$;
+CREATE TRIGGER less AFTER INSERT ON t FOR EACH ROW WHEN (new.a < 'B') EXECUTE FUNCTION f();
+CREATE TRIGGER equal BEFORE INSERT ON t FOR EACH ROW WHEN (new.b = 'X') EXECUTE FUNCTION f();
+CREATE TRIGGER changed BEFORE UPDATE ON t FOR EACH ROW WHEN (new.b IS DISTINCT FROM old.b) EXECUTE FUNCTION f();
+INSERT INTO t VALUES ('a', 'x');
+UPDATE t SET b = 'X';
+UPDATE t SET b = 'y';
