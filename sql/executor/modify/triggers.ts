@@ -176,8 +176,14 @@ export class TriggerRun {
       changes: undefined,
       versions: this.versions,
     }
-    deferred.add({ constraint, table: this.#table.oid, run: () => this.tell(happened) })
+    deferred.add({ constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, happened, x) })
     return true
+  }
+
+  /** A trigger that the transaction has dropped since is not told. */
+  *#tellDeferred({ oid }: TriggerRow, happened: Happened, x: Execution): Generator<Pause, void, undefined> {
+    const table = (x.context as CatalogCallContext).catalog.relation(this.#table.oid)
+    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* this.tell(happened)
   }
 
   /** BEFORE … FOR EACH STATEMENT: once, however often foreign keys come back to the table. */
