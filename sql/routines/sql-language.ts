@@ -21,7 +21,14 @@ import { parse } from '../parser/parser.ts'
 import type { Query } from '../plan/query.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Sink } from '../session/session.ts'
-import { bindContext, makeStatement, type PreparedQuery, planQuery, type Statement } from '../session/statement.ts'
+import {
+  bindContext,
+  hasSamePolicies,
+  makeStatement,
+  type PreparedQuery,
+  planQuery,
+  type Statement,
+} from '../session/statement.ts'
 import { withInterludes } from '../types/deadline.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
@@ -128,7 +135,9 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
     known.catalogVersion === catalog.version &&
     known.settingsEpoch === session.settings.epoch &&
     known.path === searchPath &&
-    known.row === row
+    known.row === row &&
+    (!catalog.hasRowSecurity ||
+      known.statements.every(({ prepared }) => prepared === undefined || hasSamePolicies(prepared, session)))
   )
     return known
   const { nodes, source } = bodyStatements(bodyText(systemScope(session.catalog), row))

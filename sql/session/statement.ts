@@ -294,7 +294,11 @@ export const hasTypes = ({ parameterTypes }: PreparedQuery, types: readonly Oid[
 export const isCurrent = (host: StatementHost, statement: Statement, known: PreparedQuery): boolean =>
   known.catalogVersion === host.catalog.version &&
   (statement.reading !== undefined || isReadAsNow(known, host)) &&
-  (known.reader === undefined || isSameReader(known.reader, readerOf(host)))
+  hasSamePolicies(known, host)
+
+/** Whether the role and row_security are those that the query was planned for, where they matter. */
+export const hasSamePolicies = ({ reader }: PreparedQuery, host: StatementHost): boolean =>
+  reader === undefined || isSameReader(reader, readerOf(host))
 
 const isReadAsNow = ({ once, settingsEpoch }: PreparedQuery, { settings }: StatementHost): boolean =>
   !once && (settingsEpoch === undefined || settingsEpoch === settings.epoch)

@@ -31,7 +31,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
 import { rewrite, some } from '../../plan/walk.ts'
 import type { Backend } from '../../session/backend.ts'
-import { planQuery } from '../../session/statement.ts'
+import { hasSamePolicies, planQuery } from '../../session/statement.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
@@ -137,6 +137,7 @@ function evaluator(
     if (
       ready === undefined ||
       ready.generation !== frame.generation ||
+      (ready.planned !== undefined && !hasSamePolicies(ready.planned.prepared, frame.session)) ||
       (ready.watched.length > 0 && !isAsBefore(ready.watched, frame.values))
     ) {
       ready = prepare(frame, around, scope, fragment, finish)

@@ -19,6 +19,7 @@ import type { Field } from '../../session/session.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
 import {
   bindContext,
+  hasSamePolicies,
   isQueryNode,
   makeStatement,
   type PreparedQuery,
@@ -85,6 +86,7 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
     if (
       ready !== undefined &&
       generation === frame.generation &&
+      ('utility' in ready || hasSamePolicies(ready.prepared, frame.session)) &&
       ++runs !== OFTEN &&
       (watched.length === 0 || isAsBefore(watched, frame.values))
     )

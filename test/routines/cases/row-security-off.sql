@@ -1,0 +1,18 @@
+CREATE TABLE t (a int);
+INSERT INTO t VALUES (1), (2);
+ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+CREATE POLICY p ON t USING (a = 1);
+CREATE FUNCTION counted() RETURNS bigint LANGUAGE plpgsql AS $$BEGIN RETURN (SELECT count(*) FROM t); END$$;
+CREATE FUNCTION whole() RETURNS bigint LANGUAGE plpgsql SET row_security = off AS $$BEGIN RETURN counted(); END$$;
+CREATE FUNCTION plain() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM t';
+SET ROLE pg_read_all_data;
+SELECT plain();
+SELECT counted();
+SELECT whole();
+SELECT counted();
+SET row_security = off;
+SELECT counted();
+SELECT plain();
+RESET row_security;
+SELECT counted();
+RESET ROLE;
