@@ -24,7 +24,7 @@ import { domainDefault } from '../../catalog/domains.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { type KeyDuty, keyTriggerState } from '../../catalog/key-triggers.ts'
 import { ancestorsOf, columnsIn, indexLine, isReferencedPart, membersOf } from '../../catalog/partitions.ts'
-import { SqlError, sqlError } from '../../types/error.ts'
+import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -342,6 +342,7 @@ export class ForeignQueue {
       if (part === undefined) continue
       const run = this.table(part.childTable)
       for (const child of yield* childrenOf(x, part, old, Number.POSITIVE_INFINITY)) {
+        refuseReplaced(x, fk, operation)
         yield* this.#change(whole, run, part, old, child, (from) =>
           operation === 'delete' ? undefined : part.changed(x, action, from, now, fk),
         )
@@ -1051,4 +1052,15 @@ function isSuperseded({ txn }: Execution, fk: ForeignKey, key: Key, values: Row)
   if (found === undefined) return txn.hasWritten(key)
   const now = pick(fk.child.read(found.buffer, found.start), fk.childPositions)
   return fk.constraint.columns.some((column, i) => !sameValue(fk.child, column, values[i]!, now[i]!))
+}
+
+/** Actions go past the child's rules: rows would go, or change, that a rule is there to keep. */
+function refuseReplaced(x: Execution, { childTable, constraint }: ForeignKey, operation: 'delete' | 'update'): void {
+  const state = x.context.settings.isReplica ? 'R' : 'O'
+  const rule = childTable.rules?.find(
+    ({ event, instead, when, enabled }) =>
+      event === operation && instead && when === undefined && (enabled === 'A' || enabled === state),
+  )
+  if (rule !== undefined)
+    throw notSupported(`the action of foreign key "${constraint.name}" under the INSTEAD rule "${rule.name}"`)
 }

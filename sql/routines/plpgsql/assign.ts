@@ -192,6 +192,8 @@ const conversions = new WeakMap<Generation, Map<string, Convert>>()
 /** A value of one type as one of another. */
 export function converted(frame: Frame, value: Value, from: Oid, typmod: number, wanted: Wanted): Value {
   if (from === wanted.type && (wanted.typmod === -1 || typmod === wanted.typmod)) return value
+  if (from === OID.record && wanted.type !== OID.record && isRowType(frame, wanted.type))
+    return asRow(frame, value, { type: from, typmod }, wanted.type)
   const { session, generation } = frame
   let known = conversions.get(generation)
   if (known === undefined) conversions.set(generation, (known = new Map()))

@@ -181,8 +181,14 @@ export function leave(c: Compiler, active: number, handling: number): void {
 
 // ── Statements ─────────────────────────────────────────────────────────────────────────────────────────────────
 
-function compileAssignment(c: Compiler, { line, target: name, subscripts, value }: StatementOf<'assign'>): void {
+function compileAssignment(c: Compiler, statement: StatementOf<'assign'>): void {
+  const { line, value } = statement
   c.place(line, 'at assignment')
+  // Fields of a field are parts of it, as its elements are.
+  const path = [...statement.target.path]
+  const inner = path.splice(path.length - Math.max(0, (c.scope.find(path)?.rest.length ?? 0) - 1))
+  const name = { ...statement.target, path }
+  const subscripts = inner.map((each) => `."${each.replaceAll('"', '""')}"`).join('') + statement.subscripts
   const target = c.target(name)
   const { variable, field } = target
   if (subscripts !== '') {
@@ -218,7 +224,7 @@ function compileAssignment(c: Compiler, { line, target: name, subscripts, value 
   })
 }
 
-/** `a[i] := e`, `r.f[i] := e`: as UPDATE … SET does. */
+/** `a[i] := e`, `r.f[i] := e`, `r.f.g := e`: as UPDATE … SET does. */
 function assignPart(
   c: Compiler,
   { variable, field }: ReturnType<Compiler['target']>,

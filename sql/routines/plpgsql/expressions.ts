@@ -109,12 +109,12 @@ export function partAssigned(
   subscripts: string,
   fragment: Fragment,
 ): Evaluate {
-  const node = parseExpression({ ...fragment, text: `x${subscripts}` })
+  const node = parseExpression({ ...fragment, text: `(x)${subscripts}` })
   const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
   const part = target !== undefined && 'ResTarget' in target ? target.ResTarget.val : undefined
   const steps = part !== undefined && 'A_Indirection' in part ? (part.A_Indirection.indirection ?? []) : []
   return evaluator(around, scope, fragment, undefined, (b, e) =>
-    bindPart(b, path.join('.'), b.variables!.find(path, true)!, steps, (wanted) => assigned(b, e, wanted)),
+    bindPart(b, path[0]!, b.variables!.find(path, true)!, steps, (wanted) => assigned(b, e, wanted)),
   )
 }
 

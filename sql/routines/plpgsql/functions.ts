@@ -16,6 +16,7 @@ import type { Occasion, TriggerEvent } from '../../types/trigger.ts'
 import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { scopeOf } from '../rights.ts'
+import { columnsOfValue, rowOf } from './assign.ts'
 import { generationOf } from './generation.ts'
 import { Call, Frame, run } from './machine.ts'
 import {
@@ -28,6 +29,7 @@ import {
   runBody,
   type Signature,
 } from './plpgsql.ts'
+import { attributesOf } from './scope.ts'
 
 interface Kept {
   readonly row: FunctionRow
@@ -243,14 +245,18 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
     return frame
   }
 
-  protected result({ result, code }: Frame): Row | undefined {
+  protected result(frame: Frame): Row | undefined {
+    const { result, code } = frame
     if (!(result instanceof RecordValue)) return undefined
     const { level, timing } = this.#event.on
-    if (level === 'row' && timing !== 'after' && result.types !== this.#types) {
-      const caller = { context: `PL/pgSQL function ${code.signature} during function exit` }
-      inside(this.#session, caller, () => this.#checkStructure(result.types))
-    }
-    return result.values
+    if (level !== 'row' || timing === 'after' || result.types === this.#types) return result.values
+    const { catalog } = this.#session
+    return inside(this.#session, { context: `PL/pgSQL function ${code.signature} during function exit` }, () => {
+      this.#checkStructure(result.types)
+      // A row does not know its values' lengths and scales: they are brought to those of the columns.
+      const fields = attributesOf(catalog, catalog.relation(this.#event.on.table)!.rowType)!
+      return rowOf(frame, fields, result.values, columnsOfValue(result)).values
+    })
   }
 
   /** The row is stored as it is: a value of another type would get past its column's type and domain. */

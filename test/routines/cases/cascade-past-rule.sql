@@ -1,0 +1,10 @@
+create table parent (id int primary key);
+create table child (id int references parent on delete cascade, is_gone bool default false);
+insert into parent values (1), (2);
+insert into child values (1);
+create rule soft as on delete to child do instead update child set is_gone = true where id = old.id;
+do $$ begin delete from parent where id = 1; exception when others then raise notice 'refused'; end $$;
+select * from child;
+alter table child disable rule soft;
+delete from parent;
+select * from child;
