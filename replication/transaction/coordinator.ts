@@ -130,7 +130,7 @@ function endPart(session: Held, gid: string, commits: boolean): Promise<boolean>
 }
 
 export class TwoPhaseCommit {
-  readonly id = randomUUID()
+  readonly id: string = randomUUID()
   readonly #connect: (name: string) => Promise<Held>
   /** In the order of their first use. */
   readonly #sessions = new Map<string, Held>()
