@@ -161,8 +161,8 @@ describe('the commands', () => {
     for (const name of ['alopex-cli', 'alopex-cluster']) {
       expect(bin(`cluster-cli/bin/${name}.js`, '--version')).toMatch(/^\d+\.\d+\.\d+\n$/)
       expect(bin(`cluster-cli/bin/${name}.js`)).toContain(`Usage: ${name}`)
-      expect(failing(`cluster-cli/bin/${name}.js`, 'join')).toMatch(
-        new RegExp(`^${name}: unknown command ["']join["']`),
+      expect(failing(`cluster-cli/bin/${name}.js`, 'nonsense')).toMatch(
+        new RegExp(`^${name}: unknown command ["']nonsense["']`),
       )
     }
   })

@@ -12,7 +12,7 @@ const lines = readFileSync(new URL('./stems.txt', import.meta.url), 'utf8')
 test.each(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 2)] as const))(
   '%s',
   (language, pairs) => {
-    const withoutExtensions = { extensions: () => [] } as unknown as Catalog
+    const withoutExtensions = { extensions: () => [], own: () => undefined } as unknown as Catalog
     const stem = makeDictionary(builtinDictionaries(withoutExtensions).find(({ name }) => name === `${language}_stem`)!)
     const words = pairs.split(', ').map((pair) => pair.split(' ')[0]!)
     expect(words.map((word) => `${word} ${stem(word)?.[0] ?? '-'}`).join(', ')).toBe(pairs)
