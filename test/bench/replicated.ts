@@ -28,13 +28,13 @@ interface Row {
 }
 
 /** Three nodes that compile their code on the same cores take a dozen seconds to reach their speed. */
-const WARM_UPS = 3
+const WARM_UPS = 6
 const PREPARED = ['-M', 'prepared', '-c', '8', '-j', '2']
 
 export async function benchReplicated(words: readonly string[]): Promise<void> {
   const isQuick = words.includes('quick')
-  const plan = { seconds: isQuick ? 3 : 4 }
-  const rounds = isQuick ? 1 : 7
+  const plan = { seconds: 2 }
+  const rounds = isQuick ? 3 : 21
   const folder = mkdtempSync(join(tmpdir(), 'alopex-replicated-'))
   const servers: TestServer[] = []
   const etcd = new Etcd()
@@ -97,8 +97,9 @@ export async function benchReplicated(words: readonly string[]): Promise<void> {
       const own: number[] = []
       const other: number[] = []
       for (let round = 0; round < WARM_UPS + rounds; round++) {
-        other.push(await row.other())
+        if (round % 2 === 0) other.push(await row.other())
         own.push(await row.own())
+        if (round % 2 === 1) other.push(await row.other())
       }
       const [theirs, ours] = [median(other.slice(WARM_UPS)), median(own.slice(WARM_UPS))]
       const cells = [
@@ -106,7 +107,7 @@ export async function benchReplicated(words: readonly string[]): Promise<void> {
         row.beside,
         theirs.toFixed(0),
         ours.toFixed(0),
-        (ours / theirs).toFixed(2),
+        median(own.map((rate, round) => rate / other[round]!).slice(WARM_UPS)).toFixed(2),
         row.floor,
         row.aim,
       ]
