@@ -2,6 +2,7 @@
 
 #include <sys/mman.h>
 
+#include <atomic>
 #include <cstdint>
 
 namespace alopex {
@@ -30,7 +31,9 @@ extern "C" {
 void* __real_mmap(void* at, size_t bytes, int access, int flags, int descriptor, off_t offset);
 
 void* __wrap_mmap(void* at, size_t bytes, int access, int flags, int descriptor, off_t offset) {
-  if (!(flags & MAP_HUGETLB)) return __real_mmap(at, bytes, access, flags, descriptor, offset);
+  // Not for the first memtable's filter and first block: a store that is hardly used touches little of them.
+  static std::atomic<uint64_t> asked{0};
+  if (!(flags & MAP_HUGETLB) || asked++ < 2) return __real_mmap(at, bytes, access, flags & ~MAP_HUGETLB, descriptor, offset);
   char* const mapped = alopex::MapHugePages(bytes);
   return mapped ? mapped : MAP_FAILED;
 }
