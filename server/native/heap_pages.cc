@@ -5,7 +5,7 @@
 //     arena   | chunk: ■ ■ ■ □ ■ ■ ■ ■ | chunk: ■ □ □ □ □ □ □ □ | given back | never used …
 //
 // A page that V8 does not use keeps its memory, so that its chunk stays whole, until the chunk has no page in use or there are too
-// many such pages.
+// many such pages. Chunks become huge once the server has work, or the heap has grown: an idle one touches less than they hold.
 //
 // V8 asks through an interface, PageAllocator, that only who starts it can choose; so five entries of the table of V8's own
 // implementation are exchanged. They are found by names that hold their signatures: where one is missing, nothing is changed. Whatever
@@ -34,6 +34,8 @@ constexpr size_t kSystemPageBytes = 4096, kPageBytes = size_t{256} << 10, kChunk
 constexpr size_t kPagesOfChunk = kChunkBytes / kPageBytes;
 constexpr size_t kArenaBytes = size_t{4} << 30;  // addresses only; a larger heap goes on in V8's own way
 constexpr size_t kIdlePagesMax = 64;
+constexpr size_t kSmallHeapBytes = size_t{48} << 20;
+constexpr int kCollapse = 25;  // MADV_COLLAPSE, since Linux 6.1; before, the kernel does it in its own time
 
 class Arena {
  public:
@@ -65,6 +67,11 @@ class Arena {
     return true;
   }
 
+  void BecomeHuge() {
+    std::lock_guard<std::mutex> lock(mutex_);
+    BecomeHugeNow();
+  }
+
  private:
   enum class State : uint8_t { kZeros, kUsed, kIdle };
 
@@ -75,8 +82,20 @@ class Arena {
     return std::count(first, first + kPagesOfChunk, state);
   }
 
+  // Copies what there is, once: 48 MiB at most.
+  void BecomeHugeNow() {
+    if (is_huge_) return;
+    is_huge_ = true;
+    madvise(start_, kArenaBytes, MADV_HUGEPAGE);
+    for (size_t chunk = 0; chunk < is_split_.size(); chunk++) {
+      is_split_[chunk] = false;
+      if (Count(chunk, State::kUsed) > 0) madvise(start_ + chunk * kChunkBytes, kChunkBytes, kCollapse);
+    }
+  }
+
   bool Grow() {
     const size_t first = states_.size();
+    if (first * kPageBytes == kSmallHeapBytes) BecomeHugeNow();
     if (first * kPageBytes == kArenaBytes) return false;
     if (mprotect(start_ + first * kPageBytes, kChunkBytes, PROT_READ | PROT_WRITE) != 0) return false;
     states_.resize(first + kPagesOfChunk, State::kZeros);
@@ -135,6 +154,7 @@ class Arena {
   std::vector<bool> is_split_;
   std::set<size_t> free_;  // the lowest go first, so that the last chunks empty
   size_t idle_ = 0;
+  bool is_huge_ = false;
 };
 
 // Never freed: V8 gives pages back until the process has ended.
@@ -197,7 +217,7 @@ char* Reserve() {
   void* const mapped = mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (mapped == MAP_FAILED) return nullptr;
   // A child process needs no heap before it becomes another program, and its start would split the huge pages.
-  if (madvise(mapped, bytes, MADV_HUGEPAGE) == 0 && madvise(mapped, bytes, MADV_DONTFORK) == 0)
+  if (madvise(mapped, bytes, MADV_NOHUGEPAGE) == 0 && madvise(mapped, bytes, MADV_DONTFORK) == 0)
     return reinterpret_cast<char*>((reinterpret_cast<uintptr_t>(mapped) + kChunkBytes - 1) & ~(kChunkBytes - 1));
   munmap(mapped, bytes);
   return nullptr;
@@ -268,6 +288,10 @@ bool UseHugePagesForHeap() {
   return is_installed;
 }
 
+void NoteBusyHeap() {
+  if (arena && !is_avoided) arena->BecomeHuge();
+}
+
 void AvoidHugePages() {
   is_avoided = true;
   prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
@@ -276,6 +300,7 @@ void AvoidHugePages() {
 #else
 
 bool UseHugePagesForHeap() { return false; }
+void NoteBusyHeap() {}
 void AvoidHugePages() {}
 
 #endif

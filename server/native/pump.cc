@@ -43,6 +43,7 @@ constexpr uint32_t kReadsAt = 8, kOutAt = kReadsAt + 3 * kReadsMax;
 constexpr uint32_t kControlWords = kOutAt + 3 * kEntriesMax;
 constexpr size_t kReadBytesMax = 64 * 1024;  // of one socket in a turn
 constexpr ptrdiff_t kStackMax = 300 * 1024;  // V8 has 984 KiB
+constexpr uint64_t kBusyTurns = 500;
 constexpr size_t kSlabRoomMin = 2048;  // less room than this: read on in the next turn, into the next slab
 
 struct Pump;
@@ -143,6 +144,7 @@ struct Pump {
   uint32_t handles = 2;  // of libuv, not closed yet
   bool closing = false;
   Submission submission;
+  uint64_t turns = 0;  // that have read something
   bool may_linger = false;
   alopex::Lingering lingering;
 };
@@ -228,6 +230,7 @@ void SendAndTell(Pump* pump) {
 void AfterPoll(uv_check_t* handle) {
   auto* pump = static_cast<Pump*>(handle->data);
   if (pump->control[kReads] == 0) return;
+  if (++pump->turns == kBusyTurns) NoteBusyHeap();
   if (pump->may_linger) pump->lingering.Read(pump->control[kReads], pump->control[kReadsAt]);
   Call(pump, pump->on_reads);
   SendAndTell(pump);
