@@ -28,6 +28,7 @@ import {
   writeChange,
 } from '../../storage/router/directory.ts'
 import { noteKeyOf } from '../../storage/router/service.ts'
+import type { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { everyone, isJoint, NO_MEMBERS } from '../raft/members.ts'
 import { type Members, type MembersStep, NO_DATA } from '../raft/message.ts'
 import type { Timing } from '../raft/timing.ts'
@@ -56,6 +57,7 @@ export interface RangeGroupsOptions {
   readonly engine: Engine
   readonly clock: Clock
   readonly system: Group
+  readonly whereabouts: Whereabouts
   readonly timing?: Timing | undefined
   send(to: NodeId, message: RangeMessage): void
   /** Whom commits of a group with these members wait for, beside a majority. */
@@ -73,6 +75,7 @@ interface Hosted {
   /** Undefined while it is being founded. */
   group?: Group
   store?: EntryStore
+  held?: RangeEntry
   /** The term in which its log was opened for commits. */
   openIn?: number | undefined
   /** Of a range that has ended: who has all of it. */
@@ -227,7 +230,10 @@ export class RangeGroups {
         send: (message) => this.#send(id, message),
         roleChanged: () => this.#roleChanged(hosted, group),
         membersChanged: () => this.#followSystem(group),
-        applied: () => this.#tellWatchers(),
+        applied: () => {
+          this.#options.whereabouts.setApplied(id, group.applied)
+          this.#tellWatchers()
+        },
         mayApply: () => this.#untilBegun(hosted),
         copyNeeded,
         replaced: copyNeeded,
@@ -236,6 +242,11 @@ export class RangeGroups {
       store,
     )
     Object.assign(hosted, { group, store })
+    void Promise.resolve(this.#untilBegun(hosted)).then(() => {
+      hosted.held = hosted.entry
+      this.#options.whereabouts.setHoldings([...this.#hosted.values()].flatMap(({ held }) => held ?? []))
+      this.#options.whereabouts.setApplied(id, group.applied)
+    })
     this.#shareMemory()
     this.#followSystem(group)
     this.#tellWatchers()
@@ -371,7 +382,16 @@ export class RangeGroups {
     await this.#until(() => leads() || isOver())
     cancel()
     if (isOver() || !leads()) throw notLeader(undefined, `this node has not come to lead range ${id}`)
-    return logOf(this.#hosted.get(id)!)
+    const { engine, whereabouts } = this.#options
+    const log = logOf(this.#hosted.get(id)!, whereabouts)
+    const { ranges, lastId } = readDirectory(engine)
+    const nodes = [this.#options.id, ...everyone(system.members).filter((node) => node !== this.#options.id)]
+    if (ranges.slice(1).every((range) => this.#hosted.get(range.id)?.openIn !== undefined))
+      whereabouts.setRoutes(
+        ranges.slice(1).map(({ id, from, to }) => ({ id, from, to, nodes })),
+        lastId,
+      )
+    return log
   }
 
   /** The node is shutting down: nobody is to wait for a range's leader any more. */
@@ -389,16 +409,23 @@ export class RangeGroups {
 }
 
 /** It holds for one term: between two, another coordinator may have been at work. */
-function logOf(hosted: Hosted): RangeLog {
+function logOf(hosted: Hosted, whereabouts: Whereabouts): RangeLog {
   const group = hosted.group!
   const { term } = group
   hosted.openIn = term
+  whereabouts.setNeeded(hosted.entry.id, group.applied)
   const leads = (): boolean => group.logRole.kind === 'leader' && group.term === term
   const replaced = () => notLeader(group.leader, `this node has stopped leading range ${hosted.entry.id}`)
   return {
     isReplicated: true,
     role: () => (leads() ? group.logRole : { kind: 'follower', leader: group.leader }),
-    append: (batch, done) => (leads() ? group.append(batch, done) : done(replaced(), logIndex(0))),
+    append(batch, done) {
+      if (!leads()) return done(replaced(), logIndex(0))
+      group.append(batch, (error, index) => {
+        if (error === undefined) whereabouts.setNeeded(hosted.entry.id, index)
+        done(error, index)
+      })
+    },
     readBarrier: () => group.readBarrier(),
     changeReplicas: () => Promise.reject(notLeader(undefined, 'members are changed through the system range')),
     async close() {

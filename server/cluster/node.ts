@@ -287,6 +287,7 @@ export class Node implements Cluster {
       engine: this.#state.engine,
       clock: systemClock,
       system: this.#group,
+      whereabouts: this.#roster.whereabouts,
       timing: this.#options.timing,
       send: (to, message) => this.#mesh.send(to, message),
       awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),

@@ -10,6 +10,7 @@ import { versionOf } from '../../replication/transport/version.ts'
 import { type ClusterNode, PIDS_PER_NODE } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
+import { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { type Contact, readContact } from './contact.ts'
 import { type Agreement, awaitedBy, readAgreement, replicasOf } from './policy.ts'
 
@@ -42,6 +43,7 @@ export interface Card {
 export class Roster {
   readonly cards = new Map<NodeId, Card>()
   readonly self: NodeId
+  readonly whereabouts = new Whereabouts()
   /** Another one whenever the store is opened. */
   group!: Group
   /** Of a distributed cluster: the groups beside it. */

@@ -24,6 +24,16 @@ export interface Origin {
   readonly after: readonly (readonly [range: RangeId, index: number])[]
 }
 
+/** Where a range is wanted. Its group gets there step by step; the answer to `place` does not wait for that. */
+export interface Placement {
+  /** They keep it, and vote. */
+  readonly holders: readonly NodeId[]
+  /** One of them. Absent: the system range's leader where that is a holder, else whoever is elected. */
+  readonly leader?: NodeId | undefined
+  /** At this index of its log the holders were its only members: others let their copies go. Absent while it moves. */
+  readonly settledAt?: number | undefined
+}
+
 /** Stored as JSON. */
 export interface RangeEntry extends KeySpan {
   readonly id: RangeId
@@ -32,6 +42,8 @@ export interface RangeEntry extends KeySpan {
   /** What people call its first key. */
   readonly label?: string | undefined
   readonly origin?: Origin | undefined
+  /** Absent: every member of the system range is one of this, with the same vote. */
+  readonly placement?: Placement | undefined
   /** It was merged into another one, with its log at this index. It is listed until all its replicas have that. */
   readonly endedAt?: number
 }

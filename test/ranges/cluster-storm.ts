@@ -19,6 +19,7 @@ import { openKv } from '../../storage/kv/open-kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { readDirectory, readEntries } from '../../storage/router/directory.ts'
+import { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { World } from '../sim/world.ts'
 import { Clients, type Opened } from './clients.ts'
 import { type Course, hasLeftovers } from './storm.ts'
@@ -118,6 +119,7 @@ export async function clusterStorm(seed: number): Promise<Course> {
     const ranges = new RangeGroups({
       ...common,
       system,
+      whereabouts: new Whereabouts(),
       send: (to, message) => isAlive() && send(id, to, message),
       awaited: () => new Set(),
       lostLead: reopen,
