@@ -312,6 +312,8 @@ export interface Split {
   readonly gathered: Plan
   /** Makes the whole plan's rows of those of the pieces. */
   readonly merge: Plan
+  /** Each piece is sorted so, and `gathered` is their rows in that order. */
+  readonly order?: readonly PlanSortKey[]
   /** With more pieces, what each of them repeats would cost more than even shares gain. */
   readonly piecesMax: number
 }

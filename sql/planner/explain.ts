@@ -743,7 +743,7 @@ class Builder {
     for (const { table } of split?.scans ?? []) this.#split.add(table)
     const below = this.#build(input, slots, level)
     this.#split.clear()
-    const node = this.#node(split?.gathered ?? plan, split?.merge.kind === 'sort' ? 'Gather Merge' : 'Gather')
+    const node = this.#node(split?.gathered ?? plan, split?.piece.kind === 'sort' ? 'Gather Merge' : 'Gather')
     node.lines.push({ key: 'Workers Planned', value: plan.workers })
     if (split === undefined) node.lines.push({ key: 'Single Copy', value: 'true' })
     node.output = below.node.output

@@ -96,8 +96,9 @@ function runsOnce(input: Plan, of: Plan): boolean {
 }
 
 function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | undefined {
-  const isTop = plan.kind === 'sort' && plan.limit !== undefined && plan.presorted === 0
-  const scans = drivingScans(plan.kind === 'aggregate' || isTop ? plan.input : plan)
+  const isSort = plan.kind === 'sort' && plan.presorted === 0
+  const isTop = isSort && plan.limit !== undefined
+  const scans = drivingScans(plan.kind === 'aggregate' || isSort ? plan.input : plan)
   if (scans === undefined || scans.length > TABLES_MAX) return undefined
   if (scans.reduce((sum, scan) => sum + costOf(scan), 0) * BLOCKS_SHARE < options.blocksMin) return undefined
   const tables = scans.map(({ table }) => table)
@@ -108,7 +109,12 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const steps =
     plan.kind === 'aggregate'
       ? inTwoSteps(plan, catalog)
-      : { piece: plan, gathered, merge: isTop ? { ...plan, input: gathered } : gathered }
+      : {
+          piece: plan,
+          gathered,
+          merge: isTop ? { ...plan, input: gathered } : gathered,
+          ...(isSort && !isTop && { order: plan.keys }),
+        }
   if (steps === undefined) return undefined
 
   // Each piece gives its own groups, or its own best rows; other rows come back once.

@@ -5,7 +5,7 @@
  */
 import { answerOf, type Question } from '../catalog/mirror.ts'
 import type { CatalogView } from '../catalog/view.ts'
-import { answerCall } from '../executor/exchange/gather.ts'
+import { answerCall } from '../executor/exchange/gathering.ts'
 import { ANSWER_MS_MAX, type Offer, type Places, type Tally, type Wanted } from '../executor/exchange/loans.ts'
 import type { SessionCall } from '../executor/exchange/messages.ts'
 import { type PackedPlan, packPlan } from '../executor/exchange/packing.ts'

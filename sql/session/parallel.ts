@@ -4,7 +4,8 @@
  * (SERIALIZABLE). The session keeps all the rest: its locks, its client, cancels and timeouts.
  */
 import { rowSpan } from '../access/keys.ts'
-import { compileGather, EXCHANGE, type Exchange } from '../executor/exchange/gather.ts'
+import { compileGather, EXCHANGE } from '../executor/exchange/gather.ts'
+import type { Exchange } from '../executor/exchange/gathering.ts'
 import type { SessionFacts } from '../executor/exchange/messages.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'

@@ -75,6 +75,10 @@ const IN_PIECES = [
   'select id from orders order by customer % 2, note limit 9',
   'select id from orders order by customer + 0 desc limit 400 offset 300',
   'select id from orders order by left(note, 1) limit 50',
+  'select id, note from orders order by customer % 5 desc nulls last',
+  'select o.id, c.name from orders o left join customers c on c.id = o.customer + 0 order by c.name, o.tags',
+  'select * from orders order by left(note, 2) || repeat(note, 9)',
+  "select id from orders order by array[id % 7, id % 31, 1]::int[]::vector <-> '[3,20,0]' limit 12",
   'select sum(weight), stddev(amount), string_agg(left(note, 1), $$$$), count(distinct customer) from orders',
   'select hits, count(*), min(url) from links group by 1',
   'select what, count(*), sum(day) from events group by 1',
@@ -154,6 +158,11 @@ describe('plans', () => {
         '              Group Key: hits',
         '              ->  Parallel Seq Scan on links',
       ].join('\n'),
+    )
+  })
+  test('merge sorted pieces', async () => {
+    expect(await planOf(many!, 'select url from links order by hits')).toMatch(
+      /Gather Merge\n.*Workers Planned: 2\n.*Sort\n.*Sort Key: hits\n.*Parallel Seq Scan on links/,
     )
   })
   test('count what all threads have read', async () => {

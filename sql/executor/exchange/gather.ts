@@ -1,75 +1,19 @@
-/**
- * Gather: has other threads run its input, and gives the rows in the order of the pieces.
- *
- *     threads are idle, and it can be split     pieces, claimed one by one by them, and by this thread unless it is busy
- *     else, one has no more to do than this     the whole input, as one piece; a brief one only if this thread is wanted
- *     else                                      it runs here, as without a Gather
- *
- * A piece that a thread cannot run after all is run here; what was handed on of it already is passed over.
- */
-import type { Oid } from '../../../storage/keys/brand.ts'
-import { invariant } from '../../../storage/keys/invariant.ts'
-import type { Kv, SharedSnapshot, Span } from '../../../storage/kv/kv.ts'
+import type { Span } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, rangeSpan, rowSpan } from '../../access/keys.ts'
-import { answerOf, type Question } from '../../catalog/mirror.ts'
-import type { CatalogView } from '../../catalog/view.ts'
 import type { Plan, Split } from '../../plan/plan.ts'
-import { type Notice, SqlError, sqlError } from '../../types/error.ts'
-import { type CallContext, functionBodies } from '../../types/function.ts'
-import { OID } from '../../types/oids.ts'
-import { Counters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
-import { runPlan } from '../executor.ts'
-import {
-  type Execution,
-  type Instrument,
-  type Instruments,
-  type Operator,
-  Pause,
-  type RowBatch,
-  SLICE_OVER,
-  type Steps,
-} from '../operator.ts'
+import type { Execution, Operator, Steps } from '../operator.ts'
+import { compileMerging } from '../scan/merge-append.ts'
 import { boundsOf, indexOf } from '../scan/scan.ts'
-import {
-  type CallAnswer,
-  Claims,
-  LEADER,
-  type PieceEvent,
-  type SessionCall,
-  type SessionFacts,
-  type Task,
-} from './messages.ts'
-import { packPlan, packRows, unpackRows } from './packing.ts'
-import { addCounts, countsOf, type Piece, piecesOf, readerOf } from './pieces.ts'
-import type { Job, Leader, Thread, Threads } from './threads.ts'
+import { counted, type Exchange, Fragment, Gathering, instrumentOf } from './gathering.ts'
+import { piecesOf } from './pieces.ts'
+import type { Thread } from './threads.ts'
 
-/** What Gathers ask of the session that runs them. */
-export interface Exchange {
-  readonly threads: Threads
-  readonly kv: Kv
-  readonly pid: number
-  readonly catalog: CatalogView
-  /** force_parallel_mode: threads are waited for, however many jobs they have. */
-  readonly isForced: boolean
-  /** Whether pieces of its plan are worth starting a thread for. */
-  readonly isLong: boolean
-  /** It will be over so soon that handing it over whole would be felt: that is done only when others want this thread. */
-  readonly isBrief: boolean
-  /** parallel_leader_participation */
-  readonly helps: boolean
-  facts(): SessionFacts
-  /** Whether other sessions want this thread. */
-  isBusy(): boolean
-  notice(notice: Notice): void
-}
 /** In an execution's `kept`. */
 export const EXCHANGE = Symbol('exchange')
 
 /** More pieces than threads even out what is slow: a thread, or a part of the table. */
 const PIECES_A_THREAD = 8
-/** Batches of its own pieces that this thread keeps until their turn comes. */
-const AHEAD_MAX = 16
 
 export function compileGather(plan: Plan, env: CompileEnv): Operator {
   if (plan.kind !== 'gather') return { run: (x) => x.kept.get(plan) as Steps }
@@ -118,6 +62,7 @@ function compileSplit(
 ): (x: Execution, exchange: Exchange, idle: readonly Thread[]) => Steps | undefined {
   const piece = new Fragment(split.piece, env)
   const merge = env.compilePlan(split.merge, env)
+  const inOrder = split.order && compileMerging(input, split.order, env)
   const spansOf = split.scans.map((scan) => compileSpans(scan, env))
   const scanned = split.scans.map((scan) => (scan.kind === 'seq-scan' ? scan.table : scan.index))
   return (x, exchange, idle) => {
@@ -125,11 +70,35 @@ function compileSplit(
     if (idle.length === 0 || piece.needsSession || (sharing < 2 && !exchange.isForced)) return undefined
     const each = Math.max(1, Math.min(PIECES_A_THREAD, Math.floor(split.piecesMax / sharing)))
     const spans = spansOf.flatMap((of) => of(x))
-    const pieces = piecesOf(spans, Math.max(2, each * sharing), exchange.kv, x.txn)
+    const pieces = piecesOf(spans, Math.max(2, (inOrder ? 1 : each) * sharing), exchange.kv, x.txn)
     if (pieces.length < 2) return undefined
     x.instruments?.set(input, instrumentOf(x.instruments, split.piece))
-    x.kept.set(split.gathered, new Gathering(x, exchange, piece, pieces, scanned).run(idle))
+    if (inOrder === undefined) x.kept.set(split.gathered, new Gathering(x, exchange, piece, pieces, scanned).run(idle))
+    else {
+      // The first piece is this thread's, if it takes one: it is asked for first.
+      const own = sharing - idle.length
+      const runs = pieces.map((each, i) => new Gathering(x, exchange, piece, [each], scanned, i === 0))
+      const threadsOf = (i: number) => (i < own ? [] : idle.slice(i - own, i - own + 1))
+      x.kept.set(
+        split.gathered,
+        sideBySide(runs, threadsOf, (all) => inOrder(all, x)),
+      )
+    }
     return merge.run(x)
+  }
+}
+
+/** All are at work before any is waited for, and each has a credit of its own: a merge needs the next rows of all. */
+function* sideBySide(
+  runs: readonly Gathering[],
+  threadsOf: (run: number) => readonly Thread[],
+  merged: (all: readonly Steps[]) => Steps,
+): Steps {
+  try {
+    for (const [i, run] of runs.entries()) run.start(threadsOf(i))
+    yield* merged(runs.map((run) => run.rows()))
+  } finally {
+    for (const run of runs) run.stop()
   }
 }
 
@@ -143,274 +112,5 @@ function compileSpans(scan: Split['scans'][number], env: CompileEnv): (x: Execut
     return equalPrefixes(index, scan.bounds, values)
       .flatMap((prefix) => rangeSpan(index, prefix, scan.bounds, values) ?? [])
       .filter(({ from, to }) => from < to)
-  }
-}
-
-/** Work of this thread's, for those who look for the least loaded one. */
-function* counted(threads: Threads, steps: Steps): Steps {
-  threads.own++
-  try {
-    yield* steps
-  } finally {
-    threads.own--
-  }
-}
-
-/** A plan that may be sent. */
-class Fragment {
-  readonly operator: Operator
-  /** A thread has found that it does: it is not sent again. */
-  needsSession = false
-  readonly #plan: Plan
-  #packed: ReturnType<typeof packPlan> | undefined
-
-  constructor(plan: Plan, env: CompileEnv) {
-    this.#plan = plan
-    this.operator = env.compilePlan(plan, env)
-  }
-  get sent(): ReturnType<typeof packPlan> {
-    return (this.#packed ??= packPlan(this.#plan))
-  }
-}
-
-/** What is known of a piece and has not had its turn. */
-type Arrival =
-  | (PieceEvent & { readonly job: Job })
-  | { readonly kind: 'batch'; readonly rows: RowBatch }
-  | { readonly kind: 'thrown'; readonly error: unknown }
-  | { readonly kind: 'end' }
-
-/** One run of a fragment. */
-class Gathering implements Leader {
-  readonly pid: number
-  readonly #catalog: CatalogView
-  readonly #x: Execution
-  readonly #exchange: Exchange
-  readonly #fragment: Fragment
-  readonly #pieces: readonly Piece[]
-  /** The tables and indexes whose scans are split. */
-  readonly #scanned: readonly Oid[]
-  readonly #claims: Claims
-  readonly #arrivals: Arrival[][]
-  /** Those that have not ended. */
-  readonly #jobs = new Set<Job>()
-  #snapshot: SharedSnapshot | undefined
-  #wake: (() => void) | undefined
-  /** The piece that this thread works on, and how many batches of its pieces wait. */
-  #own: { readonly piece: number; readonly steps: Steps } | undefined
-  #ahead = 0
-
-  constructor(x: Execution, exchange: Exchange, fragment: Fragment, pieces: readonly Piece[], scanned: readonly Oid[]) {
-    this.pid = exchange.pid
-    this.#catalog = exchange.catalog
-    this.#x = x
-    this.#exchange = exchange
-    this.#fragment = fragment
-    this.#pieces = pieces
-    this.#scanned = scanned
-    this.#claims = Claims.of(pieces.length)
-    this.#arrivals = pieces.map(() => [])
-  }
-
-  *run(threads: readonly Thread[]): Steps {
-    try {
-      this.#start(threads)
-      for (let piece = 0; piece < this.#pieces.length; piece++) yield* this.#rowsOf(piece)
-    } finally {
-      this.#claims.stop()
-      for (const job of this.#jobs) job.stop()
-      this.#own?.steps.return(undefined)
-    }
-  }
-
-  #start(threads: readonly Thread[]): void {
-    const x = this.#x
-    const task: Task = {
-      plan: this.#fragment.sent.packed,
-      outerSlots: x.outer.length,
-      database: this.#catalog.databaseOid,
-      catalogVersion: this.#catalog.version,
-      snapshot: x.txn.snapshot,
-      parameters: packRows([x.parameters]),
-      pieces: this.#pieces,
-      claims: this.#claims.words,
-      session: this.#exchange.facts(),
-      workMemBytes: x.workMemBytes,
-      spillBytesMax: x.spillBytesMax ?? Number.POSITIVE_INFINITY,
-      isInstrumented: x.instruments !== undefined,
-      readsAhead: this.#pieces.length === 1 && !this.#exchange.isBusy() && this.#exchange.threads.own === 0,
-    }
-    for (const thread of threads) {
-      const job = thread.start(task, this)
-      if (job === undefined) continue
-      this.#jobs.add(job)
-      // A job may outlast its statement for a moment.
-      this.#snapshot ??= x.txn.shareSnapshot()
-    }
-  }
-
-  answer(question: Question | SessionCall): string {
-    return 'source' in question ? answerCall(question, this.#x.context) : answerOf(this.#catalog, question)
-  }
-
-  heard(job: Job, piece: number, event: PieceEvent): void {
-    if (event.kind === 'refused' && event.trouble !== undefined)
-      this.#exchange.threads.warn(`thread ${job.thread.number} gave a query back: ${event.trouble}`)
-    else if (event.kind === 'refused') this.#fragment.needsSession = true
-    this.#arrivals[piece]!.push({ ...event, job })
-    this.#wake?.()
-  }
-
-  ended(job: Job, failure: string | undefined): void {
-    this.#jobs.delete(job)
-    if (this.#jobs.size === 0) this.#snapshot!.release()
-    if (failure !== undefined) {
-      const error = sqlError('XX000', 'lost connection to parallel worker', {
-        detail: `Thread ${job.thread.number} has ended: ${failure}`,
-      })
-      // Behind the end of a piece that it has finished nobody looks.
-      this.#arrivals.forEach((arrivals, piece) => {
-        if (this.#claims.ownerOf(piece) === job.id) arrivals.push({ kind: 'thrown', error })
-      })
-    }
-    this.#wake?.()
-  }
-
-  *#rowsOf(piece: number): Steps {
-    const arrivals = this.#arrivals[piece]!
-    for (let given = 0; ; ) {
-      const arrival = arrivals.shift()
-      if (arrival === undefined) {
-        const pause = this.#work(piece)
-        if (pause !== undefined) yield pause
-        continue
-      }
-      switch (arrival.kind) {
-        case 'rows': {
-          const rows = unpackRows(arrival.rows)
-          arrival.job.taken(arrival.rows.length)
-          given += rows.length
-          yield rows
-          if (this.#x.sliceOver()) yield SLICE_OVER
-          break
-        }
-        case 'batch':
-          this.#ahead--
-          yield arrival.rows
-          break
-        case 'notice':
-          this.#exchange.notice(arrival.notice)
-          break
-        case 'done':
-          this.#count(piece, arrival)
-          return
-        case 'end':
-          return
-        case 'refused':
-          yield* after(given, this.#runHere(piece))
-          return
-        case 'failed':
-          throw sqlError(arrival.code, arrival.message, arrival.fields)
-        case 'thrown':
-          throw arrival.error
-      }
-    }
-  }
-
-  /** While the rows of the piece in turn are not there: a step of an own piece, or the wait for others. */
-  #work(inTurn: number): Pause | undefined {
-    const claimed = this.#own === undefined && this.#helps() ? this.#claims.claim(LEADER) : undefined
-    if (claimed !== undefined) this.#own = { piece: claimed, steps: this.#runHere(claimed) }
-    if (this.#own === undefined || (this.#own.piece !== inTurn && this.#ahead >= AHEAD_MAX)) {
-      const woken = new Promise<void>((resolve) => {
-        this.#wake = resolve
-      })
-      return new Pause(woken, 'Gather')
-    }
-    const { piece, steps } = this.#own
-    const arrivals = this.#arrivals[piece]!
-    try {
-      const { done, value } = steps.next()
-      if (value instanceof Pause) return value
-      if (done) this.#own = undefined
-      else this.#ahead++
-      arrivals.push(done ? { kind: 'end' } : { kind: 'batch', rows: value })
-    } catch (error) {
-      // A cancel does not wait for its turn.
-      if (error instanceof SqlError && error.code.startsWith('57')) throw error
-      this.#own = undefined
-      arrivals.push({ kind: 'thrown', error })
-    }
-    return undefined
-  }
-
-  #helps(): boolean {
-    const exchange = this.#exchange
-    if (![...this.#jobs].some(({ thread }) => thread.isReady || exchange.isForced)) return true
-    return this.#pieces.length > 1 && exchange.helps && !exchange.isBusy()
-  }
-
-  *#runHere(piece: number): Steps {
-    const x = this.#x
-    const counters = new Counters(() => true)
-    const txn = this.#pieces.length === 1 ? x.txn : readerOf(this.#pieces[piece]!, x.txn)
-    const own: Execution = { ...x, txn, counters, kept: new Map() }
-    try {
-      yield* counted(this.#exchange.threads, runPlan(this.#fragment.operator, own))
-    } finally {
-      addCounts(x.counters, countsOf(counters, []), piece === 0 ? [] : this.#scanned)
-    }
-  }
-
-  #count(piece: number, { counts, instruments }: PieceEvent & { readonly kind: 'done' }): void {
-    const x = this.#x
-    addCounts(x.counters, counts, piece === 0 ? [] : this.#scanned)
-    for (const [path, bytes] of counts.spilled) x.spilled?.(path, bytes)
-    instruments.forEach((there, i) => {
-      if (there !== undefined) addInstrument(instrumentOf(x.instruments!, this.#fragment.sent.nodes[i]!), there)
-    })
-  }
-}
-
-/** A CallAnswer. */
-export function answerCall(question: SessionCall, context: CallContext): string {
-  const body = functionBodies.get(question.source)
-  invariant(body?.kind === 'bound', `${question.source} asks its session`)
-  const call = { argTypes: [], argTypmods: [], returnType: OID.text, variadic: false, context: context }
-  try {
-    return JSON.stringify({ value: body.bind(call)(...(question.args as never[])) } as CallAnswer)
-  } catch (error) {
-    if (!(error instanceof SqlError)) throw error
-    return JSON.stringify({ code: error.code, message: error.message, fields: error.fields } satisfies CallAnswer)
-  }
-}
-
-function* after(skipped: number, steps: Steps): Steps {
-  let left = skipped
-  for (const step of steps) {
-    if (step instanceof Pause) {
-      yield step
-      continue
-    }
-    const rest = left === 0 ? step : step.slice(left)
-    left -= step.length - rest.length
-    if (rest.length > 0) yield rest
-  }
-}
-
-function instrumentOf(instruments: Instruments, plan: Plan): Instrument {
-  if (!instruments.has(plan))
-    instruments.set(plan, { buffers: undefined, rows: 0, loops: 0, startupMs: 0, totalMs: 0, extra: {} })
-  return instruments.get(plan)!
-}
-
-function addInstrument(to: Instrument, { rows, loops, startupMs, totalMs, extra }: Instrument): void {
-  to.rows += rows
-  to.loops += loops
-  to.startupMs += startupMs
-  to.totalMs += totalMs
-  for (const [name, value] of Object.entries(extra)) {
-    const before = to.extra[name]
-    to.extra[name] = typeof value === 'number' && typeof before === 'number' ? before + value : value
   }
 }

@@ -17,10 +17,16 @@ type AppendPlan = Extract<Plan, { kind: 'append' }>
 export function compileAppend(plan: AppendPlan, env: CompileEnv): Operator {
   const inputs = plan.inputs.map((input) => env.compilePlan(input, env))
   const isRead = plan.pruning && compilePruning(plan.pruning, env)
-  const combined = plan.keys === undefined ? appended : compileMerging(plan, plan.keys, env)
+  const merged = plan.keys && compileMerging(plan, plan.keys, env)
   return {
     run(x) {
-      return combined(isRead === undefined ? inputs : inputs.filter(isRead(x)), x)
+      const read = isRead === undefined ? inputs : inputs.filter(isRead(x))
+      return merged === undefined
+        ? appended(read, x)
+        : merged(
+            read.map((input) => input.run(x)),
+            x,
+          )
     },
   }
 }

@@ -1,11 +1,15 @@
-/** Inputs that each come in order, merged into one order. An input is asked for its next batch only when its last row has gone. */
+/**
+ * Inputs that each come in order, merged into one order; equal rows in the order of their inputs. An input is asked for its next batch
+ * only when its last row has gone.
+ */
 import type { Plan, PlanSortKey } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
-import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, type Steps } from '../operator.ts'
+import { BATCH_ROWS, type Execution, Pause, type RowBatch, type Steps } from '../operator.ts'
 import { cut, type RowOrder, rowOrder, sortColumns } from '../order.ts'
 
 interface Input {
   readonly steps: Steps
+  readonly number: number
   batch: RowBatch
   at: number
 }
@@ -14,11 +18,11 @@ export function compileMerging(
   plan: Plan,
   keys: readonly PlanSortKey[],
   env: CompileEnv,
-): (operators: readonly Operator[], x: Execution) => Steps {
+): (all: readonly Steps[], x: Execution) => Steps {
   const { columns, width, extend } = sortColumns(keys, plan.columns.length, env)
   const order = rowOrder(env.catalog, columns)
-  return function* merged(operators, x) {
-    const inputs = operators.map((operator): Input => ({ steps: operator.run(x), batch: [], at: 0 }))
+  return function* merged(all, x) {
+    const inputs = all.map((steps, number): Input => ({ steps, number, batch: [], at: 0 }))
     const addKeys = extend(x)
     const queue: Input[] = []
     try {
@@ -62,7 +66,7 @@ function enqueue(queue: Input[], input: Input, order: RowOrder): void {
   for (let low = 0; low < at; ) {
     const middle = (low + at) >> 1
     const other = queue[middle]!
-    if (order(other.batch[other.at]!, row) >= 0) low = middle + 1
+    if ((order(other.batch[other.at]!, row) || other.number - input.number) > 0) low = middle + 1
     else at = middle
   }
   queue.splice(at, 0, input)
