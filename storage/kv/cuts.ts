@@ -11,12 +11,11 @@ import { openLocalLog } from '../range/local-log.ts'
 import type { OpenLog, RangeLog } from '../range/log.ts'
 import { openMachine } from '../range/machine.ts'
 import { kvError, type Range } from '../range/range.ts'
+import type { Cut } from '../router/directory.ts'
 import type { Router } from '../router/router.ts'
 
-export interface RangeState extends KeySpan {
+export interface RangeState extends KeySpan, Cut {
   readonly id: RangeId
-  /** What `split` was told of its first key. */
-  readonly label?: string | undefined
   /** Writes that it was sent since the store was opened; those of a whole store are not counted. */
   readonly requests?: number
 }
@@ -27,7 +26,7 @@ export interface Cuts {
   /** In the order of their keys. */
   ranges(): readonly RangeState[]
   /** A range begins at this key of a table from now on. False: one did already. No part of any transaction. */
-  split(key: Key, label?: string): Promise<boolean>
+  split(key: Key, cut?: Cut): Promise<boolean>
   /** Takes away the cuts that lie in the span. False: there were none. */
   merge(span: KeySpan): Promise<boolean>
 }
@@ -90,13 +89,13 @@ export class LocalCuts implements Cuts {
     return router.directory.ranges.map((range) => ({ ...range, requests: router.requestsOf(range.id) }))
   }
 
-  async split(key: Key, label?: string): Promise<boolean> {
+  async split(key: Key, cut?: Cut): Promise<boolean> {
     this.#splitting++
     try {
       return await this.#inTurn(async () => {
         invariant(this.#router !== undefined || !this.#range!.isReplicated, 'a store with one Raft group is not cut')
         if (this.#router === undefined) await this.#range!.changeLog(this.openRouted)
-        return await this.#router!.split(key, label).finally(() => this.#dropRouter())
+        return await this.#router!.split(key, cut).finally(() => this.#dropRouter())
       })
     } finally {
       this.#splitting--

@@ -41,6 +41,8 @@ export interface RangeEntry extends KeySpan {
   readonly epoch: number
   /** What people call its first key. */
   readonly label?: string | undefined
+  /** Nobody asked for the cut at its first key: it may go when it is of no use any more. */
+  readonly isAutomatic?: true | undefined
   readonly origin?: Origin | undefined
   /** Absent: every member of the system range is one of this, with the same vote. */
   readonly placement?: Placement | undefined
@@ -76,16 +78,23 @@ export function rangesIn(directory: Directory, { from, to }: KeySpan): readonly 
   return directory.ranges.slice(placeOf(directory, from), placeOf(directory, to) + 1).filter((range) => range.from < to)
 }
 
-/** The same directory where a range begins there already. */
-export function split(directory: Directory, key: Key, label?: string): Directory {
+/** What a range keeps of the cut at its first key. */
+export type Cut = Pick<RangeEntry, 'label' | 'isAutomatic'>
+
+/** The same directory where a range begins there already; but an automatic cut that somebody asks for is automatic no longer. */
+export function split(directory: Directory, key: Key, { label, isAutomatic }: Cut = {}): Directory {
   invariant(key >= TABLES.from && key < TABLES.to, 'only tables are cut')
-  if (isWhole(directory) && key !== TABLES.from) return split(split(directory, TABLES.from), key, label)
+  if (isWhole(directory) && key !== TABLES.from)
+    return split(split(directory, TABLES.from), key, { label, isAutomatic })
   const place = placeOf(directory, key)
   const range = directory.ranges[place]!
-  if (range.from === key) return directory
+  if (range.from === key) {
+    if (isAutomatic || !range.isAutomatic) return directory
+    return { ...directory, ranges: directory.ranges.with(place, { ...range, label, isAutomatic }) }
+  }
   const id = rangeId(directory.lastId + 1)
   const left = { ...range, to: key, epoch: range.epoch + 1 }
-  const right = { id, from: key, to: range.to, epoch: 1, label }
+  const right = { id, from: key, to: range.to, epoch: 1, label, isAutomatic }
   return { ranges: directory.ranges.toSpliced(place, 1, left, right), lastId: id }
 }
 
@@ -97,7 +106,8 @@ export function merge(directory: Directory, { from, to }: KeySpan): Directory {
   const last = directory.ranges.findLastIndex(isCut)
   const left = directory.ranges[first - 1]!
   const id = rangeId(directory.lastId + 1)
-  const merged = { id, from: left.from, to: directory.ranges[last]!.to, epoch: 1, label: left.label }
+  const { label, isAutomatic } = left
+  const merged = { id, from: left.from, to: directory.ranges[last]!.to, epoch: 1, label, isAutomatic }
   return { ranges: directory.ranges.toSpliced(first - 1, last - first + 2, merged), lastId: id }
 }
 

@@ -25,6 +25,7 @@ import { KvError } from '../range/errors.ts'
 import type { LogRole, OpenLog, RangeLog, RangeMachine } from '../range/log.ts'
 import { openMachine } from '../range/machine.ts'
 import {
+  type Cut,
   type Directory,
   isWhole,
   merge,
@@ -263,8 +264,8 @@ export class Router implements RangeLog {
   // ---- splits and merges
 
   /** False: a range begins there already. */
-  split(key: Key, label: string | undefined): Promise<boolean> {
-    return this.#inTurn(() => this.#reshape(split(this.#directory, key, label)))
+  split(key: Key, cut?: Cut): Promise<boolean> {
+    return this.#inTurn(() => this.#reshape(split(this.#directory, key, cut)))
   }
 
   /** Takes the cuts in the span away. False: there were none. */

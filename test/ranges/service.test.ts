@@ -73,7 +73,7 @@ test('ids are never given twice, epochs grow with each change of a span, and the
     expect(directory).toEqual(after)
     story.push(directory.ranges.map((range) => `${range.id}.${range.epoch} ${printSpan(range)}`).join('  '))
   }
-  await change(split(directory, keyOf(10), '10'))
+  await change(split(directory, keyOf(10), { label: '10' }))
   await change(split(directory, keyOf(5)))
   await change(split(directory, keyOf(5, 2)))
   expect(split(directory, keyOf(5))).toBe(directory)
@@ -110,6 +110,17 @@ async function halfOfRound() {
   await new RangeService(entry, log, engine).writeNoted(entry.epoch, writes, { round: 1, next: next.id, undo }, false)
   return { engine, isThere: () => engine.get(keyOf(1), timestamp(7)) !== undefined }
 }
+
+test('an automatic cut keeps its mark through a merge, and loses it when somebody asks for that cut', () => {
+  const automatic = { isAutomatic: true } as const
+  const cut = split(split(readDirectory(openMemoryEngine()), keyOf(10), automatic), keyOf(20), automatic)
+  const merged = merge(cut, { from: keyOf(20), to: keyOf(21) })
+  expect(merged.ranges.map(({ isAutomatic }) => isAutomatic)).toEqual([undefined, undefined, true])
+  expect(split(merged, keyOf(10), automatic)).toBe(merged)
+  const asked = split(merged, keyOf(10), { label: '10' })
+  expect(asked.ranges[2]).toEqual({ ...merged.ranges[2], label: '10', isAutomatic: undefined })
+  expect(split(asked, keyOf(10), automatic)).toBe(asked)
+})
 
 test('the stored form of a note stays', async () => {
   const { engine } = await halfOfRound()

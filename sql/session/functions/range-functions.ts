@@ -63,7 +63,7 @@ function split({ server, databaseOid }: Backend, table: RelationRow, key: Key, l
         detail: 'Those that were merged while a node was away count until it is back, or removed.',
       }),
     })
-  return server.kv.cuts.split(key, label)
+  return server.kv.cuts.split(key, { label })
 }
 
 /** Its keys, and the number of its rows, are none of others' business. Locked until the transaction ends. */
