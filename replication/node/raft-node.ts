@@ -4,19 +4,24 @@
  *
  *     propose(command) ─▶ a majority has saved it ─▶ apply(command, index) on every node, and the promise resolves
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { nodeId } from '../../storage/keys/brand.ts'
 import { type LogStore, within } from '../raft/log.ts'
 import { NO_MEMBERS } from '../raft/members.ts'
 import type { Entry, Message } from '../raft/message.ts'
-import { Raft, type Ready } from '../raft/raft.ts'
+import { Raft, type Ready, type Refusal } from '../raft/raft.ts'
 import { type Ticks, ticksOf } from '../raft/timing.ts'
-import { MemoryStorage, type RaftStorage } from './storage.ts'
+import { applyChange, Cluster, type ClusterHost } from './cluster.ts'
+import { Agreed, ReplicatedLog } from './log.ts'
+import { MemoryStorage, putEntries, type RaftStorage } from './storage.ts'
 import { MemoryTransport, type Transport } from './transport.ts'
 
 export interface RaftConfig {
   readonly nodeId: number
-  /** The other nodes of the group. */
+  /** The other nodes with which the group began: the same at every start, whoever has come or gone since. */
   readonly peers: readonly number[]
+  /** It is none of those, and waits until the leader adds it (`cluster.addNode`). Said at every start; `peers` is not looked at. */
+  readonly joins?: boolean
   /** Milliseconds without a word of the leader after which a node stands for election, each time another number between them. */
   readonly electionTimeout?: { readonly min: number; readonly max: number }
   /** Milliseconds. */
@@ -47,6 +52,9 @@ interface Proposed {
 }
 
 export class RaftNode {
+  readonly cluster: Cluster = new Cluster({ raft: () => this.#raft, change: (make) => this.#change(make) })
+  readonly #agreed = new Agreed()
+  readonly log: ReplicatedLog = new ReplicatedLog(this.#agreed)
   readonly #config: RaftConfig
   readonly #storage: RaftStorage
   readonly #transport: Transport
@@ -73,13 +81,14 @@ export class RaftNode {
   /** Resolves when it takes part. It leads, or knows a leader, after an election. */
   async start(): Promise<void> {
     if (this.#raft !== undefined) throw new Error('it has been started')
-    const { nodeId: id, peers } = this.#config
+    const { nodeId: id, peers, joins } = this.#config
+    const saved = await this.#storage.load()
     await this.#transport.open(id, (message) => {
       this.#raft?.step(message as Message)
       this.#schedule()
     })
     this.#failure = undefined
-    const saved = await this.#storage.load()
+    this.#agreed.isOver = false
     this.#log.put(saved?.entries ?? [])
     const { tickMs, ...ticks } = this.#ticks
     this.#raft = new Raft({
@@ -87,7 +96,7 @@ export class RaftNode {
       id: nodeId(id),
       store: this.#log,
       state: saved?.state ?? { term: 0, votedFor: undefined, commit: 0 },
-      members: { ...NO_MEMBERS, voters: new Set([id, ...peers].map(nodeId)) },
+      members: { ...NO_MEMBERS, voters: new Set(joins === true ? [] : [id, ...peers].map(nodeId)) },
       applied: 0,
       preVote: true,
       checkQuorum: true,
@@ -126,18 +135,34 @@ export class RaftNode {
    * Resolves with the command's index when a majority has it and it is applied here. Rejects with NotLeaderError on other nodes, and
    * when leadership is lost on the way: then it may have been agreed on or not.
    */
-  propose(command: Uint8Array | string): Promise<number> {
+  async propose(command: Uint8Array | string): Promise<number> {
+    const raft = this.#leading()
+    if (command.length === 0) throw new RangeError('a command is not empty')
+    return this.#untilApplied(raft, raft.propose(typeof command === 'string' ? Buffer.from(command) : command))
+  }
+
+  async #change(make: Parameters<ClusterHost['change']>[0]): Promise<void> {
+    // A new leader cannot know that there is none before its first entry is applied.
+    while (this.#leading().isChangingMembers) await sleep(this.#ticks.tickMs)
+    const raft = this.#leading()
+    const made = make(raft)
+    if (made !== undefined) await this.#untilApplied(raft, raft.proposeChange(made.change, made.data))
+  }
+
+  #leading(): Raft {
     const raft = this.#raft
-    if (raft === undefined) return Promise.reject(this.#failure ?? new Error('the node has not been started'))
-    if (raft.role !== 'leader') return Promise.reject(new NotLeaderError(raft.leader))
-    if (command.length === 0) return Promise.reject(new RangeError('a command is not empty'))
-    const refused = raft.propose(typeof command === 'string' ? Buffer.from(command) : command)
-    if (refused !== undefined) return Promise.reject(new NotLeaderError(raft.leader, refused))
-    const agreed = new Promise<number>((resolve, reject) => {
+    if (raft === undefined) throw this.#failure ?? new Error('the node has not been started')
+    if (raft.role !== 'leader') throw new NotLeaderError(raft.leader)
+    return raft
+  }
+
+  /** Of the entry that has just been proposed. */
+  #untilApplied(raft: Raft, refused: Refusal | undefined): Promise<number> {
+    if (refused !== undefined) throw new NotLeaderError(raft.leader, refused)
+    this.#schedule()
+    return new Promise((resolve, reject) => {
       this.#proposed.set(raft.log.lastIndex, { term: raft.term, resolve, reject })
     })
-    this.#schedule()
-    return agreed
   }
 
   // ── The host's duties, in the order that raft.ts names ─────────────────────────────────────────────────────────
@@ -178,9 +203,13 @@ export class RaftNode {
   }
 
   #apply(raft: Raft, entries: readonly Entry[]): void {
-    for (const { index, term, data } of entries) {
+    for (const { index, term, data, change } of entries) {
+      if (change !== undefined) applyChange(raft, data)
       // A new leader's first entry is empty, and nobody's command.
-      if (data.length > 0) this.#config.apply?.(data, index)
+      else if (data.length > 0) {
+        this.#config.apply?.(data, index)
+        this.#agreed.add({ index, term, command: data })
+      }
       const proposed = this.#proposed.get(index)
       this.#proposed.delete(index)
       if (proposed?.term === term) proposed.resolve(index)
@@ -200,6 +229,7 @@ export class RaftNode {
     this.#failure ??= error
     clearInterval(this.#ticking)
     this.#raft = undefined
+    this.#agreed.end()
     this.#rejectAll(error)
   }
 }
@@ -208,7 +238,7 @@ export class RaftNode {
 class MemoryLog implements LogStore {
   readonly #entries: Entry[] = []
   put(entries: readonly Entry[]): void {
-    if (entries.length > 0) this.#entries.splice(entries[0]!.index - 1, Number.POSITIVE_INFINITY, ...entries)
+    putEntries(this.#entries, entries)
   }
   firstIndex(): number {
     return 1

@@ -27,6 +27,12 @@ export class MemoryStorage implements RaftStorage {
   }
   async save(state: HardState | undefined, entries: readonly Entry[]): Promise<void> {
     this.#state = state ?? this.#state
-    if (entries.length > 0) this.#entries.splice(entries[0]!.index - 1, Number.POSITIVE_INFINITY, ...entries)
+    putEntries(this.#entries, entries)
   }
+}
+
+/** In the place of those with the same index, and of all behind. They may be more than a call takes as arguments. */
+export function putEntries(log: Entry[], entries: readonly Entry[]): void {
+  if (entries.length > 0) log.splice(entries[0]!.index - 1)
+  for (const entry of entries) log.push(entry)
 }

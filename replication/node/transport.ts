@@ -1,6 +1,7 @@
 /** How the nodes of a group reach each other. Messages may be lost, and overtake each other. */
 import { createHash } from 'node:crypto'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
+import type { Lines } from '../transport/grpc-lines.ts'
 import { Mesh } from '../transport/mesh.ts'
 
 export interface Transport {
@@ -29,7 +30,7 @@ export class MemoryTransport implements Transport {
 export interface TcpTransportOptions {
   /** What only this group's nodes know: others are not heard. */
   readonly secret: string
-  /** Where each node listens, itself included. */
+  /** Where each node listens: itself, and those that may join later. */
   readonly addresses: Readonly<Record<number, { readonly host: string; readonly port: number }>>
 }
 
@@ -48,7 +49,7 @@ export class TcpTransport implements Transport {
     if (own === undefined) throw new Error(`node ${node} has no address`)
     const mesh = new Mesh({
       cluster: 'library',
-      secret: createHash('sha256').update(secret).digest(),
+      secret: keyOf(secret),
       self: nodeId(node),
       received: (message) => receive(message as object),
       lost: () => {},
@@ -69,3 +70,36 @@ export class TcpTransport implements Transport {
     this.#meshes.delete(node)
   }
 }
+
+/** The same over gRPC, with the same certificates. */
+export class GrpcTransport implements Transport {
+  readonly #options: TcpTransportOptions
+  readonly #lines = new Map<number, Lines>()
+
+  constructor(options: TcpTransportOptions) {
+    this.#options = options
+  }
+
+  async open(node: number, receive: (message: object) => void): Promise<void> {
+    const own = this.#addressOf(node)
+    if (own === undefined) throw new Error(`node ${node} has no address`)
+    // Only who uses gRPC loads it.
+    const { openLines } = await import('../transport/grpc-lines.ts')
+    this.#lines.set(node, await openLines(own, keyOf(this.#options.secret), `node ${node}`, receive))
+  }
+  send(from: number, to: number, message: object): void {
+    const address = this.#addressOf(to)
+    if (address !== undefined) this.#lines.get(from)?.send(address, message)
+  }
+  async close(node: number): Promise<void> {
+    this.#lines.get(node)?.close()
+    this.#lines.delete(node)
+  }
+
+  #addressOf(node: number): string | undefined {
+    const address = this.#options.addresses[node]
+    return address && `${address.host.includes(':') ? `[${address.host}]` : address.host}:${address.port}`
+  }
+}
+
+const keyOf = (secret: string): Buffer => createHash('sha256').update(secret).digest()

@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { readFile, rm, stat } from 'node:fs/promises'
-import { dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { writeWhole } from '../bin/script-file.js'
 
@@ -89,18 +89,20 @@ const alopexPath = require('node:url').fileURLToPath`,
     // Maps cost 13 MB resident: stack traces name functions and the joined file's lines unless they are asked for.
     sourcemap: maps && 'inline',
     sourcesContent: false,
-    plugins: [ownPlaces, latePackages(isCheckout), ...(isLibrary ? [oneEngine] : [])],
+    plugins: [ownPlaces, latePackages(isCheckout, isLibrary), ...(isLibrary ? [oneEngine] : [])],
     logLevel: 'error',
   })
   await stop()
   return { text: outputFiles[0].contents, files: Object.keys(metafile.inputs) }
 }
 
-const latePackages = (isCheckout) => ({
+/** A program finds their scripts from the root, a library beside itself. */
+const latePackages = (isCheckout, isLibrary) => ({
   name: 'late packages',
   setup({ onResolve }) {
+    const scriptOf = (name) => (isLibrary ? `./${basename(LATE.get(name))}` : LATE.get(name))
     onResolve({ filter: new RegExp(`^(${[...LATE.keys()].join('|')})$`) }, ({ path, importer }) =>
-      importer.endsWith('.ts') ? { path: isCheckout ? path : LATE.get(path), external: true } : undefined,
+      importer.endsWith('.ts') ? { path: isCheckout ? path : scriptOf(path), external: true } : undefined,
     )
   },
 })

@@ -101,7 +101,10 @@ function outputOf(program: string): string {
 }
 
 test('programs import alopex/replication, with its types', () => {
-  const program = `import { HashRing, RaftNode } from 'alopex/replication'
+  const program = `import { GrpcTransport, HashRing, RaftNode } from 'alopex/replication'
+const transport = new GrpcTransport({ secret: 'ours', addresses: { 1: { host: '127.0.0.1', port: 0 } } })
+await transport.open(1, () => {})
+await transport.close(1)
 const ring = new HashRing(150)
 for (const node of ['node-1', 'node-2']) ring.addNode(node)
 const nodes: string[] = ring.getNodes('user:123', 3)

@@ -1,8 +1,14 @@
 /** What `alopex/replication` offers: where data lies, data that merges, and a group of nodes that agree. */
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import {
+  FileStorage,
   GCounter,
+  GrpcTransport,
+  HashPartitioner,
   HashRing,
   JumpHash,
   LWWRegister,
@@ -13,7 +19,9 @@ import {
   Ordering,
   PNCounter,
   RaftNode,
+  RangePartitioner,
   Rendezvous,
+  ShardRouter,
   TcpTransport,
   type Transport,
   VectorClock,
@@ -27,6 +35,7 @@ const NODES = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5']
 
 test.each([
   ['HashRing', () => new HashRing(150), 0.35],
+  ['HashRing by SHA-256', () => new HashRing(150, { hash: 'sha256' }), 0.35],
   ['Rendezvous', () => new Rendezvous(), 0.1],
 ] as const)('%s shares evenly, and moves only what has to', (_, make, unevenness) => {
   const placement = make()
@@ -78,6 +87,52 @@ test('places stay where they are in every release', () => {
       ],
     ]
   `)
+})
+
+test.each(['cyrb53', 'sha256'] as const)(
+  'one bit of a key turns half of its place, and spans tell its node: %s',
+  (hash) => {
+    const ring = new HashRing(3, { hash })
+    for (const node of NODES) ring.addNode(node)
+    const turned = KEYS.map((key) => BigInt(ring.placeOf(`${key}0`)) ^ BigInt(ring.placeOf(`${key}1`)))
+    for (let bit = 0n; bit < 53n; bit++)
+      expect(Math.abs(turned.filter((bits) => (bits >> bit) & 1n).length / KEYS.length - 0.5)).toBeLessThan(0.05)
+    const spans = ring.spans()
+    for (const key of KEYS) {
+      const around = spans.filter(({ from, to }) => from <= ring.placeOf(key) && ring.placeOf(key) <= to)
+      expect(around.map(({ node }) => node)).toEqual([ring.getNode(key)])
+    }
+  },
+)
+
+test('SHA-256 is the published one', () => {
+  expect(new HashRing(1, { hash: 'sha256' }).placeOf('abc')).toBe(Number(0xba7816bf8f01cfean >> 11n))
+})
+
+test('ranges are split and merged, and keep their numbers', () => {
+  const ranges = new RangePartitioner(['g', 'p'])
+  expect([ranges.split('k'), ranges.split('k'), ranges.shards]).toEqual([3, 3, [0, 1, 3, 2]])
+  expect(['', 'f', 'g', 'kit', 'zz'].map((key) => ranges.shardOf(key))).toEqual([0, 0, 1, 3, 2])
+  expect([ranges.shardsBetween('h', 'p'), ranges.shardsBetween('i', 'h')]).toEqual([[1, 3], []])
+  expect(['k', 'k', ''].map((key) => ranges.merge(key))).toEqual([true, false, false])
+  expect([ranges.shardOf('kit'), ranges.split('k')]).toEqual([1, 4])
+})
+
+test('a router moves only the shards of the node that comes or goes', () => {
+  const partitioner = new HashPartitioner(64)
+  const router = new ShardRouter({ partitioner, nodes: NODES })
+  const before = router.assignments()
+  expect(new Set(KEYS.map((key) => router.route(key).shard)).size).toBe(64)
+  expect(new ShardRouter({ partitioner, nodes: NODES.toReversed() }).assignments()).toEqual(before)
+  const moves = router.addNode('node-6')
+  expect(moves.map(({ shard }) => shard)).toEqual(
+    router.assignments().flatMap(({ shard, nodes }) => (nodes.includes('node-6') ? shard : [])),
+  )
+  expect(Math.abs(moves.length - 32)).toBeLessThan(12)
+  for (const move of moves) expect(move.nodes.filter((node) => node !== 'node-6')).toEqual(move.before.slice(0, 2))
+  expect(router.removeNode('node-6')).toHaveLength(moves.length)
+  expect(router.assignments()).toEqual(before)
+  expect(() => new ShardRouter({ replicationFactor: 0 })).toThrow(RangeError)
 })
 
 test('JumpHash is the one of the paper', () => {
@@ -242,15 +297,16 @@ async function until<T>(find: () => T | undefined): Promise<T> {
   }
 }
 
-async function tcp(): Promise<Transport> {
+async function over(Kind: typeof TcpTransport | typeof GrpcTransport): Promise<Transport> {
   const ports = [await freePort(), await freePort(), await freePort()]
   const addresses = Object.fromEntries(ports.map((port, number) => [number + 1, { host: '127.0.0.1', port }]))
-  return new TcpTransport({ secret: 'ours', addresses })
+  return new Kind({ secret: 'ours', addresses })
 }
 
 test.each([
   ['in one process', async () => new MemoryTransport()],
-  ['over TCP', tcp],
+  ['over TCP', () => over(TcpTransport)],
+  ['over gRPC', () => over(GrpcTransport)],
 ] as const)('three nodes agree, also when the leader stops: %s', async (_, make) => {
   const transport = await make()
   const applied = new Map<number, string[]>()
@@ -296,6 +352,73 @@ test.each([
   for (const id of [1, 2, 3]) await until(() => (new Set(applied.get(id)).size === 2 ? true : undefined))
   expect(new Set([...applied.values()].map((commands) => commands.join())).size).toBe(1)
   expect([...new Set(applied.get(1))]).toEqual(['one', 'two'])
+})
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-raft-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+test('a group is handed to other nodes, which keep its log in their files', async () => {
+  const [transport, folder] = [new MemoryTransport(), newFolder()]
+  const start = async (nodeId: number): Promise<RaftNode> => {
+    const config = { nodeId, peers: [], joins: nodeId > 1, transport, electionTimeout: { min: 1000, max: 1500 } }
+    const node = new RaftNode(config, new FileStorage(join(folder, `${nodeId}`, 'log')))
+    await node.start()
+    onTestFinished(() => node.stop())
+    return node
+  }
+  const idsAt = (node: RaftNode): number[] => node.cluster.members().map(({ nodeId }) => nodeId)
+  const [first, second] = [await start(1), await start(2)]
+  const followed = (async () => {
+    const commands: string[] = []
+    for await (const { command } of second.log.follow()) commands.push(`${command}`)
+    return commands
+  })()
+  await until(() => first.isLeader() || undefined)
+  await first.propose('one')
+  await expect(first.cluster.removeNode(1)).rejects.toThrow('the last member')
+  await expect(second.cluster.addNode(2)).rejects.toBeInstanceOf(NotLeaderError)
+  await Promise.all([first.cluster.addNode(2), first.cluster.addNode(2), first.cluster.removeNode(1)])
+  await until(() => second.isLeader() || undefined)
+  await first.stop()
+  const index = await second.propose('two')
+  await second.stop()
+  expect(await followed).toEqual(['one', 'two'])
+
+  const [again, third] = [await start(2), await start(3)]
+  await until(() => again.isLeader() || undefined)
+  await again.cluster.addNode(3)
+  await until(() => idsAt(third).includes(3) || undefined)
+  expect([idsAt(again), idsAt(third)]).toEqual([
+    [2, 3],
+    [2, 3],
+  ])
+  expect(third.log.read(index).map(({ command }) => `${command}`)).toEqual(['two'])
+  expect(third.log.lastIndex).toBe(index)
+})
+
+test('a file loses its torn end, and nothing else', async () => {
+  const path = join(newFolder(), 'log')
+  const storage = new FileStorage(path)
+  const entry = (index: number, term: number) => ({ index, term, data: Buffer.from(`${term}`), change: undefined })
+  expect(await storage.load()).toBeUndefined()
+  await storage.save({ term: 1, votedFor: undefined, commit: 0 }, [entry(1, 1), entry(2, 1), entry(3, 1)])
+  await storage.save({ term: 2, votedFor: undefined, commit: 1 }, [entry(2, 2)])
+  const whole = readFileSync(path)
+  await storage.save(undefined, [entry(3, 2)])
+  const last = readFileSync(path).subarray(whole.length)
+  for (const torn of [last.subarray(0, 5), last.subarray(0, -1), Buffer.alloc(last.length)]) {
+    writeFileSync(path, whole)
+    appendFileSync(path, torn)
+    expect(await storage.load()).toEqual({ state: { term: 2, commit: 1 }, entries: [entry(1, 1), entry(2, 2)] })
+    expect(readFileSync(path)).toEqual(whole)
+  }
+  for (const at of [8, 20]) {
+    writeFileSync(path, whole.with(at, whole[at]! ^ 1))
+    await expect(storage.load()).rejects.toThrow('damaged at byte 0')
+  }
 })
 
 test('times that cannot work are refused', () => {
