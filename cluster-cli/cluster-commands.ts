@@ -7,6 +7,7 @@ import { LocalCluster, type LocalNode, NODES_MAX } from './local-cluster.ts'
 import { explained } from './printing.ts'
 import { clusterStatus, decommission, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
 import { addNode, connected, readStatus } from './replication.ts'
+import { addShapeCommands } from './shapes.ts'
 
 const FOLDER = './cluster'
 
@@ -66,6 +67,10 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
     )
   addQuestions(program)
   addTasks(program)
+  addShapeCommands<Place>({
+    command: (name) => askingOf(program)(name, 'postgres'),
+    ask: (place, work) => ofAnyNode(place, 'postgres', (at) => connected(at, work)),
+  })
 }
 
 const askingOf =

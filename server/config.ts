@@ -104,6 +104,13 @@ const OPTIONS = [
     help: 'what a new cluster waits for before it answers a commit: sync, semi-sync or async (semi-sync)',
   },
   {
+    name: 'consistency',
+    kind: 'text',
+    argument: 'cp|ap',
+    help: 'what a new cluster switches to: cp, no write while a node is out of reach; ap, every node writes',
+  },
+  { name: 'consistency-nodes', kind: 'count', argument: 'number', help: 'it does so when it has so many nodes (2)' },
+  {
     name: 'name',
     kind: 'text',
     argument: 'name',
@@ -144,6 +151,8 @@ export interface Config {
   readonly mode: (typeof MODES)[number] | undefined
   readonly primary: { readonly host: string; readonly port: number } | undefined
   readonly replication: ReplicationPolicy | undefined
+  readonly consistency: 'cp' | 'ap' | undefined
+  readonly consistencyNodes: number
   readonly timing: Timing | undefined
   readonly name: string | undefined
   readonly advertise: { readonly host: string; readonly port: number } | undefined
@@ -303,6 +312,8 @@ export function readWhatIsRight(
     mode: attempt(() => mode(said('mode'), said('primary'))),
     primary: attempt(() => address(said('primary'))),
     replication: attempt(() => policy(said('replication'))),
+    consistency: attempt(() => consistency(said('consistency'), said('mode'))),
+    consistencyNodes: numberOf('consistency-nodes', 2, 1000) ?? 2,
     timing: attempt(() => timing(fromFile.options)),
     name: textOf('name'),
     advertise: attempt(() => address(said('advertise'), port)),
@@ -567,6 +578,14 @@ function policy(said: Said | undefined): ReplicationPolicy | undefined {
   const value = text(said)
   if (value === undefined || value === 'sync' || value === 'semi-sync' || value === 'async') return value
   throw new ConfigError(`${said!.origin} must be sync, semi-sync or async, not "${value}"`)
+}
+
+function consistency(said: Said | undefined, mode: Said | undefined): Config['consistency'] {
+  const value = text(said)
+  if (value !== undefined && mode?.value === 'cluster')
+    throw new ConfigError(`${said!.origin} is for a primary with replicas: a distributed cluster goes by majorities`)
+  if (value === undefined || value === 'cp' || value === 'ap') return value
+  throw new ConfigError(`${said!.origin} must be cp or ap, not "${value}"`)
 }
 
 function address(said: Said | undefined, otherwise?: number): Config['primary'] {

@@ -46,12 +46,14 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     switchboard,
     log,
     isCareless: config.insecureListen,
+    isNamed: config.name !== undefined,
     nodeOptions: () => nodeOptions(config, log, configuration, steering),
     openAlone: () => openSingleNode(config, log, configuration, steering),
   })
   if (config.threads > 1) lingerForLoneClients()
   // A folder remembers its cluster, whatever it is started with.
   const identity = readIdentity(resolve(config.data))
+  steering.name = identity?.name
   if (identity?.apart !== undefined) await (await steering.helm()).resume(identity)
   else if (config.mode !== undefined || isClusterFolder(resolve(config.data))) {
     const node = await openMember(config, log, configuration, steering)
@@ -59,6 +61,11 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     if (node.agreement.apart !== undefined) (await steering.helm()).part(node.agreement.apart)
   } else steering.shape = await steering.options.openAlone()
   steering.onTls = () => configuration.reload()
+  const { consistency, consistencyNodes } = config
+  if (consistency !== undefined)
+    import('./cluster/shapes/first-consistency.ts')
+      .then(({ setFirstConsistency }) => setFirstConsistency(steering, consistency, consistencyNodes))
+      .catch((error: Error) => log.error(`the consistency could not be set to "${consistency}": ${error.message}`))
   return {
     database: switchboard,
     steering,

@@ -18,6 +18,8 @@ export interface SteeringOptions {
   readonly log: Log
   /** Secrets may cross a network without TLS. */
   readonly isCareless: boolean
+  /** It was given a --name. */
+  readonly isNamed: boolean
   nodeOptions(): NodeOptions
   openAlone(): Promise<Shape>
 }
@@ -28,6 +30,8 @@ export class Steering implements ForSessions {
   writes: ForSessions['writes'] = 'all'
   /** While it writes apart. */
   peers: (() => readonly (ClusterNode & Card)[]) | undefined
+  /** The one that its folder remembers. */
+  name: string | undefined
   /** Of the HTTP door. */
   endpoint: string | undefined
   /** `shape` has another certificate. */

@@ -8,18 +8,26 @@ import { type Caller, forFeature, forOwnSql, Pool } from './pool.ts'
 
 export class House {
   readonly options: DoorOptions
-  /** What other nodes call this one, or would. */
-  readonly nodeName: string
+  readonly #givenName: string
   readonly admission: Admission
   readonly pool: Pool
   readonly sagas: Sagas
 
-  constructor(options: DoorOptions, nodeName: string) {
+  constructor(options: DoorOptions, givenName: string) {
     this.options = options
-    this.nodeName = nodeName
+    this.#givenName = givenName
     this.admission = new Admission(options)
     this.pool = new Pool(options.listener)
-    this.sagas = new Sagas((caller, work) => this.inFeature('saga', caller, work), nodeName, options.log)
+    this.sagas = new Sagas(
+      (caller, work) => this.inFeature('saga', caller, work),
+      () => this.nodeName,
+      options.log,
+    )
+  }
+
+  /** What other nodes call this one, or would. */
+  get nodeName(): string {
+    return this.options.steering?.name ?? this.#givenName
   }
 
   /** Not while it stops or changes its role, never as a witness, and in a distributed cluster only while a node leads. */

@@ -94,7 +94,8 @@ export const CLUSTER_ROUTES: readonly Route[] = [
       const nodes = nodesOf(call)
       const { consistency = 'cp', shape } = call.house.options.steering ?? {}
       const quorum = consistency === 'ap' ? undefined : shape?.node?.agreement.needsAll === true ? 'all' : 'majority'
-      return JSON.stringify({ nodes, partitioned: nodes.some(({ reachable }) => !reachable), consistency, quorum, tip })
+      const partitioned = nodes.some(({ reachable }) => !reachable)
+      return JSON.stringify({ agent_id: call.house.nodeName, nodes, partitioned, consistency, quorum, tip })
     }),
   },
   {

@@ -62,6 +62,7 @@ export async function openHttp(house: House): Promise<Welcome> {
   const names = namesOf(house.options.config)
   app.decorateRequest('caller', null)
   app.decorateRequest('claim', null)
+  app.decorateRequest('arrivedAt', 0)
   app.setErrorHandler(refuse)
   app.addHook('onRequest', async (request, reply) => {
     const { raw } = request
@@ -69,7 +70,8 @@ export async function openHttp(house: House): Promise<Welcome> {
     checkEscapes(raw.url!)
     if (request.is404) throw noRoute(app, request, reply)
     if ((request.routeOptions.config as Pick<Route, 'isPublic'>).isPublic && !mustProve) return
-    const { database } = request.query as Call['query']
+    const { database, trace } = request.query as Call['query']
+    if (trace !== undefined) (request as Admitted).arrivedAt = performance.now()
     if (Array.isArray(database)) throw sqlError('22023', 'database is given twice')
     const { authorization } = raw.headers
     const claim = {
@@ -113,7 +115,7 @@ export async function openHttp(house: House): Promise<Welcome> {
   }
 }
 
-type Admitted = FastifyRequest & { caller: Caller; claim: Claim }
+type Admitted = FastifyRequest & { caller: Caller; claim: Claim; arrivedAt: number }
 
 /** Of requests that have passed every check, and may be repeated. */
 const learners = new WeakMap<IncomingMessage, (head: string, front: Front) => void>()
@@ -135,14 +137,14 @@ function add(app: FastifyInstance, route: Route, house: House): void {
       ...(typeof body === 'object' && { body: withoutMarkedStrings(body) }),
     },
     handler: async (request, reply) => {
-      const { caller, claim, query, params, headers, body, raw } = request as Admitted
+      const { caller, claim, query, params, headers, body, raw, arrivedAt } = request as Admitted
       if (route.repeats !== undefined)
         learners.set(raw, (head, front) => {
           const repeat = repeatOf(head, request, claim, route, house)
           if (repeat !== undefined) front.expect(route, repeat)
         })
       reply.headers(JSON_HEADERS)
-      return route.answer({ house, caller, query, params, headers, body, socket: raw.socket, reply } as Call)
+      return route.answer({ house, caller, query, params, headers, body, socket: raw.socket, reply, arrivedAt } as Call)
     },
   })
 }

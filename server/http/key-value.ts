@@ -6,6 +6,7 @@ import { nodesOf } from './cluster.ts'
 import { printJson, textOf } from './json.ts'
 import { type Call, inFeature, inOwnSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
 import { Allowance, JsonRows } from './rows.ts'
+import { TRACE, traced } from './trace.ts'
 
 const KEY_BYTES_MAX = 1024
 /** A hundred years. */
@@ -96,7 +97,14 @@ async function batch(link: Link, operations: readonly Operation[]): Promise<stri
   return `{"results":[${results.join(',')}]}`
 }
 
-async function routeOf(link: Link, call: Call): Promise<object> {
+interface KeyRoute {
+  readonly key: string
+  readonly shard: string | null
+  readonly range: number | null
+  readonly nodes: readonly string[]
+}
+
+async function routeOf(link: Link, call: Call): Promise<KeyRoute> {
   const key = checked(call.query.key!)
   const { consistency, shape } = call.house.options.steering ?? {}
   const unmade = [shape?.node?.distribution === undefined ? '1' : null, null, '[]']
@@ -105,7 +113,7 @@ async function routeOf(link: Link, call: Call): Promise<object> {
     throw error
   })
   const number = range === null ? null : Number(range)
-  if (members !== '[]') return { key, shard: leader, range: number, nodes: JSON.parse(members!) as unknown }
+  if (members !== '[]') return { key, shard: leader ?? null, range: number, nodes: JSON.parse(members!) as string[] }
   // No Raft group is known to have it.
   const nodes = nodesOf(call).filter(({ role }) => role !== 'witness')
   const primary = nodes.find(({ role }) => role === 'primary')?.agent_id ?? null
@@ -113,15 +121,20 @@ async function routeOf(link: Link, call: Call): Promise<object> {
   return { key, shard, range: number, nodes: nodes.map(({ agent_id }) => agent_id) }
 }
 
+async function placeOf(link: Link, call: Call): Promise<string> {
+  const { range, shard } = await routeOf(link, call)
+  return `range ${range ?? 'unknown'} at ${shard ?? 'no node'}`
+}
+
 export const KEY_VALUE_ROUTES: readonly Route[] = [
   {
     method: 'GET',
     path: '/kv',
     summary: 'The value of a key, and when it was written; 404 with {"found":false} where there is none.',
-    query: KEY,
+    query: { ...KEY, ...TRACE },
     required: ['key'],
     repeats: 'key',
-    answer: inFeature('kv', async (link, { query, reply }) => {
+    answer: traced(placeOf, async (link, { query, reply }) => {
       const [row] = await orEmpty(link.rows(GET, [checked(query.key!)]), [])
       if (row === undefined) reply.code(404)
       else reply.header('etag', `"${row[1]}"`)
@@ -133,11 +146,11 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     path: '/kv',
     summary:
       'Writes a string, or with Content-Type: application/json any JSON. If-Match: ts and If-None-Match: * make it conditional.',
-    query: { ...KEY, ttl: 'seconds after which it is gone', ...QUORUM },
+    query: { ...KEY, ttl: 'seconds after which it is gone', ...QUORUM, ...TRACE },
     required: ['key'],
     body: 'raw',
     example: { name: 'Alice', age: 30 },
-    answer: inFeature('kv', (link, call) => {
+    answer: traced(placeOf, (link, call) => {
       const { query, headers } = call
       const text = textOf((call.body as Buffer | undefined) ?? Buffer.alloc(0))
       const json = /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '') ? text : JSON.stringify(text)
@@ -149,9 +162,9 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     method: 'DELETE',
     path: '/kv',
     summary: 'Removes a key, if it is there. If-Match: ts makes it conditional.',
-    query: { ...KEY, ...QUORUM },
+    query: { ...KEY, ...QUORUM, ...TRACE },
     required: ['key'],
-    answer: inFeature('kv', (link, call) =>
+    answer: traced(placeOf, (link, call) =>
       withQuorum(link, call, () => remove(link, call.query.key!, conditionOf(call.headers))),
     ),
   },

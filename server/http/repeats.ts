@@ -28,7 +28,7 @@ export function repeatOf(
   const { headers } = request
   const [query, params] = [request.query as Call['query'], request.params as Call['params']]
   if (request.method !== route.method || streamOf(headers.accept) !== undefined) return undefined
-  if (headers.expect !== undefined || headers.upgrade !== undefined) return undefined
+  if (query.trace !== undefined || headers.expect !== undefined || headers.upgrade !== undefined) return undefined
   const { socket } = claim
   const answer = async (query: Call['query'], body: unknown): Promise<string> => {
     const reply = new TextReply()

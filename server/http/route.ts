@@ -36,6 +36,8 @@ export interface Call {
   readonly body: unknown
   readonly socket: Duplex
   readonly reply: Reply
+  /** By performance.now(), of a request that asks for a trace: when its head had been read. */
+  readonly arrivedAt?: number | undefined
 }
 
 export interface Reply {
@@ -161,3 +163,9 @@ export const objectOf = (properties: object, ...required: string[]): object => (
   required,
   additionalProperties: false,
 })
+
+/** Throws 22023. */
+export function trueOrFalse(text: string | undefined, name: string): boolean {
+  if (text === undefined || text === 'true' || text === 'false') return text === 'true'
+  throw sqlError('22023', `${name} must be true or false`)
+}

@@ -43,7 +43,7 @@ type InSession = <T>(caller: Caller, work: (link: Link) => Promise<T>) => Promis
 
 export class Sagas {
   readonly #inSession: InSession
-  readonly #nodeName: string
+  readonly #nodeName: () => string
   readonly #log: Log
   /** Database and id. */
   readonly #background = new Set<string>()
@@ -53,7 +53,7 @@ export class Sagas {
   #isLooking = false
   #lastTrouble = ''
 
-  constructor(inSession: InSession, nodeName: string, log: Log) {
+  constructor(inSession: InSession, nodeName: () => string, log: Log) {
     this.#inSession = inSession
     this.#nodeName = nodeName
     this.#log = log
@@ -122,7 +122,7 @@ export class Sagas {
     return this.#inSession(caller, async (link) => {
       if ((await link.value(`select pg_catalog.pg_try_advisory_lock(${LOCK})`, [id])) !== 't') return undefined
       const [[state, run] = []] = await link.rows('select state, run from alopex.sagas where id = $1', [id])
-      if (state !== undefined) await new Run(link, id, run!).from(state!, this.#nodeName)
+      if (state !== undefined) await new Run(link, id, run!).from(state!, this.#nodeName())
       return (await link.value('select alopex.saga($1)', [id])) ?? 'null'
     })
   }

@@ -11,6 +11,7 @@
  */
 import type { Node } from '@pgsql/types'
 import { type SqlError, sqlError } from '../types/error.ts'
+import { queryOfAlterCluster } from './alter-cluster.ts'
 import { type Failure, type Grammar, openGrammar, readTree } from './grammar.js'
 import { disguiseLaterWords } from './later-words.js'
 import { compiled, factory, factoryFile } from './library.ts'
@@ -51,9 +52,16 @@ export function parse(sql: string): ParsedStatement[] | Promise<ParsedStatement[
       throw tooDeep()
     })
   }
-  if (typeof tree !== 'string') throw syntaxError(tree, sql)
+  if (typeof tree !== 'string') return parseOwn(tree, sql)
   if (current.HEAPU8.length > MEMORY_MAX_BYTES) void replace()
   return split(sql, JSON.parse(tree) as Tree)
+}
+
+/** Of a text at which the grammar has failed. */
+function parseOwn(failure: Failure, sql: string): ParsedStatement[] | Promise<ParsedStatement[]> {
+  const query = /^syntax error at or near "cluster"$/i.test(failure.message) ? queryOfAlterCluster(sql) : undefined
+  if (query === undefined) throw syntaxError(failure, sql)
+  return parse(query)
 }
 
 const tooDeep = (): SqlError =>
@@ -72,7 +80,7 @@ export function parseQuery(sql: string): ParsedStatement[] | Promise<ParsedState
 
 async function parseApart(sql: string): Promise<ParsedStatement[]> {
   const answer = await thread.parse(sql)
-  if (answer.kind === 'failed') throw syntaxError(answer.failure, sql)
+  if (answer.kind === 'failed') return parseOwn(answer.failure, sql)
   if (answer.kind === 'lost') throw tooDeep()
   return split(sql, answer.tree)
 }

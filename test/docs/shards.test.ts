@@ -20,7 +20,10 @@ test('a coordinator spreads keys, and follows a shard to its replicas', { timeou
   await expect(project.run('node shard.js --quorum 2')).rejects.toThrow('--quorum must be from 1 to 1')
   await expect(project.run('node coordinator.js --shards ""')).rejects.toThrow('--shards takes')
   const coordinate = () =>
-    project.start(`node coordinator.js --port ${port} --shards ${lone},${first} --vnodes 100`, 'listens on')
+    project.start(
+      `node coordinator.js --port ${port} --shards ${lone},${first} --vnodes 100 --hash sha256`,
+      'listens on',
+    )
   const coordinator = await coordinate()
   const base = `http://localhost:${port}`
   const curl = async (words: string) => JSON.parse(await project.run(`curl -s ${words}`))
@@ -42,6 +45,9 @@ test('a coordinator spreads keys, and follows a shard to its replicas', { timeou
     (await fetch(`${base}/kv?key=${key}`, { method: 'PUT', body })).status
   const keyOf = new Map<string, string>()
   for (let key = 0; keyOf.size < 2; key++) keyOf.set((await get(`${base}/route?key=${key}`)).shard!, `${key}`)
+  const { place, shard: routed } = await curl(`"${base}/route?key=user:123"`)
+  const { spans } = await curl(`${base}/ring`)
+  expect([spans.length, spans.find(({ to }: { to: number }) => place <= to).node]).toEqual([201, routed])
   const large = 'x'.repeat(10 << 20)
   expect([await put(keyOf.get(lone!)!, large), await put(keyOf.get(first!)!, 'before')]).toEqual([200, 200])
   for (const [holder, key] of keyOf)

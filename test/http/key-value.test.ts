@@ -135,6 +135,21 @@ test('batches are whole, and scans go by pages', async () => {
   expect(await scan({ after: 'p/b', limit: '2' })).toEqual(keys.slice(4))
 })
 
+test('a trace tells five steps, also of a write that is refused', async () => {
+  const steps = /^receive;dur=[\d.]+;desc="[^"]+", session;\S+, route;\S+"range 1 at [^"]+", execute;\S+, answer;\S+$/
+  for (const [method, condition, status] of [
+    ['PUT', {}, 200],
+    ['GET', {}, 200],
+    ['DELETE', { 'if-match': '1' }, 412],
+  ] as const)
+    expect(await http(server, `${method} /kv?key=traced&trace=true`, undefined, condition)).toMatchObject({
+      status,
+      headers: { 'server-timing': expect.stringMatching(steps) },
+    })
+  expect((await http(server, 'GET /kv?key=traced&trace=1')).status).toBe(400)
+  expect((await http(server, 'DELETE /kv?key=traced')).headers).not.toHaveProperty('server-timing')
+})
+
 test('a quorum that is not there writes nothing', async () => {
   expect(await put('quorum', 'a', {}, '&quorum=2')).toMatchObject({ status: 503, json: { error: { code: 'AX002' } } })
   expect((await get('quorum')).found).toBe(false)

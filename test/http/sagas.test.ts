@@ -250,6 +250,42 @@ test('every value of MessagePack is a payload, and no part of one', () => {
   )
 })
 
+test('every committed change of a tracked table is a link of the chain', async () => {
+  await sql(second, 'create database audited')
+  const run = (text: string) => sql(second, text, { database: 'audited' })
+  await run(
+    `select alopex_enable('ledger'); create table "é t" (id int primary key, n int); insert into "é t" values (1, 0)`,
+  )
+  expect(await run(`select alopex.ledger_track('"é t"')::int, alopex.ledger_track('"é t"')::int`)).toEqual([[1, 0]])
+  await run('begin; delete from "é t"; rollback')
+  await Promise.all([1, 2, 3].map(() => run('update "é t" set n = n + 1')))
+  await run('delete from "é t"')
+  await run('truncate "é t"')
+  const changes = (await run('select alopex.ledger_change(payload) from alopex.ledger order by seq')).flat()
+  const row = (n: number | undefined) => (n === undefined ? null : { id: 1, n })
+  const change = (op: string, from?: number, to?: number) => ({
+    table: 'public."é t"',
+    op,
+    old: row(from),
+    new: row(to),
+    by: 'alopex',
+  })
+  expect(changes).toEqual([
+    change('insert', undefined, 0),
+    ...[0, 1, 2].map((n) => change('update', n, n + 1)),
+    change('delete', 3),
+    change('truncate'),
+  ])
+  const { records } = (await http(second, 'GET /v1/ledger?database=audited')).json
+  expect(JSON.parse((decode(Buffer.from(records[0].payload_b64, 'base64')) as { _change: string })._change)).toEqual(
+    changes[0],
+  )
+  expect((await cli(second, 'verify', '--ledger', '-d', 'audited')).out).toContain(
+    `6 records, tip ${records[5].record_hash}`,
+  )
+  await expect(run(`select alopex.ledger_track('alopex.ledger')`)).rejects.toMatchObject({ code: '42809' })
+})
+
 test('the ledger: a key once, nothing after its tombstone, and every change is found', async () => {
   const add = (record: object) => http(second, 'POST /v1/ledger', { payload_b64: packed(1), ...record })
   const hashes = await Promise.all(['é', 'é', 'b', 'c'].map(async (key) => (await add({ key })).json.record_hash))

@@ -1,6 +1,6 @@
 // Spreads keys over shards that know nothing of each other (shard.js), by a hash ring. It keeps nothing: start as many as you like.
-//   node coordinator.js [--port 4000] --shards URL,URL,… [--vnodes 100]
-// Another list of shards gives some keys another place, and nothing moves their values.
+//   node coordinator.js [--port 4000] --shards URL,URL,… [--vnodes 100] [--hash cyrb53|sha256]
+// Of a shard with replicas it needs one address, and finds the others. Another list of shards, or another hash, gives some keys another place, and nothing moves their values.
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { connect } from 'node:net'
@@ -9,14 +9,14 @@ import { parseArgs } from 'node:util'
 import { HashRing } from 'alopex/replication'
 
 const text = { type: 'string' }
-const { values } = parseArgs({ options: { port: text, shards: text, vnodes: text } })
-const { port = '4000', vnodes = '100' } = values
+const { values } = parseArgs({ options: { port: text, shards: text, vnodes: text, hash: text } })
+const { port = '4000', vnodes = '100', hash = 'cyrb53' } = values
 const shards = values.shards?.split(',') ?? ['']
-if (!shards.every((url) => url.startsWith('http://') && URL.canParse(url)) || !/^[1-9]\d{0,3}$/.test(vnodes)) {
-  console.error('coordinator.js: --shards takes http://host:port,http://host:port,… and --vnodes a number from 1 to 9999')
+if (!shards.every((url) => url.startsWith('http://') && URL.canParse(url)) || !/^[1-9]\d{0,3}$/.test(vnodes) || !/^(cyrb53|sha256)$/.test(hash)) {
+  console.error('coordinator.js: --shards takes http://host:port,http://host:port,…, --vnodes a number from 1 to 9999, --hash cyrb53 or sha256')
   process.exit(1)
 }
-const ring = new HashRing(Number(vnodes))
+const ring = new HashRing(Number(vnodes), { hash })
 for (const shard of shards) ring.addNode(shard)
 
 /** By shard: its nodes, as they were last told. Each of them takes reads and writes. */
@@ -45,10 +45,11 @@ async function answer(incoming, outgoing) {
   const refuse = (status, code, message) => say(status, { error: { code, message } })
   const { pathname, searchParams } = new URL(incoming.url, 'http://localhost')
   const key = searchParams.get('key')
-  if (pathname !== '/kv' && pathname !== '/route') return refuse(404, '42704', 'a coordinator has /kv and /route')
+  if (pathname === '/ring') return say(200, { hash, spans: ring.spans() })
+  if (pathname !== '/kv' && pathname !== '/route') return refuse(404, '42704', 'a coordinator has /kv, /route and /ring')
   if (!key) return refuse(400, '22023', 'key is missing')
   const shard = ring.getNode(key)
-  if (pathname === '/route') return say(200, { key, shard, nodes: nodes.get(shard) })
+  if (pathname === '/route') return say(200, { key, shard, place: ring.placeOf(key), nodes: nodes.get(shard) })
   const socket = await reach(shard)
   if (!socket) return refuse(503, '57P03', `the shard ${shard} cannot be reached`)
   // With the client's headers: the shard decides who may come in.

@@ -74,6 +74,7 @@ export class Helm {
   #intake: Intake | undefined
   #isBusy = false
   #isClosed = false
+  #divisions = 0
   /** Closing one shape and opening the next. */
   #changing: Promise<unknown> = Promise.resolve()
   /** Counts requests to freeze: what the first peer said before one of them is out of date. */
@@ -83,6 +84,12 @@ export class Helm {
     this.#steering = steering
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+  get isDividing(): boolean {
+    return this.#divisions > 0
+  }
   get #options(): NodeOptions {
     return this.#steering.options.nodeOptions()
   }
@@ -218,7 +225,8 @@ export class Helm {
     const secret = Buffer.from(node.identity.secret, 'hex')
     return {
       sharing: async (work) => {
-        const result = await node.sharing(work)
+        this.#divisions++
+        const result = await node.sharing(work).finally(() => this.#divisions--)
         if (node.agreement.needsAll === true) await this.#untilInStep(node)
         return result
       },
@@ -286,7 +294,9 @@ export class Helm {
     const options = { ...this.#options, primary: addressOf(primary), isForReads: false, isWitness: false }
     const { folder, network, switchboard } = options
     const known = this.#identity
-    const newcomer = { ...newcomerOf(options, known?.name ?? options.name), port: known?.port ?? options.clusterPort }
+    // Nobody has chosen its name, and machines that were made from one image have the same.
+    const name = known?.name ?? (this.#steering.options.isNamed ? options.name : randomBytes(4).toString('hex'))
+    const newcomer = { ...newcomerOf(options, name), port: known?.port ?? options.clusterPort }
     let refusal: Error | undefined
     let blocks = 0
     const open = async (): Promise<Shape> => {
@@ -301,6 +311,7 @@ export class Helm {
       }
       const node = new Node(options, { ...readIdentity(folder)!, ...addedAs(known) }, options.openEngine())
       await node.start(true, true)
+      this.#steering.name = name
       return this.#asMember(node)
     }
     await this.#change(open, async () => {

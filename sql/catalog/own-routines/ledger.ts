@@ -6,7 +6,15 @@
  *
  * A record with a key is added once, however often it is sent. A tombstone (flags 2) names the key that it undoes, and keeps a record
  * of that key out that comes late.
+ *
+ * A table that is tracked adds a record for each change of a row. It does so at the commit: the lock on the tip is then the last one
+ * that a transaction takes, and the records are in the order of the commits.
  */
+
+/** MessagePack: a map with the one key `_change`, up to the length of its string. */
+const CHANGE = Buffer.from('\x81\xa7_change\xdb', 'latin1')
+const CHANGE_SQL = `decode('${CHANGE.toString('hex')}', 'hex')`
+
 export const LEDGER_SCRIPT = `
 IF to_regclass('alopex.ledger') IS NULL THEN
   CREATE TABLE alopex.ledger (
@@ -60,6 +68,44 @@ BEGIN
   hash := alopex.ledger_hash(previous, place, ms, flags, key, undoes, payload);
   INSERT INTO alopex.ledger VALUES (place, ms, flags, key, undoes, payload, previous, hash);
   RETURN hash;
+END $f$;
+
+CREATE OR REPLACE FUNCTION alopex.ledger_change(payload bytea) RETURNS json LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $f$
+  SELECT convert_from(substr(payload, ${CHANGE.length + 5}), 'UTF8')::json WHERE substr(payload, 1, ${CHANGE.length}) = ${CHANGE_SQL}
+$f$;
+
+CREATE OR REPLACE FUNCTION alopex.ledger_note(relation regclass, operation text, old json, new json) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
+DECLARE
+  told bytea := convert_to(json_build_object('table', relation::text, 'op', operation, 'old', old, 'new', new, 'by', session_user)::text, 'UTF8');
+BEGIN
+  PERFORM alopex.ledger_append(${CHANGE_SQL} || int4send(length(told)) || told);
+EXCEPTION WHEN unique_violation THEN
+  RAISE serialization_failure USING MESSAGE = 'could not serialize access due to a concurrent record of the ledger';
+END $f$;
+
+CREATE OR REPLACE FUNCTION alopex.ledger_tracking() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
+BEGIN
+  PERFORM alopex.ledger_note(TG_RELID, lower(TG_OP), CASE WHEN TG_OP IN ('UPDATE', 'DELETE') THEN to_json(OLD) END,
+    CASE WHEN TG_OP IN ('INSERT', 'UPDATE') THEN to_json(NEW) END);
+  RETURN NULL;
+END $f$;
+
+CREATE OR REPLACE FUNCTION alopex.ledger_track(relation regclass) RETURNS bigint
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET row_security = off AS $f$
+DECLARE
+  noted bigint;
+BEGIN
+  IF relation = 'alopex.ledger'::regclass THEN RAISE wrong_object_type USING MESSAGE = 'the ledger cannot track itself'; END IF;
+  IF (SELECT relkind FROM pg_class WHERE oid = relation) = 'p' THEN
+    RAISE wrong_object_type USING MESSAGE = format('%s is a partitioned table', relation), HINT = 'Track its partitions.';
+  END IF;
+  IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = relation AND tgname = 'alopex_ledger') THEN RETURN 0; END IF;
+  EXECUTE format('CREATE CONSTRAINT TRIGGER alopex_ledger AFTER INSERT OR UPDATE OR DELETE ON %s INITIALLY DEFERRED
+    FOR EACH ROW EXECUTE FUNCTION alopex.ledger_tracking()', relation);
+  EXECUTE format('CREATE OR REPLACE TRIGGER alopex_ledger_truncate AFTER TRUNCATE ON %s EXECUTE FUNCTION alopex.ledger_tracking()', relation);
+  EXECUTE format('SELECT count(alopex.ledger_note($1, $2, NULL, to_json(kept.*))) FROM ONLY %s kept', relation) INTO noted USING relation, 'insert';
+  RETURN noted;
 END $f$;
 
 CREATE OR REPLACE FUNCTION alopex.ledger_verify(OUT records bigint, OUT tip text, OUT broken_at bigint)

@@ -1,0 +1,45 @@
+/** The commands of `alopex-cluster` that change the shape of a cluster: what ALTER CLUSTER does, and /v1/cluster. */
+import { Argument, type Command, Option } from 'commander'
+import type pg from 'pg'
+
+export interface Asking<Place> {
+  /** A command with the options that name a node. */
+  command(name: string): Command
+  ask<T>(place: Place, work: (client: pg.Client) => Promise<T>): Promise<T>
+}
+
+export function addShapeCommands<Place>({ command, ask }: Asking<Place>): void {
+  const call = (place: Place, text: string, ...values: string[]): Promise<string> =>
+    ask(place, async (client) => (await client.query(`select pg_catalog.${text} as said`, values)).rows[0].said)
+  command('divide')
+    .description('Makes a server that runs and is empty a replica, by pushing the store there.')
+    .argument('<endpoint>', 'its HTTP door, http://host:port; a token of a superuser there: ALOPEX_DIVIDE_TOKEN')
+    .action(async (endpoint: string, place: Place) => {
+      const said = await call(place, 'alopex_divide($1, $2)', endpoint, process.env.ALOPEX_DIVIDE_TOKEN ?? '')
+      const { replica_agent_id: name, blocks_pushed: blocks } = JSON.parse(said) as Record<string, unknown>
+      say(`${name} at ${endpoint} is a replica: ${blocks} ${blocks === 1 ? 'block' : 'blocks'} pushed`)
+    })
+  command('remove')
+    .description('Takes a node out at once, also one that is gone for good.')
+    .argument('<node>', 'its name')
+    .action(async (name: string, place: Place) => {
+      await call(place, 'alopex_node_remove($1)', name)
+      say(`${name} is a member no longer`)
+    })
+  command('consistency')
+    .description('Tells or sets what happens while a node is out of reach.')
+    .addArgument(new Argument('[consistency]', 'cp: one history; ap: every node writes').choices(['cp', 'ap']))
+    .addOption(new Option('--quorum <quorum>', 'with cp: whom a write needs (all)').choices(['all', 'majority']))
+    .action(async (wanted: string | undefined, place: Place & { readonly quorum?: string }) => {
+      if (wanted === undefined && place.quorum !== undefined) throw new Error('--quorum goes with cp')
+      if (wanted === undefined) return say(await call(place, 'alopex_consistency()'))
+      const said = await call(place, 'alopex_set_consistency($1, $2)', wanted, place.quorum ?? '')
+      const { previous, read_only: tables } = JSON.parse(said) as { previous: string; read_only?: string[] }
+      say(
+        previous === wanted ? `the consistency is ${wanted}` : `the consistency becomes ${wanted}; it was ${previous}`,
+      )
+      if (tables !== undefined) say(`only read meanwhile: ${tables.join(', ')}`)
+    })
+}
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`)
