@@ -22,6 +22,7 @@ import { systemClock } from '../storage/keys/clock.ts'
 import type { Kv } from '../storage/kv/kv.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
+import type { ThreadLine } from './cluster/far/messages.ts'
 import { readIdentity } from './cluster/identity.ts'
 import type { Node } from './cluster/node.ts'
 import { foundAround, isClusterFolder, openClusterNode } from './cluster/open-node.ts'
@@ -77,7 +78,12 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
   }
 }
 
-type OpenDatabase = (kv: Kv, cluster?: Cluster, foundCluster?: () => Promise<Cluster>) => Promise<EmbeddedDatabase>
+type OpenDatabase = (
+  kv: Kv,
+  cluster?: Cluster,
+  openLine?: () => ThreadLine,
+  foundCluster?: () => Promise<Cluster>,
+) => Promise<EmbeddedDatabase>
 
 function databaseOpener(
   config: Config,
@@ -87,7 +93,7 @@ function databaseOpener(
 ): OpenDatabase {
   const { log } = steering.options
   const spillFolder = config.tempDir === undefined ? path : resolve(config.tempDir)
-  return async (kv, cluster, foundCluster) => {
+  return async (kv, cluster, openLine, foundCluster) => {
     // For the project's tests alone: every table is cut as it is written.
     const rangeRows = Number(process.env.ALOPEX_TEST_RANGE_ROWS ?? 0)
     if (rangeRows > 0 && (cluster === undefined || (cluster.distribution !== undefined && !cluster.isReplica)))
@@ -99,7 +105,7 @@ function databaseOpener(
       configuration,
       firstPassword: config.firstPassword,
       spillFolder,
-      threads: config.threads === 1 ? undefined : workerThreads(config.threads - 1, { path, spillFolder }),
+      threads: config.threads === 1 ? undefined : workerThreads(config.threads - 1, { path, spillFolder }, openLine),
       log,
       arrivals: { waiting: hasArrivals, serve: serveArrivals },
       vectorFolder: join(path, 'vector'),
@@ -206,7 +212,7 @@ async function openSingleNode(
     }
     const open = databaseOpener(config, configuration, path, steering)
     const foundOnce = (): Promise<Node> => (founding ??= found().catch(failed))
-    const database: EmbeddedDatabase = await open(kv, undefined, foundOnce)
+    const database: EmbeddedDatabase = await open(kv, undefined, undefined, foundOnce)
     let wasEmpty: boolean | undefined
     switchboard.current = database
     return {

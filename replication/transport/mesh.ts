@@ -44,6 +44,12 @@ export interface MeshOptions {
   received(message: unknown, from: NodeId): void
   /** That node's connection to this one has ended. */
   lost(node: NodeId): void
+  /** For those who wait for answers, which come back the way that the question went. */
+  readonly answers?: {
+    received(message: unknown, from: NodeId): void
+    /** Whether what is sent there arrives. False also after each attempt that failed. */
+    connected(node: NodeId, isConnected: boolean): void
+  }
 }
 
 interface Hello {
@@ -96,11 +102,17 @@ export class Mesh {
     }
     for (const [node, address] of addresses)
       if (node !== this.#options.self && !this.#peers.has(node))
-        this.#peers.set(node, new Peer(address, this.#options, this.#credentials))
+        this.#peers.set(node, new Peer(node, address, this.#options, this.#credentials))
   }
 
   send(to: NodeId, message: object): void {
     this.#peers.get(to)?.send(message)
+  }
+
+  /** Over the connection that the other node has made. */
+  answer(to: NodeId, message: object): void {
+    const heard = this.#heard.get(to)
+    if (heard !== undefined) write(heard.socket, message)
   }
 
   /** Bytes that wait to be sent there. */
@@ -169,6 +181,7 @@ export class Mesh {
 /** The connection to one other node, made again whenever it ends. */
 class Peer {
   readonly address: MeshAddress
+  readonly #node: NodeId
   readonly #options: MeshOptions
   readonly #credentials: () => Credentials
   #socket: Socket | undefined
@@ -179,7 +192,8 @@ class Peer {
   /** Of this turn of the event loop: they go out in one write. */
   #parts: Buffer[] = []
 
-  constructor(address: MeshAddress, options: MeshOptions, credentials: () => Credentials) {
+  constructor(node: NodeId, address: MeshAddress, options: MeshOptions, credentials: () => Credentials) {
+    this.#node = node
     this.address = address
     this.#options = options
     this.#credentials = credentials
@@ -187,7 +201,7 @@ class Peer {
   }
 
   #dial(): void {
-    const { cluster, secret, self } = this.#options
+    const { cluster, secret, self, answers } = this.#options
     const { host, port } = this.address
     const socket =
       host === undefined
@@ -201,12 +215,18 @@ class Peer {
     socket.on('close', () => {
       this.#isProved = false
       clearInterval(this.#alive)
-      if (!this.#isClosed) this.#retry = setTimeout(() => this.#dial(), RETRY_MS)
+      if (this.#isClosed) return
+      this.#retry = setTimeout(() => this.#dial(), RETRY_MS)
+      answers?.connected(this.#node, false)
     })
     let silentTimes = 0
-    onFrames(socket, new FrameReader(HELLO_BYTES_MAX), (value) => {
+    const reader = new FrameReader(HELLO_BYTES_MAX)
+    onFrames(socket, reader, (value) => {
       silentTimes = 0
-      if (this.#isProved) return // it is alive
+      if (this.#isProved) {
+        if (!('isAlive' in (value as object))) answers?.received(value, this.#node)
+        return
+      }
       const { nonce, proof, version } = value as { readonly nonce?: string; readonly proof?: string; version?: number }
       if (nonce !== undefined) {
         const answer = proofOf(secret, `${nonce} ${self}`)
@@ -215,6 +235,8 @@ class Peer {
       else {
         this.#isProved = true
         if (versionOf({ version }) < 2) clearInterval(this.#alive)
+        if (answers !== undefined) reader.frameBytesMax = FRAME_BYTES_MAX
+        answers?.connected(this.#node, true)
       }
     })
     // Counted, not timed: when this node itself was held up, the other's signs of life are still unread.

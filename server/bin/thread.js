@@ -2,4 +2,4 @@
 import { load } from './run.js'
 
 const { serveThread } = await load('server/threads/thread.ts')
-serveThread()
+await serveThread()

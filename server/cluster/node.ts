@@ -243,6 +243,8 @@ export class Node implements Cluster {
       throw new ConfigError(
         `${folder} belongs to a primary and its replicas: making a distributed cluster of them is not supported`,
       )
+    const far = ranges && (await import('./far/courier.ts'))
+    this.#state.courier = far && new far.Courier(this.#options, this.#state.identity, this.#roster)
     this.#recovery.failure = undefined
     this.#roster.group = new Group(
       {
@@ -334,6 +336,7 @@ export class Node implements Cluster {
       this.#handOver()
       return
     }
+    this.#state.courier?.look()
     this.#hasMetLeader ||= leader !== undefined
     this.#ranges?.systemChanged()
     if (leads) this.#readers.begin()
@@ -566,6 +569,7 @@ export class Node implements Cluster {
     await this.#serving.close()
     this.#roster.closeGroups()
     await this.#mesh.close()
+    await this.#state.courier?.close()
     await this.#state.engine.close()
   }
 }

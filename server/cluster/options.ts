@@ -7,6 +7,8 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import type { TlsFiles } from '../listener.ts'
 import type { Log } from '../log.ts'
 import type { Address } from './copy.ts'
+import type { Courier } from './far/courier.ts'
+import type { ThreadLine } from './far/messages.ts'
 import type { Apart, Identity } from './identity.ts'
 import type { Switchboard } from './switchboard.ts'
 
@@ -37,7 +39,8 @@ export interface NodeOptions {
   readonly log: Log
   /** Default: this node's. */
   openEngine(folder?: string): Engine
-  openDatabase(kv: Kv, cluster: Cluster): Promise<EmbeddedDatabase>
+  /** `openLine`: for each of its other threads, where rows may lie on other nodes. */
+  openDatabase(kv: Kv, cluster: Cluster, openLine?: () => ThreadLine): Promise<EmbeddedDatabase>
   /** What clients see. */
   readonly switchboard: Switchboard
   /** Of its HTTP door. */
@@ -55,6 +58,8 @@ export interface NodeState {
   identity: Identity
   /** Another one after a new copy. */
   engine: Engine
+  /** In a distributed cluster. It has the store open too, and is closed before it. */
+  courier?: Courier | undefined
   isClosing: boolean
   /** The store is being replaced, and no database is opened over it. */
   isCopying: boolean

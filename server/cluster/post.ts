@@ -45,7 +45,7 @@ export class Post {
   }
 
   receive(message: Received, from: NodeId): void {
-    const { roster, promotions, readers, sessions, recovery } = this.#parts
+    const { state, roster, promotions, readers, sessions, recovery } = this.#parts
     if ('range' in message) {
       roster.ranges?.receive(message, from)
       return
@@ -60,6 +60,7 @@ export class Post {
       return
     }
     for (const [node, card] of message.cards ?? []) roster.cards.set(node, card)
+    if (message.cards !== undefined) state.courier?.look()
     const forGroup = promotions.receive(message, from)
     if (forGroup?.kind === 'heartbeat' && from === roster.group.leader) roster.reports = message.reports ?? []
     if (forGroup?.kind === 'heartbeat-answer') readers.heard(from, message.oldest, message.isRead === true)
@@ -89,13 +90,20 @@ export class Post {
   /** This node's as it is now, the others' as they were last heard of. */
   cards(): readonly (readonly [NodeId, Card])[] {
     const { state, roster, endpoint } = this.#parts
-    const own = { endpoint: endpoint(), addedAt: state.identity.addedAt, writtenAt: Date.now() }
+    const own = {
+      endpoint: endpoint(),
+      readPort: state.courier?.port,
+      addedAt: state.identity.addedAt,
+      writtenAt: Date.now(),
+    }
     return [...roster.cards.set(roster.self, own)]
   }
 
   #cardsFor(node: NodeId): Pick<NodeMessage, 'cards'> {
     if (this.#hasCards.has(node)) return {}
-    this.#hasCards.add(node)
+    const { courier } = this.#parts.state
+    // The coordinator may be waiting for a courier's port.
+    if (courier === undefined || courier.port !== undefined) this.#hasCards.add(node)
     const { self, group } = this.#parts.roster
     return { cards: this.cards().filter(([whose]) => whose === self || group.leader === self) }
   }

@@ -173,6 +173,7 @@ export class Recovery {
     this.#orExit('could not copy the primary: start this node again', async () => {
       await serving.close()
       roster.closeGroups()
+      await state.courier?.close()
       await state.engine.close()
       await this.#copyFrom(primary, asideIn)
       state.engine = openEngine()

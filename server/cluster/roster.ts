@@ -35,6 +35,8 @@ export interface Report {
 export interface Card {
   /** Of its HTTP door. */
   readonly endpoint?: string | undefined
+  /** Of its courier (far/courier.ts). */
+  readonly readPort?: number | undefined
   readonly addedAt?: number | undefined
   /** Of a node that is gone, its last sign of life. */
   readonly writtenAt?: number | undefined

@@ -120,10 +120,12 @@ export class Serving {
     const role = group.logRole.kind === 'leader' ? 'primary' : 'replica'
     this.#openedIn = group.term
     this.#isShared = role === 'replica' || this.#hasOthers
-    this.kv = await openKv(state.engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
+    const courier = role === 'primary' ? state.courier : undefined
+    const engine = courier?.engineOver(state.engine) ?? state.engine
+    this.kv = await openKv(engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
     this.kv.oldestElsewhere = role === 'primary' ? this.#oldestElsewhere : () => 0
     this.role = role
-    this.database = await this.#options.openDatabase(this.kv, this.#cluster)
+    this.database = await this.#options.openDatabase(this.kv, this.#cluster, courier?.openLine)
     switchboard.current = this.database
     // Its role may have changed again meanwhile.
     if (!this.fits) void this.reopen()

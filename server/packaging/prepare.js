@@ -21,7 +21,7 @@ import { describe } from './describe.js'
 import { joined, LATE } from './join.js'
 
 const BUILT = join(ROOT, 'server', 'built')
-const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'cluster-cli/alopex-cli.ts', 'cluster-cli/alopex-cluster.ts']
+const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'server/cluster/far/thread.ts', 'cluster-cli/alopex-cli.ts', 'cluster-cli/alopex-cluster.ts']
 /** The package's doors. CommonJS: `import` takes it too, names and all. */
 const LIBRARIES = ['server/library/alopex.ts', 'replication/replication.ts', 'server/sync/sync.ts']
 

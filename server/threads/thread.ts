@@ -9,13 +9,14 @@ import { readerAt } from '../../storage/kv/reader.ts'
 import { serveLoans } from './borrower.ts'
 import { packageVersion, type ThreadData } from './workers.ts'
 
-export function serveThread(): void {
-  const { path, spillFolder, answers, bell, heapBytes, version: running } = workerData as ThreadData
+export async function serveThread(): Promise<void> {
+  const { path, spillFolder, answers, bell, heapBytes, line, version: running } = workerData as ThreadData
   const version = packageVersion()
   if (running !== version) throw new Error(`version ${version} was installed while ${running} runs: restart the server`)
   limitHeap(heapBytes)
   const port = parentPort!
-  const engine = openRocksEngine({ path })
+  const local = openRocksEngine({ path })
+  const engine = line === undefined ? local : (await import('../cluster/far/line.ts')).threadEngineOver(local, line)
   const mirrors = new Mirrors({
     spillFolder,
     readerAt: (snapshot, ahead) => readerAt(engine, snapshot, ahead),

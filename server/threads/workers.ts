@@ -10,6 +10,7 @@ import { performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
+import type { ThreadLine } from '../cluster/far/messages.ts'
 import { freeCoresMeter } from './cores.ts'
 
 export interface ThreadPlace {
@@ -22,6 +23,8 @@ export interface ThreadData extends ThreadPlace {
   readonly bell: Int32Array
   readonly heapBytes: number
   readonly version: string
+  /** On the coordinator of a distributed cluster: the way to rows that lie on other nodes. */
+  readonly line: ThreadLine | undefined
 }
 
 /** Of the package, as this thread first read it. */
@@ -44,19 +47,19 @@ const IDLE_MS = 10_000
 const ownHeapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MB)
 
 /** Together their heaps may grow as large as this thread's. */
-export function workerThreads(count: number, place: ThreadPlace): ThreadOptions {
+export function workerThreads(count: number, place: ThreadPlace, openLine?: () => ThreadLine): ThreadOptions {
   const heapMb = Math.max(HEAP_MB_MIN, Math.floor(ownHeapMb() / count))
   return {
     count,
     workMemBytes: heapMb * MB * WORK_MEM_SHARE,
     idleMs: IDLE_MS,
-    start: (events) => start(place, heapMb, events),
+    start: (events) => start(place, heapMb, events, openLine?.()),
     workedMs: () => performance.eventLoopUtilization().active,
     freeCores: freeCoresMeter(),
   }
 }
 
-function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
+function start(place: ThreadPlace, heapMb: number, events: LinkEvents, line: ThreadLine | undefined): Link {
   const { port1: answers, port2 } = new MessageChannel()
   const bell = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
@@ -66,8 +69,9 @@ function start(place: ThreadPlace, heapMb: number, events: LinkEvents): Link {
       bell,
       heapBytes: heapMb * MB,
       version: packageVersion(),
+      line,
     } satisfies ThreadData,
-    transferList: [port2],
+    transferList: line === undefined ? [port2] : [port2, line.port],
     resourceLimits: {
       maxOldGenerationSizeMb: Math.min(heapMb + SPARE_MB, Math.max(heapMb, ownHeapMb())),
       maxYoungGenerationSizeMb: YOUNG_MB,

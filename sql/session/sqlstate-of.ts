@@ -52,6 +52,8 @@ const WORDS = {
   'not-leader': () =>
     sqlError('40001', 'could not commit because the primary is changing', { hint: 'Nothing was written: try again.' }),
   'range-moved': () => sqlError('57P03', 'the range has moved'),
+  'out-of-reach': (_: KvReason, message: string) =>
+    sqlError('57P03', message, { hint: 'Try again. alopex_ranges() and alopex_nodes tell where it lies.' }),
   'commit-unknown': ({ commit }: KvReason & { kind: 'commit-unknown' }) =>
     sqlError('08007', 'the outcome of the commit is not known', {
       ...(commit && { detail: askOutcome(commitText(commit)) }),

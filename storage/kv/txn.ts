@@ -23,7 +23,7 @@ import { MergedPage, OWN_WRITE, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import type { Reads } from '../mvcc/reads.ts'
 import { SnapshotHolder } from '../mvcc/snapshots.ts'
 import type { WriteBuffer, WritesMark } from '../mvcc/write-buffer.ts'
-import { KvError, type KvReason } from '../range/errors.ts'
+import { isOutOfReach, KvError, type KvReason } from '../range/errors.ts'
 import { eachWrite } from '../range/feed.ts'
 import type {
   BeginOptions,
@@ -496,9 +496,19 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (this.#bulk?.covers(key)) return undefined
     const isVain =
       isSeen && strength !== 'key-share' && this.isolation !== 'read-committed'
-        ? () => this.#store.range.isNewerThan(key, this.snapshot)
+        ? () => this.#isSurelyChanged(key)
         : undefined
     return this.#lockRow(key, STRENGTH_NUMBER[strength], policy, BULK_FROM, isVain)
+  }
+
+  /** Asked while another transaction ends, which must not fail: this one looks again when it has the lock. */
+  #isSurelyChanged(key: Key): boolean {
+    try {
+      return this.#store.range.isNewerThan(key, this.snapshot)
+    } catch (error) {
+      if (isOutOfReach(error)) return false
+      throw error
+    }
   }
 
   lockNew(key: Key): Promise<boolean> | boolean | undefined {

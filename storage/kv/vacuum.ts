@@ -25,6 +25,7 @@ import {
 } from '../keys/map.ts'
 import { GarbageQueue, Sweep } from '../mvcc/garbage.ts'
 import type { WriteBuffer } from '../mvcc/write-buffer.ts'
+import { isOutOfReach } from '../range/errors.ts'
 import type { Range } from '../range/range.ts'
 
 /** Keys of the queue a slice (about 3 µs each), pages of a sweep (256 versions each). */
@@ -180,8 +181,14 @@ export class Vacuum {
     this.#range.write(
       (batch) => {
         removed = this.#removeSpans(batch, watermark)
-        this.#queue.collect(this.#engine, batch, watermark, SLICE_KEYS)
-        this.#sweepSome(batch, watermark)
+        try {
+          this.#queue.collect(this.#engine, batch, watermark, SLICE_KEYS)
+          this.#sweepSome(batch, watermark)
+        } catch (error) {
+          // Both go on where they were.
+          if (!isOutOfReach(error)) throw error
+          this.#schedule(REFUSED_MS)
+        }
         worked = batch.count > 0
         if (worked) this.#mark(batch, watermark)
       },
@@ -371,8 +378,13 @@ export class Vacuum {
     const fill = (batch: Batch) => {
       const watermark = this.#watermark()
       batch.makesRoom = true
-      for (let pages = 0; pages < COLLECT_PAGES && !sweep.isFinished && !sweep.isDense; pages++)
-        purged += sweep.step(batch)
+      try {
+        for (let pages = 0; pages < COLLECT_PAGES && !sweep.isFinished && !sweep.isDense; pages++)
+          purged += sweep.step(batch)
+      } catch (error) {
+        // This may be called in another's turn, who is not to hear of it.
+        failure ??= error
+      }
       if (batch.count > 0) this.#mark(batch, watermark)
       if (sweep.reached !== undefined) told(sweep.reached, Math.max(purged, sweep.scouted))
     }

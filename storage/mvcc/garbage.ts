@@ -56,8 +56,8 @@ export class GarbageQueue {
     for (let n = 0; n < keys && this.#first < this.#queue.length; n++) {
       const entry = this.#queue[this.#first]!
       if (entry.at > watermark) break
-      this.#queue[this.#first++] = undefined
       purged += entry.removed ? purgeHistory(engine, batch, entry) : purgePrevious(engine, batch, entry)
+      this.#queue[this.#first++] = undefined
     }
     if (this.#first > 4096 && this.#first * 2 > this.#queue.length) {
       this.#queue = this.#queue.slice(this.#first)
@@ -77,16 +77,13 @@ function purgePrevious(engine: Engine, batch: Batch, { key, at, previous }: Supe
 
 /** A deletion: the mark goes only together with everything under it, or an old version would come back. */
 function purgeHistory(engine: Engine, batch: Batch, { key, at }: Superseded): number {
-  let purged = 0
+  const versions: Timestamp[] = []
   const scanner = engine.scan({ from: key, to: successor(key), at, versions: true })
-  for (let page = scanner.next(SWEEP_ROWS); page !== undefined; page = scanner.next(SWEEP_ROWS)) {
-    for (let o = 0; o < page.bytes; o = nextRow(page.buffer, o)) {
-      batch.purge(key, rowTimestamp(page.buffer, o))
-      purged++
-    }
-  }
+  for (let page = scanner.next(SWEEP_ROWS); page !== undefined; page = scanner.next(SWEEP_ROWS))
+    for (let o = 0; o < page.bytes; o = nextRow(page.buffer, o)) versions.push(rowTimestamp(page.buffer, o))
   scanner.close()
-  return purged
+  for (const version of versions) batch.purge(key, version)
+  return versions.length
 }
 
 /**

@@ -27,6 +27,8 @@ export type KvReason =
   | { readonly kind: 'deadlock'; readonly detail: string }
   | { readonly kind: 'not-leader'; readonly leader: number | undefined }
   | { readonly kind: 'range-moved' }
+  /** No node that holds the range has answered a read in time. 57P03 */
+  | { readonly kind: 'out-of-reach'; readonly range: number }
   /** The commit was sent but its outcome is not known. 08007 */
   | { readonly kind: 'commit-unknown'; readonly commit?: CommitMark }
   /** The store failed and takes no writes: disk full 53100 and too many files 53000 until there is room; 58030, damage XX001 */
@@ -43,3 +45,7 @@ export class KvError extends Error {
     this.reason = reason
   }
 }
+
+/** It passes: whoever works in the background tries again later. */
+export const isOutOfReach = (error: unknown): boolean =>
+  error instanceof KvError && error.reason.kind === 'out-of-reach'

@@ -6,8 +6,13 @@
  *
  * A copy may be read for a route when `has` says so. A holding keeps its span when its range is split, and so speaks for the new
  * range's rows until that has begun.
+ *
+ * Other threads ask through memory that they share with the one that writes. Spans change seldom, and each thread keeps a copy of
+ * them; how far logs have come changes with every commit, and is read where it lies.
  */
-import type { NodeId, RangeId, Timestamp } from '../keys/brand.ts'
+import { deserialize, serialize } from 'node:v8'
+import type { Key, NodeId, RangeId, Timestamp } from '../keys/brand.ts'
+import { invariant } from '../keys/invariant.ts'
 import type { KeySpan } from '../keys/map.ts'
 
 export interface Holding extends KeySpan {
@@ -29,59 +34,262 @@ export interface Route extends Listed {
   readonly upTo?: Timestamp | undefined
 }
 
+/** Node has these since version 20. */
+type GrowingBuffer = SharedArrayBuffer & { grow?(bytes: number): void }
+const GrowingBuffer = SharedArrayBuffer as new (bytes: number, options: { maxByteLength: number }) => GrowingBuffer
+
+/** What another thread needs to ask: `new Whereabouts(memory)`. */
+export interface WhereaboutsMemory {
+  readonly counters: Int32Array
+  readonly numbers: Float64Array
+  readonly spans: GrowingBuffer
+}
+
+interface Spans {
+  readonly holdings: readonly Holding[]
+  readonly listed: readonly Listed[]
+  readonly lastId: number
+}
+
+// Places among the counters. The version is odd while spans and numbers are being laid out anew.
+const VERSION = 0
+const LOSSES = 1
+const SPANS_BYTES = 2
+/** One for each holding (applied), then two for each route (index, upTo). */
+const NUMBERS_MAX = 1 << 15
+/** Only what is used takes memory. */
+const SPANS_BYTES_MAX = 64 << 20
+const NO_LIMIT = Number.POSITIVE_INFINITY
+
 export class Whereabouts {
-  #holdings: readonly Holding[] = []
-  readonly #applied = new Map<RangeId, number>()
-  #listed: readonly Listed[] = []
-  #lastId = 0
-  readonly #needed = new Map<RangeId, Pick<Route, 'index' | 'upTo'>>()
+  #spans: Spans = { holdings: [], listed: [], lastId: 0 }
+  /** For each route, the place of the holding of its own range where that covers it; else -1. */
+  #own: readonly number[] = []
+  #counters: Int32Array = new Int32Array(3)
+  #numbers: Float64Array = new Float64Array(0)
+  #memory: WhereaboutsMemory | undefined
+  /** The version of `#spans`. */
+  #seen = 0
+  // Only on the thread that writes. `place`: among the numbers.
+  readonly #applied = new Map<RangeId, { index: number; place?: number | undefined }>()
+  readonly #needed = new Map<RangeId, { index: number; upTo: number; place?: number | undefined }>()
+
+  /** With `memory` it shows what another thread writes. */
+  constructor(memory?: WhereaboutsMemory) {
+    if (memory !== undefined) this.#use(memory)
+  }
+
+  share(): WhereaboutsMemory {
+    if (this.#memory !== undefined) return this.#memory
+    const counters = new Int32Array(new SharedArrayBuffer(this.#counters.byteLength))
+    counters.set(this.#counters)
+    const numbers = new Float64Array(new SharedArrayBuffer(NUMBERS_MAX * 8))
+    const memory = { counters, numbers, spans: new GrowingBuffer(0, { maxByteLength: SPANS_BYTES_MAX }) }
+    this.#use(memory)
+    this.#layOut(this.#spans)
+    return memory
+  }
+
+  #use(memory: WhereaboutsMemory): void {
+    this.#memory = memory
+    this.#counters = memory.counters
+    this.#numbers = memory.numbers
+  }
+
+  // ---- writing
 
   /** In place of those before; they may overlap. Called before rows of one that is left out are removed. */
   setHoldings(holdings: readonly Holding[]): void {
-    this.#holdings = holdings
-    for (const id of this.#applied.keys()) if (!holdings.some((each) => each.id === id)) this.#applied.delete(id)
+    const spans = new Map(holdings.map(({ id, from, to }) => [id, { id, from, to }]))
+    const isLost = this.#spans.holdings.some(({ id, from, to }) => !covers(spans.get(id), { from, to }))
+    for (const id of this.#applied.keys()) if (!spans.has(id)) this.#applied.delete(id)
+    this.#layOut({ ...this.#spans, holdings: [...spans.values()] })
+    if (isLost) Atomics.add(this.#counters, LOSSES, 1)
   }
 
   /** Only of a holding. Called for every batch of entries. */
   setApplied(id: RangeId, index: number): void {
-    this.#applied.set(id, index)
+    const applied = this.#applied.get(id)
+    if (applied === undefined) {
+      this.#applied.set(id, { index })
+      return
+    }
+    const isLost = index < applied.index
+    applied.index = index
+    if (applied.place !== undefined) this.#numbers[applied.place] = index
+    if (isLost) Atomics.add(this.#counters, LOSSES, 1)
   }
 
   /** In the order of their keys, without the system range, which every node has. None: this node does not coordinate. */
   setRoutes(listed: readonly Listed[], lastId: number): void {
-    this.#listed = listed
-    this.#lastId = lastId
-    for (const id of this.#needed.keys())
-      if (id <= lastId && !listed.some((each) => each.id === id)) this.#needed.delete(id)
+    const ids = new Set(listed.map(({ id }) => id))
+    for (const id of this.#needed.keys()) if (id <= lastId && !ids.has(id)) this.#needed.delete(id)
+    this.#layOut({ ...this.#spans, listed: listed.map(({ id, from, to, nodes }) => ({ id, from, to, nodes })), lastId })
   }
 
   /** Called before the range is among the routes, and before each of its commits is visible. */
   setNeeded(id: RangeId, index: number, upTo?: Timestamp): void {
-    this.#needed.set(id, { index, upTo })
+    const place = this.#needed.get(id)?.place
+    this.#needed.set(id, { index, upTo: upTo ?? NO_LIMIT, place })
+    if (place === undefined) return
+    // Read in the other order: whoever finds a limit lifted finds the index from which that holds.
+    this.#numbers[place] = index
+    this.#numbers[place + 1] = upTo ?? NO_LIMIT
   }
+
+  #layOut(spans: Spans): void {
+    const count = spans.holdings.length + 2 * spans.listed.length
+    invariant(count <= NUMBERS_MAX, 'there are too many ranges')
+    if (count > this.#numbers.length) this.#numbers = new Float64Array(count)
+    Atomics.add(this.#counters, VERSION, 1)
+    for (const each of [...this.#applied.values(), ...this.#needed.values()]) each.place = undefined
+    let place = 0
+    for (const { id } of spans.holdings) {
+      const index = this.#applied.get(id)?.index ?? 0
+      this.#applied.set(id, { index, place })
+      this.#numbers[place++] = index
+    }
+    for (const { id } of spans.listed) {
+      // Of a range whose log is not known yet, no copy will do.
+      const { index = Number.MAX_SAFE_INTEGER, upTo = NO_LIMIT } = this.#needed.get(id) ?? {}
+      this.#needed.set(id, { index, upTo, place })
+      this.#numbers[place++] = index
+      this.#numbers[place++] = upTo
+    }
+    if (this.#memory !== undefined) {
+      const bytes = serialize(spans)
+      if (bytes.length > this.#memory.spans.byteLength) this.#memory.spans.grow!(bytes.length)
+      new Uint8Array(this.#memory.spans).set(bytes)
+      Atomics.store(this.#counters, SPANS_BYTES, bytes.length)
+    }
+    this.#take(spans, (Atomics.add(this.#counters, VERSION, 1) + 1) | 0)
+  }
+
+  #take(spans: Spans, version: number): void {
+    const places = new Map(spans.holdings.map(({ id }, place) => [id, place]))
+    this.#own = spans.listed.map((range) => {
+      const place = places.get(range.id) ?? -1
+      return covers(spans.holdings[place], range) ? place : -1
+    })
+    this.#spans = spans
+    this.#seen = version
+  }
+
+  // ---- asking
 
   /** Each cut to the span. They serve every snapshot that is in use when they are asked for. */
   routesIn({ from, to }: KeySpan): readonly Route[] {
-    return this.#listed
-      .filter((range) => range.from < to && range.to > from)
-      .map((range) => ({
-        ...range,
-        ...this.#needed.get(range.id)!,
-        from: range.from > from ? range.from : from,
-        to: range.to < to ? range.to : to,
-        lastId: this.#lastId,
-      }))
+    for (;;) {
+      const { listed } = this.#spans
+      const routes: Route[] = []
+      for (let place = this.#firstBehind(from); place < listed.length && listed[place]!.from < to; place++)
+        routes.push(this.#route(place, { from, to }))
+      if (this.#isCurrent()) return routes
+    }
+  }
+
+  /** The whole route. Undefined: the key is in the system range. */
+  routeOf(key: Key): Route | undefined {
+    for (;;) {
+      const place = this.#firstBehind(key)
+      const range = this.#spans.listed[place]
+      const route = range !== undefined && range.from <= key ? this.#route(place, range) : undefined
+      if (this.#isCurrent()) return route
+    }
   }
 
   /** This node's store shows the route's span as the route asks. That may end at any time: ask again after reading. */
   has(route: Route): boolean {
-    const serves = ({ id }: Holding): boolean =>
-      id === route.id ? (this.#applied.get(id) ?? 0) >= route.index : id > route.lastId
-    for (let from = route.from; from < route.to; ) {
-      const next = this.#holdings.find((each) => each.from <= from && each.to > from && serves(each))
-      if (next === undefined) return false
-      from = next.to
+    for (;;) {
+      const { holdings } = this.#spans
+      const serves = ({ id }: Holding, place: number): boolean =>
+        id === route.id ? this.#numbers[place]! >= route.index : id > route.lastId
+      let from: Key | undefined = route.from
+      while (from !== undefined && from < route.to) {
+        const next: Key = from
+        from = holdings.find((each, place) => each.from <= next && each.to > next && serves(each, place))?.to
+      }
+      if (this.#isCurrent()) return from !== undefined
     }
-    return true
+  }
+
+  /** The quick way: true only where the store shows the key as it lies. */
+  isHere(key: Key): boolean {
+    const place = this.#firstBehind(key)
+    const range = this.#spans.listed[place]
+    return (range === undefined || range.from > key || this.#isPlain(place)) && this.#isCurrent()
+  }
+
+  /** The same of every key of a span. */
+  isAllHere({ from, to }: KeySpan): boolean {
+    const { listed } = this.#spans
+    for (let place = this.#firstBehind(from); place < listed.length && listed[place]!.from < to; place++)
+      if (!this.#isPlain(place)) return false
+    return this.#isCurrent()
+  }
+
+  /** Changes before rows of a holding go. Taken before `has`, and the same after reading: what was read is whole. */
+  get losses(): number {
+    return Atomics.load(this.#counters, LOSSES)
+  }
+
+  /** As of the last question. */
+  get hasRoutes(): boolean {
+    return this.#spans.listed.length > 0
+  }
+  /** Of holdings and routes, as of the last question. */
+  get version(): number {
+    return this.#seen
+  }
+
+  /** The place of the first route that ends behind the key. */
+  #firstBehind(key: Key): number {
+    const { listed } = this.#spans
+    let low = 0
+    for (let high = listed.length; low < high; ) {
+      const middle = (low + high) >> 1
+      if (listed[middle]!.to > key) high = middle
+      else low = middle + 1
+    }
+    return low
+  }
+
+  #route(place: number, span: KeySpan): Route {
+    const { holdings, listed, lastId } = this.#spans
+    const { id, from, to, nodes } = listed[place]!
+    const [isCutBelow, isCutAbove] = [from < span.from, to > span.to]
+    const upTo = this.#numbers[holdings.length + 2 * place + 1]!
+    return {
+      id,
+      from: isCutBelow ? span.from : from,
+      to: isCutAbove ? span.to : to,
+      nodes,
+      index: this.#numbers[holdings.length + 2 * place]!,
+      lastId,
+      upTo: upTo === NO_LIMIT ? undefined : (upTo as Timestamp),
+    }
+  }
+
+  #isPlain(place: number): boolean {
+    const numbers = this.#numbers
+    const own = this.#own[place]!
+    const needed = this.#spans.holdings.length + 2 * place
+    return own >= 0 && numbers[needed + 1] === NO_LIMIT && numbers[own]! >= numbers[needed]!
+  }
+
+  /** False: what was just read went by old spans, and this has fetched the new ones. */
+  #isCurrent(): boolean {
+    if (Atomics.load(this.#counters, VERSION) === this.#seen) return true
+    for (;;) {
+      const version = Atomics.load(this.#counters, VERSION)
+      if (version % 2 !== 0) continue
+      const bytes = new Uint8Array(this.#memory!.spans, 0, Atomics.load(this.#counters, SPANS_BYTES)).slice()
+      if (Atomics.load(this.#counters, VERSION) !== version) continue
+      this.#take(deserialize(bytes) as Spans, version)
+      return false
+    }
   }
 }
+
+const covers = (outer: KeySpan | undefined, { from, to }: KeySpan): boolean =>
+  outer !== undefined && outer.from <= from && outer.to >= to

@@ -1,4 +1,4 @@
-/** One conformance suite over both engines, and a model that both must agree with under random operations. */
+/** One conformance suite over all engines, and a model that they must agree with under random operations. */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,6 +11,7 @@ import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { PageBuilder, rowsOf } from '../../storage/engine/page.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { key as k, timestamp as t } from '../../storage/keys/brand.ts'
+import { heldElsewhere } from './held-elsewhere.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'engine-test-'))
 let folders = 0
@@ -21,6 +22,7 @@ afterAll(() => rmSync(root, { recursive: true }))
 const engines: Record<string, () => Engine> = {
   rocksdb: () => openRocksEngine({ path: freshPath(), ...small }),
   memory: () => openMemoryEngine(),
+  'another node': () => heldElsewhere(openMemoryEngine()),
 }
 
 const MAX = t(Number.MAX_SAFE_INTEGER)

@@ -1,0 +1,56 @@
+/** What a node's courier (courier.ts) is told and tells: by the main thread, by threads that read, and by other nodes' couriers. */
+import type { MessagePort } from 'node:worker_threads'
+import type { MeshAddress } from '../../../replication/transport/mesh.ts'
+import type { NodeId } from '../../../storage/keys/brand.ts'
+import type { Answer, Read } from '../../../storage/router/far/reads.ts'
+import type { WhereaboutsMemory } from '../../../storage/router/whereabouts.ts'
+
+export interface CourierData {
+  /** The store's folder. */
+  readonly path: string
+  readonly cluster: string
+  /** In hex. */
+  readonly secret: string
+  readonly self: NodeId
+  readonly address: MeshAddress
+  readonly whereabouts: WhereaboutsMemory
+}
+
+/** A thread's end of its line to the courier, who counts the bell up with each reply. */
+export interface LineEnd {
+  readonly port: MessagePort
+  readonly bell: Int32Array
+}
+
+/** What one of the server's other threads reads with. Its port has to be transferred. */
+export interface ThreadLine extends LineEnd {
+  readonly whereabouts: WhereaboutsMemory
+}
+
+export interface Peer extends MeshAddress {
+  readonly node: NodeId
+}
+
+export type Order =
+  | { readonly kind: 'line'; readonly end: LineEnd }
+  | { readonly kind: 'peers'; readonly peers: readonly Peer[]; readonly names: ReadonlyMap<NodeId, string> }
+  | { readonly kind: 'close' }
+
+/** `refusal`: why it does not listen on the port that was wanted. */
+export interface Listening {
+  readonly port: number
+  readonly refusal?: string
+}
+
+/** On a line, `waitMs` is for all holders together; between nodes, for a copy that is behind. */
+export interface Question {
+  readonly id: number
+  readonly read: Read
+  readonly waitMs: number
+}
+
+/** Text: why there is no answer. */
+export interface Reply {
+  readonly id: number
+  readonly answer: Answer | string
+}

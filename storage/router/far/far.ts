@@ -1,0 +1,306 @@
+/**
+ * The store as the coordinator of a distributed cluster sees it: all rows, also those that only other nodes hold. A range that lies
+ * elsewhere is like a slow disk: the read blocks until a holder has answered, or throws `out-of-reach`.
+ *
+ *     key ─▶ route ─▶ this node's copy is far enough ─▶ its own store
+ *                  └▶ else ─▶ ask ─▶ a holder's store (reads.ts)
+ *
+ * Only reads of versioned keys travel. Rows are written by the ranges' logs, so all that writes, rewrites, discards or copies
+ * files means this node's own store.
+ */
+import type { Engine, Found, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
+import { nextRow, PageBuilder, rowKey, rowTimestamp, rowValue } from '../../engine/page.ts'
+import { type Key, key as keyOf, type Timestamp } from '../../keys/brand.ts'
+import type { Clock } from '../../keys/clock.ts'
+import { type KeySpan, TABLES } from '../../keys/map.ts'
+import { KvError } from '../../range/errors.ts'
+import { readDirectory } from '../directory.ts'
+import type { Route, Whereabouts } from '../whereabouts.ts'
+import {
+  type Answer,
+  type Answers,
+  type Ask,
+  type Asked,
+  answerRead,
+  asBuffer,
+  type KeysPart,
+  NEWEST,
+  type Newest,
+  type Read,
+} from './reads.ts'
+import { FarScan, type ScanHost } from './scan.ts'
+
+export interface FarOptions {
+  readonly whereabouts: Whereabouts
+  readonly ask: Ask
+  readonly clock: Pick<Clock, 'now'>
+}
+
+export const withFarRanges = (local: Engine, options: FarOptions): Engine => new FarEngine(local, options)
+
+/** Single keys whose answers are kept, and the largest value among them. */
+const KEPT_MAX = 4096
+const KEPT_VALUE_BYTES_MAX = 2048
+/** Sizes are asked for with every plan: one that was fetched is used for so long, also when its range is written. */
+const SIZE_MS = 1000
+
+type Kept = Answers['key'] & { readonly route: Route; readonly at: Timestamp }
+
+class FarEngine implements Engine, ScanHost {
+  readonly local: Engine
+  readonly whereabouts: Whereabouts
+  readonly ask: Ask
+  readonly #clock: FarOptions['clock']
+  readonly #kept = new Map<Key, Kept>()
+  readonly #sizes = new Map<string, { readonly bytes: number; readonly index: number; readonly until: number }>()
+  readonly #merged = new PageBuilder()
+  /** The version of the whereabouts at which, without routes, every node was found to hold every range. */
+  #wholeAt: number | undefined
+
+  constructor(local: Engine, { whereabouts, ask, clock }: FarOptions) {
+    this.local = local
+    this.whereabouts = whereabouts
+    this.ask = ask
+    this.#clock = clock
+  }
+
+  // ---- single keys
+
+  get(key: Key, at: Timestamp): Found | undefined {
+    const { whereabouts } = this
+    for (;;) {
+      const { losses } = whereabouts
+      const route = this.#routeApart(key)
+      if (route === undefined) {
+        const found = this.local.get(key, at)
+        if (whereabouts.losses === losses) return found
+        continue
+      }
+      const answer = this.#fetchKey(route, key, at)
+      if (answer === undefined) continue
+      const { found } = answer
+      return found && { buffer: asBuffer(found.value), start: 0, end: found.value.length, timestamp: found.at }
+    }
+  }
+
+  newest(key: Key): Newest {
+    const { whereabouts } = this
+    for (;;) {
+      const { losses } = whereabouts
+      const route = this.#routeApart(key)
+      const answer = route === undefined ? { newest: this.local.newest(key) } : this.#fetchKey(route, key, NEWEST)
+      if (answer !== undefined && whereabouts.losses === losses) return answer.newest
+    }
+  }
+
+  /** Undefined: the store shows the key as it lies. */
+  #routeApart(key: Key): Route | undefined {
+    const { whereabouts } = this
+    const route = whereabouts.isHere(key) ? undefined : whereabouts.routeOf(key)
+    if (!whereabouts.hasRoutes && key >= TABLES.from && key < TABLES.to) this.checkRouted(TABLES)
+    return route
+  }
+
+  /**
+   * While a route's index stays, no commit of its range has become visible: an answer holds for its own snapshot, and for every
+   * other one if both see the newest version.
+   */
+  #fetchKey(route: Route, key: Key, at: Timestamp): Answers['key'] | undefined {
+    const kept = this.#kept.get(key)
+    if (kept !== undefined && isAsFar(kept.route, route))
+      if (kept.at === at || (kept.newest?.timestamp ?? 0) <= Math.min(kept.at, at)) return kept
+    const answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
+    if (answer === undefined || (answer.found?.value.length ?? 0) > KEPT_VALUE_BYTES_MAX) return answer
+    if (this.#kept.size === KEPT_MAX) this.#kept.clear()
+    this.#kept.set(key, { ...answer, route, at })
+    return answer
+  }
+
+  // ---- many keys
+
+  getMany(keys: readonly Key[], at: Timestamp): Page {
+    for (;;) {
+      const { losses } = this.whereabouts
+      const isAllHere = keys.every((key) => this.#routeApart(key) === undefined)
+      const page = isAllHere ? this.local.getMany(keys, at) : this.#gather(keys, at)
+      if (page !== undefined && this.whereabouts.losses === losses) return page
+    }
+  }
+
+  getNamed(entries: Page, at: Timestamp): Page {
+    const { whereabouts } = this
+    const { losses } = whereabouts
+    if (whereabouts.isAllHere(TABLES)) {
+      this.checkRouted(TABLES)
+      const page = this.local.getNamed?.(entries, at)
+      if (page !== undefined && whereabouts.losses === losses) return page
+    }
+    const keys: Key[] = []
+    for (let o = 0; o < entries.bytes; o = nextRow(entries.buffer, o))
+      keys.push(keyOf(rowValue(entries.buffer, o).latin1Slice()))
+    return this.getMany(keys, at)
+  }
+
+  /** One read for all ranges that have the same nodes, and all reads at once. Undefined: try again. */
+  #gather(keys: readonly Key[], at: Timestamp): Page | undefined {
+    const here: Source = { keys: [], rows: Buffer.alloc(0), next: 0 }
+    const parts: (Source & KeysPart)[] = []
+    const sources = keys.map((key) => {
+      let part = parts.find(({ route }) => route.from <= key && key < route.to)
+      const route = part === undefined ? this.#routeApart(key) : undefined
+      if (route !== undefined) {
+        part = { route, keys: [], rows: here.rows, next: 0 }
+        parts.push(part)
+      }
+      const source: Source = part ?? here
+      source.keys.push(key)
+      return source
+    })
+    const groups = new Map<string, typeof parts>()
+    for (const part of parts) {
+      const name = this.whereabouts.has(part.route) ? '' : part.route.nodes.join()
+      groups.set(name, [...(groups.get(name) ?? []), part])
+    }
+    const begun = Array.from(groups.values(), (group) => ({
+      group,
+      asked: this.#begin({ kind: 'keys', parts: group.map(({ route, keys }) => ({ route, keys })), at }),
+    }))
+    try {
+      for (let next = begun.pop(); next !== undefined; next = begun.pop()) {
+        const answer = this.#wait(next.group[0]!.route, next.asked) as Answers['keys'] | undefined
+        if (answer === undefined) return undefined
+        for (const [place, part] of next.group.entries()) part.rows = asBuffer(answer.pages[place]!)
+      }
+    } finally {
+      for (const { asked } of begun) asked.forget()
+    }
+    const { buffer, bytes } = this.local.getMany(here.keys, at)
+    here.rows = buffer.subarray(0, bytes)
+    return merge(keys, sources, this.#merged)
+  }
+
+  // ---- spans
+
+  scan(options: ScanOptions): Scanner {
+    return new FarScan(this, options)
+  }
+
+  changedSince(from: Key, to: Key, after: Timestamp): boolean {
+    for (let rest = from; rest < to; ) {
+      const { losses } = this.whereabouts
+      const [route] = this.whereabouts.routesIn({ from: rest, to })
+      this.checkRouted({ from: rest, to })
+      const isRouted = route?.from === rest
+      const end = isRouted ? route.to : (route?.from ?? to)
+      const answer = isRouted
+        ? (this.#wait(route, this.#begin({ kind: 'changed', route, after })) as Answers['changed'] | undefined)
+        : { isChanged: this.local.changedSince(rest, end, after) }
+      if (answer === undefined || this.whereabouts.losses !== losses) continue
+      if (answer.isChanged) return true
+      rest = end
+    }
+    return false
+  }
+
+  /** Any copy will do. A range that is out of reach counts as when it was last heard of. */
+  approximateBytes(from: Key, to: Key): number {
+    const { whereabouts, local } = this
+    const routes = whereabouts.isAllHere({ from, to }) ? [] : whereabouts.routesIn({ from, to })
+    const now = this.#clock.now()
+    const asked: (readonly [Route, string, Asked])[] = []
+    let [sum, rest] = [0, from]
+    for (const route of routes) {
+      const anyCopy = { ...route, index: 0 }
+      if (whereabouts.has(anyCopy)) continue
+      sum += local.approximateBytes(rest, route.from)
+      rest = route.to
+      const name = `${route.from.length} ${route.from}${route.to}`
+      const known = this.#sizes.get(name)
+      if (known !== undefined && (known.index === route.index || now < known.until)) sum += known.bytes
+      else asked.push([route, name, this.ask({ kind: 'size', route: anyCopy })])
+    }
+    for (const [{ index }, name, each] of asked) {
+      const answer = each.wait() as Answers['size'] | string
+      const isKnown = typeof answer !== 'string'
+      const bytes = isKnown ? answer.bytes : (this.#sizes.get(name)?.bytes ?? 0)
+      if (this.#sizes.size === KEPT_MAX) this.#sizes.clear()
+      this.#sizes.set(name, { bytes, index: isKnown ? index : -1, until: now + SIZE_MS })
+      sum += bytes
+    }
+    return sum + local.approximateBytes(rest, to)
+  }
+
+  // ---- asking
+
+  #begin(read: Read): Asked {
+    const answer = answerRead(this.local, this.whereabouts, read)
+    return answer === undefined ? this.ask(read) : { wait: () => answer, forget() {} }
+  }
+
+  /** Undefined: try again. */
+  #wait(route: Route, asked: Asked): Answer | undefined {
+    const answer = asked.wait()
+    if (typeof answer !== 'string') return answer
+    this.failed(route, answer)
+    return undefined
+  }
+
+  failed(route: Route, why: string): void {
+    const now = this.whereabouts.routeOf(route.from)
+    const hasMoved = now?.id !== route.id || now.nodes.some((node) => !route.nodes.includes(node))
+    if (hasMoved || this.whereabouts.has(route)) return
+    throw new KvError({ kind: 'out-of-reach', range: route.id }, `range ${route.id} cannot be read: ${why}`)
+  }
+
+  /** Without routes this node coordinates no longer, or the store has no cuts: it must not pass a part off as the whole. */
+  checkRouted({ from, to }: KeySpan): void {
+    const { hasRoutes, version } = this.whereabouts
+    if (hasRoutes || version === this.#wholeAt || from >= TABLES.to || to <= TABLES.from) return
+    const placed = readDirectory(this.local).ranges.find(({ placement }) => placement !== undefined)
+    if (placed === undefined) this.#wholeAt = version
+    else
+      throw new KvError(
+        { kind: 'out-of-reach', range: placed.id },
+        `range ${placed.id} cannot be read: this node does not coordinate the cluster now`,
+      )
+  }
+
+  // ---- this node's own store
+
+  getRaw: Engine['getRaw'] = (family, key) => this.local.getRaw(family, key)
+  scanRaw: Engine['scanRaw'] = (family, from, to) => this.local.scanRaw(family, from, to)
+  createBatch: Engine['createBatch'] = () => this.local.createBatch()
+  write: Engine['write'] = (batch, durability) => this.local.write(batch, durability)
+  writeThen: Engine['writeThen'] = (batch, durability, done) => this.local.writeThen(batch, durability, done)
+  ingest: Engine['ingest'] = (rows, at) => this.local.ingest(rows, at)
+  unload: Engine['unload'] = (buffer) => this.local.unload(buffer)
+  checkpoint: Engine['checkpoint'] = (path) => this.local.checkpoint(path)
+  blocks: Engine['blocks'] = () => this.local.blocks()
+  approximateKeys: Engine['approximateKeys'] = () => this.local.approximateKeys()
+  flush: Engine['flush'] = () => this.local.flush()
+  compact: Engine['compact'] = () => this.local.compact()
+  rewrite: Engine['rewrite'] = (from, to, oldestReader, share) => this.local.rewrite(from, to, oldestReader, share)
+  discard: Engine['discard'] = (from, to) => this.local.discard(from, to)
+  close: Engine['close'] = () => this.local.close()
+}
+
+const isAsFar = (a: Route, b: Route): boolean => a.id === b.id && a.index === b.index && a.upTo === b.upTo
+
+/** The rows that were found for some of the keys, and the place of the next one. */
+interface Source {
+  readonly keys: Key[]
+  rows: Buffer
+  next: number
+}
+
+function merge(keys: readonly Key[], sources: readonly Source[], page: PageBuilder): Page {
+  page.clear()
+  for (const [place, key] of keys.entries()) {
+    const source = sources[place]!
+    const { rows, next } = source
+    if (next === rows.length || rowKey(rows, next) !== key) continue
+    page.add(key, rowValue(rows, next), rowTimestamp(rows, next))
+    source.next = nextRow(rows, next)
+  }
+  return page
+}

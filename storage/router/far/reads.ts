@@ -1,0 +1,201 @@
+/**
+ * What the coordinator asks of a node that holds a range, and how that node answers from its store. A read says all that is needed,
+ * and nothing is kept between two: any holder can take the next page of a scan.
+ */
+import type { Engine, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
+import { nextRow, rowKey, rowTimestamp, valueBytes } from '../../engine/page.ts'
+import { type Key, type NodeId, type Timestamp, timestamp } from '../../keys/brand.ts'
+import type { Route, Whereabouts } from '../whereabouts.ts'
+
+/** A version that a scan has given. */
+export interface Position {
+  readonly key: Key
+  readonly at: Timestamp
+}
+export type Newest = ReturnType<Engine['newest']>
+export type ScanManner = Pick<ScanOptions, 'at' | 'reverse' | 'tombstones' | 'versions' | 'countOnly'>
+
+/** Plain data, about the span of each route. */
+export type Read =
+  | { readonly kind: 'key'; readonly route: Route; readonly key: Key; readonly at: Timestamp }
+  /** The routes have the same nodes. */
+  | { readonly kind: 'keys'; readonly parts: readonly KeysPart[]; readonly at: Timestamp }
+  | ScanRead
+  | { readonly kind: 'changed'; readonly route: Route; readonly after: Timestamp }
+  | { readonly kind: 'size'; readonly route: Route }
+
+export interface KeysPart {
+  readonly route: Route
+  readonly keys: readonly Key[]
+}
+export interface ScanRead {
+  readonly kind: 'scan'
+  readonly route: Route
+  readonly manner: ScanManner
+  readonly after: Position | undefined
+  readonly rows: number
+}
+
+export interface Answers {
+  readonly key: { readonly found?: { readonly value: Uint8Array; readonly at: Timestamp }; readonly newest: Newest }
+  /** A page's bytes for each part. */
+  readonly keys: { readonly pages: readonly Uint8Array[] }
+  /** `last`: where to go on; none at the end. */
+  readonly scan: { readonly rows: Uint8Array; readonly count: number; readonly last?: Position }
+  readonly changed: { readonly isChanged: boolean }
+  readonly size: { readonly bytes: number }
+}
+export type Answer = Answers[Read['kind']]
+
+/** A read on its way. */
+export interface Asked {
+  /** Blocks. Text: why none of the holders has answered. */
+  wait(): Answer | string
+  /** In place of `wait`. */
+  forget(): void
+}
+export type Ask = (read: Read) => Asked
+
+/** An answer is cut off behind so many bytes of rows; one that only counts them, behind more. */
+const ANSWER_BYTES = 512 << 10
+const COUNTED_BYTES = 8 << 20
+const PAGE_ROWS = 4096
+export const NEWEST: Timestamp = timestamp(Number.MAX_SAFE_INTEGER)
+
+export const routesOf = (read: Read): readonly Route[] =>
+  read.kind === 'keys' ? read.parts.map(({ route }) => route) : [read.route]
+
+/** Asks one holder after the other through a plain function, which gives undefined for one that cannot answer. */
+export function askInTurn(call: (node: NodeId, read: Read) => Answer | undefined): Ask {
+  return (read) => ({
+    wait() {
+      for (const node of routesOf(read)[0]!.nodes) {
+        const answer = call(node, read)
+        if (answer !== undefined) return answer
+      }
+      return 'none of its nodes can answer'
+    },
+    forget() {},
+  })
+}
+
+/** Undefined: this store does not show what the read asks for. The answer has its own bytes. */
+export function answerRead(engine: Engine, whereabouts: Whereabouts, read: Read): Answer | undefined {
+  for (;;) {
+    const { losses } = whereabouts
+    if (!routesOf(read).every((route) => whereabouts.has(route))) return undefined
+    const answer = answerOf(engine, read)
+    if (whereabouts.losses === losses) return answer
+  }
+}
+
+function answerOf(engine: Engine, read: Read): Answer {
+  switch (read.kind) {
+    case 'key': {
+      const newest = newestIn(engine, read.route, read.key)
+      const found = newest && engine.get(read.key, atMost(read.route, read.at))
+      if (found === undefined) return { newest }
+      return { newest, found: { value: copyOf(found.buffer, found.start, found.end), at: found.timestamp } }
+    }
+    case 'keys':
+      return {
+        pages: read.parts.map(({ route, keys }) => {
+          const { buffer, bytes } = engine.getMany(keys, atMost(route, read.at))
+          return copyOf(buffer, 0, bytes)
+        }),
+      }
+    case 'scan':
+      return scanSome(engine, read)
+    case 'changed':
+      return { isChanged: isChanged(engine, read.route, read.after) }
+    case 'size':
+      return { bytes: engine.approximateBytes(read.route.from, read.route.to) }
+  }
+}
+
+export const keyBehind = (key: Key): Key => `${key}\0` as Key
+export const atMost = ({ upTo }: Route, at: Timestamp): Timestamp => (upTo !== undefined && upTo < at ? upTo : at)
+const copyOf = (buffer: Buffer, start: number, end: number): Buffer => Buffer.from(buffer.subarray(start, end))
+
+function newestIn(engine: Engine, { upTo }: Route, key: Key): Newest {
+  const newest = engine.newest(key)
+  if (newest === undefined || upTo === undefined || newest.timestamp <= upTo) return newest
+  const scanner = engine.scan({ from: key, to: keyBehind(key), at: upTo, tombstones: true })
+  try {
+    const page = scanner.next(1)
+    return page && { timestamp: rowTimestamp(page.buffer, 0), deleted: valueBytes(page.buffer, 0) === 0 }
+  } finally {
+    scanner.close()
+  }
+}
+
+function isChanged(engine: Engine, { from, to, upTo }: Route, after: Timestamp): boolean {
+  if (!engine.changedSince(from, to, after)) return false
+  if (upTo === undefined) return true
+  const scanner = engine.scan({ from, to, at: upTo, tombstones: true })
+  try {
+    for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS))
+      for (let o = 0; o < page.bytes; o = nextRow(page.buffer, o)) if (rowTimestamp(page.buffer, o) > after) return true
+    return false
+  } finally {
+    scanner.close()
+  }
+}
+
+function scanSome(engine: Engine, { route, manner, after, rows }: ScanRead): Answers['scan'] {
+  const { from, to } = route
+  // With keys, also where rows are only counted: the next read has to know where to begin.
+  const scanner = scanAfter(engine, { ...manner, from, to, at: atMost(route, manner.at), countOnly: false }, after)
+  const [rowsMax, bytesMax] = manner.countOnly ? [Number.POSITIVE_INFINITY, COUNTED_BYTES] : [rows, ANSWER_BYTES]
+  const parts: Buffer[] = []
+  try {
+    for (let count = 0, bytes = 0; ; ) {
+      const page = scanner.next(Math.min(rowsMax - count, PAGE_ROWS))
+      if (page === undefined) return { rows: Buffer.concat(parts), count }
+      if (!manner.countOnly) parts.push(copyOf(page.buffer, 0, page.bytes))
+      count += page.count
+      bytes += page.bytes
+      if (count >= rowsMax || bytes >= bytesMax) return { rows: Buffer.concat(parts), count, last: lastOf(page) }
+    }
+  } finally {
+    scanner.close()
+  }
+}
+
+export function lastOf({ buffer, count }: Page): Position {
+  let o = 0
+  for (let row = 1; row < count; row++) o = nextRow(buffer, o)
+  return { key: rowKey(buffer, o), at: rowTimestamp(buffer, o) }
+}
+
+/** The scan without its rows up to `after`. */
+export function scanAfter(engine: Engine, options: ScanOptions, after: Position | undefined): Scanner {
+  if (after === undefined || after.key < options.from || after.key >= options.to) return engine.scan(options)
+  const { reverse, versions } = options
+  const rest = reverse ? { to: keyBehind(after.key) } : { from: after.key }
+  const scanner = engine.scan({ ...options, ...rest, countOnly: false, valueBytes: undefined })
+  const isGiven = (buffer: Buffer, o: number): boolean =>
+    rowKey(buffer, o) === after.key &&
+    (!versions || (reverse ? rowTimestamp(buffer, o) <= after.at : rowTimestamp(buffer, o) >= after.at))
+  return {
+    next(rows) {
+      for (let page = scanner.next(rows); page !== undefined; page = scanner.next(rows)) {
+        let given = 0
+        for (let o = 0; o < page.bytes && isGiven(page.buffer, o); o = nextRow(page.buffer, o)) given++
+        if (given < page.count) return withoutFirst(page, given)
+      }
+      return undefined
+    },
+    close: () => scanner.close(),
+  }
+}
+
+export function withoutFirst(page: Page, rows: number): Page {
+  if (rows === 0) return page
+  const { buffer, bytes, count } = page
+  let o = 0
+  for (let row = 0; row < rows && o < bytes; row++) o = nextRow(buffer, o)
+  return { buffer: buffer.subarray(o), bytes: bytes - o, count: count - rows }
+}
+
+export const asBuffer = ({ buffer, byteOffset, length }: Uint8Array): Buffer => Buffer.from(buffer, byteOffset, length)

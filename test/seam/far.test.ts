@@ -1,0 +1,248 @@
+/** Reading rows that other nodes hold: copies that lag, go and come back, and the choice of a holder. */
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { BEHIND, Errands } from '../../server/cluster/far/errands.ts'
+import type { Question, Reply } from '../../server/cluster/far/messages.ts'
+import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
+import { openMemoryEngine } from '../../storage/engine/memory.ts'
+import { PageBuilder, rowsOf } from '../../storage/engine/page.ts'
+import { key, type NodeId, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
+import type { Clock } from '../../storage/keys/clock.ts'
+import { TABLES } from '../../storage/keys/map.ts'
+import { withFarRanges } from '../../storage/router/far/far.ts'
+import { answerRead, askInTurn, type Read } from '../../storage/router/far/reads.ts'
+import { Whereabouts } from '../../storage/router/whereabouts.ts'
+
+const ROWS = 300
+const rowKey = (n: number) => key(`${TABLES.from}${String(n).padStart(3, '0')}`)
+const NODES = [1, 2, 3].map(nodeId)
+const RANGES = [TABLES.from, rowKey(100), rowKey(200)].map((from, place, all) => ({
+  id: rangeId(place + 2),
+  from,
+  to: all[place + 1] ?? TABLES.to,
+  nodes: NODES,
+}))
+const AT = timestamp(25)
+
+/** Row n has versions at 10, 20 and 30; every seventh is deleted at 20. */
+function fill(engine: Engine, from: number, to: number): Promise<void> {
+  const batch = engine.createBatch()
+  for (let n = from; n < to; n++)
+    for (const at of [10, 20, 30].map(timestamp))
+      if (n % 7 === 0 && at === 20) batch.remove(rowKey(n), at)
+      else batch.put(rowKey(n), at, Buffer.from(`${n}.${at}`))
+  return engine.write(batch, 'buffered')
+}
+
+class Holder {
+  readonly engine = openMemoryEngine()
+  readonly whereabouts = new Whereabouts()
+  readonly held = new Set<number>()
+
+  async take(place: number): Promise<void> {
+    await fill(this.engine, place * 100, place * 100 + 100)
+    this.held.add(place)
+    this.#tell()
+    this.whereabouts.setApplied(RANGES[place]!.id, 5)
+  }
+  async drop(place: number): Promise<void> {
+    this.held.delete(place)
+    this.#tell()
+    const batch = this.engine.createBatch()
+    batch.purgeRange(RANGES[place]!.from, RANGES[place]!.to)
+    await this.engine.write(batch, 'buffered')
+  }
+  #tell(): void {
+    this.whereabouts.setHoldings(RANGES.filter((_, place) => this.held.has(place)))
+  }
+}
+
+/** The first node coordinates, and is asked as by one of its other threads. */
+async function cluster(...held: readonly (readonly number[])[]) {
+  const holders = held.map(() => new Holder())
+  for (const [node, places] of held.entries()) for (const place of places) await holders[node]!.take(place)
+  const { engine, whereabouts } = holders[0]!
+  for (const { id } of RANGES) whereabouts.setNeeded(id, 5)
+  whereabouts.setRoutes(RANGES, 4)
+  const reads: Read[] = []
+  const inTurn = askInTurn((node, read) => {
+    const holder = holders[node - 1]
+    return holder && answerRead(holder.engine, holder.whereabouts, read)
+  })
+  const far = withFarRanges(engine, {
+    whereabouts: new Whereabouts(whereabouts.share()),
+    ask(read) {
+      reads.push(read)
+      return inTurn(read)
+    },
+    clock: { now: () => 0 },
+  })
+  return { far, holders, whereabouts, reads }
+}
+
+function scanned(engine: Engine, options: Partial<ScanOptions> = {}) {
+  const scanner = engine.scan({ ...TABLES, at: AT, ...options })
+  const rows = []
+  for (let page = scanner.next(64); page !== undefined; page = scanner.next(64)) rows.push(...rowsOf(page))
+  return rows
+}
+const textAt = (engine: Engine, n: number, at: number): string | undefined => {
+  const found = engine.get(rowKey(n), timestamp(at))
+  return found?.buffer.toString('latin1', found.start, found.end)
+}
+
+describe('rows on other nodes', () => {
+  test('a scan gives each row once, however copies go and come meanwhile', async () => {
+    const whole = openMemoryEngine()
+    await fill(whole, 0, ROWS)
+    const manner = fc.oneof(
+      fc.record({ reverse: fc.boolean(), tombstones: fc.boolean(), versions: fc.boolean() }),
+      fc.constant({ countOnly: true }),
+      fc.constant({ valueBytes: 48 }),
+    )
+    const moves = fc.array(fc.array(fc.record({ node: fc.nat(1), place: fc.nat(2) }), { maxLength: 3 }))
+    const property = fc.asyncProperty(manner, moves, fc.integer({ min: 1, max: 70 }), async (options, turns, rows) => {
+      const { far, holders } = await cluster([0, 1], [1], [0, 1, 2])
+      const scanner = far.scan({ ...TABLES, at: AT, ...options })
+      const values: string[] = []
+      let count = 0
+      for (let page = scanner.next(rows); page !== undefined; page = scanner.next(rows)) {
+        count += page.count
+        values.push(...rowsOf(page).map(({ value }) => value.toString()))
+        for (const { node, place } of turns.pop() ?? [])
+          await (holders[node]!.held.has(place) ? holders[node]!.drop(place) : holders[node]!.take(place))
+      }
+      const wanted = scanned(whole, options).map(({ value }) => value.toString())
+      expect(count).toBe(wanted.length)
+      if (!('countOnly' in options)) expect(values).toEqual(wanted)
+    })
+    await fc.assert(property, { numRuns: 150 })
+  })
+
+  test('what this node holds is read here; many keys are one read for ranges with the same nodes', async () => {
+    const { far, reads } = await cluster([1], [0, 2])
+    expect(textAt(far, 150, 25)).toBe('150.20')
+    expect(scanned(far, { from: rowKey(100), to: rowKey(200) })).toHaveLength(86)
+    expect(reads).toEqual([])
+    const keys = [250, 1, 7, 150, 999, 1, 251].map(rowKey)
+    const values = ['250.20', '1.20', '150.20', '1.20', '251.20']
+    expect(rowsOf(far.getMany(keys, AT)).map(({ value }) => `${value}`)).toEqual(values)
+    expect(reads).toHaveLength(1)
+    const entries = new PageBuilder()
+    for (const each of keys) entries.add(key('entry'), Buffer.from(each, 'latin1'))
+    expect(rowsOf(far.getNamed!(entries, AT)).map(({ value }) => `${value}`)).toEqual(values)
+  })
+
+  test('an answer is used again only while it must be the same', async () => {
+    const { far, holders, whereabouts, reads } = await cluster([], [0])
+    expect([35, 40, 35].map((at) => textAt(far, 1, at))).toEqual(['1.30', '1.30', '1.30'])
+    expect(far.newest(rowKey(1))).toEqual({ timestamp: 30, deleted: false })
+    expect(reads).toHaveLength(1)
+    expect([25, 35].map((at) => textAt(far, 1, at))).toEqual(['1.20', '1.30'])
+    const batch = far.createBatch()
+    batch.put(rowKey(1), timestamp(50), Buffer.from('new'))
+    await holders[1]!.engine.write(batch, 'buffered')
+    holders[1]!.whereabouts.setApplied(rangeId(2), 6)
+    whereabouts.setNeeded(rangeId(2), 6)
+    expect(textAt(far, 1, 50)).toBe('new')
+  })
+
+  test.each([
+    ['here', [0]],
+    ['elsewhere', []],
+  ])('no version above the limit of a route is seen %s', async (_, held) => {
+    const { far, whereabouts } = await cluster(held, [0, 1, 2])
+    whereabouts.setNeeded(rangeId(2), 5, AT)
+    expect(textAt(far, 1, 99)).toBe('1.20')
+    expect(far.newest(rowKey(7))).toEqual({ timestamp: 20, deleted: true })
+    const many = far.getMany([1, 101].map(rowKey), timestamp(99))
+    expect(rowsOf(many).map(({ value }) => `${value}`)).toEqual(['1.20', '101.30'])
+    const around = scanned(far, { from: rowKey(99), to: rowKey(101), at: timestamp(99) })
+    expect(around.map(({ value }) => `${value}`)).toEqual(['99.20', '100.30'])
+    expect([19, 20].map((at) => far.changedSince(rowKey(0), rowKey(100), timestamp(at)))).toEqual([true, false])
+    expect(far.changedSince(rowKey(0), rowKey(101), timestamp(20))).toBe(true)
+  })
+
+  test('copies that are behind are not read, and a scan goes on when one has caught up', async () => {
+    const { far, holders, whereabouts } = await cluster([0, 1], [1])
+    whereabouts.setNeeded(rangeId(3), 6)
+    expect(() => textAt(far, 101, 25)).toThrow('range 3 cannot be read')
+    const scanner = far.scan({ from: rowKey(99), to: rowKey(102), at: AT })
+    expect(scanner.next(9)?.count).toBe(1)
+    expect(() => scanner.next(9)).toThrow('range 3 cannot be read')
+    expect(far.approximateBytes(rowKey(200), rowKey(300))).toBe(0)
+    holders[1]!.whereabouts.setApplied(rangeId(3), 6)
+    expect(scanner.next(9)?.count).toBe(2)
+  })
+})
+
+describe('the choice of a holder', () => {
+  function errands() {
+    let now = 0
+    const timers = new Set<{ at: number; run: () => void }>()
+    const clock: Clock = {
+      now: () => now,
+      random: () => 0,
+      after(milliseconds, run) {
+        const timer = { at: now + milliseconds, run }
+        timers.add(timer)
+        return () => void timers.delete(timer)
+      },
+    }
+    const sent: (Question & { to: NodeId })[] = []
+    const core = new Errands(nodeId(9), clock, (to, question) => sent.push({ ...question, to }))
+    for (const node of NODES) core.connected(node, true)
+    const answers: Reply['answer'][] = []
+    const read: Read = { kind: 'size', route: { ...RANGES[0]!, index: 1, lastId: 4 } }
+    return {
+      core,
+      sent,
+      answers,
+      ask: () => core.run({ id: 0, read, waitMs: 700 }, (answer) => answers.push(answer)),
+      reply: (answer: Reply['answer']) => core.replied(sent.at(-1)!.to, { id: sent.at(-1)!.id, answer }),
+      pass(milliseconds: number) {
+        for (const until = now + milliseconds; now < until; ) {
+          now++
+          for (const timer of [...timers]) if (timer.at <= now && timers.delete(timer)) timer.run()
+        }
+      },
+    }
+  }
+
+  test('a silent one costs a moment once, a dead one nothing', () => {
+    const { core, sent, answers, ask, reply, pass } = errands()
+    core.connected(nodeId(2), false)
+    ask()
+    pass(80)
+    reply({ bytes: 1 })
+    ask()
+    reply({ bytes: 2 })
+    expect(sent.map(({ to }) => to)).toEqual([1, 3, 3])
+    expect(answers).toEqual([{ bytes: 1 }, { bytes: 2 }])
+  })
+
+  test('when none answers, one reader waits and the next does not', () => {
+    const { answers, ask, reply, pass } = errands()
+    ask()
+    pass(699)
+    expect(answers).toEqual([])
+    pass(200)
+    ask()
+    const why = 'node 1 does not answer, node 2 does not answer, node 3 does not answer'
+    expect(answers).toEqual([why, why])
+    reply({ bytes: 1 })
+    ask()
+    reply({ bytes: 2 })
+    expect(answers.at(-1)).toEqual({ bytes: 2 })
+  })
+
+  test('a copy that was behind is not waited for again', () => {
+    const { sent, answers, ask, reply } = errands()
+    for (let round = 0; round < 2; round++) {
+      ask()
+      for (const _ of NODES) reply(BEHIND)
+    }
+    expect(sent.map(({ waitMs }) => waitMs > 0)).toEqual([true, true, true, false, false, false])
+    expect(answers[1]).toBe('node 1 is behind, node 2 is behind, node 3 is behind')
+  })
+})
