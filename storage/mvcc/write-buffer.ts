@@ -121,6 +121,8 @@ export class WriteBuffer {
   /** Result of the last #find, or the place of the last write: whoever goes through the keys in order finds the next one beside it. */
   #leaf = 0
   #slot = 0
+  /** No key is above this one. Of a buffer with many: two strings are compared in a third of the time of a string and bytes. */
+  #top: Key | undefined
   /** Someone reads on in it after its transaction's end: no other transaction may have it. */
   isKept = false
 
@@ -172,6 +174,7 @@ export class WriteBuffer {
     for (let i = 0; i < keyBytes; i++, j++) to[j] = key[i]!
     if (end - start <= COPY_LOOP_MAX) for (let i = start; i < end; i++, j++) to[j] = value[i]!
     else to.set(value.subarray(start, end), j)
+    this.#top = undefined
     this.#leaf = last
     this.#slot = leaf.count
     this.#insert(at)
@@ -237,7 +240,8 @@ export class WriteBuffer {
     const last = this.#leaves.length - 1
     const leaf = this.#leaves[last]!
     let before = NONE
-    if (leaf.count === 0 || this.#compare(key, leaf.entries[leaf.count - 1]!) > 0) {
+    if (leaf.count === 0 || this.#isAboveTop(key) || this.#compare(key, leaf.entries[leaf.count - 1]!) > 0) {
+      this.#top = last > 0 ? key : undefined
       this.#leaf = last
       this.#slot = leaf.count
       this.#insert(at)
@@ -249,6 +253,10 @@ export class WriteBuffer {
       this.#insert(at)
     }
     this.#record(at, before)
+  }
+
+  #isAboveTop(key: Key): boolean {
+    return this.#top !== undefined && key > this.#top
   }
 
   #record(at: number, before: number): void {
@@ -375,7 +383,7 @@ export class WriteBuffer {
   }
 
   has(key: Key): boolean {
-    return this.#count > 0 && this.#reaches(key) && this.#find(key)
+    return this.#count > 0 && !this.#isAboveTop(key) && this.#reaches(key) && this.#find(key)
   }
 
   /** The highest key that was written; empty when there is none. */
@@ -642,7 +650,7 @@ export class WriteBuffer {
     rows.chunks.length = 1
     rows.unloaded = rows.top = 0
     rows.end = UNIT_BYTES
-    this.#short = undefined
+    this.#short = this.#top = undefined
     this.#count = 0
     this.#writes = 0
     this.#marked = 0
