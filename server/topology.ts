@@ -14,6 +14,7 @@ import { dirname, join, resolve } from 'node:path'
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
 import { registerForeignTables } from '../sql/foreign/foreign.ts'
 import { type Cluster, cutStore } from '../sql/session/cluster.ts'
+import { isAlone } from '../sql/session/scheduler.ts'
 import { type Layer, SessionSettings } from '../sql/session/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
 import { EngineError } from '../storage/engine/engine.ts'
@@ -190,11 +191,12 @@ async function openSingleNode(
   steering: Steering,
 ): Promise<Shape> {
   const path = resolve(config.data)
-  const engine = openStore(path, config, log)
+  let founding: Promise<Node> | undefined
+  // A member of a cluster has other nodes to listen to.
+  const engine = openStore(path, config, log, () => founding === undefined && isAlone())
   try {
     const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
     const { switchboard } = steering.options
-    let founding: Promise<Node> | undefined
     let node: Node | undefined
     let tls: Topology['tls']
     const found = async (): Promise<Node> => {
@@ -270,7 +272,7 @@ function cacheBytes({ settings }: Config): number {
   return Number(new SessionSettings(settings).get('shared_buffers')) * 8192
 }
 
-function openStore(path: string, config: Config, log: Log): RocksEngine {
+function openStore(path: string, config: Config, log: Log, hasTime?: () => boolean): RocksEngine {
   try {
     makeFolder(path)
   } catch (error) {
@@ -283,6 +285,7 @@ function openStore(path: string, config: Config, log: Log): RocksEngine {
       path,
       cacheBytes: cacheBytes(config),
       unsafeNoSync,
+      hasTime,
       onWriting: writingTeller(path, log),
     })
   } catch (error) {

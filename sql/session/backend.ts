@@ -766,7 +766,7 @@ export abstract class Backend implements ContextHost {
     this.lastQuery = undefined
     this.log.begin()
     const now = performance.now()
-    startStatement(now)
+    startStatement(now, this)
     this.queryStart = microsAt(now)
     if (this.transaction.inBlock) this.counters.idleInTransactionMs += (this.queryStart - this.stateChange) / 1000
     this.stateChange = this.queryStart

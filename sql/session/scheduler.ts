@@ -38,6 +38,9 @@ const LONG_MS = 0.1
 const RUSH = 32
 const RUSH_MS = 20
 
+/** A session has the server to itself after so many statements in a row. */
+const ALONE = 64
+
 /** How long a session has had the thread, in milliseconds of its long statements. */
 export interface Account {
   spent: number
@@ -68,6 +71,9 @@ let served = 0
 let begunEver = 0
 let rushBegan = Number.NEGATIVE_INFINITY
 let rushEnded = Number.NEGATIVE_INFINITY
+/** Whose statement began last, and how many of its own before it. */
+let lastSession: object | undefined
+let inRow = 0
 /** When long statements last ran, when others were last served, and until when they are due to be. */
 let longEnded = 0
 let lastServed = 0
@@ -101,8 +107,10 @@ function interlude(serve: () => void): void {
 }
 
 /** A session's statement begins. */
-export function startStatement(now: number): void {
+export function startStatement(now: number, session: object): void {
   begun++
+  inRow = session === lastSession ? inRow + 1 : 0
+  lastSession = session
   if ((++begunEver & (RUSH - 1)) === 0) {
     rushBegan = rushEnded
     rushEnded = now
@@ -114,6 +122,9 @@ export function startStatement(now: number): void {
 
 /** Whether the thread has enough to do: statements keep coming, or long ones wait for their turn. */
 export const isBusy = (): boolean => queue.length > 0 || performance.now() - rushBegan < RUSH_MS
+
+/** Whether one session has had the thread to itself for a while, and still has. */
+export const isAlone = (): boolean => inRow >= ALONE && queue.length === 0 && !arrived()
 
 /** A fresh slice for whatever statement runs now. */
 export function startSlice(now = performance.now()): void {

@@ -198,6 +198,8 @@ export interface EngineOptions {
   readonly path: string
   /** Called with the error when writing ends, and with undefined when it goes on. */
   readonly onWriting?: (stopped: EngineError | undefined) => void
+  /** Whether this thread would only wait for the write that it has asked for: then it may wait in the fsync itself. */
+  readonly hasTime?: (() => boolean) | undefined
   /** Block cache, bytes. Default 128 MiB. */
   readonly cacheBytes?: number
   /** Memtable size before a flush, bytes. Default 64 MiB. */

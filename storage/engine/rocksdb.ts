@@ -4,7 +4,7 @@
  * Keys, timestamps and results travel through two registered buffers (`control`, `values`) instead of JavaScript
  * values: a conversion costs as much as the read. Scans fill a page with versions resolved natively. Writes are handed
  * to a writer thread that commits all that waits with one fsync; it is woken once a turn of the event loop, so that
- * everything a turn commits shares that fsync.
+ * everything a turn commits shares that fsync. A thread that has nothing else to do writes a lone small commit itself.
  */
 import {
   closeSync,
@@ -113,8 +113,9 @@ interface NativeEngine {
   blocks(): BlockCounts
   property(family: number, name: string): string | undefined
   write(batch: Buffer, bytes: number, flags: number, refusals: number): boolean
-  /** Not in an addon that was compiled before there was such a way. */
+  /** These two are not in an addon that was compiled before there were such ways. */
   writeAtOnce?(batch: Buffer, bytes: number): boolean
+  writeHere?(): boolean
   wake(): void
   checkpoint(path: string): Promise<void>
   flush(): Promise<void>
@@ -234,6 +235,7 @@ class Rocks implements RocksEngine {
   #rewritings = 0
   readonly #trimmer: NodeJS.Timeout
   readonly #onWriting: ((stopped: EngineError | undefined) => void) | undefined
+  readonly #hasTime: (() => boolean) | undefined
   #resumer: NodeJS.Timeout | undefined
   #isStopped = false
   /** Of the store's, those that this thread knows of: what it writes from then on does not build on them. */
@@ -242,6 +244,7 @@ class Rocks implements RocksEngine {
   constructor(module: NativeModule, options: EngineOptions) {
     this.#path = options.path
     this.#onWriting = options.onWriting
+    this.#hasTime = options.hasTime
     try {
       this.#native = module.open(
         options.path,
@@ -431,7 +434,9 @@ class Rocks implements RocksEngine {
 
   readonly #wake = (): void => {
     this.#wakes = false
-    this.#native.wake()
+    const mayWait = this.#closed === undefined && this.#hasTime?.() === true
+    if (mayWait && this.#native.writeHere?.() === true) this.#onDone(1, undefined, this.#refusals)
+    else this.#native.wake()
   }
 
   #onDone(batches: number, nativeError: NativeError | undefined, refusals: number): void {

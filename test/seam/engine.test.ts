@@ -656,6 +656,26 @@ describe('on disk', () => {
     await again.close()
   })
 
+  test('a thread with time to spare hears of each write once and in order, whoever wrote it', async () => {
+    const path = freshPath()
+    const engine = openRocksEngine({ path, ...small, hasTime: () => true })
+    const heard: number[] = []
+    const put = async (i: number) => {
+      await write(engine, (b) => b.put(k(`k${1000 + i}`), t(1), bytes('v')))
+      expect(engine.get(k(`k${1000 + i}`), MAX)).toBeDefined()
+      heard.push(i)
+    }
+    for (let i = 0; i < 200; i += 4) {
+      await put(i)
+      await put(i + 1)
+      await Promise.all([put(i + 2), put(i + 3)])
+    }
+    const last = write(engine, (b) => b.put(k('last'), t(1), bytes('v')))
+    await Promise.all([engine.close(), last])
+    expect(heard).toEqual(Array.from({ length: 200 }, (_, i) => i))
+    expect(await reopened(path)).toEqual([...heard.map((i) => `k${1000 + i}@1=v`), 'last@1=v'])
+  })
+
   test('a checkpoint is a store of its own', async () => {
     const path = freshPath()
     const copy = freshPath()

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import {
   type Account,
+  isAlone,
   nextSlice,
   sliceOver,
   startSlice,
@@ -27,7 +28,7 @@ afterEach(() => {
 
 /** A statement that works for `ms`, pausing whenever its slice is over; `worked` hears of each slice. */
 async function statement(account: Account, ms: number, worked: (ms: number) => void): Promise<void> {
-  startStatement(now)
+  startStatement(now, account)
   for (let left = ms, slice = 0; ; ) {
     now += STEP_MS
     left -= STEP_MS
@@ -68,6 +69,23 @@ test('statements that run at once get equal time, and one that comes later is re
   expect(atItsEnd.first).toBeGreaterThan(50)
 })
 
+test('a session is alone after many statements in a row, until anybody else is heard of', () => {
+  const run = (session: object, statements: number) => {
+    for (let i = 0; i < statements; i++) startStatement(now, session)
+    return isAlone()
+  }
+  const [one, other] = [{}, {}]
+  expect([run(one, 10), run(one, 100), run(other, 1), run(one, 10), run(one, 100)]).toEqual([
+    false,
+    true,
+    false,
+    false,
+    true,
+  ])
+  watchArrivals(() => true)
+  expect(isAlone()).toBe(false)
+})
+
 test('a long statement gives way after a short time when something has arrived, else after a slice', async () => {
   const slices: number[] = []
   await statement({ spent: 0 }, 10, (ms) => slices.push(ms))
@@ -87,7 +105,7 @@ test('beside clients that always ask, a long statement keeps a third of the time
   const clients = async (): Promise<void> => {
     while (!isOver) {
       for (let client = 0; client < 8; client++) {
-        startStatement(now)
+        startStatement(now, {})
         now += 0.02
         short += 0.02
       }

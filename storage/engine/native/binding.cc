@@ -461,7 +461,20 @@ napi_value Write(napi_env env, napi_callback_info info) {
 napi_value WriteAtOnce(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   napi_value result;
-  napi_get_boolean(env, in.handle->store->WriteAtOnce(Slice(in.Bytes(0).data(), in.Number(1))), &result);
+  napi_get_boolean(env, in.handle->store->WriteAtOnce(Slice(in.Bytes(0).data(), in.Number(1)), false), &result);
+  return result;
+}
+
+// () → whether the one batch that waited is written. onDone is not called for it.
+napi_value WriteHere(napi_env env, napi_callback_info info) {
+  Handle* h = HandleOf(env, info);
+  const bool is_written = h->outstanding == 1 && h->writer->WriteHere();
+  if (is_written) {
+    h->outstanding = 0;
+    napi_unref_threadsafe_function(env, h->completions);
+  }
+  napi_value result;
+  napi_get_boolean(env, is_written, &result);
   return result;
 }
 
@@ -696,7 +709,7 @@ constexpr Function kFunctions[] = {
     {"registerBuffers", RegisterBuffers}, {"registerSlot", RegisterSlot}, {"get", Get}, {"getRaw", GetRaw},
     {"getMany", GetMany}, {"changedSince", Changed}, {"fill", Fill}, {"settle", Settle}, {"release", Release}, {"trim", Trim},
     {"lastError", LastError}, {"approximateBytes", ApproximateBytes}, {"approximateKeys", ApproximateKeys}, {"blocks", Blocks},
-    {"property", Property}, {"write", Write}, {"writeAtOnce", WriteAtOnce},
+    {"property", Property}, {"write", Write}, {"writeAtOnce", WriteAtOnce}, {"writeHere", WriteHere},
     {"wake", WakeWriter}, {"checkpoint", Checkpoint}, {"flush", Flush},
     {"compact", Compact}, {"rewrite", Rewrite}, {"discard", Discard}, {"endRewriting", EndRewriting}, {"resume", Resume},
     {"load", LoadTask}, {"loadEnd", LoadEnd}, {"unload", Unload},

@@ -363,7 +363,7 @@ Status Store::WriteGroup(std::string* serialized, bool sync, bool has_range_dele
   return status;
 }
 
-bool Store::WriteAtOnce(const Slice& serialized) {
+bool Store::WriteAtOnce(const Slice& serialized, bool sync) {
   std::unique_lock<std::mutex> lock(gate_, std::try_to_lock);
   if (!lock || !failure_.ok() || background_->lack != Lack::kNothing || background_->log_switched) return false;
   uint32_t entries;
@@ -374,13 +374,14 @@ bool Store::WriteAtOnce(const Slice& serialized) {
   if (all_synced_ && !options_.no_sync) group.insert(kBatchHeaderBytes, kSyncedMark, sizeof kSyncedMark - 1);
   rocksdb::WriteBatch batch(std::move(group));
   rocksdb::WriteOptions write;
+  write.sync = sync && !options_.no_sync;
   write.no_slowdown = true;
   files_->BeginGroup();
   const Status status = db_->Write(write, &batch);
   stretches_->Forget(batch);
   if (status.ok()) {
     in_memory_ += bytes;
-    all_synced_ = false;
+    all_synced_ = write.sync;
   } else if (!status.IsIncomplete()) {
     has_to_resume_ = true;
     Refuse(status).PermitUncheckedError();

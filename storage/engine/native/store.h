@@ -63,8 +63,8 @@ class Store {
   // Writes one group (a serialized WriteBatch). `sync`: returns after an fsync that covers it and all before it. After a group
   // that found no room all others are refused whose owner had not heard of it; `refusals`: what it has heard of with this one.
   Status WriteGroup(std::string* serialized, bool sync, bool has_range_deletes, const Terms& terms, uint32_t* refusals);
-  // The same without an fsync or range deletions, if that takes no waiting. False: nothing was written; WriteGroup will, or say why not.
-  bool WriteAtOnce(const Slice& serialized);
+  // The same without range deletions, if it waits for nothing but its own fsync. False: it is not done; WriteGroup will do it, or say why not.
+  bool WriteAtOnce(const Slice& serialized, bool sync);
 
   // Counts what an iterator cannot notice by the sequence number: range deletions and ingested files. Odd while one
   // of them is under way: then no kept iterator may be used.

@@ -1,5 +1,6 @@
 #include "writer.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "log_check.h"
@@ -11,6 +12,9 @@ constexpr size_t kGroupBytes = size_t{8} << 20;      // of one write; a larger b
 constexpr size_t kWakeBytes = size_t{256} << 10;     // queued bytes that wake the thread at once
 constexpr size_t kMarkBytesMax = 64;
 constexpr size_t kKeptCapacity = size_t{4} << 20;    // memory the queue keeps between bursts
+constexpr size_t kHereBytes = size_t{16} << 10;      // of a batch that its owner may write
+constexpr std::chrono::milliseconds kQuickSync{2};
+constexpr uint32_t kQuickSyncs = 16;                 // in a row, before an owner may wait for one
 }  // namespace
 
 bool Writer::Queue(const Slice& serialized, bool sync, bool has_range_deletes, bool lent, const Terms& terms) {
@@ -41,6 +45,28 @@ void Writer::Wake() {
     awake_ = true;
   }
   wake_.notify_one();
+}
+
+bool Writer::WriteHere() {
+  // The thread sleeps until this owner wakes it, so nobody waits for the lock.
+  std::lock_guard<std::mutex> lock(mutex_);
+  if (awake_ || pending_.size() != 1 || quick_syncs_ < kQuickSyncs) return false;
+  const Pending& only = pending_.front();
+  if (only.lent || only.has_range_deletes || only.bytes > kHereBytes) return false;
+  std::string group(kBatchHeaderBytes, '\0');
+  memcpy(&group[8], &only.operations, 4);
+  group += bytes_;
+  const auto began = std::chrono::steady_clock::now();
+  if (!store_->WriteAtOnce(group, only.sync)) return false;
+  if (only.sync) NoteSync(began);
+  pending_.clear();
+  bytes_.clear();
+  return true;
+}
+
+void Writer::NoteSync(std::chrono::steady_clock::time_point began) {
+  const bool is_quick = std::chrono::steady_clock::now() - began < kQuickSync;
+  quick_syncs_ = is_quick ? std::min(quick_syncs_ + 1, kQuickSyncs) : 0;
 }
 
 void Writer::Stop() {
@@ -102,7 +128,9 @@ void Writer::Run() {
       group.append(lent.data(), lent.size());
     }
     uint32_t refusals;
+    const auto began = std::chrono::steady_clock::now();
     const Status status = store_->WriteGroup(&group, sync, has_range_deletes, terms, &refusals);
+    if (sync) NoteSync(began);
     done_(batches, status, refusals);
     group.clear();
   }

@@ -6,6 +6,7 @@
 //     queue:  [a]      [b c d]     [e f]
 //     disk:   write+fsync(a)  write+fsync(b c d)  write+fsync(e f)
 #pragma once
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -30,6 +31,9 @@ class Writer {
   // queue wakes it by itself.
   bool Queue(const Slice& serialized, bool sync, bool has_range_deletes, bool lent, const Terms& terms);
   void Wake();
+  // Instead of Wake, for an owner with nothing else to do: it writes one small batch itself, and saves the two wake-ups that
+  // take a third as long as a quick disk's fsync. False: it is still queued. The disk has not been quick lately, say.
+  bool WriteHere();
   // Writes what is queued and ends the thread.
   void Stop();
 
@@ -41,6 +45,7 @@ class Writer {
     Terms terms;
   };
   void Run();
+  void NoteSync(std::chrono::steady_clock::time_point began);
   // Moves the front of the queue into `group`, at most kGroupBytes; returns the number of batches. A lent batch is a group of
   // its own: `lent` tells where its operations are, to be copied when the queue is no longer locked.
   uint32_t Take(std::string* group, bool* sync, bool* has_range_deletes, Slice* lent, Terms* terms);
@@ -52,6 +57,7 @@ class Writer {
   std::deque<Pending> pending_;
   std::string bytes_;  // the pending batches' operations that are not lent, one after the other
   bool awake_ = true, stop_ = false, stopped_ = false;
+  uint32_t quick_syncs_ = 0;  // in a row; it belongs to whoever writes
   std::thread thread_;
 };
 
