@@ -29,6 +29,7 @@ export class HashRing {
   readonly #hash: (text: string) => number
   readonly #nodes = new Set<string>()
   #places: Place[] = []
+  #isSorted = true
 
   /** More places: more even shares. */
   constructor(placesPerNode = 150, { hash = 'cyrb53' }: HashRingOptions = {}) {
@@ -52,8 +53,7 @@ export class HashRing {
     this.#nodes.add(node)
     for (let number = 0; number < this.#placesPerNode; number++)
       this.#places.push({ at: this.#hash(`${node}#${number}`), node })
-    // Where two meet, their names decide: the order in which they came must not.
-    this.#places.sort((a, b) => a.at - b.at || (a.node < b.node ? -1 : 1))
+    this.#isSorted = false
   }
 
   removeNode(node: string): void {
@@ -66,6 +66,7 @@ export class HashRing {
 
   /** Which node is the primary of which places, once around. */
   spans(): readonly RingSpan[] {
+    this.#sort()
     const [first] = this.#places
     const ends = first === undefined ? [] : [...this.#places, { at: PLACES - 1, node: first.node }]
     return ends
@@ -87,7 +88,14 @@ export class HashRing {
     return [...found]
   }
 
+  /** Where two meet, their names decide: the order in which they came must not. */
+  #sort(): void {
+    if (!this.#isSorted) this.#places.sort((a, b) => a.at - b.at || (a.node < b.node ? -1 : 1))
+    this.#isSorted = true
+  }
+
   #firstFrom(position: number): number {
+    this.#sort()
     let [low, high] = [0, this.#places.length]
     while (low < high) {
       const middle = (low + high) >> 1
