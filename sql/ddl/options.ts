@@ -1,10 +1,19 @@
 /** Storage parameters: WITH (fillfactor = 70, …). Checked by name and range, kept as 'name=value', used where they mean something here. */
-import type { Node } from '@pgsql/types'
+import type { DefElem, Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { IndexMethod } from '../catalog/index-methods.ts'
+import {
+  isRegionName,
+  REGION_NAMES,
+  REGIONS,
+  REPLICAS,
+  REPLICAS_MAX,
+  REPLICAS_USUAL,
+  regionsIn,
+} from '../catalog/placement-options.ts'
 import { sqlError } from '../types/error.ts'
 import { roundHalfEven } from '../types/number/int.ts'
-import type { Ddl } from './context.ts'
+import { type Ddl, warning } from './context.ts'
 
 type Kind =
   | 'signature'
@@ -21,7 +30,7 @@ type Kind =
   | 'hnsw'
   | 'ivfflat'
 interface Parameter {
-  readonly type: 'int' | 'real' | 'bool' | 'enum'
+  readonly type: 'int' | 'real' | 'bool' | 'enum' | 'regions'
   readonly min?: number
   readonly max?: number
   readonly values?: readonly string[]
@@ -61,6 +70,8 @@ const PARAMETERS: Readonly<Record<Kind, Readonly<Record<string, Parameter>>>> = 
     toast_tuple_target: int(128, 8160),
     parallel_workers: int(0, 1024),
     user_catalog_table: BOOL,
+    [REPLICAS]: int(1, REPLICAS_MAX),
+    [REGIONS]: { type: 'regions' },
     ...VACUUM,
   },
   column: { n_distinct: real(-1, Number.MAX_VALUE), n_distinct_inherited: real(-1, Number.MAX_VALUE) },
@@ -111,6 +122,11 @@ function check(name: string, text: string, parameter: Parameter): void {
       throw sqlError('22023', `invalid value for boolean option "${name}": ${text}`)
     return
   }
+  if (parameter.type === 'regions') {
+    if (!regionsIn(text).every(isRegionName))
+      throw sqlError('22023', `invalid list of regions for option "${name}": ${text}`, { detail: REGION_NAMES })
+    return
+  }
   if (parameter.type === 'enum') {
     if (!parameter.values!.includes(text.toLowerCase())) {
       throw sqlError('22023', `invalid value for enum option "${name}": ${text}`, {
@@ -136,15 +152,19 @@ function check(name: string, text: string, parameter: Parameter): void {
   }
 }
 
+/** This server's own are kept with their namespace, and a dump writes both as one quoted name. */
+export const optionName = ({ defnamespace, defname }: DefElem): string =>
+  defnamespace === 'alopex' ? `alopex.${defname}` : defname!
+
 /** The list as it is stored; undefined when empty. Throws 22023. */
-export function optionList(_ddl: Ddl, nodes: readonly Node[] | undefined, kind: Kind): string[] | undefined {
+export function optionList(ddl: Ddl, nodes: readonly Node[] | undefined, kind: Kind): string[] | undefined {
   const out: string[] = []
   for (const node of nodes ?? []) {
     if (!('DefElem' in node)) continue
-    const { defnamespace, defname, arg } = node.DefElem
-    const name = defname!
+    const { defnamespace, arg } = node.DefElem
+    const name = optionName(node.DefElem)
     const text = textOf(arg)
-    if (defnamespace !== undefined && defnamespace !== '') {
+    if (defnamespace !== undefined && defnamespace !== '' && !(defnamespace === 'alopex' && name in PARAMETERS[kind])) {
       if (defnamespace !== 'toast') throw sqlError('22023', `unrecognized parameter namespace "${defnamespace}"`)
       const parameter = VACUUM[name]
       if (parameter === undefined) throw sqlError('22023', `unrecognized parameter "${name}"`)
@@ -160,6 +180,10 @@ export function optionList(_ddl: Ddl, nodes: readonly Node[] | undefined, kind: 
     check(name, text, parameter)
     if (out.some((each) => each.startsWith(`${name}=`)))
       throw sqlError('22023', `parameter "${name}" specified more than once`)
+    if (name === REPLICAS && roundHalfEven(Number(text)) < REPLICAS_USUAL)
+      warning(ddl, '01000', `with fewer than ${REPLICAS_USUAL} replicas a table does not outlast the loss of a node`, {
+        detail: 'In a distributed cluster, other tables may have to wait for that node too.',
+      })
     out.push(`${name}=${parameter === QUANTIZATION ? text.toLowerCase() : text}`)
   }
   return out.length === 0 ? undefined : out
@@ -189,7 +213,7 @@ export function changeOptions(
   kind: Kind,
   reset: boolean,
 ): string[] | undefined {
-  const named = new Set((nodes ?? []).map((node) => ('DefElem' in node ? node.DefElem.defname!.toLowerCase() : '')))
+  const named = new Set((nodes ?? []).map((node) => ('DefElem' in node ? optionName(node.DefElem).toLowerCase() : '')))
   if (reset)
     for (const name of named)
       if (PARAMETERS[kind][name] === undefined && name !== 'oids')

@@ -9,6 +9,7 @@
 import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../catalog/catalog.ts'
+import { REGIONS, REPLICAS } from '../catalog/placement-options.ts'
 import { parseQuery } from '../parser/parser.ts'
 import { some } from '../plan/walk.ts'
 import { silentSink } from '../routines/silent-sink.ts'
@@ -18,7 +19,7 @@ import { sqlError } from '../types/error.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import { requireColumn } from './alter-target.ts'
 import { current, type Ddl, itemsOf, lockName, lockRelation, warning } from './context.ts'
-import { textOf } from './options.ts'
+import { optionName, textOf } from './options.ts'
 import { fullName, quoted } from './query.ts'
 import {
   type Declaration,
@@ -41,7 +42,8 @@ const INTEGERS = ['int2', 'int4', 'int8']
 const KEY_CATEGORIES = 'BDEINRSTV'
 const OTHER_KEY_TYPES = ['uuid', 'bytea', 'macaddr', 'macaddr8']
 
-export const isSyncOption = (node: Node): boolean => 'DefElem' in node && node.DefElem.defnamespace === 'alopex'
+export const isSyncOption = (node: Node): boolean =>
+  'DefElem' in node && node.DefElem.defnamespace === 'alopex' && ![REPLICAS, REGIONS].includes(optionName(node.DefElem))
 
 /** After the other commands of an ALTER TABLE. */
 export async function alterSync(ddl: Ddl, table: Oid, commands: readonly AlterTableCmd[]): Promise<void> {

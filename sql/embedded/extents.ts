@@ -1,0 +1,77 @@
+/**
+ * Where in the key space each table and index lies, and what it wants of the ranges that hold it: for a distributed cluster, which
+ * places ranges and knows no catalog. An index has its table's options, and a partition those of its parents that it does not set.
+ */
+import type { Oid } from '../../storage/keys/brand.ts'
+import type { KeySpan } from '../../storage/keys/map.ts'
+import { relationSpan } from '../access/keys.ts'
+import { objectsSpan } from '../access/large-objects.ts'
+import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { REGIONS, REPLICAS, REPLICAS_USUAL, regionsIn } from '../catalog/placement-options.ts'
+import type { CatalogStore } from '../catalog/store.ts'
+import type { CatalogView } from '../catalog/view.ts'
+import type { Counters } from '../executor/counters.ts'
+import { roundHalfEven } from '../types/number/int.ts'
+
+export interface TableExtent extends KeySpan {
+  /** Undefined: a database's large objects. */
+  readonly name: string | undefined
+  readonly wish: {
+    readonly replicas: number
+    readonly regions: readonly string[]
+    /** Of a hash partition. Those of the same modulus and remainder lie together, whatever their table. */
+    readonly ringKey?: string | undefined
+  }
+  /** How often it was read, as pg_stat_all_tables counts. */
+  scans(): number
+}
+
+/** In the order of their keys. */
+export function extentsOf(catalogs: CatalogStore, countersOf: (database: Oid) => Counters): readonly TableExtent[] {
+  const extents = [...catalogs.catalog(POSTGRES_DATABASE).databases()].flatMap(({ oid }) => [
+    { ...objectsSpan(oid), name: undefined, wish: wishOf([], false), scans: () => 0 },
+    ...extentsIn(catalogs.catalog(oid), countersOf(oid)),
+  ])
+  return extents.sort((a, b) => (a.from < b.from ? -1 : 1))
+}
+
+function extentsIn(catalog: CatalogView, counters: Counters): readonly TableExtent[] {
+  const stored = [...catalog.ownAll('relation')].flatMap((relation) => {
+    const table = relation.index === undefined ? relation : catalog.relation(relation.index.table)
+    const isStored = (table?.kind === 'r' || table?.kind === 'm') && (table.partitioning ?? table.foreign) === undefined
+    return isStored && relation.index?.clustered !== true ? [{ relation, table }] : []
+  })
+  let before: RelationRow | undefined
+  return stored
+    .sort((a, b) => a.relation.storageId - b.relation.storageId)
+    .map(({ relation, table }): TableExtent => {
+      // An index shares its partition's range where it lies behind it; elsewhere it would need a range of its own.
+      before = relation === table || before === table ? table : undefined
+      const counted = relation === table ? [table.oid, ...table.indexes] : [relation.oid]
+      return {
+        ...relationSpan(catalog.databaseOid, relation),
+        name: relation.name,
+        wish: wishOf(lineOf(catalog, table), before !== undefined),
+        scans: () => counted.reduce((sum, oid) => sum + (counters.known(oid)?.scans ?? 0), 0),
+      }
+    })
+}
+
+/** The table, and those of which it is a partition. */
+function lineOf(catalog: Catalog, table: RelationRow): readonly RelationRow[] {
+  const parent = table.bound === undefined ? undefined : catalog.relation(table.parents![0]!)
+  return parent === undefined ? [table] : [table, ...lineOf(catalog, parent)]
+}
+
+function wishOf(line: readonly RelationRow[], isOnRing: boolean): TableExtent['wish'] {
+  const options = line.flatMap(({ options = [] }) => options)
+  const option = (name: string) => options.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1)
+  const regions = option(REGIONS)
+  const hashes = line.flatMap(({ bound }) => (bound?.kind === 'hash' ? [`${bound.modulus}/${bound.remainder}`] : []))
+  return {
+    replicas: roundHalfEven(Number(option(REPLICAS) ?? REPLICAS_USUAL)),
+    regions: regions === undefined ? [] : regionsIn(regions).toSorted(),
+    ringKey: isOnRing && hashes.length > 0 ? hashes.join(' ') : undefined,
+  }
+}
