@@ -41,6 +41,8 @@ import { ConfigError } from '../config.ts'
 import { hasArrivals } from '../socket-pump.ts'
 import { addressOf, type Contact } from './contact.ts'
 import { Entrance } from './entrance.ts'
+import { FragmentRunner } from './fragment-runner.ts'
+import { Fragments } from './fragments.ts'
 import { type Identity, type Member, writeIdentity } from './identity.ts'
 import { Lines } from './lines.ts'
 import { lostChanges } from './lost.ts'
@@ -87,6 +89,7 @@ export class Node implements Cluster {
   readonly #serving: Serving
   readonly #recovery: Recovery
   readonly #post: Post
+  readonly #fragments: Fragments
   readonly confirm: Cluster['confirm']
   #hasMetLeader = false
   /** As of the last change of the members. */
@@ -109,6 +112,7 @@ export class Node implements Cluster {
       lost: (node) => {
         this.#group.lost(node)
         this.#ranges?.lost(node)
+        this.#fragments.lost(node)
       },
     })
     this.#mesh = mesh
@@ -135,7 +139,10 @@ export class Node implements Cluster {
     this.confirm = serving.confirm
     const openGroup = (): Promise<void> => this.#openGroup()
     this.#recovery = new Recovery(options, { state, roster, serving, secret: this.#secret, openGroup })
+    this.#fragments = new Fragments({ roster, mesh, log })
     this.#post = new Post({
+      fragments: this.#fragments,
+      runner: new FragmentRunner({ state, roster, mesh, serving }),
       state,
       mesh,
       roster,
@@ -458,6 +465,9 @@ export class Node implements Cluster {
         },
       }
     )
+  }
+  get fragments(): Cluster['fragments'] {
+    return this.#ranges === undefined || this.isReplica ? undefined : this.#fragments
   }
   get hasOlderNodes(): boolean {
     return this.#roster.version < OBJECTS_VERSION

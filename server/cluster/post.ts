@@ -1,5 +1,5 @@
 /**
- * Messages between nodes. What comes is sorted: for a range's group, about sessions, about histories, for the system range's group.
+ * Messages between nodes. What comes is sorted: for a range's group, about sessions, about pieces of queries, about histories, for the system range's group.
  * What that group sends takes along what nodes tell each other beside the log:
  *
  *     heartbeat            how long commits wait for that replica, what the primary knows of each node, all cards
@@ -10,6 +10,8 @@ import type { GroupMessage } from '../../replication/log/group.ts'
 import type { RangeMessage } from '../../replication/log/range-groups.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
+import type { FragmentRunner } from './fragment-runner.ts'
+import type { FragmentOrder, FragmentReport, Fragments } from './fragments.ts'
 import type { Membership } from './membership.ts'
 import type { NodeState } from './options.ts'
 import type { NodeMessage, Promotions } from './promotion.ts'
@@ -19,7 +21,7 @@ import type { Card, Roster } from './roster.ts'
 import type { Serving } from './serving.ts'
 import { isAboutSessions, type Sessions, type SessionsMessage } from './sessions.ts'
 
-export type Received = NodeMessage | SessionsMessage | RangeMessage
+export type Received = NodeMessage | SessionsMessage | RangeMessage | FragmentOrder | FragmentReport
 
 export interface PostParts {
   readonly state: NodeState
@@ -30,6 +32,8 @@ export interface PostParts {
   readonly readers: ReplicaReaders
   readonly sessions: Sessions
   readonly serving: Serving
+  readonly fragments: Fragments
+  readonly runner: FragmentRunner
   readonly recovery: Recovery
   /** Of this node's HTTP door. */
   endpoint(): string | undefined
@@ -48,6 +52,11 @@ export class Post {
     const { state, roster, promotions, readers, sessions, recovery } = this.#parts
     if ('range' in message) {
       roster.ranges?.receive(message, from)
+      return
+    }
+    if (message.kind === 'fragment-order' || message.kind === 'fragment-report') {
+      if (message.kind === 'fragment-order') this.#parts.runner.receive(message, from)
+      else this.#parts.fragments.receive(message, from)
       return
     }
     if (isAboutSessions(message)) {

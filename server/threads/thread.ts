@@ -18,7 +18,6 @@ export async function serveThread(): Promise<void> {
   const local = openRocksEngine({ path })
   const engine = line === undefined ? local : (await import('../cluster/far/line.ts')).threadEngineOver(local, line)
   const mirrors = new Mirrors({
-    spillFolder,
     readerAt: (snapshot, ahead) => readerAt(engine, snapshot, ahead),
     report: (report) => port.postMessage(report, report.kind === 'rows' ? [report.rows.buffer as ArrayBuffer] : []),
     answer() {
@@ -26,6 +25,7 @@ export async function serveThread(): Promise<void> {
       return receiveMessageOnPort(answers)!.message as unknown
     },
   })
+  mirrors.furnishThread(spillFolder)
   const [jobs, loans] = [serveFragments(mirrors), serveLoans(mirrors)]
   port.on('message', (order: Order) => ('loan' in order ? loans(order) : jobs(order)))
   mirrors.host.report({ kind: 'ready' })

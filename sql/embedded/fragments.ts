@@ -1,5 +1,5 @@
 /**
- * Runs fragments of plans (sql/executor/exchange) on a thread without sessions, a slice of each job in turn. A piece that needs more
+ * Runs fragments of plans (sql/executor/exchange) on a thread without sessions, or on another node, a slice of each job in turn. A piece that needs more
  * than the thread has (mirrors.ts) is given back.
  */
 import { Counters } from '../executor/counters.ts'
@@ -23,12 +23,16 @@ import {
   type ThreadHost,
 } from './mirrors.ts'
 
-/** A job keeps the thread so long before orders are heard and the next has its turn. */
-const SLICE_MS = 4
+export interface Turns {
+  /** A job keeps the thread so long before orders are heard and the next has its turn. */
+  readonly sliceMs: number
+  /** May stop the job. */
+  beforeTurn?(job: number): void
+}
 
 /** Gives what orders are passed to. */
-export function serveFragments(mirrors: Mirrors): (order: JobOrder) => void {
-  const worker = new Worker(mirrors)
+export function serveFragments(mirrors: Mirrors, turns: Turns = { sliceMs: 4 }): (order: JobOrder) => void {
+  const worker = new Worker(mirrors, turns)
   return (order) => worker.obey(order)
 }
 
@@ -45,12 +49,14 @@ interface Job extends Asker {
 class Worker {
   readonly #mirrors: Mirrors
   readonly #host: ThreadHost
+  readonly #turns: Turns
   /** The one whose turn is next stands first. */
   readonly #jobs = new Map<number, Job>()
   #sliceEnds = 0
   #isArmed = false
 
-  constructor(mirrors: Mirrors) {
+  constructor(mirrors: Mirrors, turns: Turns) {
+    this.#turns = turns
     this.#mirrors = mirrors
     this.#host = mirrors.host
   }
@@ -84,9 +90,10 @@ class Worker {
     this.#isArmed = false
     const job = [...this.#jobs.values()].find(({ credit, claims }) => credit > 0 || claims.isStopped)
     if (job === undefined) return
+    this.#turns.beforeTurn?.(job.id)
     this.#jobs.delete(job.id)
     this.#mirrors.asker = job
-    this.#sliceEnds = performance.now() + SLICE_MS
+    this.#sliceEnds = performance.now() + this.#turns.sliceMs
     setDeadline(job.deadline, () => checkStopped(job))
     quoteAs(job.task.session)
     job.turns ??= this.#work(job)
@@ -120,7 +127,7 @@ class Worker {
       checkInterrupts: () => checkStopped(job),
     }
     const own: ThreadExecution = {
-      txn: readerOf(task.pieces[piece]!, this.#host.readerAt(task.snapshot, task.readsAhead)),
+      txn: readerOf(task.pieces[piece]!, this.#host.readerAt(task.snapshot, task.readsAhead), task.readsAhead),
       catalog,
       context: new SessionContext(contextHost(task.session, catalog, told)),
       parameters: unpackRows(task.parameters)[0]!,
@@ -159,7 +166,7 @@ class Worker {
     return () => {
       if (--left > 0) return false
       const now = performance.now()
-      left = stride = now - last < SLICE_MS / 50 ? Math.min(16, stride * 2) : 1
+      left = stride = now - last < this.#turns.sliceMs / 50 ? Math.min(16, stride * 2) : 1
       last = now
       if (now < this.#sliceEnds) return false
       checkStopped(job)

@@ -9,7 +9,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { mirrorOf } from '../catalog/mirror.ts'
 import type { Asked, CallAnswer, Report, SessionCall, SessionFacts } from '../executor/exchange/messages.ts'
 import { type PackedPlan, unpackPlan } from '../executor/exchange/packing.ts'
-import { NeedsSession } from '../executor/exchange/pieces.ts'
+import { NeedsSession, NOTHING_ELSE } from '../executor/exchange/pieces.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import type { Execution, Operator } from '../executor/operator.ts'
 import { registerCompiler } from '../executor/registry.ts'
@@ -23,7 +23,6 @@ import { registerTypes } from '../types/types.ts'
 import type { Value } from '../types/value.ts'
 
 export interface ThreadHost {
-  readonly spillFolder: string
   readerAt(snapshot: Timestamp, readsAhead: boolean): Reader
   report(report: Report): void
   /** Waits for the answer to the question that was reported last. */
@@ -58,9 +57,13 @@ export class Mirrors {
 
   constructor(host: ThreadHost) {
     this.host = host
+  }
+
+  /** Once, in a thread that has no database of its own. */
+  furnishThread(spillFolder: string): void {
     registerTypes()
     registerCompiler(['seq-scan', 'index-scan', 'bitmap-scan'], (plan, env) => compileScan(plan as ScanPlan, env))
-    spillTo(host.spillFolder)
+    spillTo(spillFolder)
     for (const source of ASKED_FUNCTIONS)
       install({
         [source]: bound<(string | boolean)[]>(
@@ -87,6 +90,11 @@ export class Mirrors {
     }
     if ('code' in answer) throw sqlError(answer.code, answer.message, answer.fields)
     return answer.value
+  }
+
+  forget(): void {
+    this.#catalogs.clear()
+    this.#plans.clear()
   }
 
   catalog(database: Oid, version: number): Catalog {
@@ -118,7 +126,7 @@ export function contextHost(
   catalog: Catalog,
   told: Pick<ContextHost, 'notice' | 'checkInterrupts'>,
 ): ContextHost {
-  return {
+  const host: ContextHost = {
     ...session,
     ...told,
     catalog,
@@ -134,4 +142,6 @@ export function contextHost(
     callTrigger: needsSession,
     suspend: needsSession,
   }
+  // A session's own functions take their host for the session.
+  return Object.setPrototypeOf(Object.assign(host, { refreshCatalog: undefined }), NOTHING_ELSE) as ContextHost
 }

@@ -271,7 +271,7 @@ export type PlanNode =
       readonly body: Plan
     }
   | { readonly kind: 'materialize'; readonly input: Plan }
-  /** The rows of `input`, in its order, made by other threads where there are some: whole by one, or in pieces by up to `workers`. */
+  /** The rows of `input`, in its order, made by other threads or nodes where there are some: whole by one, or in pieces by up to `workers`. */
   | { readonly kind: 'gather'; readonly input: Plan; readonly workers: number; readonly split: Split | undefined }
   /** In a split's `merge`: the rows of all pieces, one piece after the other. */
   | { readonly kind: 'gathered' }
@@ -307,6 +307,10 @@ export const ASKED_FUNCTIONS: readonly string[] = [
 export interface Split {
   /** In the order in which they run. Each reads one span of keys, forward, and is the only one of its table. */
   readonly scans: readonly Extract<Plan, { kind: 'seq-scan' | 'index-scan' }>[]
+  /** Scans that are joined to the only one of `scans` by the first column of their keys, which has so many bytes there. */
+  readonly aligned?: { readonly scans: Split['scans']; readonly keyBytes: number } | undefined
+  /** The tables and indexes of which each piece may read any row; undefined: other nodes cannot run it. */
+  readonly common: readonly Oid[] | undefined
   readonly piece: Plan
   /** The leaf of `merge`, or all of it. */
   readonly gathered: Plan

@@ -740,11 +740,11 @@ class Builder {
 
   #gather(plan: Extract<Plan, { kind: 'gather' }>, slots: Slots, level: QueryLevel): Built {
     const { split, input } = plan
-    for (const { table } of split?.scans ?? []) this.#split.add(table)
+    for (const { table } of [...(split?.scans ?? []), ...(split?.aligned?.scans ?? [])]) this.#split.add(table)
     const below = this.#build(input, slots, level)
     this.#split.clear()
     const node = this.#node(split?.gathered ?? plan, split?.piece.kind === 'sort' ? 'Gather Merge' : 'Gather')
-    node.lines.push({ key: 'Workers Planned', value: plan.workers })
+    if (plan.workers > 0) node.lines.push({ key: 'Workers Planned', value: plan.workers })
     if (split === undefined) node.lines.push({ key: 'Single Copy', value: 'true' })
     node.output = below.node.output
     this.#child(node, below, 'Outer')

@@ -1,5 +1,5 @@
 /**
- * Where other threads can help with a finished plan. It stays the plan it is: Gathers are put into it, whose rows are those of
+ * Where other threads, or nodes, can help with a finished plan. It stays the plan it is: Gathers are put into it, whose rows are those of
  * their inputs, in the same order.
  *
  *     Sort ─ Gather ─ Aggregate ─ HashJoin ┬ SeqScan orders      in pieces: each a span of orders, and all customers
@@ -13,13 +13,17 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import { mapInputs } from '../plan/inputs.ts'
 import type { Plan, Split } from '../plan/plan.ts'
+import { alignedIn, BY_OUTER_ROW } from './aligned.ts'
 import { DISABLED } from './estimate.ts'
 import { inTwoSteps } from './partial-aggregate.ts'
-import { everyPart, isPlan, isPortable, runsElsewhere } from './portable.ts'
+import { asksSession, everyPart, isPlan, isPortable, runsElsewhere } from './portable.ts'
 
 export interface GatherOptions {
   /** Other threads for one Gather, at most. */
   readonly workers: number
+  /** Other nodes that take pieces, and the tables with rows that only others have. */
+  readonly nodes: number
+  readonly away: readonly Oid[]
   /** Of handing a plan over, and of each row that comes back. */
   readonly setupCost: number
   readonly rowCost: number
@@ -34,7 +38,7 @@ const BLOCKS_SHARE = 2 / 3
 /** A piece looks each table up in a list of them. */
 const TABLES_MAX = 128
 /** Beginning a piece, as a share of handing a plan over. */
-const PIECE_SHARE = 1 / 20
+export const PIECE_SHARE = 1 / 20
 /** Of the work, what may go into repeating things for more pieces than threads. */
 const REPEATED_SHARE = 1 / 20
 /** Rows that a LIMIT with a parameter is taken to keep. */
@@ -53,6 +57,7 @@ export function withGathers(
     splitCost += costOf(part)
     return gather(part, options.workers, split)
   })
+  if (options.workers === 0) return { plan: inPieces, isSplit: inPieces !== plan }
   if (inPieces !== plan && splitCost >= costOf(plan) / 2) return { plan: inPieces, isSplit: true }
   const whole = (part: Plan): Plan | undefined => {
     const isWorth = costOf(part) > options.setupCost + options.rowCost * part.estimate.rows
@@ -98,11 +103,20 @@ function runsOnce(input: Plan, of: Plan): boolean {
 function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | undefined {
   const isSort = plan.kind === 'sort' && plan.presorted === 0
   const isTop = isSort && plan.limit !== undefined
-  const scans = drivingScans(plan.kind === 'aggregate' || isSort ? plan.input : plan)
+  const input = plan.kind === 'aggregate' || isSort ? plan.input : plan
+  const found = alignedIn(input, catalog)
+  const isAligned = found !== undefined && found.joins.length > 0 && readsOnce(plan, found.scans)
+  const joins = isAligned ? found.joins : []
+  const scans = drivingScans(input, joins)
   if (scans === undefined || scans.length > TABLES_MAX) return undefined
-  if (scans.reduce((sum, scan) => sum + costOf(scan), 0) * BLOCKS_SHARE < options.blocksMin) return undefined
-  const tables = scans.map(({ table }) => table)
-  if (!isPortable(plan, catalog) || !readsOnce(plan, tables)) return undefined
+  const cut = isAligned ? found.scans : scans
+  const scanCost = cut.reduce((sum, scan) => sum + costOf(scan), 0)
+  const isAway = options.nodes > 0 && scans.some(({ table }) => options.away.includes(table))
+  if (!isAway && scanCost * BLOCKS_SHARE < options.blocksMin) return undefined
+  if (!isPortable(plan, catalog) || !readsOnce(plan, scans)) return undefined
+  const common = asksSession(plan, catalog) ? undefined : commonOf(plan, cut, catalog)
+  const nodes = common === undefined ? 0 : options.nodes
+  if (options.workers + nodes === 0) return undefined
 
   const { columns, estimate } = plan
   const gathered: Plan = { kind: 'gathered', columns, estimate }
@@ -119,20 +133,28 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
 
   // Each piece gives its own groups, or its own best rows; other rows come back once.
   const rowsOfEach = plan.kind === 'aggregate' && plan.strategy !== 'sorted' ? estimate.rows : isTop ? kept(plan) : 0
-  const repeated = repeatedCost(plan)
+  const repeated = repeatedCost(plan, joins)
   const ofEach = repeated + options.rowCost * rowsOfEach + options.setupCost * PIECE_SHARE
   const shared = costOf(plan) - repeated
-  const threads = options.workers + 1
+  const threads = options.workers + nodes + 1
   const rows = rowsOfEach > 0 ? rowsOfEach * threads : estimate.rows
-  const pays = shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
+  // Rows that lie elsewhere have to travel anyway.
+  const pays = isAway
+    ? shared > Math.max(repeated, options.setupCost * PIECE_SHARE)
+    : shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
   const isFree = options.setupCost === 0 && options.rowCost === 0
   // A scan that is not split has its blocks read ahead on a second core: two threads gain only where the rest is most of the work.
-  const isBetter = threads > 2 || shared > 2 * scans.reduce((sum, scan) => sum + costOf(scan), 0)
-  return (pays && isBetter) || isFree ? { ...steps, scans, piecesMax: (shared * REPEATED_SHARE) / ofEach } : undefined
+  const isBetter = threads > 2 || nodes > 0 || shared > 2 * scanCost
+  if (!(pays && isBetter) && !isFree) return undefined
+  const aligned = isAligned ? { scans: found.scans.slice(1), keyBytes: found.keyBytes } : undefined
+  return { ...steps, scans, aligned, common, piecesMax: (shared * REPEATED_SHARE) / ofEach }
 }
 
-/** The scans whose rows each make rows of their own, in their order; undefined: rows depend on one another. */
-function drivingScans(plan: Plan): Split['scans'] | undefined {
+/**
+ * The scans whose rows each make rows of their own, in their order; undefined: rows depend on one another. `aligned`: the joins on
+ * the split key.
+ */
+function drivingScans(plan: Plan, aligned: readonly Plan[]): Split['scans'] | undefined {
   switch (plan.kind) {
     case 'seq-scan':
       return [plan]
@@ -141,12 +163,17 @@ function drivingScans(plan: Plan): Split['scans'] | undefined {
     case 'filter':
     case 'project':
     case 'project-set':
-      return drivingScans(plan.input)
+      return drivingScans(plan.input, aligned)
+    case 'merge-join':
+      return aligned.includes(plan) ? drivingScans(plan.outer, aligned) : undefined
     case 'hash-join':
     case 'nested-loop':
-      return ['inner', 'left', 'semi', 'anti'].includes(plan.join) ? drivingScans(plan.outer) : undefined
+      // Between the least and the greatest inner key: of the whole table, for all that is known before.
+      if (plan.kind === 'hash-join' && plan.range !== undefined && aligned.includes(plan))
+        return plan.outer.kind === 'index-scan' ? [{ ...plan.outer, kind: 'seq-scan' }] : undefined
+      return BY_OUTER_ROW.includes(plan.join) ? drivingScans(plan.outer, aligned) : undefined
     case 'append': {
-      const all = plan.inputs.map(drivingScans)
+      const all = plan.inputs.map((input) => drivingScans(input, []))
       return plan.keys === undefined && all.every((scans) => scans !== undefined) ? all.flat() : undefined
     }
     default:
@@ -161,7 +188,8 @@ function readsOneSpan({ bounds, reverse, unique }: Extract<Plan, { kind: 'index-
 }
 
 /** A piece sees only its own keys of these tables, wherever it looks. */
-function readsOnce(plan: Plan, tables: readonly Oid[]): boolean {
+function readsOnce(plan: Plan, scans: Split['scans']): boolean {
+  const tables = scans.map(({ table }) => table)
   let reads = 0
   everyPart(plan, (part) => {
     if (isPlan(part) && 'table' in part && tables.includes(part.table)) reads++
@@ -170,11 +198,28 @@ function readsOnce(plan: Plan, tables: readonly Oid[]): boolean {
   return reads === new Set(tables).size
 }
 
-/** What each piece does anew: the inner sides of joins, and subqueries that run once. */
-function repeatedCost(plan: Plan): number {
+/** The tables and indexes that a plan reads, beside the keys that are shared out among its pieces. */
+function commonOf(plan: Plan, cut: Split['scans'], catalog: Catalog): readonly Oid[] {
+  const read = new Set<Oid>()
+  const isOwnStore = (index: Oid): boolean => catalog.relation(index)?.index?.clustered !== true
+  everyPart(plan, (part) => {
+    if (!isPlan(part) || !('table' in part)) return true
+    const indexes =
+      part.kind === 'index-scan' ? [part.index] : part.kind === 'seq-scan' ? [] : catalog.relation(part.table)!.indexes
+    const apart = indexes.filter(isOwnStore)
+    const isCut = cut.some(({ table }) => table === part.table)
+    for (const oid of isCut ? (apart.length > 0 ? [part.table] : []) : [part.table, ...apart]) read.add(oid)
+    return true
+  })
+  return [...read]
+}
+
+/** What each piece does anew: the inner sides of joins that are not `aligned`, and subqueries that run once. */
+function repeatedCost(plan: Plan, aligned: readonly Plan[]): number {
   let cost = 0
   everyPart(plan, (part) => {
     const node = part as Plan | Expression
+    if (aligned.includes(node as Plan)) return true
     if (node.kind === 'hash-join' || (node.kind === 'nested-loop' && node.params.length === 0))
       cost += costOf(node.inner)
     if (node.kind === 'subplan' && node.params.length === 0) cost += costOf(node.plan)

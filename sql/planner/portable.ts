@@ -54,6 +54,10 @@ export function isPortable(plan: Plan, catalog: Catalog): boolean {
   })
 }
 
+/** Of a portable plan: a thread can wait for its session's answer, another node cannot. */
+export const asksSession = (plan: Plan, catalog: Catalog): boolean =>
+  !everyPart(plan, (part) => isPlan(part) || functionsOf(part).every((fn) => isOfTypes(catalog.function(fn)!.source)))
+
 /** Whether other threads have operators of its kind. */
 export const runsElsewhere = (node: Plan): boolean => KINDS.has(node.kind)
 

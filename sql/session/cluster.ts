@@ -2,6 +2,7 @@
 
 import type { Duplex } from 'node:stream'
 import type { Oid, RangeId } from '../../storage/keys/brand.ts'
+import type { Nodes } from '../executor/exchange/nodes.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 
 export const alone = (): SqlError =>
@@ -149,6 +150,8 @@ export interface Cluster {
    * all on.
    */
   readonly distribution?: Distribution | undefined
+  /** On the node that coordinates a distributed cluster: the others, which run pieces of its queries. */
+  readonly fragments?: Nodes | undefined
   /** And takes no writes for it either. */
   readonly isForReads: boolean
   /** Up to which entry of the log all is here. */

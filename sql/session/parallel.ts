@@ -1,18 +1,20 @@
 /**
- * Whether a statement is shared with other threads. They see what is committed at its snapshot and nothing else, so it must only
+ * Whether a statement is shared with other threads and nodes. They see what is committed at its snapshot and nothing else, so it must only
  * read, and its transaction must not have written what it reads, changed the catalog, or need to know what it has read
  * (SERIALIZABLE). The session keeps all the rest: its locks, its client, cancels and timeouts.
  */
-import { rowSpan } from '../access/keys.ts'
+import type { Oid } from '../../storage/keys/brand.ts'
+import type { Route } from '../../storage/kv/kv.ts'
+import { relationSpan, rowSpan } from '../access/keys.ts'
 import { compileGather, EXCHANGE } from '../executor/exchange/gather.ts'
 import type { Exchange } from '../executor/exchange/gathering.ts'
 import type { SessionFacts } from '../executor/exchange/messages.ts'
-import type { Threads } from '../executor/exchange/threads.ts'
+import type { Nodes } from '../executor/exchange/nodes.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import type { Operator } from '../executor/operator.ts'
 import { registerCompiler } from '../executor/registry.ts'
 import type { Plan, PlannedStatement } from '../plan/plan.ts'
-import { costOf, type GatherOptions, withGathers } from '../planner/gather.ts'
+import { costOf, type GatherOptions, PIECE_SHARE, withGathers } from '../planner/gather.ts'
 import type { Backend } from './backend.ts'
 import { isBusy } from './scheduler.ts'
 import type { PreparedQuery } from './statement.ts'
@@ -30,9 +32,8 @@ const LONG_SETUPS = 10
 
 /** What runs instead of the statement's own operator; undefined: that does. */
 export function overThreads(session: Backend, prepared: PreparedQuery): Operator | undefined {
-  const { threads } = session.server
   const gathering = gatheringOf(session, prepared)
-  if (threads === undefined || gathering === undefined) return undefined
+  if (gathering === undefined) return undefined
   const { plan } = gathering
   const operator = (gathering.operator ??= compilePlan(plan, compileEnv(session.catalog, chooseMode(plan, false))))
   return {
@@ -40,7 +41,7 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
       const isShort = gathering.lastMs < SHORT_MS && !session.settings.quick.forcesGather
       const staysHere = x.instruments === undefined ? isShort : !gathering.isShown
       const began = performance.now()
-      x.kept.set(EXCHANGE, exchangeOf(session, threads, gathering))
+      x.kept.set(EXCHANGE, exchangeOf(session, prepared, gathering))
       yield* (staysHere ? prepared.operator : operator).run(x)
       gathering.lastMs = performance.now() - began
     },
@@ -67,13 +68,17 @@ interface Gathering {
 const gatherings = new WeakMap<Plan, Gathering>()
 
 function gatheringOf(session: Backend, prepared: PreparedQuery): Gathering | undefined {
-  const { threads } = session.server
-  if (threads === undefined) return undefined
+  const { threads, cluster } = session.server
+  const nodes = cluster?.fragments
+  if (threads === undefined && nodes === undefined) return undefined
   const { plan } = prepared.planned
   const { gatherCost, forcesGather } = session.settings.quick
-  if ((plan.estimate.totalCost < gatherCost && !forcesGather) || !readsCommitted(session, prepared)) return undefined
-  const options = optionsOf(session, threads)
-  if (options.workers === 0) return undefined
+  const cost = forcesGather ? Number.POSITIVE_INFINITY : plan.estimate.totalCost
+  if (cost < gatherCost * (nodes === undefined ? 1 : PIECE_SHARE)) return undefined
+  const away = nodes === undefined ? [] : tablesAway(session, prepared, nodes)
+  if ((cost < gatherCost && away.length === 0) || !readsCommitted(session, prepared)) return undefined
+  const options = optionsOf(session, away)
+  if (options.workers + options.nodes === 0) return undefined
   const text = Object.values(options).join()
   let gathering = gatherings.get(plan)
   if (gathering?.options !== text) {
@@ -102,9 +107,24 @@ function readsCommitted(session: Backend, { planned, suspends }: PreparedQuery):
 export const workersOf = (settings: Backend['settings']): number =>
   Math.min(settings.number('max_parallel_workers_per_gather'), settings.number('max_parallel_workers'))
 
-function optionsOf({ settings }: Backend, threads: Threads): GatherOptions {
+/** Where a table's rows and its indexes' entries lie. */
+function routesOfTable({ catalog }: Backend, oid: Oid, nodes: Nodes): readonly Route[] {
+  const table = catalog.relation(oid)
+  const stored = table === undefined ? [] : [table, ...table.indexes.flatMap((index) => catalog.relation(index) ?? [])]
+  return stored
+    .filter(({ storageId, index }) => storageId > 0 && index?.clustered !== true)
+    .flatMap((each) => nodes.routesIn(relationSpan(catalog.databaseOid, each)))
+}
+
+const tablesAway = (session: Backend, { planned }: PreparedQuery, nodes: Nodes): readonly Oid[] =>
+  planned.reads.filter((oid) => routesOfTable(session, oid, nodes).some((route) => !route.nodes.includes(nodes.self)))
+
+function optionsOf({ settings, server }: Backend, away: readonly Oid[]): GatherOptions {
+  const workers = workersOf(settings)
   return {
-    workers: Math.min(threads.count, workersOf(settings)),
+    workers: away.length > 0 ? 0 : Math.min(server.threads?.count ?? 0, workers),
+    nodes: workers === 0 ? 0 : (server.cluster?.fragments?.ready().length ?? 0),
+    away,
     setupCost: settings.quick.gatherCost,
     rowCost: settings.number('parallel_tuple_cost'),
     blocksMin: settings.number('min_parallel_table_scan_size'),
@@ -112,11 +132,16 @@ function optionsOf({ settings }: Backend, threads: Threads): GatherOptions {
   }
 }
 
-function exchangeOf(session: Backend, threads: Threads, { plan, lastMs }: Gathering): Exchange {
+function exchangeOf(session: Backend, { planned }: PreparedQuery, { plan, lastMs }: Gathering): Exchange {
   const { settings } = session
+  const { threads, cluster } = session.server
+  const nodes = cluster?.fragments
+  const routes = nodes && threads && planned.reads.flatMap((oid) => routesOfTable(session, oid, nodes))
   const isLong = costOf(plan) >= LONG_SETUPS * settings.quick.gatherCost
   return {
     threads,
+    nodes,
+    isHeld: () => routes?.every((route) => nodes!.has(route)) ?? true,
     kv: session.kv,
     pid: session.pid,
     catalog: session.transaction.catalog,

@@ -31,6 +31,7 @@ export { isOwnRow, OWN_WRITE } from '../mvcc/own-writes.ts'
 /** What a commit wrote under a prefix, for those who keep something derived from it. */
 export type { WritesMark } from '../mvcc/write-buffer.ts'
 export type { Changes, Follower, KeptChanges } from '../range/feed.ts'
+export type { Route } from '../router/whereabouts.ts'
 export type { ChangeReader } from './changes.ts'
 export type { RangeState } from './cuts.ts'
 export type { PreparedTxn } from './prepared.ts'

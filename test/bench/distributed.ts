@@ -13,18 +13,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { startAlopex, startCluster, type TestServer } from '../support/server.ts'
 import { median } from './contest.ts'
 import { Etcd } from './etcd.ts'
-import { writeResults } from './results.ts'
+import { type Row, writeResults } from './results.ts'
 import { sql, timed, tps } from './steps.ts'
-
-interface Row {
-  readonly work: string
-  readonly beside: string
-  readonly floor: number
-  readonly aim: number
-  /** Both in times a second. */
-  other(): Promise<number>
-  own(): Promise<number>
-}
 
 const RANGES = 4
 const ARGS = ['--threads', '1', '--log-level', 'error']

@@ -14,18 +14,9 @@ import { join } from 'node:path'
 import { pgbench } from '../support/psql.ts'
 import { startAlopex, startPostgres, startStandby, type TestServer } from '../support/server.ts'
 import { Etcd } from './etcd.ts'
-import { writeResults } from './results.ts'
+import { type Row, writeResults } from './results.ts'
 import { sql, timed, tps } from './steps.ts'
 import { Trio } from './trio.ts'
-
-interface Row {
-  readonly work: string
-  readonly beside: string
-  readonly floor: number
-  readonly aim: number
-  other(): Promise<number>
-  own(): Promise<number>
-}
 
 /** Three nodes that compile their code on the same cores take a dozen seconds to reach their speed. */
 const WARM_UPS = 6

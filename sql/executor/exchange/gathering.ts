@@ -1,20 +1,23 @@
 /**
  * One run of a fragment: its pieces are handed out, and their rows given in the order of the pieces, whoever has made them.
  *
- * A piece that a thread cannot run after all is run here; what was handed on of it already is passed over.
+ * A piece that a thread or a node cannot run after all goes to the next node that has its rows, or is run here; what was handed on of
+ * it already is passed over.
  */
-import type { Oid } from '../../../storage/keys/brand.ts'
+import { createHash, type Hash } from 'node:crypto'
+import type { NodeId, Oid, RangeId } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Kv, SharedSnapshot } from '../../../storage/kv/kv.ts'
-import { answerOf, type Question } from '../../catalog/mirror.ts'
+import { answerOf, mirrorOf, type Question } from '../../catalog/mirror.ts'
 import type { CatalogView } from '../../catalog/view.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { setDeadline } from '../../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../../types/error.ts'
 import { type CallContext, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { Counters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
-import { runPlan } from '../executor.ts'
+import { chooseMode, compileEnv, compilePlan, runPlan } from '../executor.ts'
 import {
   type Execution,
   type Instrument,
@@ -29,18 +32,23 @@ import {
   type CallAnswer,
   Claims,
   LEADER,
+  OTHER_NODE,
   type PieceEvent,
   type SessionCall,
   type SessionFacts,
   type Task,
 } from './messages.ts'
+import type { NodeJob, Nodes, Place } from './nodes.ts'
 import { packPlan, packRows, unpackRows } from './packing.ts'
 import { addCounts, countsOf, type Piece, readerOf } from './pieces.ts'
 import type { Job, Leader, Thread, Threads } from './threads.ts'
 
 /** What Gathers ask of the session that runs them. */
 export interface Exchange {
-  readonly threads: Threads
+  readonly threads: Threads | undefined
+  readonly nodes: Nodes | undefined
+  /** This node's store shows all that the statement reads: other threads see nothing else. */
+  isHeld(): boolean
   readonly kv: Kv
   readonly pid: number
   readonly catalog: CatalogView
@@ -54,15 +62,30 @@ export interface Exchange {
   readonly helps: boolean
   facts(): SessionFacts
   /** Whether other sessions want this thread. */
-  isBusy(): boolean
+  readonly isBusy: () => boolean
   notice(notice: Notice): void
 }
 
 /** Batches of its own pieces that this thread keeps until their turn comes. */
 const AHEAD_MAX = 16
+/** Pieces from the one in turn on that other nodes work on: each may have a window of rows here. */
+const SENT_AHEAD_MAX = 32
+
+export interface Work {
+  readonly pieces: readonly Piece[]
+  /** One for each piece, where other nodes take part. */
+  readonly places?: readonly Place[] | undefined
+  /** The tables and indexes whose scans are split; none: the only piece is the whole. */
+  readonly scanned: readonly Oid[]
+  /** Another run has the first piece, and counts those scans. */
+  readonly isLater?: boolean
+  /** Where EXPLAIN tells of the nodes. */
+  readonly shown?: Plan
+}
 
 /** Work of this thread's, for those who look for the least loaded one. */
-export function* counted(threads: Threads, steps: Steps): Steps {
+export function* counted(threads: Threads | undefined, steps: Steps): Steps {
+  if (threads === undefined) return yield* steps
   threads.own++
   try {
     yield* steps
@@ -86,27 +109,44 @@ export class Fragment {
   get sent(): ReturnType<typeof packPlan> {
     return (this.#packed ??= packPlan(this.#plan))
   }
+
+  /** For another node: the answer to its question, and the first time to all that compiling asks. */
+  answers(question: Question, catalog: CatalogView, isFirst: boolean): readonly (readonly [Question, string])[] {
+    const all: [Question, string][] = []
+    const answer = (asked: Question): string => {
+      all.push([asked, answerOf(catalog, asked)])
+      return all.at(-1)![1]
+    }
+    answer(question)
+    // No session has its turn.
+    setDeadline(Number.POSITIVE_INFINITY, () => {})
+    const mirror = mirrorOf(catalog.version, catalog.databaseOid, answer)
+    if (isFirst) compilePlan(this.#plan, compileEnv(mirror, chooseMode(this.#plan, false)))
+    return all
+  }
 }
 
 /** What is known of a piece and has not had its turn. */
 type Arrival =
-  | (PieceEvent & { readonly job: Job })
+  | (PieceEvent & { readonly job?: Pick<Job, 'taken'>; readonly node?: NodeId })
   | { readonly kind: 'batch'; readonly rows: RowBatch }
   | { readonly kind: 'thrown'; readonly error: unknown }
   | { readonly kind: 'end' }
 
-/** One run of a fragment. */
+/** What a node has read and sent. */
+interface Share {
+  readonly ranges: Set<RangeId>
+  rows: number
+  bytes: number
+}
+
 export class Gathering implements Leader {
   readonly pid: number
   readonly #catalog: CatalogView
   readonly #x: Execution
   readonly #exchange: Exchange
   readonly #fragment: Fragment
-  readonly #pieces: readonly Piece[]
-  /** The tables and indexes whose scans are split. */
-  readonly #scanned: readonly Oid[]
-  /** Their scans begin with its first piece. */
-  readonly #isFirst: boolean
+  readonly #work: Work
   readonly #claims: Claims
   readonly #arrivals: Arrival[][]
   /** Those that have not ended. */
@@ -116,25 +156,23 @@ export class Gathering implements Leader {
   /** The piece that this thread works on, and how many batches of its pieces wait. */
   #own: { readonly piece: number; readonly steps: Steps } | undefined
   #ahead = 0
+  /** By piece; and the first piece that has not been looked at for other nodes. */
+  readonly #nodeJobs = new Map<number, NodeJob>()
+  #unsent = 0
+  /** Rows have left this node's store: the threads are stopped. */
+  #isAlone = false
 
-  constructor(
-    x: Execution,
-    exchange: Exchange,
-    fragment: Fragment,
-    pieces: readonly Piece[],
-    scanned: readonly Oid[],
-    isFirst = true,
-  ) {
-    this.#isFirst = isFirst
+  constructor(x: Execution, exchange: Exchange, fragment: Fragment, work: Work) {
     this.pid = exchange.pid
     this.#catalog = exchange.catalog
     this.#x = x
     this.#exchange = exchange
     this.#fragment = fragment
-    this.#pieces = pieces
-    this.#scanned = scanned
-    this.#claims = Claims.of(pieces.length)
-    this.#arrivals = pieces.map(() => [])
+    this.#work = work
+    this.#claims = Claims.of(work.pieces.length)
+    this.#arrivals = work.pieces.map(() => [])
+    for (const [piece, { nodes }] of work.places?.entries() ?? [])
+      if (nodes.length > 0) this.#claims.give(piece, OTHER_NODE)
   }
 
   *run(threads: readonly Thread[]): Steps {
@@ -147,41 +185,59 @@ export class Gathering implements Leader {
   }
 
   *rows(): Steps {
-    for (let piece = 0; piece < this.#pieces.length; piece++) yield* this.#rowsOf(piece)
+    for (let piece = 0; piece < this.#work.pieces.length; piece++) {
+      this.#sendUpTo(piece + SENT_AHEAD_MAX)
+      yield* this.#rowsOf(piece)
+    }
   }
 
   stop(): void {
     this.#claims.stop()
     for (const job of this.#jobs) job.stop()
+    for (const job of this.#nodeJobs.values()) job.stop()
     this.#own?.steps.return(undefined)
   }
 
   get #isWhole(): boolean {
-    return this.#scanned.length === 0
+    return this.#work.scanned.length === 0
   }
 
   /** Scans that another piece counts. */
   #begunBefore(piece: number): readonly Oid[] {
-    return piece === 0 && this.#isFirst ? [] : this.#scanned
+    return piece === 0 && this.#work.isLater !== true ? [] : this.#work.scanned
   }
 
-  start(threads: readonly Thread[]): void {
+  /** Works on its first piece until that has something to give. */
+  *untilBegun(): Steps {
+    while (this.#arrivals[0]!.length === 0) {
+      const pause = this.#step(0)
+      if (pause !== undefined) yield pause
+    }
+  }
+
+  #task(): Omit<Task, 'claims'> {
     const x = this.#x
-    const task: Task = {
+    return {
       plan: this.#fragment.sent.packed,
       outerSlots: x.outer.length,
       database: this.#catalog.databaseOid,
       catalogVersion: this.#catalog.version,
       snapshot: x.txn.snapshot,
       parameters: packRows([x.parameters]),
-      pieces: this.#pieces,
-      claims: this.#claims.words,
+      pieces: this.#work.pieces,
       session: this.#exchange.facts(),
       workMemBytes: x.workMemBytes,
       spillBytesMax: x.spillBytesMax ?? Number.POSITIVE_INFINITY,
       isInstrumented: x.instruments !== undefined,
-      readsAhead: this.#isWhole && !this.#exchange.isBusy() && this.#exchange.threads.own === 0,
+      readsAhead: this.#isWhole && !this.#exchange.isBusy() && this.#exchange.threads?.own === 0,
     }
+  }
+
+  start(threads: readonly Thread[]): void {
+    this.#sendUpTo(SENT_AHEAD_MAX)
+    if (threads.length === 0) return
+    const x = this.#x
+    const task = { ...this.#task(), claims: this.#claims.words }
     for (const thread of threads) {
       const job = thread.start(task, this)
       if (job === undefined) continue
@@ -191,15 +247,56 @@ export class Gathering implements Leader {
     }
   }
 
+  #sendUpTo(end: number): void {
+    const { places = [] } = this.#work
+    for (; this.#unsent < Math.min(end, places.length); this.#unsent++)
+      if (places[this.#unsent]!.nodes.length > 0) this.#send(this.#unsent, 0)
+  }
+
+  #send(piece: number, attempt: number): void {
+    const { nodes, routes } = this.#work.places![piece]!
+    const node = nodes[attempt]!
+    let [hasBegun, questions] = [false, 0]
+    const task = { ...this.#task(), pieces: [this.#work.pieces[piece]!], routes, readsAhead: true }
+    const job: NodeJob = this.#exchange.nodes!.start(node, task, {
+      answers: (question) => this.#fragment.answers(question, this.#catalog, questions++ === 0),
+      heard: (event) => {
+        if (event.kind === 'refused' && event.trouble === undefined) this.#fragment.needsSession = true
+        else if (event.kind === 'refused' && !hasBegun && attempt + 1 < nodes.length) {
+          this.#send(piece, attempt + 1)
+          return
+        }
+        hasBegun = true
+        this.#arrivals[piece]!.push({ ...event, job, node })
+        this.#wake?.()
+      },
+    })
+    this.#nodeJobs.set(piece, job)
+  }
+
   answer(question: Question | SessionCall): string {
     return 'source' in question ? answerCall(question, this.#x.context) : answerOf(this.#catalog, question)
   }
 
   heard(job: Job, piece: number, event: PieceEvent): void {
+    if (!this.#isAlone && !this.#exchange.isHeld()) this.#doWithoutThreads()
+    if (this.#isAlone) return
     if (event.kind === 'refused' && event.trouble !== undefined)
-      this.#exchange.threads.warn(`thread ${job.thread.number} gave a query back: ${event.trouble}`)
+      this.#exchange.threads!.warn(`thread ${job.thread.number} gave a query back: ${event.trouble}`)
     else if (event.kind === 'refused') this.#fragment.needsSession = true
     this.#arrivals[piece]!.push({ ...event, job })
+    this.#wake?.()
+  }
+
+  #doWithoutThreads(): void {
+    this.#isAlone = true
+    this.#claims.stop()
+    for (const job of this.#jobs) job.stop()
+    this.#arrivals.forEach((arrivals, piece) => {
+      if (this.#claims.ownerOf(piece) < 0) return
+      this.#claims.give(piece, LEADER)
+      arrivals.push({ kind: 'refused', trouble: undefined })
+    })
     this.#wake?.()
   }
 
@@ -220,18 +317,22 @@ export class Gathering implements Leader {
 
   *#rowsOf(piece: number): Steps {
     const arrivals = this.#arrivals[piece]!
-    for (let given = 0; ; ) {
+    const moved = { rows: 0, bytes: 0 }
+    let digest: Hash | undefined
+    for (;;) {
       const arrival = arrivals.shift()
       if (arrival === undefined) {
-        const pause = this.#work(piece)
+        const pause = this.#step(piece)
         if (pause !== undefined) yield pause
         continue
       }
       switch (arrival.kind) {
         case 'rows': {
           const rows = unpackRows(arrival.rows)
-          arrival.job.taken(arrival.rows.length)
-          given += rows.length
+          arrival.job!.taken(arrival.rows.length)
+          moved.rows += rows.length
+          moved.bytes += arrival.rows.length
+          if (arrival.node !== undefined) (digest ??= createHash('sha256')).update(arrival.rows)
           yield rows
           if (this.#x.sliceOver()) yield SLICE_OVER
           break
@@ -245,11 +346,14 @@ export class Gathering implements Leader {
           break
         case 'done':
           this.#count(piece, arrival)
+          this.#show(piece, arrival.node, moved)
           return
         case 'end':
+          this.#show(piece)
           return
         case 'refused':
-          yield* after(given, this.#runHere(piece))
+          yield* after(moved.rows, digest, this.#runHere(piece))
+          this.#show(piece)
           return
         case 'failed':
           throw sqlError(arrival.code, arrival.message, arrival.fields)
@@ -260,7 +364,7 @@ export class Gathering implements Leader {
   }
 
   /** While the rows of the piece in turn are not there: a step of an own piece, or the wait for others. */
-  #work(inTurn: number): Pause | undefined {
+  #step(inTurn: number): Pause | undefined {
     const claimed = this.#own === undefined && this.#helps() ? this.#claims.claim(LEADER) : undefined
     if (claimed !== undefined) this.#own = { piece: claimed, steps: this.#runHere(claimed) }
     if (this.#own === undefined || (this.#own.piece !== inTurn && this.#ahead >= AHEAD_MAX)) {
@@ -289,19 +393,38 @@ export class Gathering implements Leader {
   #helps(): boolean {
     const exchange = this.#exchange
     if (![...this.#jobs].some(({ thread }) => thread.isReady || exchange.isForced)) return true
-    return this.#pieces.length > 1 && exchange.helps && !exchange.isBusy()
+    return this.#work.pieces.length > 1 && exchange.helps && !exchange.isBusy()
   }
 
   *#runHere(piece: number): Steps {
     const x = this.#x
     const counters = new Counters(() => true)
-    const txn = this.#isWhole ? x.txn : readerOf(this.#pieces[piece]!, x.txn)
+    const txn = this.#isWhole
+      ? x.txn
+      : readerOf(this.#work.pieces[piece]!, x.txn, this.#work.places !== undefined && this.#jobs.size === 0)
     const own: Execution = { ...x, txn, counters, kept: new Map() }
     try {
       yield* counted(this.#exchange.threads, runPlan(this.#fragment.operator, own))
     } finally {
       addCounts(x.counters, countsOf(counters, []), this.#begunBefore(piece))
     }
+  }
+
+  /** For EXPLAIN ANALYZE, when a piece has ended. */
+  #show(piece: number, node?: NodeId, moved = { rows: 0, bytes: 0 }): void {
+    const { instruments, kept } = this.#x
+    const { places, shown } = this.#work
+    if (instruments === undefined || places === undefined) return
+    const nodes = this.#exchange.nodes!
+    const instrument = instrumentOf(instruments, shown!)
+    const shares = (kept.get(instrument) ?? new Map()) as Map<NodeId | undefined, Share>
+    const share = shares.get(node) ?? { ranges: new Set(), rows: 0, bytes: 0 }
+    kept.set(instrument, shares.set(node, share))
+    for (const range of places[piece]!.ranges) share.ranges.add(range)
+    share.rows += moved.rows
+    share.bytes += moved.bytes
+    const sent = node === undefined ? 'coordinator' : `rows=${share.rows} bytes=${share.bytes}`
+    instrument.extra[`Node ${nodes.nameOf(node ?? nodes.self)}`] = `ranges=${[...share.ranges].join(',')} ${sent}`
   }
 
   #count(piece: number, { counts, instruments }: PieceEvent & { readonly kind: 'done' }): void {
@@ -327,7 +450,9 @@ export function answerCall(question: SessionCall, context: CallContext): string 
   }
 }
 
-function* after(skipped: number, steps: Steps): Steps {
+/** `digest`: of the rows that another node has sent. Groups and joined rows that went through files may come in another order here. */
+function* after(skipped: number, digest: Hash | undefined, steps: Steps): Steps {
+  const own = digest && createHash('sha256')
   let left = skipped
   for (const step of steps) {
     if (step instanceof Pause) {
@@ -335,7 +460,14 @@ function* after(skipped: number, steps: Steps): Steps {
       continue
     }
     const rest = left === 0 ? step : step.slice(left)
-    left -= step.length - rest.length
+    if (left > 0) {
+      own?.update(packRows(step.slice(0, left)))
+      left -= step.length - rest.length
+      if (left === 0 && own?.digest().equals(digest!.digest()) === false)
+        throw sqlError('40001', 'a node was lost after it had sent a part of the rows', {
+          hint: 'The query might succeed if retried.',
+        })
+    }
     if (rest.length > 0) yield rest
   }
 }

@@ -89,6 +89,8 @@ export type Report =
 
 /** Who claims for the session's own thread; jobs have numbers above 0. */
 export const LEADER = -1
+/** Who has the pieces that other nodes run. */
+export const OTHER_NODE = -2
 
 /** One word that says "stop", then one a piece: who has it, 0 while nobody does. */
 export class Claims {
@@ -105,6 +107,9 @@ export class Claims {
     for (let at = 1; at < this.words.length; at++)
       if (Atomics.compareExchange(this.words, at, 0, who) === 0) return at - 1
     return undefined
+  }
+  give(piece: number, to: number): void {
+    Atomics.store(this.words, 1 + piece, to)
   }
   ownerOf(piece: number): number {
     return Atomics.load(this.words, 1 + piece)

@@ -6,6 +6,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
+import { successor } from '../../../storage/keys/map.ts'
 import { type Kv, PAGE_HEADER_BYTES, type Reader, type Span, type Txn } from '../../../storage/kv/kv.ts'
 import type { Counters } from '../counters.ts'
 
@@ -15,7 +16,9 @@ export type Piece = readonly { readonly rows: Span; readonly seen: Span }[]
 /** Up to `count` pieces of about the same size, which hold each key of the spans once. */
 export function piecesOf(spans: readonly Span[], count: number, kv: Kv, reader: Reader): Piece[] {
   const wanted = Math.max(PARTS_MIN, count * PARTS_A_PIECE)
-  const parts = spans.flatMap((rows, scan) => partsOf(rows, wanted, kv, reader).map((part) => ({ ...part, scan })))
+  const partsOf = (rows: Span) =>
+    kv.approximateBytes(rows) < MEASURED_BYTES_MIN ? firstRows(rows, reader) : measuredParts(rows, wanted, kv)
+  const parts = spans.flatMap((rows, scan) => partsOf(rows).map((part) => ({ ...part, scan })))
   const total = parts.reduce((sum, { bytes }) => sum + bytes, 0)
   const pieces: { rows: Span; seen: Span }[][] = []
   let before = 0
@@ -31,7 +34,25 @@ export function piecesOf(spans: readonly Span[], count: number, kv: Kv, reader: 
   return pieces
 }
 
-interface Part extends Span {
+/**
+ * Adds what a piece of one table sees of tables that are joined to it by the first column of their keys, which has `keyBytes`.
+ * `own` and `others` are their rows.
+ */
+export function withAligned(piece: Piece, own: Span, others: readonly Span[], keyBytes: number): Piece {
+  const { from, to } = piece[0]!.seen
+  const valueIn = (key: Key, rows: Span) => (rows.from + key.slice(own.from.length).slice(0, keyBytes)) as Key
+  // A cut between two rows of one value leaves that value on both sides.
+  const endIn = (rows: Span) =>
+    to.length > own.from.length + keyBytes ? successor(valueIn(to, rows)) : valueIn(to, rows)
+  return [
+    ...piece,
+    ...others.map((rows) => ({ rows, seen: { from: valueIn(from, rows), to: to >= own.to ? rows.to : endIn(rows) } })),
+  ]
+}
+
+type Sizes = Pick<Kv, 'approximateBytes'>
+
+export interface Part extends Span {
   readonly bytes: number
 }
 
@@ -49,9 +70,10 @@ const LOOKS_MAX = 1024
 /** Any cuts are right; they are even for as long as the table keeps about its size. */
 const known = new LRUCache<string, { readonly bytes: number; readonly parts: readonly Part[] }>({ max: 1024 })
 
-function partsOf(rows: Span, wanted: number, kv: Kv, reader: Reader): readonly Part[] {
+/** About `wanted` of them. */
+export function measuredParts(rows: Span, wanted: number, kv: Sizes): readonly Part[] {
   const bytes = kv.approximateBytes(rows)
-  if (bytes < MEASURED_BYTES_MIN) return firstRows(rows, reader)
+  if (bytes < MEASURED_BYTES_MIN) return [{ ...rows, bytes }]
   const name = `${wanted} ${rows.from.length} ${rows.from}${rows.to}`
   const before = known.get(name)
   if (before !== undefined && Math.abs(bytes - before.bytes) <= before.bytes / 8) return before.parts
@@ -61,7 +83,7 @@ function partsOf(rows: Span, wanted: number, kv: Kv, reader: Reader): readonly P
 }
 
 /** Cuts the largest part in the middle of its keys, again and again. */
-function halved(whole: Part, bytesMax: number, kv: Kv): Part[] {
+function halved(whole: Part, bytesMax: number, kv: Sizes): Part[] {
   const parts = [whole]
   for (let looks = 0; looks < LOOKS_MAX; looks++) {
     const at = parts.reduce((largest, part, i) => (part.bytes > parts[largest]!.bytes ? i : largest), 0)
@@ -106,8 +128,8 @@ function firstRows(rows: Span, reader: Reader): Part[] {
 /** Thrown by what only a session's own thread has. */
 export class NeedsSession extends Error {}
 
-/** What operators read a piece through. What is split is only scanned. */
-export function readerOf(piece: Piece, reader: Reader): Txn {
+/** What operators read a piece through. `ahead`: there is a core to spare for its scans. */
+export function readerOf(piece: Piece, reader: Reader, ahead = false): Txn {
   const own: Reader = {
     snapshot: reader.snapshot,
     isPlain: reader.isPlain,
@@ -122,16 +144,17 @@ export function readerOf(piece: Piece, reader: Reader): Txn {
       if (seen === undefined) return reader.scan(span, options)
       const [, from] = [seen.from, span.from].sort() as [Key, Key]
       const [to] = [seen.to, span.to].sort() as [Key, Key]
-      return reader.scan({ from, to }, { ...options, ahead: false })
+      return reader.scan({ from, to }, { ...options, ahead: ahead && options?.ahead !== false })
     },
   }
   return Object.setPrototypeOf(own, NOTHING_ELSE) as Txn
 }
-const NOTHING_ELSE = new Proxy(
+/** As a prototype: whoever asks for more than the object has needs the session. */
+export const NOTHING_ELSE: object = new Proxy(
   {},
   {
     get(_, name) {
-      throw new NeedsSession(`a transaction's ${String(name)}`)
+      throw new NeedsSession(String(name))
     },
   },
 )

@@ -1,0 +1,164 @@
+/** Three nodes with one thread each, which are made to share every query that they can: the answers are those of one node, row for row. */
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { LIMIT_MS, until } from '../support/cluster.ts'
+import { startCluster, type TestServer } from '../support/server.ts'
+
+const SHARING =
+  '-c parallel_setup_cost=0 -c parallel_tuple_cost=0 -c min_parallel_table_scan_size=0 -c force_parallel_mode=on'
+let nodes: TestServer[] = []
+const clients: pg.Client[] = []
+let [many, one]: pg.Client[] = []
+
+async function connect({ host, port }: TestServer, options = SHARING): Promise<pg.Client> {
+  const types = { getTypeParser: () => (text: string) => text }
+  const client = new pg.Client({ host, port, user: 'postgres', database: 'alopex', options, types })
+  client.on('error', () => {})
+  await client.connect()
+  clients.push(client)
+  return client
+}
+const rows = async (client: pg.Client, text: string, values: unknown[] = []): Promise<string[]> =>
+  (await client.query({ text, values, rowMode: 'array' })).rows.map((row: unknown[]) => row.join('|'))
+const analyzed = async (client: pg.Client, text: string): Promise<string> =>
+  (await rows(client, `explain (analyze, costs off, timing off, summary off) ${text}`)).join('\n')
+const senders = (plan: string): number => plan.match(/Node .*: ranges=[\d,]+ rows=\d+ bytes=\d+/g)?.length ?? 0
+/** On a loaded machine a node may be late, and lose its piece. */
+const sharedPlan = async (text: string): Promise<string> => {
+  for (let tries = 0; ; tries++) {
+    const plan = await analyzed(many!, text)
+    if (senders(plan) > 0 || tries === 5) return plan
+  }
+}
+
+beforeAll(async () => {
+  nodes = await startCluster(3, { args: ['--threads', '1'] })
+  one = await connect(nodes[0]!, '-c max_parallel_workers_per_gather=0')
+  await one.query(`
+    create type mood as enum ('sad', 'fine', 'glad');
+    create table customers (id int primary key, name text collate "en-x-icu", mood mood);
+    insert into customers select i, (array['a', 'B', 'ä', 'Z'])[i % 4 + 1] || i, (enum_range(null::mood))[i % 3 + 1]
+      from generate_series(1, 50) i;
+    create table orders (id int primary key, customer int, amount numeric, at timestamptz, note text, v vector(3));
+    insert into orders select i, nullif(i % 61, 0), round(i / 7.0, i % 3), timestamptz '2020-01-01 00:00+00' + i * interval '7 minutes',
+      md5(i::text), array[i % 7, i % 11, i % 13]::vector from generate_series(1, 6000) i;
+    create table lines (of int, number int, price int, primary key (of, number));
+    insert into lines select i, n, i % 17 + n from generate_series(-5, 6010) i, generate_series(1, 5) n where i % 10 > 0;
+    analyze`)
+  await one.query(
+    `select alopex_split('orders', i), alopex_split('lines', i, 3) from generate_series(2001, 4001, 2000) i`,
+  )
+  const whole = "select count(*) from alopex_nodes where votes and state = 'streaming' and lag_bytes = 0"
+  await until(async () => (await rows(one!, whole))[0] === '2')
+  many = await connect(nodes[1]!)
+}, LIMIT_MS)
+afterAll(async () => {
+  await Promise.all(clients.map((client) => client.end()))
+  await Promise.all(nodes.map((node) => node.dispose()))
+}, LIMIT_MS)
+
+describe('answers', () => {
+  test.each([
+    'select * from orders',
+    "select id, at::date from orders where note like '%abc%'",
+    'select count(*), sum(amount), avg(amount), max(at) from orders',
+    'select customer, count(*) filter (where amount > 100), min(note) from orders group by 1',
+    'select count(*), sum(amount) from orders where id between 1000 and 5000',
+    'select id, amount from orders order by customer desc nulls last limit 7 offset 300',
+    "select id from orders order by v <-> '[1,2,3]' limit 20",
+    'select id, note from orders order by customer % 5',
+    'select c.mood::text, max(c.name), sum(o.amount) from orders o left join customers c on c.id = o.customer + 0 group by 1',
+    'select count(*) from orders where customer > (select avg(id) from customers)',
+  ])('%s', async (query) => {
+    const expected = await rows(one!, query)
+    expect(await rows(many!, query)).toEqual(expected)
+    expect(senders(await sharedPlan(query))).toBeGreaterThan(0)
+  })
+
+  const JOINS = [
+    'select count(*), sum(price), sum(amount) from orders o join lines l on l.of = o.id',
+    'select count(*), count(o.id), sum(price) from lines l left join orders o on l.of = o.id',
+    'select count(*), sum(id) from orders o where not exists (select from lines where of = o.id)',
+    'select count(*), sum(price) from orders o join lines l on l.of = o.id where customer = 3',
+  ]
+  test.each(['hashjoin', 'mergejoin', 'nestloop'])('joins on the split key, by %s', async (method) => {
+    const others = ['hashjoin', 'mergejoin', 'nestloop'].filter((other) => other !== method)
+    await many!.query(others.map((other) => `set enable_${other} = off`).join(';'))
+    for (const query of JOINS) expect(await rows(many!, query)).toEqual(await rows(one!, query))
+    expect(await sharedPlan(JOINS[1]!)).toMatch(/Partial.*Parallel [^\n]* on lines.*Parallel [^\n]* on orders/s)
+    await many!.query(others.map((other) => `reset enable_${other}`).join(';'))
+  })
+
+  test('parameters and settings go along, and errors come back', async () => {
+    const client = await connect(nodes[0]!, `${SHARING} -c timezone=Asia/Tokyo -c parallel_leader_participation=off`)
+    expect(await rows(client, 'select min(at::text) from orders where customer = $1', [1])).toEqual([
+      '2020-01-01 09:07:00+09',
+    ])
+    await expect(rows(client, 'select 1 / (id - 5999) from orders')).rejects.toMatchObject({ code: '22012' })
+  })
+
+  test('each commit and each change of the catalog is seen at once', async () => {
+    for (let round = 1; round <= 10; round++) {
+      await one!.query(`update lines set price = ${1000 * round} where of in (1, 3001, 5999) and number = 1`)
+      expect(await rows(many!, `select count(*) from lines where price = ${1000 * round}`)).toEqual(['3'])
+    }
+    await one!.query("alter table lines add mood mood default 'sad'; alter type mood rename value 'sad' to 'low'")
+    expect(await rows(many!, 'select mood::text, count(*) > 0 from lines group by 1')).toEqual(['low|t'])
+  })
+})
+
+test('what needs the session stays with it', async () => {
+  const count = 'select count(*) from orders'
+  for (const query of [
+    `${count} where random() < 2`,
+    `${count} where note <> current_setting('timezone')`,
+    'select id from orders for share',
+  ])
+    expect(senders(await analyzed(many!, query))).toBe(0)
+  await many!.query('begin; delete from orders where id = 5000')
+  expect(await rows(many!, count)).toEqual(['5999'])
+  await many!.query('rollback; begin isolation level serializable')
+  expect(senders(await analyzed(many!, count))).toBe(0)
+  await many!.query('rollback')
+})
+
+test('statement_timeout and a cancel end the pieces', async () => {
+  const endless =
+    'select count(*) from orders where (select count(*) from generate_series(1, id::int8 * 100000) i where i < id) < 0'
+  const client = await connect(nodes[2]!, `${SHARING} -c parallel_leader_participation=off -c application_name=endless`)
+  await expect(client.query(`set local statement_timeout = 100; ${endless}`)).rejects.toMatchObject({ code: '57014' })
+  const cancelled = expect(client.query(endless)).rejects.toMatchObject({ code: '57014' })
+  const cancel =
+    "select pg_cancel_backend(pid) from pg_stat_activity where application_name = 'endless' and wait_event is not null and state = 'active'"
+  await until(async () => (await rows(one!, cancel)).length > 0)
+  await cancelled
+})
+
+describe('a node that fails', () => {
+  const WIDE = 'select id, repeat(note, 400) from orders'
+  test('by falling silent loses its piece', async () => {
+    const client = await connect(nodes[0]!)
+    await rows(client, 'select count(*) from orders')
+    process.kill(nodes[2]!.pid, 'SIGSTOP')
+    try {
+      expect(await rows(client, 'select count(*) from orders')).toEqual(['6000'])
+    } finally {
+      process.kill(nodes[2]!.pid, 'SIGCONT')
+    }
+  })
+  test('in the middle of its rows is made up for', async () => {
+    await until(async () => senders(await analyzed(many!, 'select count(*) from orders')) === 2)
+    const client = await connect(nodes[0]!, `${SHARING} -c parallel_leader_participation=off`)
+    const ids: number[] = []
+    const query = client.query(new pg.Query(WIDE))
+    const { stream } = (client as unknown as { connection: { stream: NodeJS.ReadStream } }).connection
+    query.on('row', ({ id }: { id: string }) => {
+      if (ids.push(Number(id)) > 1) return
+      stream.pause()
+      void nodes[2]!.kill().then(() => stream.resume())
+    })
+    await new Promise((resolve, reject) => query.on('end', resolve).on('error', reject))
+    expect(ids).toEqual(Array.from({ length: 6000 }, (_, i) => i + 1))
+    expect(nodes[0]!.said).toMatch(/a piece of a query is taken from .*: the connection has ended/)
+  })
+})
