@@ -219,6 +219,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       }
     }
     this.#busy = false
+    this.#relay?.flush()
     if (this.#state === 'closed') this.#release()
     else if (this.#state === 'closing' || this.#ended) this.#close()
     else {
@@ -230,6 +231,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** Goes on when `waiting` has settled; `#busy` stays true until then. */
   #wait(waiting: Promise<void>): void {
     this.#output.flushDue()
+    this.#relay?.flush()
     waiting.then(this.#goOn, this.#goWrong)
   }
 

@@ -17,6 +17,7 @@
  * from the client.
  */
 
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Line } from '../../sql/session/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/leftovers.ts'
@@ -29,6 +30,7 @@ import { oid } from '../../storage/keys/brand.ts'
 import { errorResponse, readyForQuery } from './messages.ts'
 import { Body } from './reader.ts'
 import type { WireSink } from './sink.ts'
+import { Trunk } from './trunk.ts'
 import type { Output } from './writer.ts'
 
 const char = (text: string): number => text.charCodeAt(0)
@@ -105,6 +107,8 @@ export class Relay {
   readonly #body = new Body()
   readonly #prepared = new Map<string, Prepared>()
   #line: Line | undefined
+  /** Its socket. */
+  #trunk: Trunk | undefined
   #hasCalled = false
   #hasPassedOn = false
   /** What the session there has been set to. */
@@ -225,7 +229,13 @@ export class Relay {
     return refreshed.then(() => this.#asksOther(frame)).then((is) => (is ? this.#pass(frame) : this.#answerHere(frame)))
   }
 
-  #pass(frame: Frame): Promise<boolean> {
+  #pass(frame: Frame): MaybePromise<boolean> {
+    // A session that answers nothing itself has no new settings to tell of.
+    if (this.#passage.passesAll && this.#line !== undefined && this.#settings !== '' && !this.#isInBatch) {
+      this.#isPassing = true
+      this.#passage.leave(false)
+      return this.#send(frame)
+    }
     return this.#begin().then((isThere) => (isThere ? this.#send(frame) : this.#answerHere(frame)))
   }
 
@@ -351,6 +361,7 @@ export class Relay {
   async #begin(isBegun = false): Promise<boolean> {
     if (!(await this.#call(() => this.#passage.connect()))) return false
     this.#hasPassedOn = true
+    if (this.#passage.passesAll) this.#isInBatch = false
     if (isBegun) await this.#ask('begin')
     this.#isPassing = true
     this.#passage.leave(isBegun)
@@ -370,7 +381,10 @@ export class Relay {
       this.#token = undefined
       for (const prepared of this.#prepared.values()) prepared.isThere = false
       this.#toClose.clear()
-      line.socket.on('data', (chunk: Buffer) => this.#received(chunk))
+      const isPumped = this.#host.output.pumped !== undefined
+      this.#trunk = new Trunk(line.socket as Socket, isPumped, (chunk, start, end) =>
+        this.#received(chunk.subarray(start, end)),
+      )
       line.socket.on('close', () => this.#lost(line))
       // Throws when the session was ended during the wait: this very node may be the primary now.
       await this.#host.session.sync(this.#host.sink)
@@ -400,7 +414,8 @@ export class Relay {
       this.#owed++
       this.#batch++
       this.#isUnsynced = false
-      this.#line!.socket.write(message(SYNC, Buffer.alloc(0)))
+      this.#trunk!.write(message(SYNC, Buffer.alloc(0)))
+      this.flush()
     })
   }
 
@@ -408,19 +423,21 @@ export class Relay {
   #ask(sql: string): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#quiet = { resolve, reject, failed: false }
-      this.#line!.socket.write(message(QUERY, Buffer.from(`${sql}\0`)))
+      this.#trunk!.write(message(QUERY, Buffer.from(`${sql}\0`)))
+      this.flush()
     })
   }
 
   #send(frame: Frame): MaybePromise<boolean> {
     const { type, bytes } = frame
-    const { socket } = this.#line!
+    const trunk = this.#trunk!
     const name = this.#statementOf(frame)
     const known = name === undefined ? undefined : this.#prepared.get(name)
-    if (this.#chooses(frame)) for (const closed of [...this.#toClose]) this.#closeThere(closed)
+    if (this.#toClose.size > 0 && this.#chooses(frame))
+      for (const closed of [...this.#toClose]) this.#closeThere(closed)
     if (type === CLOSE) this.#expect(CLOSE_COMPLETE, true)
     else if (known !== undefined && (type === PARSE || !known.isThere)) {
-      if (type !== PARSE) socket.write(known.parse)
+      if (type !== PARSE) trunk.write(known.parse)
       known.isThere = true
       this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
     }
@@ -428,7 +445,7 @@ export class Relay {
       if (isHere) this.#host.session.closeStatement(gone)
       if (isThere) continue
       this.#closeThere(gone)
-      socket.write(message(PARSE, Buffer.from(`${gone}\0\0\0\0`)))
+      trunk.write(message(PARSE, Buffer.from(`${gone}\0\0\0\0`)))
       this.#expect(PARSE_COMPLETE, false)
     }
     if (endsBatch(type)) {
@@ -440,16 +457,13 @@ export class Relay {
       this.#isUnsynced = true
       this.#isSimple = false
     }
-    if (socket.write(bytes)) return true
-    return new Promise((resolve) => {
-      const settle = (): void => {
-        socket.off('drain', settle)
-        socket.off('close', settle)
-        resolve(true)
-      }
-      socket.on('drain', settle)
-      socket.on('close', settle)
-    })
+    trunk.write(bytes)
+    return trunk.flow()?.then(() => true) ?? true
+  }
+
+  /** The connection has no more for now. */
+  flush(): void {
+    this.#trunk?.flush()
   }
 
   #expect(type: number, isForClient: boolean, missed?: () => void): void {
@@ -458,7 +472,7 @@ export class Relay {
 
   #closeThere(name: string): void {
     this.#toClose.delete(name)
-    this.#line!.socket.write(message(CLOSE, Buffer.from(`S${name}\0`)))
+    this.#trunk!.write(message(CLOSE, Buffer.from(`S${name}\0`)))
     this.#expect(CLOSE_COMPLETE, false, () => this.#toClose.add(name))
   }
 
@@ -495,14 +509,8 @@ export class Relay {
     this.#partsBytes = bytes.length - at
     const { output } = this.#host
     output.flush()
-    const { socket } = this.#line ?? {}
-    const slow = socket && output.flow()
-    if (slow === undefined || socket === undefined) return
-    socket.pause()
-    slow.then(
-      () => socket.resume(),
-      () => socket.destroy(),
-    )
+    const slow = this.#trunk && output.flow()
+    if (slow !== undefined) this.#trunk?.holdFor(slow)
   }
 
   #deliver(bytes: Buffer): void {
@@ -562,7 +570,7 @@ export class Relay {
 
   #lost(line: Line): void {
     if (this.#line !== line) return
-    this.#line = undefined
+    this.#line = this.#trunk = undefined
     this.#parts = []
     this.#partsBytes = 0
     this.#quiet?.reject(sqlError('57P03', 'the other node has closed the connection'))
@@ -613,12 +621,15 @@ export class Relay {
   }
 
   close(): void {
-    const line = this.#line
-    this.#line = undefined
+    const trunk = this.#trunk
+    this.#line = this.#trunk = undefined
     this.#passage.cancel = undefined
     // In the midst of a statement its session there ends with the socket.
-    if (this.#isPassing) line?.socket.destroy()
-    else line?.socket.end(message(TERMINATE, Buffer.alloc(0)))
+    if (this.#isPassing) trunk?.destroy()
+    else {
+      trunk?.write(message(TERMINATE, Buffer.alloc(0)))
+      trunk?.end()
+    }
   }
 }
 

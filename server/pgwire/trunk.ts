@@ -1,0 +1,77 @@
+/**
+ * The socket of a session on another node, read and written as a client's is: what a turn has for it leaves in one write, and the
+ * pump does both where it can.
+ */
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { type Pumped, type PumpedSocket, pumpSocket } from '../socket-pump.ts'
+import { readInto } from './read-buffer.ts'
+import { Output } from './writer.ts'
+
+export class Trunk implements Pumped {
+  readonly received: Pumped['received']
+  readonly #socket: Socket
+  readonly #output: Output
+  #pumped: PumpedSocket | undefined
+
+  constructor(socket: Socket, isPumped: boolean, received: Pumped['received']) {
+    this.received = received
+    this.#socket = socket
+    this.#output = new Output(socket)
+    const whole = (chunk: Buffer): void => received(chunk, 0, chunk.length)
+    const isKept = isPumped && !(socket instanceof TLSSocket) && readInto(socket, whole)
+    socket.on('close', () => this.#unpump())
+    if (!isKept) {
+      socket.on('data', whole)
+      return
+    }
+    socket.pause()
+    this.#pumped = this.#output.pumped = pumpSocket(socket, this)
+    if (this.#pumped === undefined) socket.resume()
+  }
+
+  /** Kept until `flush`. */
+  write(bytes: Buffer): void {
+    this.#output.to.bytes(bytes)
+  }
+  flush(): void {
+    this.#output.flush()
+  }
+
+  /** A promise while the other node has much to read. It resolves also when the socket closes. */
+  flow(): Promise<void> | undefined {
+    // Whoever listens for the socket's end is told.
+    return this.#output.crowded() ? this.#output.flow()?.catch(() => {}) : undefined
+  }
+
+  /** Nothing is read until the client has caught up. */
+  holdFor(client: Promise<void>): void {
+    const reading = () => this.#pumped ?? this.#socket
+    reading().pause()
+    client.then(
+      () => reading().resume(),
+      () => this.destroy(),
+    )
+  }
+
+  inputOver(): void {
+    this.#unpump()
+    this.#socket.resume()
+  }
+
+  end(): void {
+    this.flush()
+    this.inputOver()
+    this.#socket.end()
+  }
+  destroy(): void {
+    this.flush()
+    this.#unpump()
+    this.#socket.destroy()
+  }
+
+  #unpump(): void {
+    this.#pumped?.detach()
+    this.#pumped = this.#output.pumped = undefined
+  }
+}
