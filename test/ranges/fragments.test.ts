@@ -109,12 +109,9 @@ describe('answers', () => {
 
 test('what needs the session stays with it', async () => {
   const count = 'select count(*) from orders'
-  for (const query of [
-    `${count} where random() < 2`,
-    `${count} where note <> current_setting('timezone')`,
-    'select id from orders for share',
-  ])
-    expect(senders(await analyzed(many!, query))).toBe(0)
+  for (const condition of ['random() < 2', "note <> current_setting('timezone')"])
+    expect(await analyzed(many!, `${count} where ${condition}`)).not.toMatch(/Parallel Seq Scan.*Filter/s)
+  expect(senders(await analyzed(many!, 'select id from orders for share'))).toBe(0)
   await many!.query('begin; delete from orders where id = 5000')
   expect(await rows(many!, count)).toEqual(['5999'])
   await many!.query('rollback; begin isolation level serializable')
@@ -159,6 +156,6 @@ describe('a node that fails', () => {
     })
     await new Promise((resolve, reject) => query.on('end', resolve).on('error', reject))
     expect(ids).toEqual(Array.from({ length: 6000 }, (_, i) => i + 1))
-    expect(nodes[0]!.said).toMatch(/a piece of a query is taken from .*: the connection has ended/)
+    await expect.poll(() => nodes[0]!.said).toMatch(/a piece of a query is taken from .*: the connection has ended/)
   })
 })

@@ -64,6 +64,8 @@ export interface Spreading {
 
 /** Parts that a table is cut into, about: they make the nodes' shares even. */
 const PARTS = 48
+/** Of its share: a node that has so much begins no further piece. */
+const NEARLY = 0.85
 
 interface Part extends Span {
   readonly scan: number
@@ -136,11 +138,15 @@ function nodesFor(parts: readonly Part[], self: NodeId, ownThreads: number): rea
   const loads = new Map(parts.flatMap(({ able }) => able.map((node) => [node, 0] as [NodeId, number])))
   const share = sum(parts) / [...loads.keys()].reduce((threads, node) => threads + threadsOf(node), 0)
   let last = self
-  return parts.map(({ able, bytes }) => {
+  return parts.map(({ able, bytes }, i) => {
     const loadOf = (node: NodeId): number => (loads.get(node)! + bytes / 2) / threadsOf(node)
     const willing = able.filter((node) => threadsOf(node) > 0)
-    const preferred = [willing[0], last].find((node) => willing.includes(node!) && loadOf(node!) <= share)
-    last = preferred ?? willing.sort((a, b) => loadOf(a) - loadOf(b))[0] ?? self
+    const [least] = [...willing].sort((a, b) => loadOf(a) - loadOf(b))
+    const fits = (node: NodeId | undefined): boolean => willing.includes(node!) && loadOf(node!) <= share
+    // A scrap is not worth a piece of its own.
+    const stays = willing.includes(last) && (fits(last) || loadOf(least!) > share * NEARLY)
+    if (able[0] !== parts[i - 1]?.able[0] && fits(able[0])) last = able[0]!
+    else if (!stays) last = least ?? self
     loads.set(last, (loads.get(last) ?? 0) + bytes)
     return last
   })
