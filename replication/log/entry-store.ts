@@ -35,9 +35,11 @@ const PROMOTION_TERMS = 1 << 20
 
 const FIRST_RANGE = rangeId(1)
 
+/** Whatever has such a key goes with the log. Names that begin with `e` are its entries'. */
+export const groupKey = (range: RangeId, name: string): Key => key(range === FIRST_RANGE ? name : `g${range}/${name}`)
+
 function keysOf(range: RangeId) {
-  const prefix = range === FIRST_RANGE ? '' : `g${range}/`
-  const named = (name: string): Key => key(prefix + name)
+  const named = (name: string): Key => groupKey(range, name)
   return {
     state: named('state'),
     start: named('start'),
@@ -50,7 +52,6 @@ function keysOf(range: RangeId) {
     all: { from: named('a'), to: named('z') },
   }
 }
-const FIRST_KEYS = keysOf(FIRST_RANGE)
 
 /** What came with the change that made a node a member: how it can be reached. Under CLUSTER: what they have all agreed on. */
 export type Contacts = ReadonlyMap<NodeId, Uint8Array>
@@ -147,17 +148,27 @@ export class EntryStore implements LogStore {
    * The log of a node without rows begins behind a snapshot, in place of what it had before. What it has promised as a voter holds
    * on.
    */
-  static beginBehind(batch: Batch, { index, term, members, data }: Snapshot, engine: Engine): void {
-    for (const [entry] of engine.scanRaw('raft', FIRST_KEYS.first, FIRST_KEYS.last)) batch.deleteRaw('raft', entry)
-    const known = engine.getRaw('raft', FIRST_KEYS.state)
+  static beginBehind(
+    batch: Batch,
+    { index, term, members, data }: Snapshot,
+    engine: Engine,
+    range = FIRST_RANGE,
+  ): void {
+    const keys = keysOf(range)
+    for (const [entry] of engine.scanRaw('raft', keys.first, keys.last)) batch.deleteRaw('raft', entry)
+    const known = engine.getRaw('raft', keys.state)
     const promised = known === undefined ? undefined : (decodeFrame(known) as HardState)
     const isLater = promised === undefined || promised.term < term
     const state: HardState = isLater ? { term, votedFor: undefined, commit: index } : { ...promised, commit: index }
     const start: Position = { index, term }
-    batch.putRaw('raft', FIRST_KEYS.start, encode(start))
-    batch.putRaw('raft', FIRST_KEYS.state, encode(state))
+    batch.putRaw('raft', keys.start, encode(start))
+    batch.putRaw('raft', keys.state, encode(state))
     const { contacts } = decodeFrame(Buffer.from(data)) as StoredMembers
-    batch.putRaw('raft', FIRST_KEYS.members, membersBytes(members, new Map(contacts)))
+    batch.putRaw('raft', keys.members, membersBytes(members, new Map(contacts)))
+  }
+
+  static putState(batch: Batch, state: HardState, range: RangeId): void {
+    batch.putRaw('raft', keysOf(range).state, encode(state))
   }
 
   putMembers(batch: Batch, members: Members, contacts: Contacts): void {

@@ -49,6 +49,8 @@ const READ_MS = 10_000
 const DEFER_MS = 20
 /** After its leader's connection has closed, a member stands for election this often before it leaves that to the timeout. */
 const CAMPAIGNS = 4
+/** The member that reads counts as one of the quickest until it is so far behind. */
+const READER_ENTRIES = 4
 const MIB = 1 << 20
 /** For what the machine adds to a batch. */
 const ROOM_BYTES = 256
@@ -90,6 +92,8 @@ export interface GroupOptions {
   readonly isWitness?: boolean | undefined
   /** One of many beside the group of range 1 (range-groups.ts): that one's lease speaks for it, and all share a turn's fsync. */
   readonly isBeside?: boolean
+  /** The member that waits for each commit in its own copy. */
+  reader?(): NodeId | undefined
   /** In place of setImmediate: groups that work in one go share a write to each node. */
   soon?(work: () => void): void
   /** `leadsForMs` holds no longer. Called before anybody is told. */
@@ -172,6 +176,8 @@ export class Group {
   /** Runs when what is being applied is done. */
   readonly #afterApplying: (() => void)[] = []
   #readId = 0
+  /** The newest that `learn` was told. */
+  #known: Position = { index: 0, term: 0 }
 
   constructor(options: GroupOptions, store: EntryStore) {
     this.#options = options
@@ -296,9 +302,22 @@ export class Group {
     // A member is silent while it takes a copy.
     if (message.kind === 'heartbeat-answer') this.#raft.snapshotSent(message.from, true)
     this.#raft.step(message)
+    if (message.kind === 'append') this.learn(this.#known)
     if (message.kind === 'appended' && this.#awaited.size > 0) this.#answer()
     if (message.kind === 'appended' && this.#raft.unhurried.has(message.from)) this.#chooseUnhurried()
     this.#schedule()
+  }
+
+  has(position: Position): boolean {
+    return this.#raft.log.has(position)
+  }
+
+  /** The entry there is agreed, and somebody waits for it: it is applied as soon as it is here. */
+  learn(position: Position): void {
+    if (position.index <= this.#handed && position.index <= this.#known.index) return
+    if (position.index > this.#known.index) this.#known = position
+    if (this.#raft.role !== 'leader' && this.#raft.log.commitAt(position)) this.#schedule()
+    this.#apply()
   }
 
   #isReplacedBy({ term, entries }: Message & { readonly kind: 'append' }): boolean {
@@ -318,7 +337,7 @@ export class Group {
 
   /** That member is about to take a copy of the store: the log is kept for it from here on. */
   keepFor(node: NodeId): void {
-    if (this.#leads) this.#copying.set(node, this.#store.applied)
+    if (this.#leads && !this.#copying.has(node)) this.#copying.set(node, this.#store.applied)
   }
 
   /** Alone in its group, a node need not wait for anybody. */
@@ -474,10 +493,12 @@ export class Group {
   /** All but the voters that are furthest and make a majority with this one. Who overtakes one of those takes its place. */
   #chooseUnhurried(): void {
     const { id, members, progress, unhurried } = this.#raft
-    const rank = (node: NodeId): number => progress.get(node)!.match + (unhurried.has(node) ? 0 : 0.5)
+    const reader = this.#options.reader?.()
+    const rank = (node: NodeId): number =>
+      progress.get(node)!.match + (node === reader ? READER_ENTRIES : unhurried.has(node) ? 0 : 0.5)
     const voters = [...members.voters].filter((node) => node !== id).sort((a, b) => rank(b) - rank(a))
     const spare = members.outgoing.size > 0 ? [] : [...voters.slice(members.voters.size >> 1), ...members.learners]
-    this.#raft.unhurried = new Set(spare.filter((node) => !this.#awaited.has(node)))
+    this.#raft.unhurried = new Set(spare.filter((node) => node !== reader && !this.#awaited.has(node)))
   }
 
   #carryOut(ready: Ready): void {
@@ -533,7 +554,8 @@ export class Group {
       this.#options.send({ ...message, index: this.#handed })
       return
     }
-    if (message.kind === 'snapshot') this.#copying.set(message.to, message.snapshot.index)
+    if (message.kind === 'snapshot' && !this.#copying.has(message.to))
+      this.#copying.set(message.to, message.snapshot.index)
     if (message.kind === 'stand') {
       // Who does not answer clients yet has nothing to hand over.
       if (!this.#leads) return
@@ -611,7 +633,12 @@ export class Group {
     this.#serveReads()
     const waiting = this.#toApply
     if (this.#isApplying || this.#isClosed || waiting.length === 0) return
-    if (this.#role === 'follower' && this.#reads.size === 0 && this.#row === undefined) {
+    if (
+      this.#role === 'follower' &&
+      this.#reads.size === 0 &&
+      this.#row === undefined &&
+      this.#passed >= this.#known.index
+    ) {
       if (this.#isDeferring) return
       this.#defer()
     }

@@ -1,256 +1,216 @@
 /**
- * The Raft groups of a cut store's ranges on one node, beside that of the system range. They follow the system range in three things:
+ * The ranges of a distributed cluster on one node, beside the system range. Each has a Raft group among the nodes that hold it; the
+ * system range's leader coordinates all commits, and reaches each range through its leader. This puts the parts together
+ * (../ranges), sorts their messages, and gives them their pace.
  *
- *     which there are     its directory: a node founds a group when it applies the split or merge that made the range
- *     who is a member     every member of the system range's group, with the same vote
- *     who leads           whoever is elected hands over to the system range's leader, which coordinates all commits
+ *     coordinator   router ─▶ links ───── request ─────▶ desk ─▶ group ─▶ the other holders
+ *     every node    directory ─▶ replicas: founded, copied, dropped
  *
- * Groups apply side by side, but keys pass from one to another: a new range applies nothing before those that had its keys have
- * applied all that they did with them. Otherwise garbage could be collected before it was written, and stay.
- *
- * A range that was merged away keeps its group until every member has told the leader that all of it is on its disk.
+ * A range that was merged away keeps its group until every holder has told the coordinator that it needs no more of it.
  */
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
-import { logIndex, type NodeId, type RangeId, rangeId } from '../../storage/keys/brand.ts'
-import type { Clock } from '../../storage/keys/clock.ts'
-import { systemSpan, TABLES } from '../../storage/keys/map.ts'
-import type { OpenLog, RangeLog } from '../../storage/range/log.ts'
-import { appliedKeyOf, openMachine } from '../../storage/range/machine.ts'
+import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
+import { TABLES } from '../../storage/keys/map.ts'
+import type { OpenLog } from '../../storage/range/log.ts'
 import {
   deleteEntry,
   putEntry,
   type RangeEntry,
   readDirectory,
   readEntries,
-  readLastId,
   SYSTEM_RANGE,
   split,
   writeChange,
 } from '../../storage/router/directory.ts'
-import { noteKeyOf } from '../../storage/router/service.ts'
-import type { Whereabouts } from '../../storage/router/whereabouts.ts'
-import { everyone, isJoint, NO_MEMBERS } from '../raft/members.ts'
-import { type Members, type MembersStep, NO_DATA } from '../raft/message.ts'
-import type { Timing } from '../raft/timing.ts'
-import { VERSION } from '../transport/version.ts'
-import { notLeader } from './commits.ts'
-import { EntryStore, KEPT_BYTES } from './entry-store.ts'
-import { Group, type GroupMessage } from './group.ts'
+import { everyone, isJoint } from '../raft/members.ts'
+import { type Host, LOOK_MS } from '../ranges/host.ts'
+import { Links } from '../ranges/links.ts'
+import type { RangeMessage } from '../ranges/messages.ts'
+import { Replicas } from '../ranges/replicas.ts'
+import { wantedMembers } from '../ranges/steering.ts'
+import { PLACES_VERSION } from '../transport/version.ts'
+import type { Group } from './group.ts'
 
-/** Each group ticks and sends heartbeats, also when it is idle. */
+export type { RangeMessage }
+
+/** On one node. Each group ticks and sends heartbeats, also when it is idle. */
 export const GROUPS_MAX = 128
-/** Of all logs together; each keeps its share, and a megabyte at least. */
-const ALL_KEPT_BYTES = 2 * KEPT_BYTES
-const LOOK_MS = 200
-/** The system range's leader stands for election where nobody leads: after the first pause, and then ever less often. */
-const CAMPAIGN_MS = { first: 10, last: 1000 }
-/** Of another node's standing, at each look: two at once would split the votes. */
-const STAND_CHANCE = 0.3
-/** A member that lacks no more is ready to vote. */
-const CAUGHT_UP_BYTES = 1 << 20
 
-/** `ended`: all of that range, which was merged away, is applied on the sender's disk. */
-export type RangeMessage = { readonly range: RangeId } & (GroupMessage | { readonly kind: 'ended' })
-
-export interface RangeGroupsOptions {
-  readonly id: NodeId
-  readonly engine: Engine
-  readonly clock: Clock
-  readonly system: Group
-  readonly whereabouts: Whereabouts
-  readonly timing?: Timing | undefined
-  send(to: NodeId, message: RangeMessage): void
-  /** Whom commits of a group with these members wait for, beside a majority. */
-  awaited(members: Members): ReadonlySet<NodeId>
-  /** This node leads a range no longer whose log is open: what is open over the store has to be opened anew. */
-  lostLead(): void
-  /** This node lacks entries that are not kept anywhere. */
-  copyNeeded(): void
-  /** The disk failed. */
-  failed(error: Error): void
-}
-
-interface Hosted {
-  entry: RangeEntry
-  /** Undefined while it is being founded. */
-  group?: Group
-  store?: EntryStore
-  held?: RangeEntry
-  /** The term in which its log was opened for commits. */
-  openIn?: number | undefined
-  /** Of a range that has ended: who has all of it. */
-  readonly complete: Set<NodeId>
+export interface RangeState {
+  /** Undefined: none is known. */
+  readonly leader: NodeId | undefined
+  readonly voters: readonly NodeId[]
+  readonly learners: readonly NodeId[]
+  /** It is not on its way to other holders. */
+  readonly isSettled: boolean
 }
 
 /** A store becomes the first of a distributed cluster: the tables get a range of their own, and whatever cuts there are stay. */
 export function foundRanges(batch: Batch, engine: Engine, self: NodeId): void {
   const before = readDirectory(engine)
   const { ranges, lastId } = split(before, TABLES.from)
-  // A backup of another cluster knows of that one's logs.
+  // A backup of another cluster knows of that one's logs and nodes.
   for (const { id, endedAt } of readEntries(engine)) if (endedAt !== undefined) deleteEntry(batch, id)
   const origin = { voters: [self], learners: [], after: [] }
-  writeChange(batch, before, { ranges, lastId })
-  for (const range of ranges.slice(1)) putEntry(batch, { ...range, origin })
+  const founded = ranges.slice(1).map((range) => ({ ...range, origin, placement: undefined, narrowedAt: undefined }))
+  writeChange(batch, before, { ranges: [ranges[0]!, ...founded], lastId })
+  for (const range of founded) putEntry(batch, range)
 }
 
 export class RangeGroups {
-  readonly #options: RangeGroupsOptions
-  readonly #hosted = new Map<RangeId, Hosted>()
-  /** Each is called whenever a group has applied something or changed its role, until it says that it is done. */
-  readonly #watchers = new Set<() => boolean>()
+  readonly #host: Host
+  readonly #replicas: Replicas
+  readonly #links: Links
   /** What groups have to do in this turn of the event loop. */
   readonly #due: (() => void)[] = []
-  #lastId = 0
-  #isStopping = false
+  /** Of ranges that have ended: who needs no more of them. */
+  readonly #complete = new Map<RangeId, Set<NodeId>>()
+  #isTelling = false
   #isClosed = false
   #cancelLook: () => void = () => {}
 
-  constructor(options: RangeGroupsOptions) {
-    this.#options = options
-    this.#followDirectory()
-    // The process may have ended before it removed them.
-    const { from, to } = systemSpan('range/')
-    for (const [key] of options.engine.scanRaw('state', from, to)) {
-      const id = rangeId(Number.parseInt(key.slice(from.length), 10))
-      if (id !== SYSTEM_RANGE && !this.#hosted.has(id)) this.#remove(id)
+  constructor(host: Host) {
+    const send: Host['send'] = (to, message) => {
+      if (message.kind === 'snapshot' && host.version() < PLACES_VERSION) this.keepFor(to)
+      if (to === host.id) this.receive(message, to)
+      else host.send(to, message)
     }
+    this.#host = { ...host, send }
+    this.#replicas = new Replicas(this.#host, {
+      soon: this.#soon,
+      applied: ({ id }) => this.#links.applied(id),
+      roleChanged: ({ id }) => {
+        this.#links.roleChanged(id)
+        this.#tellSoon()
+      },
+    })
+    this.#links = new Links(this.#host, this.#replicas)
+    this.#replicas.open()
     this.#lookSoon()
   }
 
+  // ── What is known of them ──────────────────────────────────────────────────────────────────────────────────────
+
+  /** Some node has no room for another group. */
   get isFull(): boolean {
-    return this.#hosted.size >= GROUPS_MAX
+    const entries = [...this.#replicas.entries.values()]
+    const countOf = (node: NodeId): number => entries.filter((entry) => this.#holdersOf(entry).includes(node)).length
+    return everyone(this.#host.system.members).some((node) => countOf(node) >= GROUPS_MAX)
   }
+
+  /** This node's member. */
   groupOf(id: RangeId): Group | undefined {
-    return id === SYSTEM_RANGE ? this.#options.system : this.#hosted.get(id)?.group
+    return id === SYSTEM_RANGE ? this.#host.system : this.#replicas.get(id)?.group
   }
-  /** In every range. */
+
+  /** All of it is known on the coordinator; elsewhere, what this node's member knows. */
+  stateOf(id: RangeId): RangeState {
+    const placement = this.#replicas.entries.get(id)?.placement
+    const group = this.groupOf(id)
+    const known = this.#host.system.logRole.kind === 'leader' ? this.#links.knownOf(id) : undefined
+    const voters = known?.voters ?? [...(group?.members.voters ?? placement?.holders ?? [])]
+    return {
+      leader: known === undefined ? group?.leader : this.#links.leaderOf(id),
+      voters,
+      learners: known?.learners ?? (group ? everyone(group.members).filter((node) => !voters.includes(node)) : []),
+      isSettled: placement === undefined || placement.settledAt !== undefined,
+    }
+  }
+
+  /** In every range that all nodes hold. */
   votes(node: NodeId): boolean {
-    return [...this.#groups()].every(({ members }) => members.voters.has(node) && !isJoint(members))
+    return [...this.#replicas.all()].every(
+      ({ entry, group }) =>
+        entry.placement !== undefined ||
+        group === undefined ||
+        (group.members.voters.has(node) && !isJoint(group.members)),
+    )
   }
 
-  /** Of all their logs, what that member lacks; only their leader knows. */
+  /** Of all their logs, what that member lacks; only the coordinator knows. */
   lagBytes(node: NodeId): number {
-    return [...this.#groups()].reduce((sum, group) => sum + group.lagBytes(node), 0)
+    return this.#lagsOf(node).reduce((sum, [, bytes]) => sum + bytes, 0)
   }
 
-  /** How long this node has had the oldest of that. */
+  /** How long its leader has had the oldest of that. */
   lagMs(node: NodeId): number {
-    return Math.max(0, ...[...this.#groups()].map((group) => group.lagMs(node)))
+    return Math.max(0, ...this.#lagsOf(node).map(([, , milliseconds]) => milliseconds))
   }
 
-  *#groups(): Iterable<Group> {
-    for (const { group } of this.#hosted.values()) if (group !== undefined) yield group
+  #lagsOf(node: NodeId) {
+    const ranges = [...this.#replicas.entries.keys()]
+    return ranges.flatMap((id) => this.#links.knownOf(id)?.lags.filter(([whose]) => whose === node) ?? [])
+  }
+
+  #holdersOf(entry: RangeEntry): readonly NodeId[] {
+    return everyone(wantedMembers(entry, this.#host.system.members))
   }
 
   // ── What the node tells ────────────────────────────────────────────────────────────────────────────────────────
 
   receive(message: RangeMessage, from: NodeId): void {
-    // This node may not know of the range yet: Raft sends again.
-    const hosted = this.#hosted.get(message.range)
-    if (message.kind === 'ended') hosted?.complete.add(from)
-    else hosted?.group?.receive(message)
+    if (this.#isClosed) return
+    const { range } = message
+    // This node may not know of the range yet: whatever matters is sent again.
+    const replica = this.#replicas.get(range)
+    switch (message.kind) {
+      case 'request':
+        if (replica === undefined) this.#host.send(from, { kind: 'refused', stream: message.stream, range })
+        else replica.take(message, from)
+        return
+      case 'done':
+      case 'refused':
+      case 'superseded':
+      case 'peeked':
+        this.#links.receive(range, message, from)
+        return
+      case 'peek':
+        replica?.peek(message, from)
+        return
+      case 'page-wanted':
+        replica?.give(message, from)
+        return
+      case 'page':
+        replica?.copy?.receive(message)
+        return
+      case 'led':
+        this.#links.told(message.ranges, from)
+        return
+      case 'ended':
+        this.#complete.get(range)?.add(from)
+        return
+      default: {
+        const isCall = message.kind === 'heartbeat' || message.kind === 'append'
+        const called = replica ?? (isCall ? this.#replicas.called(range) : undefined)
+        called?.hear(message)
+      }
+    }
   }
 
   lost(node: NodeId): void {
-    for (const group of this.#groups()) group.lost(node)
+    this.#links.lost(node)
+    for (const replica of this.#replicas.all()) replica.lost(node)
   }
 
   /** That node will take a copy of the whole store. */
   keepFor(node: NodeId): void {
-    for (const group of [this.#options.system, ...this.#groups()]) group.keepFor(node)
+    this.#host.system.keepFor(node)
+    for (const { group, entry } of this.#replicas.all()) if (entry.placement === undefined) group?.keepFor(node)
   }
 
   systemApplied(): void {
-    if (!this.#isClosed && readLastId(this.#options.engine) !== this.#lastId) this.#followDirectory()
+    if (this.#replicas.isBehind) this.#replicas.follow()
   }
 
   /** The system range has another leader, other members or another agreement. */
   systemChanged(): void {
-    for (const group of this.#groups()) this.#followSystem(group)
-    this.#tellWatchers()
+    if (this.#isClosed) return
+    this.#links.systemChanged()
+    for (const replica of this.#replicas.all()) replica.steer()
+    this.#tellSoon()
   }
 
-  // ── Which groups there are ─────────────────────────────────────────────────────────────────────────────────────
-
-  #followDirectory(): void {
-    const { engine } = this.#options
-    this.#lastId = readLastId(engine)
-    const gone = new Map(this.#hosted)
-    const added: Hosted[] = []
-    for (const entry of readEntries(engine)) {
-      const known = gone.get(entry.id)
-      gone.delete(entry.id)
-      if (known !== undefined) known.entry = entry
-      else if (entry.id !== SYSTEM_RANGE) added.push({ entry, complete: new Set() })
-    }
-    for (const hosted of added) this.#hosted.set(hosted.entry.id, hosted)
-    for (const [id, { group }] of gone) {
-      group?.close()
-      this.#hosted.delete(id)
-      this.#remove(id)
-    }
-    for (const hosted of added) this.#open(hosted)
-    this.#shareMemory()
-    this.#tellWatchers()
-  }
-
-  #shareMemory(): void {
-    const share = Math.min(KEPT_BYTES, Math.max(1 << 20, ALL_KEPT_BYTES / this.#hosted.size))
-    for (const { store } of this.#hosted.values()) if (store !== undefined) store.keptBytes = share
-  }
-
-  /** Founds it first, where the store has no log of it. */
-  #open(hosted: Hosted): void {
-    const { id: self, engine, clock, timing, failed, copyNeeded } = this.#options
-    const { id, origin } = hosted.entry
-    const machine = openMachine(engine, `range/${id}`, () => {})
-    const store = EntryStore.open(engine, machine.appliedIndex(), id)
-    if (store === undefined) {
-      const batch = engine.createBatch()
-      const members = { ...NO_MEMBERS, voters: new Set(origin!.voters), learners: new Set(origin!.learners) }
-      EntryStore.found(batch, members, new Map(), id)
-      // Its first vote, or entry, is synced behind this.
-      machine.apply(logIndex(1), [batch], (error) => {
-        if (this.#isClosed) return
-        if (error === undefined) this.#open(hosted)
-        else failed(error)
-      })
-      return
-    }
-    const group: Group = new Group(
-      {
-        id: self,
-        engine,
-        clock,
-        machine,
-        timing,
-        isBeside: true,
-        soon: this.#soon,
-        version: () => VERSION,
-        send: (message) => this.#send(id, message),
-        roleChanged: () => this.#roleChanged(hosted, group),
-        membersChanged: () => this.#followSystem(group),
-        applied: () => {
-          this.#options.whereabouts.setApplied(id, group.applied)
-          this.#tellWatchers()
-        },
-        mayApply: () => this.#untilBegun(hosted),
-        copyNeeded,
-        replaced: copyNeeded,
-        failed,
-      },
-      store,
-    )
-    Object.assign(hosted, { group, store })
-    void Promise.resolve(this.#untilBegun(hosted)).then(() => {
-      hosted.held = hosted.entry
-      this.#options.whereabouts.setHoldings([...this.#hosted.values()].flatMap(({ held }) => held ?? []))
-      this.#options.whereabouts.setApplied(id, group.applied)
-    })
-    this.#shareMemory()
-    this.#followSystem(group)
-    this.#tellWatchers()
-  }
+  // ── Their pace ─────────────────────────────────────────────────────────────────────────────────────────────────
 
   readonly #soon = (work: () => void): void => {
     if (this.#due.push(work) > 1) return
@@ -259,193 +219,72 @@ export class RangeGroups {
     })
   }
 
-  #send(range: RangeId, message: GroupMessage): void {
-    if (message.kind === 'snapshot') this.keepFor(message.to)
-    this.#options.send(message.to, { ...message, range })
-  }
-
-  #remove(id: RangeId): void {
-    const { engine, failed } = this.#options
-    // Behind what the group was writing.
-    const forget = (): Promise<void> | undefined => {
-      if (this.#isClosed) return undefined
-      const batch = engine.createBatch()
-      EntryStore.forget(batch, engine, id)
-      batch.deleteRaw('raft', noteKeyOf(id))
-      batch.deleteRaw('state', appliedKeyOf(`range/${id}`))
-      return engine.write(batch, 'buffered')
-    }
-    engine
-      .write(engine.createBatch(), 'synced')
-      .then(forget)
-      .catch((error: Error) => this.#isClosed || failed(error))
-  }
-
-  /** Until the ranges that had its keys have applied all that they did with them. One that is listed no more has, everywhere. */
-  #untilBegun({ entry }: Hosted): Promise<void> | undefined {
-    const hasBegun = (): boolean =>
-      entry.origin!.after.every(([id, index]) => !this.#hosted.has(id) || (this.groupOf(id)?.applied ?? 0) >= index)
-    return hasBegun() ? undefined : this.#until(hasBegun)
-  }
-
-  /** Or until this is closed. */
-  #until(isSo: () => boolean): Promise<void> {
-    return new Promise((resolve) => {
-      const watcher = (): boolean => {
-        if (!this.#isClosed && !isSo()) return false
-        resolve()
-        return true
-      }
-      if (!watcher()) this.#watchers.add(watcher)
-    })
-  }
-
-  #tellWatchers(): void {
-    for (const watcher of this.#watchers) if (watcher()) this.#watchers.delete(watcher)
-  }
-
   #lookSoon(): void {
-    this.#cancelLook = this.#options.clock.after(LOOK_MS, () => {
+    this.#cancelLook = this.#host.clock.after(LOOK_MS, () => {
       this.#lookSoon()
-      const ended = [...this.#hosted.values()].filter(({ entry }) => entry.endedAt !== undefined)
-      for (const hosted of ended) this.#retire(hosted)
-      if (ended.length > 0) this.#followDirectory()
-      this.systemChanged()
-      this.#standWhereNobodyLeads()
+      const ended = [...this.#replicas.entries.values()].filter(({ endedAt }) => endedAt !== undefined)
+      for (const id of this.#complete.keys()) if (!this.#replicas.entries.has(id)) this.#complete.delete(id)
+      if (ended.length > 0) this.#replicas.follow()
+      this.#replicas.look()
+      for (const entry of ended) this.#retire(entry)
+      this.#links.systemChanged()
+      this.#links.look()
+      this.#tellSoon()
     })
   }
 
-  /** The system range's leader may lack entries of a range, and cannot be elected there: all commits wait for somebody who can. */
-  #standWhereNobodyLeads(): void {
-    const { id: self, system, clock } = this.#options
-    if (system.leader === undefined || system.leader === self) return
-    for (const group of this.#groups())
-      if (group.leader === undefined && clock.random() < STAND_CHANCE) group.campaign()
+  /** The coordinator hears what this node leads. */
+  #tellSoon(): void {
+    if (this.#isTelling) return
+    this.#isTelling = true
+    this.#soon(() => {
+      const { system, send, version } = this.#host
+      this.#isTelling = false
+      if (this.#isClosed || system.leader === undefined || version() < PLACES_VERSION) return
+      const ranges = [...this.#replicas.all()].flatMap((replica) => replica.led() ?? [])
+      send(system.leader, { kind: 'led', range: SYSTEM_RANGE, ranges })
+    })
   }
 
-  #retire({ entry, group, complete }: Hosted): void {
-    const { id: self, engine, system, send, failed } = this.#options
-    if (group === undefined || group.applied < entry.endedAt!) return
+  #retire(entry: RangeEntry): void {
+    const { id: self, engine, system, send, failed } = this.#host
+    const { id, endedAt } = entry
+    const replica = this.#replicas.get(id)
+    const complete = this.#complete.get(id) ?? this.#complete.set(id, new Set()).get(id)!
+    if (replica !== undefined && replica.rows !== 'lacking' && (replica.whole?.applied ?? 0) < endedAt!) return
     if (!complete.has(self))
       engine.write(engine.createBatch(), 'synced').then(
         () => complete.add(self),
         (error: Error) => this.#isClosed || failed(error),
       )
     else if (system.logRole.kind !== 'leader') {
-      if (system.leader !== undefined && system.leader !== self) send(system.leader, { kind: 'ended', range: entry.id })
-    } else if (!system.isChangingMembers && everyone(system.members).every((node) => complete.has(node))) {
+      if (system.leader !== undefined && system.leader !== self) send(system.leader, { kind: 'ended', range: id })
+    } else if (!system.isChangingMembers && this.#holdersOf(entry).every((node) => complete.has(node))) {
       const batch = engine.createBatch()
-      deleteEntry(batch, entry.id)
+      deleteEntry(batch, id)
       system.append(batch, () => {}) // where it fails, the next leader is told too
-    }
-  }
-
-  // ── Members and leaders ────────────────────────────────────────────────────────────────────────────────────────
-
-  #roleChanged(hosted: Hosted, group: Group): void {
-    if (hosted.openIn !== undefined) {
-      hosted.openIn = undefined
-      this.#options.lostLead()
-    }
-    this.#followSystem(group)
-    this.#tellWatchers()
-  }
-
-  #followSystem(group: Group): void {
-    const { id: self, system, awaited } = this.#options
-    if (this.#isClosed) return
-    group.awaits(awaited(group.members))
-    const { leader } = system
-    if (group.logRole.kind !== 'leader' || leader === undefined) return
-    if (leader !== self && group.members.voters.has(leader)) group.transfer(leader)
-    else if (!group.isChangingMembers && !isJoint(group.members) && !isJoint(system.members)) {
-      const steps = stepsTo(system.members, group)
-      if (steps.length > 0) group.changeMembers({ steps, transition: 'auto' }, NO_DATA)
     }
   }
 
   // ── The ranges' logs ───────────────────────────────────────────────────────────────────────────────────────────
 
-  /** For the store that the system range's leader opens: resolves when this node leads the range too. */
+  /** For the store that the system range's leader opens. */
   readonly openLog: OpenLog = async (id, machine) => {
-    const { system, clock } = this.#options
-    if (id === SYSTEM_RANGE) return await system.openLog(id, machine)
-    const isOver = (): boolean => this.#isClosed || this.#isStopping || system.logRole.kind !== 'leader'
-    let cancel = (): void => {}
-    const campaign = (pauseMs: number): void => {
-      const group = this.groupOf(id)
-      if (group !== undefined && group.leader === undefined) group.campaign()
-      cancel = clock.after(pauseMs, () => campaign(Math.min(2 * pauseMs, CAMPAIGN_MS.last)))
-    }
-    campaign(CAMPAIGN_MS.first)
-    const leads = (): boolean => this.groupOf(id)?.logRole.kind === 'leader'
-    await this.#until(() => leads() || isOver())
-    cancel()
-    if (isOver() || !leads()) throw notLeader(undefined, `this node has not come to lead range ${id}`)
-    const { engine, whereabouts } = this.#options
-    const log = logOf(this.#hosted.get(id)!, whereabouts)
-    const { ranges, lastId } = readDirectory(engine)
-    const nodes = [this.#options.id, ...everyone(system.members).filter((node) => node !== this.#options.id)]
-    if (ranges.slice(1).every((range) => this.#hosted.get(range.id)?.openIn !== undefined))
-      whereabouts.setRoutes(
-        ranges.slice(1).map(({ id, from, to }) => ({ id, from, to, nodes })),
-        lastId,
-      )
-    return log
+    const { system, version, waitMs, resign } = this.#host
+    if (id !== SYSTEM_RANGE) return await this.#links.open(id)
+    const log = await system.openLog(id, machine)
+    return { ...log, coordinating: { takesPlaces: () => version() >= PLACES_VERSION, waitMs, resign } }
   }
 
   /** The node is shutting down: nobody is to wait for a range's leader any more. */
   stopWaiting(): void {
-    this.#isStopping = true
-    this.#tellWatchers()
+    this.#links.stopWaiting()
   }
 
   close(): void {
     this.#isClosed = true
     this.#cancelLook()
-    for (const group of this.#groups()) group.close()
-    this.#tellWatchers()
+    this.#replicas.close()
+    this.#links.close()
   }
-}
-
-/** It holds for one term: between two, another coordinator may have been at work. */
-function logOf(hosted: Hosted, whereabouts: Whereabouts): RangeLog {
-  const group = hosted.group!
-  const { term } = group
-  hosted.openIn = term
-  whereabouts.setNeeded(hosted.entry.id, group.applied)
-  const leads = (): boolean => group.logRole.kind === 'leader' && group.term === term
-  const replaced = () => notLeader(group.leader, `this node has stopped leading range ${hosted.entry.id}`)
-  return {
-    isReplicated: true,
-    role: () => (leads() ? group.logRole : { kind: 'follower', leader: group.leader }),
-    append(batch, done) {
-      if (!leads()) return done(replaced(), logIndex(0))
-      group.append(batch, (error, index) => {
-        if (error === undefined) whereabouts.setNeeded(hosted.entry.id, index)
-        done(error, index)
-      })
-    },
-    readBarrier: () => group.readBarrier(),
-    changeReplicas: () => Promise.reject(notLeader(undefined, 'members are changed through the system range')),
-    async close() {
-      hosted.openIn = undefined
-    },
-  }
-}
-
-/** The next change on a group's way to those members: first the new ones learn, then all votes change at once. */
-function stepsTo(wanted: Members, group: Group): readonly MembersStep[] {
-  const { voters } = group.members
-  const present = everyone(group.members)
-  const missing = everyone(wanted).filter((node) => !present.includes(node))
-  if (missing.length > 0) return missing.map((node) => ({ kind: 'learner', node }))
-  const isReady = (node: NodeId): boolean =>
-    group.progress().get(node)!.match > 0 && group.lagBytes(node) < CAUGHT_UP_BYTES
-  if (![...wanted.voters].every((node) => voters.has(node) || isReady(node))) return []
-  return present.flatMap((node): MembersStep[] => {
-    if (wanted.voters.has(node)) return voters.has(node) ? [] : [{ kind: 'voter', node }]
-    if (wanted.learners.has(node)) return voters.has(node) ? [{ kind: 'learner', node }] : []
-    return [{ kind: 'remove', node }]
-  })
 }

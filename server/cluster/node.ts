@@ -14,7 +14,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import { Group } from '../../replication/log/group.ts'
 import type { RangeGroups } from '../../replication/log/range-groups.ts'
-import { everyone, NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import { type Credentials, memberCredentials } from '../../replication/transport/certificate.ts'
 import { Mesh } from '../../replication/transport/mesh.ts'
@@ -300,7 +299,9 @@ export class Node implements Cluster {
       timing: this.#options.timing,
       send: (to, message) => this.#mesh.send(to, message),
       awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),
-      lostLead: () => this.#serving.lostLead(),
+      version: () => this.#roster.version,
+      waitMs: () => this.#options.clusterTimeoutMs(),
+      resign: () => this.#serving.resign(),
       copyNeeded: () => this.#group.leader !== this.#self && this.#recovery.copyAnew(this.#group.leader),
       failed: (error) => this.#recovery.failure === undefined && this.#recovery.failed(error),
     }
@@ -459,9 +460,9 @@ export class Node implements Cluster {
       ranges && {
         isFull: ranges.isFull,
         nodesOf: (range) => {
-          const { leader, members = NO_MEMBERS } = ranges.groupOf(range) ?? {}
+          const { leader, voters, learners } = ranges.stateOf(range)
           const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
-          return { leader: leader && nameOf(leader), members: everyone(members).map(nameOf) }
+          return { leader: leader && nameOf(leader), members: [...voters, ...learners].map(nameOf) }
         },
       }
     )

@@ -105,8 +105,8 @@ export class Serving {
     )
   }
 
-  /** It leads some range no longer, whatever its term in the system range. */
-  lostLead(): void {
+  /** It cannot go on as the coordinator of its ranges, whatever its term in the system range. */
+  resign(): void {
     this.#openedIn = 0
     void this.reopen()
   }

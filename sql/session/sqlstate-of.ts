@@ -51,9 +51,19 @@ const WORDS = {
     sqlError('40P01', 'deadlock detected', { detail: reason.detail, hint: 'See server log for query details.' }),
   'not-leader': () =>
     sqlError('40001', 'could not commit because the primary is changing', { hint: 'Nothing was written: try again.' }),
-  'range-moved': () => sqlError('57P03', 'the range has moved'),
   'out-of-reach': (_: KvReason, message: string) =>
     sqlError('57P03', message, { hint: 'Try again. alopex_ranges() and alopex_nodes tell where it lies.' }),
+  'range-moved': () =>
+    sqlError('55006', 'the range is being moved to other nodes', { hint: 'Try again when it has arrived.' }),
+  'range-away': ({ range, mayPass }: KvReason & { kind: 'range-away' }) =>
+    mayPass
+      ? sqlError('40001', `could not commit because the leader of range ${range} is changing`, {
+          hint: 'Nothing was written: try again.',
+        })
+      : sqlError('57P03', `range ${range} has no leader`, {
+          detail: 'Nothing was written.',
+          hint: 'A majority of its nodes has to be running: see alopex_ranges().',
+        }),
   'commit-unknown': ({ commit }: KvReason & { kind: 'commit-unknown' }) =>
     sqlError('08007', 'the outcome of the commit is not known', {
       ...(commit && { detail: askOutcome(commitText(commit)) }),

@@ -11,13 +11,15 @@ import { openLocalLog } from '../range/local-log.ts'
 import type { OpenLog, RangeLog } from '../range/log.ts'
 import { openMachine } from '../range/machine.ts'
 import { kvError, type Range } from '../range/range.ts'
-import type { Cut } from '../router/directory.ts'
+import type { Cut, Placement } from '../router/directory.ts'
+import type { Wish } from '../router/reshaping.ts'
 import type { Router } from '../router/router.ts'
 
 export interface RangeState extends KeySpan, Cut {
   readonly id: RangeId
   /** Writes that it was sent since the store was opened; those of a whole store are not counted. */
   readonly requests?: number
+  readonly placement?: Placement | undefined
 }
 
 export interface Cuts {
@@ -29,6 +31,8 @@ export interface Cuts {
   split(key: Key, cut?: Cut): Promise<boolean>
   /** Takes away the cuts that lie in the span. False: there were none. */
   merge(span: KeySpan): Promise<boolean>
+  /** In a distributed cluster: the range is to lie on these nodes. Resolves when the wish is stored; false: it was, or no such range is. */
+  place(range: RangeId, wish: Wish): Promise<boolean>
 }
 
 export const hasDirectory = (engine: Engine): boolean => engine.getRaw('state', rangeKey('directory/1')) !== undefined
@@ -106,6 +110,15 @@ export class LocalCuts implements Cuts {
     return this.#inTurn(async () => (await this.#router?.merge(span)) ?? false)
   }
 
+  /** Beside splits and merges, which may be waiting for a move. */
+  async place(range: RangeId, wish: Wish): Promise<boolean> {
+    if (this.#isClosing) throw kvError(new EngineError('closed', 'the store is being closed'))
+    const placed = this.#router?.place(range, wish).catch((error: Error) => {
+      throw kvError(error)
+    })
+    return (await placed) ?? false
+  }
+
   /** Only of a whole store. */
   changeLog(openLog: OpenLog): Promise<void> {
     return this.#inTurn(async () => {
@@ -136,6 +149,7 @@ export class LocalCuts implements Cuts {
   /** Resolves when no change is under way. */
   async close(): Promise<void> {
     this.#isClosing = true
+    this.#router?.stopWaiting()
     await this.#turn
   }
 }

@@ -1,5 +1,5 @@
 import type { EngineReason } from '../engine/engine.ts'
-import type { Key, Timestamp, TxnId } from '../keys/brand.ts'
+import type { Key, RangeId, Timestamp, TxnId } from '../keys/brand.ts'
 
 /** By one of its writes a commit can be found later, on any node: no other one has written the key at that moment. */
 export interface CommitMark {
@@ -29,6 +29,8 @@ export type KvReason =
   | { readonly kind: 'range-moved' }
   /** No node that holds the range has answered a read in time. 57P03 */
   | { readonly kind: 'out-of-reach'; readonly range: number }
+  /** The range has no leader, and nothing was committed. 57P03; 40001 where it `mayPass` and only the wait was not possible */
+  | { readonly kind: 'range-away'; readonly range: RangeId; readonly mayPass?: true }
   /** The commit was sent but its outcome is not known. 08007 */
   | { readonly kind: 'commit-unknown'; readonly commit?: CommitMark }
   /** The store failed and takes no writes: disk full 53100 and too many files 53000 until there is room; 58030, damage XX001 */
@@ -49,3 +51,9 @@ export class KvError extends Error {
 /** It passes: whoever works in the background tries again later. */
 export const isOutOfReach = (error: unknown): boolean =>
   error instanceof KvError && error.reason.kind === 'out-of-reach'
+
+export const rangeAway = (range: RangeId): KvError =>
+  new KvError({ kind: 'range-away', range }, `range ${range} has no leader`)
+
+export const isAway = (error: unknown): error is KvError & { readonly reason: { readonly kind: 'range-away' } } =>
+  error instanceof KvError && error.reason.kind === 'range-away'

@@ -13,7 +13,9 @@
  */
 
 import type { Batch, Entries, Page } from '../engine/engine.ts'
-import type { LogIndex, NodeId, RangeId, Term, Timestamp } from '../keys/brand.ts'
+import type { Key, LogIndex, NodeId, RangeId, Term, Timestamp } from '../keys/brand.ts'
+import type { KeySpan } from '../keys/map.ts'
+import type { WriteBuffer } from '../mvcc/write-buffer.ts'
 import type { Load } from './load.ts'
 
 export interface RangeLog {
@@ -41,8 +43,34 @@ export interface RangeLog {
   readBarrier(): Promise<void> | undefined
   /** Who keeps it, if it is replicated: the logs of new ranges begin with the same. */
   members?(): { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] }
+  /** Of a range whose leader may be another node. Its `append` may also fail with `range-away`: the batch may be in it or not. */
+  readonly far?: FarLog
+  /** Of the system range of a distributed cluster. */
+  readonly coordinating?: Coordinating
+  /** A commit may fail with `range-away`, and be tried again. Gives what to wait for when these writes would fail so now. */
+  untilTaken?(writes: WriteBuffer): Promise<void> | undefined
   changeReplicas(change: { readonly add?: NodeId; readonly remove?: NodeId }): Promise<void>
   close(): Promise<void>
+}
+
+export interface FarLog {
+  /** Of the last batch that was answered. */
+  readonly position: { readonly index: number; readonly term: number }
+  /** Keys of the column family `raft`, as those batches have left them; values may be cut to `valueBytes`. */
+  peek(span: KeySpan, valueBytes?: number): Promise<readonly (readonly [Key, Buffer])[]>
+  /** Readers of the range see no later version. Undefined: all. */
+  showUpTo(at: Timestamp | undefined): void
+  /** The index at which its members were those of the placement with this number. */
+  settledAt(number: number): number | undefined
+}
+
+export interface Coordinating {
+  /** Whether every node understands ranges that only some hold, or that another one leads. */
+  takesPlaces(): boolean
+  /** How long a commit waits for a range that has no leader. */
+  waitMs(): number
+  /** Nothing more can be committed: the store has to be opened anew. */
+  resign(): void
 }
 
 export type LogRole =

@@ -23,6 +23,10 @@ const STATE_SPANS = [systemSpan(''), sequenceSpan()]
 
 export const appliedKeyOf = (rangeName: string): Key => systemKey(`${rangeName}/applied`)
 
+export function putApplied(batch: Batch, rangeName: string, index: number): void {
+  batch.putRaw('state', appliedKeyOf(rangeName), indexBytes(index))
+}
+
 /** `applied` is called after every apply with its batches, and after a restore with none. */
 export function openMachine(
   engine: Engine,
@@ -108,7 +112,7 @@ async function* versions(engine: Engine): AsyncGenerator<Uint8Array> {
   }
 }
 
-function indexBytes(index: LogIndex): Buffer {
+function indexBytes(index: number): Buffer {
   const value = Buffer.alloc(8)
   value.writeDoubleLE(index, 0)
   return value

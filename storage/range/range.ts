@@ -17,7 +17,7 @@ import { systemKey } from '../keys/map.ts'
 import { loadsOf, pagesOf } from '../mvcc/own-writes.ts'
 import { RecentWrites } from '../mvcc/recent-writes.ts'
 import type { Position, WriteBuffer } from '../mvcc/write-buffer.ts'
-import { type CommitMark, KvError } from './errors.ts'
+import { type CommitMark, isAway, KvError } from './errors.ts'
 import { Feed } from './feed.ts'
 import { tellApplied } from './follower.ts'
 import { type Load, putPage, removePages } from './load.ts'
@@ -44,6 +44,9 @@ const LOAD_PAGE_BYTES = 512 << 10
 const LOAD_PAGES_IN_FLIGHT = 4
 /** A batch of more bytes is not kept for the next commit. */
 const KEPT_BATCH_BYTES = 1 << 20
+
+/** Of a commit whose ranges keep losing their leaders. */
+const TRIES_MAX = 10
 
 /** What a commit asks of the range. */
 export interface Commit {
@@ -217,12 +220,34 @@ export class Range {
    */
   commit(commit: Commit, done: (error: KvError | undefined, at: Timestamp) => void): void {
     const { writes } = commit
+    if (this.#log?.untilTaken !== undefined) {
+      this.#commitWhenTaken(commit, done, 1)
+      return
+    }
     if (writes === undefined || !isLarge(writes) || this.#openLog().takesLoads?.() !== true) {
       this.#commit(commit, done, undefined)
       return
     }
     const load = this.#load(commit, writes, done).finally(() => this.#loads.delete(load))
     this.#loads.add(load)
+  }
+
+  /** It waits without a timestamp, which would hold all later commits up. One that was called off gets another. */
+  #commitWhenTaken(commit: Commit, done: InFlight['done'], tries: number): void {
+    const again: InFlight['done'] = (error, at) => {
+      if (!isAway(error)) done(error, at)
+      // Its place in the serial order was that of its first timestamp.
+      else if (commit.check !== undefined) done(new KvError({ ...error.reason, mayPass: true }, error.message), at)
+      else if (tries < TRIES_MAX) this.#commitWhenTaken(commit, done, tries + 1)
+      else done(error, at)
+    }
+    const waiting = commit.writes && this.#openLog().untilTaken?.(commit.writes)
+    if (waiting === undefined) this.#commit(commit, again, undefined)
+    else
+      waiting.then(
+        () => this.#commit(commit, again, undefined),
+        (error: Error) => done(kvError(error), this.#visible),
+      )
   }
 
   /** Sends the rows ahead while others go on committing (load.ts), then commits. */

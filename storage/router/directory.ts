@@ -21,7 +21,7 @@ export interface Origin {
   readonly voters: readonly NodeId[]
   readonly learners: readonly NodeId[]
   /** The ranges that had its keys before, and how far their logs had come: nothing of its own is applied before that. */
-  readonly after: readonly (readonly [range: RangeId, index: number])[]
+  readonly after: readonly (readonly [range: RangeId, index: number, term?: number])[]
 }
 
 /** Where a range is wanted. Its group gets there step by step; the answer to `place` does not wait for that. */
@@ -30,6 +30,8 @@ export interface Placement {
   readonly holders: readonly NodeId[]
   /** One of them. Absent: the system range's leader where that is a holder, else whoever is elected. */
   readonly leader?: NodeId | undefined
+  /** Grows with every wish. */
+  readonly number?: number
   /** At this index of its log the holders were its only members: others let their copies go. Absent while it moves. */
   readonly settledAt?: number | undefined
 }
@@ -46,6 +48,8 @@ export interface RangeEntry extends KeySpan {
   readonly origin?: Origin | undefined
   /** Absent: every member of the system range is one of this, with the same vote. */
   readonly placement?: Placement | undefined
+  /** Up to this index its log has writes of keys that a split has given to another range. */
+  readonly narrowedAt?: number | undefined
   /** It was merged into another one, with its log at this index. It is listed until all its replicas have that. */
   readonly endedAt?: number
 }
@@ -127,7 +131,10 @@ export function readDirectory(engine: Engine): Directory {
 }
 
 /** It grows with every split and merge. */
-export const readLastId = (engine: Engine): number => engine.getRaw('state', LAST_ID)?.readDoubleLE(0) ?? SYSTEM_RANGE
+const readLastId = (engine: Engine): number => engine.getRaw('state', LAST_ID)?.readDoubleLE(0) ?? SYSTEM_RANGE
+
+/** Differs after every split, merge and change of a placement. */
+export const readStamp = (engine: Engine): string => engine.getRaw('state', LAST_ID)?.toString('latin1') ?? ''
 
 /** Those that have ended too, in no order. */
 export function readEntries(engine: Engine): RangeEntry[] {
@@ -147,7 +154,13 @@ export function writeChange(batch: Batch, before: Directory, after: Directory): 
   const [old, now] = [stored(before), stored(after)]
   for (const range of old) if (!now.has(range)) deleteEntry(batch, range.id)
   for (const range of now) if (!old.has(range)) putEntry(batch, range)
-  const lastId = Buffer.alloc(8)
+  const stepsOf = ({ number = 0, settledAt }: Partial<Placement> = {}): number =>
+    2 * number + (settledAt === undefined ? 0 : 1)
+  const lastId = Buffer.alloc(16)
   lastId.writeDoubleLE(after.lastId)
+  lastId.writeDoubleLE(
+    after.ranges.reduce((sum, { placement }) => sum + stepsOf(placement), 0),
+    8,
+  )
   batch.putRaw('state', LAST_ID, lastId)
 }

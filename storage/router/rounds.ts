@@ -13,7 +13,7 @@
 import { forEachOperation, splitStored, WriteBatch } from '../engine/batch.ts'
 import type { RangeId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
-import { KvError } from '../range/errors.ts'
+import { isAway, KvError } from '../range/errors.ts'
 import type { Piece } from './pieces.ts'
 import type { RangeService } from './service.ts'
 import { all, isRefusal, isUnknown, type Services, untilThereIsRoom } from './two-phase.ts'
@@ -30,7 +30,7 @@ export class Rounds {
 
   /**
    * One piece a range; what else than versions they write is not taken back. Rejects with what a log has refused when nothing is left
-   * of it, and else with KvError commit-unknown: then no further one may begin.
+   * of it. After commit-unknown no further one may begin; after range-away, only when it is called off (absences.ts).
    */
   async commit(pieces: readonly Piece[], makesRoom: boolean): Promise<void> {
     const round = ++this.#last
@@ -43,7 +43,7 @@ export class Rounds {
     )
     const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as unknown] : []))
     if (errors.length === 0) return
-    const undecided = errors.find((error) => !isRefusal(error)) ?? errors.find(isUnknown)
+    const undecided = errors.find((error) => !isRefusal(error)) ?? errors.find(isUnknown) ?? errors.find(isAway)
     if (undecided !== undefined) throw undecided
     await this.#takeBack(services.filter((_, place) => results[place]!.status === 'fulfilled')).catch(
       (error: unknown) => {
@@ -56,8 +56,9 @@ export class Rounds {
   /** Before the first round, with the logs of all ranges open: takes back what an earlier coordinator has written to some of them. */
   async finishLeftovers(): Promise<void> {
     const services = [...this.#services.values()]
-    const notes = new Map(services.map((service) => [service.entry.id, service.note()]))
-    // Afterwards: the notes are of one moment, at which this node led all ranges.
+    const found = await Promise.all(services.map((service) => service.note()))
+    const notes = new Map(services.map(({ entry }, place) => [entry.id, found[place]]))
+    // Afterwards: the notes are of one moment, at which this node was the coordinator of all ranges.
     await all(services.map((service) => service.confirm()))
     this.#last = services.reduce((last, { entry }) => Math.max(last, notes.get(entry.id)?.round ?? 0), 0)
     const tookPart = (id: RangeId): boolean => notes.get(id)?.round === this.#last
@@ -73,7 +74,7 @@ export class Rounds {
 }
 
 /** Removes the versions that the batch writes. */
-function undoOf(batch: WriteBatch): WriteBatch {
+export function undoOf(batch: WriteBatch): WriteBatch {
   const undo = new WriteBatch()
   forEachOperation(batch.serialize(), (operation) => {
     if (operation.kind !== 'put' || operation.family !== 0) return

@@ -10,8 +10,8 @@
  * before it, or a row whose sequence was lost would get its number a second time. State that is ahead of its commit does no harm.
  *
  * A commit is answered when it is applied in all its ranges, and only then becomes visible. So a snapshot is one moment over all
- * ranges, and no reader meets a prepared write. For the same reason a commit whose outcome is not known ends the router: its
- * successor finishes what is left before anybody reads or writes.
+ * ranges, and no reader meets a prepared write. A commit for a range without a leader is called off, so that others can go on
+ * (absences.ts). One whose outcome is not known ends the router: its successor finishes what is left before anybody reads or writes.
  *
  * A split or merge moves no rows. It is one entry of the system range, for which commits stand still: no prepared write outlives it.
  */
@@ -20,16 +20,17 @@ import type { Batch, Engine } from '../engine/engine.ts'
 import { type Key, type LogIndex, logIndex, type RangeId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
-import { type KeySpan, TABLES } from '../keys/map.ts'
-import { KvError } from '../range/errors.ts'
+import type { KeySpan } from '../keys/map.ts'
+import type { WriteBuffer } from '../mvcc/write-buffer.ts'
+import { isAway, KvError, rangeAway } from '../range/errors.ts'
 import type { LogRole, OpenLog, RangeLog, RangeMachine } from '../range/log.ts'
 import { openMachine } from '../range/machine.ts'
+import { Absences } from './absences.ts'
 import {
   type Cut,
   type Directory,
   isWhole,
   merge,
-  putEntry,
   type RangeEntry,
   rangesIn,
   readDirectory,
@@ -39,11 +40,17 @@ import {
   writeChange,
 } from './directory.ts'
 import { PIECE_BYTES, type Piece, purgedSpans, type Sorted, sortByRange } from './pieces.ts'
+import { givers, isMoving, lieTogether, place, settle, type Wish, writeReshaped } from './reshaping.ts'
 import { Rounds } from './rounds.ts'
 import { noteKeyOf, RangeService } from './service.ts'
 import { all, Coordinator, isRefusal, isUnknown, notCommitted } from './two-phase.ts'
 
 type Done = (error: Error | undefined, index: LogIndex) => void
+
+/** Ranges that move are looked at so often. */
+const SETTLE_MS = 50
+/** A split or merge waits so long for them. */
+const MOVE_MS = 120_000
 
 export interface RouterOptions {
   readonly engine: Engine
@@ -80,6 +87,7 @@ export class Router implements RangeLog {
   readonly #services = new Map<RangeId, RangeService>()
   readonly #coordinator: Coordinator
   readonly #rounds: Rounds
+  readonly #absences: Absences
   #directory: Directory
   /** State that is not known to be written: what a log has refused goes with the next commit. */
   readonly #state = new WriteBatch()
@@ -91,20 +99,25 @@ export class Router implements RangeLog {
   #answered = 0
   /** Why nothing more is committed. */
   #ended: KvError | undefined
+  #isClosing = false
+  #isSettling = false
 
   constructor(system: RangeLog, options: RouterOptions) {
     this.#options = options
     this.#directory = readDirectory(options.engine)
     this.#system = new RangeService(this.#directory.ranges[0]!, system, options.engine)
     this.#services.set(SYSTEM_RANGE, this.#system)
-    this.#coordinator = new Coordinator(this.#services, options.clock)
+    this.#coordinator = new Coordinator(this.#services, options.clock, () => this.#waitMs)
+    this.#absences = new Absences(this.#services, options.clock, () => this.#end())
     this.#rounds = new Rounds(this.#services, options.clock)
   }
 
   async open(): Promise<void> {
     await this.#follow(this.#directory)
+    await this.#absences.payDebts(this.#options.engine)
     await this.#rounds.finishLeftovers()
     await this.#coordinator.finishLeftovers()
+    this.#settleSoon()
   }
 
   get directory(): Directory {
@@ -116,10 +129,32 @@ export class Router implements RangeLog {
 
   // ---- commits
 
+  get #waitMs(): number {
+    return this.#system.log.coordinating?.waitMs() ?? 0
+  }
+
+  untilTaken(writes: WriteBuffer): Promise<void> | undefined {
+    if (this.#absences.ranges.size === 0) return undefined
+    const awaited = (): RangeId | undefined =>
+      [...this.#absences.ranges].find((id) => {
+        const { from, to } = this.#services.get(id)!.entry
+        return writes.anyIn(from, to, false)
+      })
+    return awaited() === undefined ? undefined : this.#absences.until(awaited, this.#waitMs)
+  }
+
+  /** A range that they write, and that is away. */
+  #awayFor(batches: readonly WriteBatch[]): RangeId | undefined {
+    const { ranges } = this.#absences
+    for (const batch of ranges.size === 0 ? [] : batches)
+      for (const { range } of sortByRange(batch, this.#directory).pieces) if (ranges.has(range.id)) return range.id
+    return undefined
+  }
+
   append(batch: Batch, done: Done): void {
     const gathering = this.#gathering
     const gathered = gathering?.parts[0]
-    const mayGather = !asWriteBatch(batch).deletesRanges
+    const mayGather = !asWriteBatch(batch).deletesRanges && this.#awayFor([asWriteBatch(batch)]) === undefined
     if (mayGather && gathered?.makesRoom === batch.makesRoom && gathered.bytes + batch.bytes <= PIECE_BYTES) {
       gathered.append(batch)
       gathering!.waiting.push(done)
@@ -163,18 +198,21 @@ export class Router implements RangeLog {
   /** As in one Raft group, no commit is written behind one that its log has refused before it could know. */
   #refused(error: Error): void {
     if (isUnknown(error)) this.#end()
-    if (!(error instanceof KvError)) return
+    if (isAway(error)) this.#absences.add(error.reason.range)
+    if (!(error instanceof KvError) || isAway(error)) return
     for (const commits of this.#waiting) commits.refusal = notCommitted(error) as Error
     this.#gathering = undefined
   }
 
-  async #commit({ parts, refusal }: Commits, applied: () => void): Promise<void> {
+  async #commit({ parts, refusal: earlier }: Commits, applied: () => void): Promise<void> {
     if (this.#ended !== undefined) throw this.#ended
     const { makesRoom } = parts[0]!
+    const away = this.#awayFor(parts)
+    const refusal = earlier ?? (away === undefined ? undefined : rangeAway(away))
     const purged = refusal === undefined ? parts.flatMap(purgedSpans) : []
     const first = parts.shift()!
     // The cuts of a dropped table go first: after a crash its removal is found again, and they would not be.
-    if (purged.length > 0) await this.#reshape(purged.reduce(merge, this.#directory))
+    if (purged.length > 0) await this.#reshape(purged.reduce(this.#mergeIfTogether, this.#directory))
     const sorted = sortByRange(first, this.#directory)
     this.#state.append(sorted.state)
     if (refusal !== undefined) throw refusal
@@ -187,8 +225,19 @@ export class Router implements RangeLog {
       await this.#writeSystem([...pieces.map(({ batch }) => batch), mark], makesRoom)
     } else if (parts.length > 0 || !this.#fitsOneStep(sorted, isOfSystem)) {
       return await this.#commitInPhases(sorted, parts, makesRoom, isOfSystem && mark.count > 0, applied)
-    } else await this.#commitInOneStep(sorted, makesRoom)
+    } else await this.#commitInOneStep(sorted, makesRoom).catch((error: unknown) => this.#callOff(pieces, error))
     applied()
+  }
+
+  async #callOff(pieces: readonly Piece[], error: unknown): Promise<never> {
+    if (!isAway(error)) throw error
+    const unknown = new KvError({ kind: 'commit-unknown' }, error.message)
+    // A coordinator of an older release would know nothing of debts.
+    if (this.#system.log.coordinating?.takesPlaces() !== true) throw unknown
+    await this.#absences.callOff(pieces).catch((failure: unknown) => {
+      throw isRefusal(failure) ? unknown : failure
+    })
+    throw error
   }
 
   /** Followers read the system range alone, to know who may log in: no version there is taken back. */
@@ -258,19 +307,95 @@ export class Router implements RangeLog {
   }
 
   #end(): void {
-    this.#ended ??= new KvError({ kind: 'not-leader', leader: undefined }, 'an earlier commit has no outcome yet')
+    if (this.#ended !== undefined) return
+    this.#ended = new KvError({ kind: 'not-leader', leader: undefined }, 'an earlier commit has no outcome yet')
+    this.#absences.close(this.#ended)
+    if (!this.#isClosing) this.#system.log.coordinating?.resign()
   }
 
-  // ---- splits and merges
+  // ---- splits, merges and moves
 
   /** False: a range begins there already. */
   split(key: Key, cut?: Cut): Promise<boolean> {
-    return this.#inTurn(() => this.#reshape(split(this.#directory, key, cut)))
+    return this.#reshapeWhenReady((directory) => split(directory, key, cut))
   }
 
   /** Takes the cuts in the span away. False: there were none. */
   merge(span: KeySpan): Promise<boolean> {
-    return this.#inTurn(() => this.#reshape(merge(this.#directory, span)))
+    return this.#reshapeWhenReady((directory) => merge(directory, span))
+  }
+
+  /** Resolves when the wish is stored. False: it was there already, or the range is not. */
+  async place(id: RangeId, wish: Wish): Promise<boolean> {
+    const { log } = this.#system
+    const { voters = [], learners = [] } = log.members?.() ?? {}
+    invariant(id !== SYSTEM_RANGE && wish.holders.length > 0, 'a range of tables is placed on some nodes')
+    if (
+      log.coordinating?.takesPlaces() !== true ||
+      !wish.holders.every((node) => [...voters, ...learners].includes(node))
+    )
+      throw new KvError(
+        { kind: 'not-leader', leader: undefined },
+        'ranges are placed on members, when all are upgraded',
+      )
+    const isNew = await this.#inTurn(() => this.#reshape(place(this.#directory, id, wish)))
+    this.#settleSoon()
+    return isNew
+  }
+
+  /** Notes in the directory which ranges have arrived. */
+  #settleSoon(): void {
+    if (this.#isSettling || this.#isClosing || this.#ended !== undefined || !this.#directory.ranges.some(isMoving))
+      return
+    this.#isSettling = true
+    const settled = (): Directory =>
+      settle(this.#directory, ({ id, placement }) => this.#services.get(id)!.log.far?.settledAt(placement!.number ?? 0))
+    const look = async (): Promise<void> => {
+      try {
+        if (!this.#isClosing && settled() !== this.#directory) await this.#inTurn(() => this.#reshape(settled()))
+      } catch (error) {
+        if (!isRefusal(error)) throw error
+      }
+      this.#isSettling = false
+      this.#settleSoon()
+    }
+    this.#options.clock.after(SETTLE_MS, () => void look())
+  }
+
+  /** Cuts between ranges that lie apart stay, until placement takes them away. */
+  readonly #mergeIfTogether = (directory: Directory, span: KeySpan): Directory => {
+    const merged = merge(directory, span)
+    const made = merged.ranges.find(({ id }) => id > directory.lastId)
+    return made !== undefined && this.#areReady(rangesIn(this.#directory, made)) ? merged : directory
+  }
+
+  #areReady(ranges: readonly RangeEntry[]): boolean {
+    return lieTogether(ranges) && !ranges.some(({ id }) => this.#absences.ranges.has(id))
+  }
+
+  /** Commits go on while the ranges come together. */
+  async #reshapeWhenReady(change: (directory: Directory) => Directory): Promise<boolean> {
+    const giving = (): readonly RangeEntry[] => givers(this.#directory, change(this.#directory))
+    for (let waitedMs = 0; ; waitedMs += SETTLE_MS) {
+      // No group could be founded where these have lost their majority, and all commits would wait for it.
+      await all(giving().map(({ id }) => this.#untilItAnswers(id)))
+      const isChanged = await this.#inTurn(async () =>
+        this.#areReady(giving()) ? await this.#reshape(change(this.#directory)) : undefined,
+      )
+      if (isChanged !== undefined) return isChanged
+      if (waitedMs >= MOVE_MS || this.#isClosing) throw new KvError({ kind: 'range-moved' })
+      const { placement } = giving().find((range) => range.placement !== undefined) ?? {}
+      if (placement !== undefined) for (const { id } of giving()) await this.place(id, placement)
+      await new Promise<void>((resolve) => this.#options.clock.after(SETTLE_MS, resolve))
+    }
+  }
+
+  async #untilItAnswers(id: RangeId): Promise<void> {
+    const { ranges } = this.#absences
+    await this.#absences.until(() => (ranges.has(id) ? id : undefined), this.#waitMs)
+    await Promise.resolve(this.#services.get(id)?.log.readBarrier()).catch((error: unknown) => {
+      throw notCommitted(error)
+    })
   }
 
   /** After all commits that came before, and before those that come later. */
@@ -285,7 +410,7 @@ export class Router implements RangeLog {
     const before = this.#directory
     if (this.#ended !== undefined) throw this.#ended
     if (wanted === before) return false
-    if (this.#coordinator.hasLeftovers) await this.#coordinator.finishLeftovers()
+    if (this.#coordinator.hasLeftovers && wanted.lastId !== before.lastId) await this.#coordinator.finishLeftovers()
     const batch = new WriteBatch()
     const after = this.#written(batch, wanted)
     const staying = new Set(isWhole(after) ? [] : after.ranges.map(({ id }) => id))
@@ -306,24 +431,10 @@ export class Router implements RangeLog {
   #written(batch: Batch, wanted: Directory): Directory {
     const before = this.#directory
     const members = this.#system.log.members?.()
-    if (members === undefined) {
-      const after = wanted.ranges.length > 2 ? wanted : unite(wanted)
-      writeChange(batch, before, after)
-      return after
-    }
-    const appliedIn = (id: RangeId): number => this.#machineOf(id).appliedIndex()
-    const withOrigin = (range: RangeEntry): RangeEntry => {
-      const former = rangesIn(before, range).filter(({ from }) => from >= TABLES.from)
-      return { ...range, origin: { ...members, after: former.map(({ id }) => [id, appliedIn(id)]) } }
-    }
-    const after = {
-      ...wanted,
-      ranges: wanted.ranges.map((range) => (range.id > before.lastId ? withOrigin(range) : range)),
-    }
+    const positionOf = (id: RangeId) => this.#services.get(id)!.log.far!.position
+    if (members !== undefined) return writeReshaped(batch, before, wanted, members, positionOf)
+    const after = wanted.ranges.length > 2 ? wanted : unite(wanted)
     writeChange(batch, before, after)
-    const staying = new Set(after.ranges.map(({ id }) => id))
-    for (const range of before.ranges)
-      if (!staying.has(range.id)) putEntry(batch, { ...range, endedAt: appliedIn(range.id) })
     return after
   }
 
@@ -370,7 +481,13 @@ export class Router implements RangeLog {
   changeReplicas(change: Parameters<RangeLog['changeReplicas']>[0]): Promise<void> {
     return this.#system.log.changeReplicas(change)
   }
+  /** Nobody is to wait for a range any more. */
+  stopWaiting(): void {
+    this.#isClosing = true
+    this.#absences.close(new KvError({ kind: 'not-leader', leader: undefined }, 'the store is being closed'))
+  }
   close(): Promise<void> {
+    this.stopWaiting()
     return this.#inTurn(() => all(Array.from(this.#services.values(), ({ log }) => log.close())))
   }
 }

@@ -1,5 +1,5 @@
 /**
- * What a range's leader does for commits. Each request becomes one entry of the range's own log; all that the service knows is in
+ * What is done in one range for commits. Each request becomes one entry of the range's own log; all that the service knows is in
  * the store, so its successor knows the same. In the column family `raft`:
  *
  *     /range/<range>/prepared/<commit>/<piece>    u32le the anchor's range | a serialized batch that is kept aside
@@ -12,7 +12,7 @@
 import { WriteBatch } from '../engine/batch.ts'
 import type { Batch, Engine } from '../engine/engine.ts'
 import { type Key, type RangeId, rangeId } from '../keys/brand.ts'
-import { rangeKey, rangeSpan } from '../keys/map.ts'
+import { prefixSpan, rangeKey, rangeSpan } from '../keys/map.ts'
 import { KvError } from '../range/errors.ts'
 import type { RangeLog } from '../range/log.ts'
 import type { RangeEntry } from './directory.ts'
@@ -67,8 +67,8 @@ export class RangeService {
     await this.write(epoch, batch, makesRoom)
   }
 
-  note(): Note | undefined {
-    const value = this.#engine.getRaw('raft', noteKeyOf(this.entry.id))
+  async note(): Promise<Note | undefined> {
+    const value = await this.#get(noteKeyOf(this.entry.id))
     if (value === undefined) return undefined
     const undo = WriteBatch.from(value.subarray(NOTE_BYTES))
     return { round: value.readDoubleLE(0), next: rangeId(value.readUInt32LE(8)), undo }
@@ -76,7 +76,7 @@ export class RangeService {
 
   /** Once: the timestamps may be given again. The note stays, or the round before would seem to lack this range. */
   async takeBack(round: number): Promise<void> {
-    const note = this.note()
+    const note = await this.note()
     // Another coordinator has done so before it went on.
     if (note?.round !== round || note.undo.count === 0) return
     const { undo } = note
@@ -107,7 +107,7 @@ export class RangeService {
   record(commit: CommitId, makesRoom: boolean): Promise<Outcome> {
     const ticket = this.#pieceKey(commit, 0)
     return this.#latched(ticket, async () => {
-      const batch = this.#taken(ticket, 'committed')
+      const batch = await this.#taken(ticket, 'committed')
       if (batch === undefined) return await this.#decide(commit)
       batch.putRaw('raft', this.#recordKey(commit), COMMITTED)
       await this.append(batch, makesRoom)
@@ -121,7 +121,7 @@ export class RangeService {
   }
 
   async #decide(commit: CommitId): Promise<Outcome> {
-    if (this.#engine.getRaw('raft', this.#recordKey(commit)) !== undefined) return 'committed'
+    if ((await this.#get(this.#recordKey(commit))) !== undefined) return 'committed'
     // Also without a ticket: a leader that was replaced, and lacks the record, learns so from its log.
     const batch = new WriteBatch()
     batch.deleteRaw('raft', this.#pieceKey(commit, 0))
@@ -133,7 +133,7 @@ export class RangeService {
   resolve(commit: CommitId, piece: number, outcome: Outcome, makesRoom: boolean): Promise<void> {
     const key = this.#pieceKey(commit, piece)
     return this.#latched(key, async () => {
-      const batch = this.#taken(key, outcome)
+      const batch = await this.#taken(key, outcome)
       if (batch !== undefined) await this.append(batch, makesRoom)
     })
   }
@@ -148,12 +148,12 @@ export class RangeService {
   /** The commits whose records are here. */
   async records(): Promise<readonly CommitId[]> {
     await this.confirm()
-    return Array.from(this.#under('record'), ([name]) => name)
+    return Array.from(await this.#under('record'), ([name]) => name)
   }
 
   async prepared(): Promise<readonly Prepared[]> {
     await this.confirm()
-    return Array.from(this.#under('prepared'), ([name, value]) => {
+    return Array.from(await this.#under('prepared'), ([name, value]) => {
       const [commit, piece] = name.split('/')
       return { commit: commit!, piece: Number(piece), anchor: rangeId(value.readUInt32LE()) }
     })
@@ -179,8 +179,8 @@ export class RangeService {
   }
 
   /** The entry that takes a prepared piece away; undefined when it is not there. */
-  #taken(key: Key, outcome: Outcome): WriteBatch | undefined {
-    const value = this.#engine.getRaw('raft', key)
+  async #taken(key: Key, outcome: Outcome): Promise<WriteBatch | undefined> {
+    const value = await this.#get(key)
     if (value === undefined) return undefined
     const batch = new WriteBatch()
     if (outcome === 'committed') batch.append(WriteBatch.over(value.subarray(ANCHOR_BYTES)))
@@ -199,9 +199,19 @@ export class RangeService {
     return turn
   }
 
-  *#under(kind: 'record' | 'prepared'): Iterable<readonly [name: string, value: Buffer]> {
-    const { from, to } = rangeSpan(`${this.entry.id}/${kind}/`)
-    for (const [key, value] of this.#engine.scanRaw('raft', from, to)) yield [key.slice(from.length, -1), value]
+  async #get(key: Key): Promise<Buffer | undefined> {
+    const { far } = this.log
+    return far === undefined ? this.#engine.getRaw('raft', key) : (await far.peek(prefixSpan(key)))[0]?.[1]
+  }
+
+  /** Values begin as they are stored. */
+  async #under(kind: 'record' | 'prepared'): Promise<readonly (readonly [name: string, value: Buffer])[]> {
+    const span = rangeSpan(`${this.entry.id}/${kind}/`)
+    const stored = (await this.log.far?.peek(span, ANCHOR_BYTES)) ?? this.#engine.scanRaw('raft', span.from, span.to)
+    return Array.from(stored, ([key, value]) => [
+      key.slice(span.from.length, -1),
+      Buffer.from(value.subarray(0, ANCHOR_BYTES)),
+    ])
   }
 
   #pieceKey(commit: CommitId, piece: number): Key {

@@ -12,7 +12,7 @@ import { EngineError } from '../engine/engine.ts'
 import type { RangeId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
-import { KvError } from '../range/errors.ts'
+import { isAway, KvError } from '../range/errors.ts'
 import type { Piece } from './pieces.ts'
 import type { CommitId, Outcome, RangeService } from './service.ts'
 
@@ -32,12 +32,15 @@ interface Sent {
 export class Coordinator {
   readonly #services: Services
   readonly #clock: Clock
+  readonly #waitMs: () => number
   readonly #name: string
   #commits = 0
   /** Some prepared piece or record may be there that no running commit will take away. */
   hasLeftovers = true
 
-  constructor(services: Services, clock: Clock) {
+  /** `waitMs`: for a range without a leader, where the outcome depends on it. */
+  constructor(services: Services, clock: Clock, waitMs: () => number) {
+    this.#waitMs = waitMs
     this.#services = services
     this.#clock = clock
     this.#name = [clock.random(), clock.random()].map((chance) => Math.floor(chance * 2 ** 48).toString(36)).join('')
@@ -54,7 +57,7 @@ export class Coordinator {
       await this.#prepare(commit, pieces, makesRoom, sent).catch((error: unknown) => {
         throw notCommitted(error)
       })
-      if ((await sent[0]!.service.record(commit, makesRoom)) === 'aborted')
+      if ((await this.#untilItIsBack(() => sent[0]!.service.record(commit, makesRoom))) === 'aborted')
         throw new KvError({ kind: 'not-leader', leader: undefined }, 'another coordinator has given this commit up')
     } catch (error) {
       if (!isUnknown(error)) await this.#tidy(() => this.#abort(commit, sent))
@@ -83,7 +86,23 @@ export class Coordinator {
 
   /** Nothing can take a commit back: on a full disk it takes from the reserve, and then waits for room. */
   #apply(service: RangeService, commit: CommitId, piece: number, makesRoom: boolean): Promise<void> {
-    return untilThereIsRoom(this.#clock, (isAgain) => service.resolve(commit, piece, 'committed', makesRoom || isAgain))
+    return untilThereIsRoom(this.#clock, (isAgain) =>
+      this.#untilItIsBack(() => service.resolve(commit, piece, 'committed', makesRoom || isAgain)),
+    )
+  }
+
+  /** `work` looks at what the range has before it writes. */
+  async #untilItIsBack<T>(work: () => Promise<T>): Promise<T> {
+    const began = this.#clock.now()
+    for (;;) {
+      try {
+        return await work()
+      } catch (error) {
+        if (!isAway(error)) throw error
+        if (Math.abs(this.#clock.now() - began) >= this.#waitMs())
+          throw new KvError({ kind: 'commit-unknown' }, error.message)
+      }
+    }
   }
 
   /** No record was written, and none will be. */

@@ -1,28 +1,33 @@
-/** Storms over three nodes with a Raft group for each range. More: `RANGE_SEEDS=2000 npm test -- test/ranges/cluster-storm`. */
+/** Storms over three and five nodes with a Raft group for each range. More: `RANGE_SEEDS=2000 npm test -- test/ranges/cluster-storm`. */
 import { afterEach, expect, test, vi } from 'vitest'
-import type { Group } from '../../replication/log/group.ts'
-import { RangeGroups } from '../../replication/log/range-groups.ts'
+import { Link } from '../../replication/ranges/link.ts'
+import { Replica } from '../../replication/ranges/replica.ts'
+import { Absences } from '../../storage/router/absences.ts'
+import { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { clusterStorm } from './cluster-storm.ts'
 
-const SEEDS = Number(process.env.RANGE_SEEDS ?? 5)
+const SEEDS = Number(process.env.RANGE_SEEDS ?? 8)
 
 afterEach(() => void vi.restoreAllMocks())
 
 test(
-  `${SEEDS} storms: clients see one store, and in the end all nodes have the same`,
+  `${SEEDS} storms: clients see one store, and in the end a range's holders have the same`,
   async () => {
     let acknowledged = 0
     let reshapes = 0
+    let moves = 0
     for (let seed = 1; seed <= SEEDS; seed++) {
       const course = await clusterStorm(seed)
       expect(course.broken, `seed ${seed}`).toEqual([])
       acknowledged += course.acknowledged
       reshapes += course.reshapes
+      moves += course.moves
     }
     // Otherwise the storms were so bad that nothing was tried.
     expect(acknowledged).toBeGreaterThan(SEEDS * 15)
     expect(reshapes).toBeGreaterThan(SEEDS * 3)
+    expect(moves).toBeGreaterThan(SEEDS)
   },
   LIMIT_MS,
 )
@@ -35,20 +40,34 @@ test('the same seed gives the same storm', async () => {
   expect(await clusterStorm(7)).toEqual(await clusterStorm(7))
 })
 
-test(
-  'a storm finds it when a new range does not wait for those that had its keys',
-  async () => {
-    const { groupOf } = RangeGroups.prototype
-    const get = (group: Group, name: keyof Group) => {
-      const found = name === 'applied' ? Number.POSITIVE_INFINITY : group[name]
-      return typeof found === 'function' ? found.bind(group) : found
-    }
-    vi.spyOn(RangeGroups.prototype, 'groupOf').mockImplementation(function (this: RangeGroups, id) {
-      const group = groupOf.call(this, id)
-      return group && new Proxy(group, { get })
+const PLANTED: Record<string, () => void> = {
+  'a new range does not wait for those that had its keys'() {
+    const { open } = Replica.prototype
+    vi.spyOn(Replica.prototype, 'open').mockImplementation(function (this: Replica) {
+      if (this.rows === 'waiting') this.becomeWhole()
+      return open.call(this)
     })
-    for (let seed = 1; seed <= 300; seed++) if ((await clusterStorm(seed)).broken.includes('the nodes differ')) return
-    expect.fail('300 storms have not found it')
+  },
+  'a commit for a range without a leader is refused, and not called off'() {
+    vi.spyOn(Absences.prototype, 'callOff').mockResolvedValue()
+  },
+  'any copy is read, however far it is'() {
+    const { setNeeded } = Whereabouts.prototype
+    vi.spyOn(Whereabouts.prototype, 'setNeeded').mockImplementation(function (this: Whereabouts, id, _index, upTo) {
+      setNeeded.call(this, id, 1, upTo)
+    })
+  },
+  'versions that were called off can be read'() {
+    vi.spyOn(Link.prototype, 'showUpTo').mockReturnValue()
+  },
+}
+
+test.each(Object.keys(PLANTED))(
+  'a storm finds it when %s',
+  async (name) => {
+    PLANTED[name]!()
+    for (let seed = 2; seed <= 300; seed += 2) if ((await clusterStorm(seed)).broken.length > 0) return
+    expect.fail('150 storms have not found it')
   },
   LIMIT_MS,
 )

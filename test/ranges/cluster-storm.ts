@@ -1,7 +1,8 @@
 /**
- * Three nodes with the product's transactions, router, and a Raft group for each range. They begin as one node, which the others join.
+ * Three or five nodes with the product's transactions, router, and a Raft group for each range. They begin as one node, which the others join.
  * Messages are lost, doubled and late, networks are cut, nodes stand still or lose power, and single ranges get other leaders.
- * Meanwhile clients write, read, split and merge. When all has healed, the nodes must hold the same versions, and no log too many.
+ * Meanwhile clients write, read, split and merge. Among five nodes ranges move too, and logs are so short that members need copies.
+ * When all has healed, a range's holders must have the same versions, and nobody else any, nor a log too many.
  */
 import { EntryStore } from '../../replication/log/entry-store.ts'
 import { Group, type GroupMessage } from '../../replication/log/group.ts'
@@ -13,42 +14,53 @@ import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory
 import { rowsOf } from '../../storage/engine/page.ts'
 import { key, logIndex, type NodeId, nodeId, timestamp } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
-import { FIRST_KEY, LAST_KEY } from '../../storage/keys/map.ts'
+import { type KeySpan, rangeSpan } from '../../storage/keys/map.ts'
 import { loadRouter } from '../../storage/kv/cuts.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { readDirectory, readEntries } from '../../storage/router/directory.ts'
+import { withFarRanges } from '../../storage/router/far/far.ts'
+import { answerRead, askInTurn, type Read } from '../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { World } from '../sim/world.ts'
 import { Clients, type Opened } from './clients.ts'
 import { type Course, hasLeftovers } from './storm.ts'
 
-const STORM_MS = 8000
+const STORM_MS = 10_000
 const HEALED_MS = 30_000
 const CLIENTS = 4
 const TIMING = { electionMinMs: 600, electionMaxMs: 1200, heartbeatMs: 150 }
-const IDS = [1, 2, 3].map(nodeId)
 
 interface Node {
   readonly id: NodeId
   engine: MemoryEngine
   /** Undefined while it is down. */
-  life: { readonly system: Group; readonly ranges: RangeGroups; opened: Opened | undefined } | undefined
+  life:
+    | {
+        readonly system: Group
+        readonly ranges: RangeGroups
+        readonly whereabouts: Whereabouts
+        opened: Opened | undefined
+      }
+    | undefined
 }
 
-export async function clusterStorm(seed: number): Promise<Course> {
+export async function clusterStorm(seed: number): Promise<Course & { readonly moves: number }> {
   await loadRouter()
   const world = new World(seed)
   const { chance } = world
   const clients = new Clients(world)
+  const movesRanges = seed % 2 === 0
+  const ids = (movesRanges ? [1, 2, 3, 4, 5] : [1, 2, 3]).map(nodeId)
   let isStormy = false
+  let moves = 0
   let isCut: (from: NodeId, to: NodeId) => boolean = () => false
   let failure: unknown
   const fail = (error: unknown): void => {
     failure ??= error
   }
-  const nodes = IDS.map((id): Node => {
+  const nodes = ids.map((id): Node => {
     const schedule = (run: () => void) =>
       void world.after(chance.below(isStormy && chance.percent(1) ? 300 : 2), run, id)
     return { id, engine: openMemoryEngine({ crashable: true, schedule }), life: undefined }
@@ -76,6 +88,12 @@ export async function clusterStorm(seed: number): Promise<Course> {
       after: (milliseconds, then) => world.after(milliseconds, () => isAlive() && then(), id),
       random: world.random,
     }
+    const whereabouts = new Whereabouts()
+    const readAt = (to: NodeId, read: Read) => {
+      const holder = nodes[to - 1]!
+      const isReached = holder.life !== undefined && !isCut(id, to) && !isCut(to, id)
+      return isReached ? answerRead(holder.engine, holder.life!.whereabouts, read) : undefined
+    }
     let turn = Promise.resolve()
     let wanted = 0
     const reopen = (): void => {
@@ -85,7 +103,8 @@ export async function clusterStorm(seed: number): Promise<Course> {
       const open = async (): Promise<void> => {
         await closing?.kv.close()
         if (!isAlive() || own !== wanted || system.logRole.kind !== 'leader') return
-        const kv = await openKv(engine, { clock, openLog: life.ranges.openLog })
+        const far = withFarRanges(engine, { whereabouts, ask: askInTurn(readAt), clock })
+        const kv = await openKv(far, { clock, openLog: life.ranges.openLog })
         const confirm = async (): Promise<void> => {
           if (!system.surelyLeads) await system.readBarrier()
           if (own !== wanted) throw new KvError({ kind: 'not-leader', leader: undefined })
@@ -119,12 +138,15 @@ export async function clusterStorm(seed: number): Promise<Course> {
     const ranges = new RangeGroups({
       ...common,
       system,
-      whereabouts: new Whereabouts(),
+      whereabouts,
+      ...(seed % 4 === 0 && { keptBytes: 2000 }),
       send: (to, message) => isAlive() && send(id, to, message),
       awaited: () => new Set(),
-      lostLead: reopen,
+      version: () => VERSION,
+      waitMs: () => 3000,
+      resign: reopen,
     })
-    const life: NonNullable<Node['life']> = { system, ranges, opened: undefined }
+    const life: NonNullable<Node['life']> = { system, ranges, whereabouts, opened: undefined }
     node.life = life
   }
 
@@ -163,10 +185,26 @@ export async function clusterStorm(seed: number): Promise<Course> {
       cut((from, to) => from === node.id || to === node.id),
       cut((from) => from === node.id),
       () => world.setClock(node.id, chance.below(20_000) - 10_000),
-      () => node.life?.system.transfer(chance.pick(IDS)),
-      () => node.life?.ranges.groupOf(chance.pick(readDirectory(node.engine).ranges).id)?.transfer(chance.pick(IDS)),
+      () => node.life?.system.transfer(chance.pick(ids)),
+      () => node.life?.ranges.groupOf(chance.pick(readDirectory(node.engine).ranges).id)?.transfer(chance.pick(ids)),
     ])()
     world.after(200 + chance.below(1500), strike, 0)
+  }
+
+  function move(): void {
+    if (!isStormy) return
+    for (const { id, life } of coordinating()) {
+      const { cuts } = life!.opened!.kv
+      const holders = ids.toSorted(() => chance.below(3) - 1).slice(0, chance.pick([1, 2, 3, 3, 3, 3, 4]))
+      const wish = { holders, leader: chance.percent(60) ? holders[0] : undefined }
+      const place = (): void =>
+        void cuts.place(chance.pick(cuts.ranges().slice(1)).id, wish).then(
+          (isNew) => (moves += Number(isNew)),
+          (error: unknown) => error instanceof KvError || fail(error),
+        )
+      world.after(0, place, id)
+    }
+    world.after(100 + chance.below(1500), move, 0)
   }
 
   function client(): void {
@@ -188,8 +226,8 @@ export async function clusterStorm(seed: number): Promise<Course> {
   let founded = 0
   for (const { engine } of nodes) {
     const batch = engine.createBatch()
-    foundRanges(batch, engine, IDS[0]!)
-    EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set(IDS) }, new Map())
+    foundRanges(batch, engine, ids[0]!)
+    EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set(ids) }, new Map())
     openMachine(engine, 'range/1', () => {}).apply(logIndex(1), [batch], () => {
       void engine.write(engine.createBatch(), 'synced').then(() => founded++)
     })
@@ -202,6 +240,7 @@ export async function clusterStorm(seed: number): Promise<Course> {
       isStormy = true
       for (let number = 0; number < CLIENTS; number++) client()
       world.after(1000 + chance.below(1500), strike, 0)
+      if (movesRanges) move()
     },
     0,
   )
@@ -220,7 +259,7 @@ export async function clusterStorm(seed: number): Promise<Course> {
   world.after(3000, judge, 0)
   await world.run(() => broken !== undefined || failure !== undefined, HEALED_MS)
   let unrest = 'somebody waits for ever' as string | undefined
-  for (let tries = 0; tries < 20 && broken !== undefined && unrest !== undefined; tries++) {
+  for (let tries = 0; tries < 40 && broken !== undefined && unrest !== undefined; tries++) {
     await world.run(() => failure !== undefined, 500)
     unrest = unrestOf(nodes)
   }
@@ -230,25 +269,34 @@ export async function clusterStorm(seed: number): Promise<Course> {
     failure === undefined
       ? [...(broken ?? []), ...(unrest === undefined ? [] : [unrest])]
       : [String((failure as Error).stack)]
-  return { events: world.events, acknowledged, reshapes, broken: found }
+  return { events: world.events, acknowledged, reshapes, moves, broken: found }
 }
 
 /** What is not as it must be when all has come to rest. */
 function unrestOf(nodes: readonly Node[]): string | undefined {
-  if (new Set(nodes.map(({ engine }) => versionsOf(engine))).size > 1) return 'the nodes differ'
-  for (const { engine, life } of nodes) {
-    if (hasLeftovers(engine)) return 'something is left of a commit'
-    const logs = new Set(Array.from(engine.scanRaw('raft', key('g'), key('h')), ([name]) => name.split('/')[0]))
-    const { ranges } = readDirectory(engine)
-    if (readEntries(engine).length > ranges.length || logs.size !== ranges.length - 1)
-      return 'a merged range is still there'
-    if (!IDS.every((id) => life?.ranges.votes(id))) return 'a range lacks a voter'
+  const { ranges } = readDirectory(nodes[0]!.engine)
+  const holds = ({ id }: Node, { placement }: (typeof ranges)[number]) => placement?.holders.includes(id) ?? true
+  for (const range of ranges) {
+    if (range.placement !== undefined && range.placement.settledAt === undefined) return 'a range is still moving'
+    const copies = nodes.filter((node) => holds(node, range)).map(({ engine }) => versionsOf(engine, range))
+    if (new Set(copies).size > 1) return 'the nodes differ'
+    if (nodes.some((node) => !holds(node, range) && versionsOf(node.engine, range) !== '')) return 'rows are left'
+  }
+  for (const node of nodes) {
+    const { engine, life } = node
+    const debts = rangeSpan('debt/')
+    if (hasLeftovers(engine) || [...engine.scanRaw('state', debts.from, debts.to)].length > 0)
+      return 'something is left of a commit'
+    if (readEntries(engine).length > ranges.length) return 'a merged range is still there'
+    const logs = new Set(Array.from(engine.scanRaw('raft', key('g1'), key('h')), ([name]) => name.split('/')[0]))
+    if (logs.size !== ranges.slice(1).filter((range) => holds(node, range)).length) return 'a log too many'
+    if (!nodes.every(({ id }) => life?.ranges.votes(id))) return 'a range lacks a voter'
   }
   return undefined
 }
 
-function versionsOf(engine: MemoryEngine): string {
-  const scanner = engine.scan({ from: FIRST_KEY, to: LAST_KEY, at: timestamp(Number.MAX_SAFE_INTEGER), versions: true })
+function versionsOf(engine: MemoryEngine, { from, to }: KeySpan): string {
+  const scanner = engine.scan({ from, to, at: timestamp(Number.MAX_SAFE_INTEGER), versions: true })
   const versions: string[] = []
   for (let page = scanner.next(1024); page !== undefined; page = scanner.next(1024))
     for (const row of rowsOf(page)) versions.push(`${row.key}@${row.timestamp}`)

@@ -1,0 +1,36 @@
+/** What the parts of this folder are given by their node. */
+import type { Engine } from '../../storage/engine/engine.ts'
+import type { NodeId } from '../../storage/keys/brand.ts'
+import type { Clock } from '../../storage/keys/clock.ts'
+import type { Whereabouts } from '../../storage/router/whereabouts.ts'
+import type { Group } from '../log/group.ts'
+import type { Members } from '../raft/message.ts'
+import type { Timing } from '../raft/timing.ts'
+import type { RangeMessage } from './messages.ts'
+
+/** Whatever waits or repeats is looked at so often. Time is counted in looks: a node that was held up has its messages still unread. */
+export const LOOK_MS = 200
+
+export interface Host {
+  readonly id: NodeId
+  readonly engine: Engine
+  readonly clock: Clock
+  readonly system: Group
+  readonly whereabouts: Whereabouts
+  readonly timing?: Timing | undefined
+  /** Of all logs together, where it is not the default. */
+  readonly keptBytes?: number
+  send(to: NodeId, message: RangeMessage): void
+  /** What every member understands (../transport/version.ts). */
+  version(): number
+  /** How long a commit waits for a range that has no leader. */
+  waitMs(): number
+  /** Whom commits of a group with these members wait for, beside a majority. */
+  awaited(members: Members): ReadonlySet<NodeId>
+  /** The coordinator cannot go on: what is open over the store has to be opened anew. */
+  resign(): void
+  /** This node lacks entries that are not kept anywhere, and some member is too old to copy a single range. */
+  copyNeeded(): void
+  /** The disk failed. */
+  failed(error: Error): void
+}
