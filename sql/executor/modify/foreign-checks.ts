@@ -1,0 +1,341 @@
+/**
+ * The look-ups behind foreign keys: a child looks for its parent and locks it, a parent that goes looks for its children. Both read
+ * the newest state, and wait for whoever is changing what they find. When they are made is the queue's business (modify-foreign.ts).
+ */
+
+import type { Key } from '../../../storage/keys/brand.ts'
+import { prefixSpan } from '../../../storage/keys/map.ts'
+import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
+import { equalPrefixes, pointWriter, rowSpan } from '../../access/keys.ts'
+import type { RelationRow } from '../../catalog/catalog.ts'
+import { membersOf } from '../../catalog/partitions.ts'
+import { sqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
+import type { Row } from '../../types/value.ts'
+import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
+import { type ForeignKey, type ParentPlace, pick } from './foreign-key.ts'
+import { sameValue, type TableWriter, tableFields } from './modify-table.ts'
+import { haveSameKeys, keepsKey, placeNow } from './recheck.ts'
+import { Router } from './route.ts'
+
+export type Waits<T> = Generator<Pause, T, undefined>
+
+// ---- children look for their parent
+
+const notPresent = (x: Execution, fk: ForeignKey, detail: string) =>
+  sqlError(
+    '23503',
+    `insert or update on table "${fk.childTable.name}" violates foreign key constraint "${fk.constraint.name}"`,
+    {
+      detail,
+      ...tableFields(x.catalog, fk.childTable),
+      constraint: fk.constraint.name,
+    },
+  )
+
+/** '(a, b)=(1, 2)' with plain names, as these messages have it. */
+function described(x: Execution, table: RelationRow, columns: readonly number[], values: Row): string {
+  const rows = columns.map((column) => table.columns[column - 1]!)
+  const texts = rows.map((row, i) =>
+    values[i] === null ? 'null' : x.catalog.type(row.type).output(values[i]!, x.context),
+  )
+  return `(${rows.map((row) => row.name).join(', ')})=(${texts.join(', ')})`
+}
+
+/** Throws 23503 unless the parent of these child values is there; locks it. */
+export function* childCheck(x: Execution, fk: ForeignKey, values: Row, verified: Set<Key> | undefined): Waits<void> {
+  if (values.includes(null)) throw notPresent(x, fk, 'MATCH FULL does not allow mixing of null and nonnull key values.')
+  const found = yield* findParent(x, fk, values, verified)
+  if (!found)
+    throw notPresent(
+      x,
+      fk,
+      `Key ${described(x, fk.childTable, fk.constraint.columns, values)} is not present in table "${fk.parentTable.name}".`,
+    )
+}
+
+const ROUTERS = Symbol('the ways into partitioned tables that foreign keys refer to')
+
+/** Where the parent of these values lies; undefined: no partition is for such a key, or only a search can tell. */
+export function parentPlace(x: Execution, fk: ForeignKey, values: Row): ParentPlace | undefined {
+  const converted = fk.toParent(x)?.(values)
+  return converted === undefined || converted.includes(null) ? undefined : placeOfKey(x, fk, converted)
+}
+
+/** The same of a key as the referenced table has it. */
+function placeOfKey(x: Execution, fk: ForeignKey, key: Row): ParentPlace | undefined {
+  const { parentTable, env } = fk
+  if (parentTable.partitioning === undefined) return fk.parentIn(parentTable)
+  let routers = x.kept.get(ROUTERS) as Map<RelationRow, Router> | undefined
+  if (routers === undefined) x.kept.set(ROUTERS, (routers = new Map()))
+  let router = routers.get(parentTable)
+  if (router === undefined) routers.set(parentTable, (router = new Router(parentTable, x, env)))
+  // The columns of its partition key are all among those of its unique keys.
+  const row: MutableRow = new Array(parentTable.columns.length).fill(null)
+  for (let i = 0; i < key.length; i++) row[fk.parentPositions[i]!] = key[i]!
+  const found = router.look(row)
+  return found === undefined || isLeaving(x, fk, found.table) ? undefined : fk.parentIn(found.table)
+}
+
+/** An older snapshot still reads a partition that is being detached, but nothing may come to refer to its rows. */
+function isLeaving({ catalog }: Execution, { parentTable }: ForeignKey, table: RelationRow): boolean {
+  for (let at = table; at.oid !== parentTable.oid && at.bound !== undefined; at = catalog.relation(at.parents![0]!)!)
+    if (at.detaching === true) return true
+  return false
+}
+
+function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Key> | undefined): Waits<boolean> {
+  const converted = fk.toParent(x)?.(values)
+  if (converted === undefined) return yield* searchParent(x, fk, values)
+  const place = placeOfKey(x, fk, converted)
+  if (place === undefined) return false
+  const { path } = place
+  const key = pointWriter(path.space)(path.order.map((at) => converted[at]!))
+  if (key === undefined) return false
+  if (verified?.has(key)) return true
+  const isThere = yield* lockParent(x, fk, place, key, values)
+  if (!isSeen(x, fk, place, key) || !isThere) return false
+  verified?.add(key)
+  return true
+}
+
+/**
+ * REPEATABLE READ and above: whether the parent was there at the snapshot. One that has gone since, or has given its key to
+ * another row, or has another key of any kind, ends the transaction: run again, it will see so.
+ */
+function isSeen({ txn }: Execution, { env }: ForeignKey, { path, writer }: ParentPlace, key: Key): boolean {
+  if (txn.isolation === 'read-committed') return true
+  const rowOf = (found: Found | undefined): Key | undefined =>
+    found === undefined || path.clustered ? found && key : (found.buffer.latin1Slice(found.start, found.end) as Key)
+  const seen = rowOf(txn.getSeen(key))
+  if (seen === undefined) return false
+  // One that others have deleted comes before the transaction's own with that key.
+  if (txn.allAt([key]).length > 1) throw changedMeanwhile()
+  if (seen !== rowOf(txn.getNewest(key)) || (txn.isChanged(seen) && !keepsKey(txn, seen, writer.table, env)))
+    throw changedMeanwhile()
+  return true
+}
+
+const changedMeanwhile = () => sqlError('40001', 'could not serialize access due to concurrent update')
+
+/** Whether the parent of this key is there among all that is committed; locks it. */
+function* lockParent(x: Execution, fk: ForeignKey, place: ParentPlace, key: Key, values: Row): Waits<boolean> {
+  const { txn } = x
+  const { path, writer, positions } = place
+  if (!fk.sameTypes) {
+    // The conversion may have lost something: the operator has the last word.
+    const rowKey = path.clustered ? key : entryValue(x, key)
+    const found = rowKey === undefined ? undefined : txn.getNewest(rowKey)
+    if (found === undefined || !fk.equals(x)(pick(writer.read(found.buffer, found.start), positions), values))
+      return false
+  }
+  for (;;) {
+    const rowKey = path.clustered ? key : entryValue(x, key)
+    if (rowKey === undefined) return false
+    const granted = txn.lock(rowKey, 'key-share', 'skip')
+    if (granted === false) {
+      // Someone is changing it; a row that is not there yet is not waited for.
+      if (txn.getNewest(rowKey) === undefined) return false
+      const promise = txn.lock(rowKey, 'key-share', 'wait')
+      if (promise instanceof Promise) yield new Pause(promise)
+    } else if (granted instanceof Promise) yield new Pause(granted)
+    if (path.clustered ? txn.getNewest(key) !== undefined : entryValue(x, key) === rowKey) return true
+    placeNow(txn, rowKey)
+    if (path.clustered) return false
+  }
+}
+
+function entryValue(x: Execution, entry: Key): Key | undefined {
+  const found = x.txn.getNewest(entry)
+  return found === undefined ? undefined : (found.buffer.latin1Slice(found.start, found.end) as Key)
+}
+
+/** Types that only their operator can compare: every parent is looked at. */
+function* searchParent(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
+  const equals = fk.equals(x)
+  for (const { table } of membersOf(x.catalog, fk.parentTable)) {
+    if (isLeaving(x, fk, table)) continue
+    const { writer, positions } = fk.parentIn(table)
+    for (const { key, row } of newestRows(x, rowSpan(x.catalog.databaseOid, table), writer)) {
+      if (!equals(pick(row, positions), values)) continue
+      const promise = x.txn.lock(key, 'key-share', 'wait')
+      if (promise instanceof Promise) yield new Pause(promise)
+      const found = x.txn.getNewest(key)
+      if (found !== undefined && equals(pick(writer.read(found.buffer, found.start), positions), values)) return true
+      placeNow(x.txn, key)
+    }
+  }
+  return false
+}
+
+const LOCKED = Symbol('tables that foreign keys have locked')
+
+/** Answers whether the execution had not locked it before. */
+export function* lockTable(x: Execution, table: RelationRow, mode: TableLockMode): Waits<boolean> {
+  const target = `relation ${table.oid}`
+  const name = `${mode} ${target}`
+  const locked = (x.kept.get(LOCKED) as Set<string> | undefined) ?? new Set()
+  if (locked.has(name)) return false
+  const granted = x.txn.lockTarget(target, mode, 'wait')
+  if (granted instanceof Promise) yield new Pause(granted)
+  x.kept.set(LOCKED, locked.add(name))
+  return true
+}
+
+/** At the end of the transaction: the child row must still be there, with these values, for its parent to matter. */
+export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: Row): Waits<void> {
+  const found = isDropped(x, fk) ? undefined : x.txn.getNewest(key)
+  if (found === undefined) return
+  const now = pick(fk.child.read(found.buffer, found.start), fk.childPositions)
+  const run = fk.childTypes.map((type) => x.catalog.type(type).hashKey)
+  const same = now.every(
+    (value, i) =>
+      value === values[i] ||
+      (value !== null && values[i] !== null && run[i] !== undefined && run[i]!(value) === run[i]!(values[i]!)),
+  )
+  if (!same) return
+  yield* lockTable(x, fk.parentTable, 'row-share')
+  yield* childCheck(x, fk, values, undefined)
+}
+
+export function* deferredParent(x: Execution, fk: ForeignKey, key: Row): Waits<void> {
+  if (isDropped(x, fk)) return
+  yield* lockTable(x, fk.childTable, 'row-share')
+  yield* noAction(x, fk, key, true)
+}
+
+/** The constraint may have gone with its other table while the check waited. */
+const isDropped = ({ catalog }: Execution, { childTable, constraint }: ForeignKey): boolean =>
+  catalog.relation(childTable.oid)?.constraints.some(({ oid }) => oid === constraint.oid) !== true
+
+// ---- parents look for their children
+
+/** 23503 when children still point at the old key. `replaceable`: unless another row has that key by now (NO ACTION). */
+export function* noAction(x: Execution, fk: ForeignKey, values: Row, replaceable: boolean): Waits<void> {
+  const path = replaceable ? placeOfKey(x, fk, values)?.path : undefined
+  if (path !== undefined) {
+    const key = pointWriter(path.space)(path.order.map((at) => values[at]!))
+    if (key !== undefined && (path.clustered ? x.txn.getNewest(key) !== undefined : entryValue(x, key) !== undefined))
+      return
+  }
+  if (!(yield* hasChild(x, fk, values))) return
+  throw sqlError(
+    '23503',
+    `update or delete on table "${fk.parentTable.name}" violates foreign key constraint "${fk.constraint.name}" on table "${fk.childTable.name}"`,
+    {
+      detail: `Key ${described(x, fk.parentTable, fk.constraint.foreignKey!.columns, values)} is still referenced from table "${fk.childTable.name}".`,
+      ...tableFields(x.catalog, fk.childTable),
+      constraint: fk.constraint.name,
+    },
+  )
+}
+
+/** Whether a row points at these parent values that nobody is about to take away. */
+function* hasChild(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
+  for (const part of fk.childParts) if (yield* hasChildIn(x, part, values)) return true
+  return false
+}
+
+function* hasChildIn(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
+  for (;;) {
+    const [child] = yield* childrenOf(x, fk, values, 1)
+    if (child === undefined) return false
+    const granted = x.txn.lock(child.key, 'key-share', 'wait')
+    if (!(granted instanceof Promise)) return true
+    yield new Pause(granted)
+    const found = x.txn.getNewest(child.key)
+    if (found === undefined) x.txn.unlock(child.key)
+    if (x.txn.isolation === 'read-committed') continue
+    if (found === undefined || !haveSameKeys(fk.child, child.row, fk.child.read(found.buffer, found.start)))
+      throw changedMeanwhile()
+  }
+}
+
+export interface Child {
+  readonly key: Key
+  readonly row: MutableRow
+}
+
+/** Child rows of the newest state that point at these parent values, at most so many. */
+export function* childrenOf(x: Execution, fk: ForeignKey, values: Row, most: number): Waits<Child[]> {
+  const equals = fk.equals(x)
+  const { child } = fk
+  const path = fk.childPath
+  const spans: readonly Span[] =
+    path === undefined
+      ? [rowSpan(x.catalog.databaseOid, fk.childTable)]
+      : equalPrefixes(
+          path.space,
+          {
+            equal: path.order.map(() => ({ kind: 'value', expression: NO_EXPRESSION })),
+            lower: undefined,
+            upper: undefined,
+            notNull: false,
+          },
+          { equal: path.order.map((at) => values[at]!), lower: null, upper: null },
+        ).map(prefixSpan)
+  const children: Child[] = []
+  let seen = 0
+  for (const span of spans) {
+    const rows = path === undefined || path.clustered ? newestRows(x, span, child) : rowsOfEntries(x, span, child)
+    for (const { key, row } of rows) {
+      if (equals(values, pick(row, fk.childPositions))) children.push({ key, row })
+      if (children.length >= most) return children
+      if ((++seen & 0xff) === 0 && x.sliceOver()) yield SLICE_OVER
+    }
+  }
+  return children
+}
+const NO_EXPRESSION = { kind: 'const', value: null, type: OID.unknown, typmod: -1 } as const
+
+/** A table's rows, or index entries' rows, at the newest committed state and with the transaction's own. */
+function* newestRows(x: Execution, span: Span, table: TableWriter): Generator<Child, void, undefined> {
+  const scanner = x.txn.scanNewest(span)
+  try {
+    for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
+      const { buffer, bytes } = page
+      for (let o = 0; o < bytes; ) {
+        const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
+        const key = buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key
+        o = at + buffer.readUInt32LE(o + 4)
+        yield { key, row: table.read(buffer, at) }
+      }
+    }
+  } finally {
+    scanner.close()
+  }
+}
+
+function* rowsOfEntries(x: Execution, span: Span, table: TableWriter): Generator<Child, void, undefined> {
+  for (const key of entriesIn(x, span)) {
+    const found = x.txn.getNewest(key)
+    if (found !== undefined) yield { key, row: table.read(found.buffer, found.start) }
+  }
+}
+
+/** The keys of the rows that index entries stand for. */
+export function* entriesIn(x: Execution, span: Span): Generator<Key, void, undefined> {
+  const scanner = x.txn.scanNewest(span)
+  try {
+    for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
+      const { buffer, bytes } = page
+      const keys: Key[] = []
+      for (let o = 0; o < bytes; ) {
+        const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
+        o = at + buffer.readUInt32LE(o + 4)
+        keys.push(buffer.latin1Slice(at, o) as Key)
+      }
+      yield* keys
+    }
+  } finally {
+    scanner.close()
+  }
+}
+
+/** An action or a trigger has changed or deleted the child since it had these values: its new version has a check of its own. */
+export function isSuperseded({ txn }: Execution, fk: ForeignKey, key: Key, values: Row): boolean {
+  const found = txn.getNewest(key)
+  if (found === undefined) return txn.hasWritten(key)
+  const now = pick(fk.child.read(found.buffer, found.start), fk.childPositions)
+  return fk.constraint.columns.some((column, i) => !sameValue(fk.child, column, values[i]!, now[i]!))
+}

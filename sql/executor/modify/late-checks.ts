@@ -1,0 +1,50 @@
+/** Unique and exclusion constraints that are deferrable: they are checked at the end of the statement, or of the transaction. */
+
+import type { Key } from '../../../storage/keys/brand.ts'
+import { prefixSpan } from '../../../storage/keys/map.ts'
+import { sqlError } from '../../types/error.ts'
+import type { Row } from '../../types/value.ts'
+import { type Execution, Pause, SLICE_OVER } from '../operator.ts'
+import { ExclusionRun } from './exclusion.ts'
+import { entriesIn, type Waits } from './foreign-checks.ts'
+import { IndexRun, outlastAny } from './modify-rows.ts'
+import { type IndexWriter, keyDetail, type TableWriter, tableFields } from './modify-table.ts'
+
+export function* uniqueCheck(
+  x: Execution,
+  table: TableWriter,
+  index: IndexWriter,
+  bare: Key,
+  values: Row,
+): Waits<void> {
+  const { txn } = x
+  const mine = txn.lock(bare, 'update', 'wait')
+  if (mine instanceof Promise) yield new Pause(mine)
+  for (;;) {
+    if (x.sliceOver()) yield SLICE_OVER
+    const rows = Array.from(entriesIn(x, prefixSpan(bare)))
+    if (rows.length < 2) return
+    // Whoever changes one of them may yet take its entry away.
+    const waiting = outlastAny(txn, rows)
+    if (waiting === undefined) break
+    yield new Pause(waiting)
+  }
+  throw sqlError('23505', `duplicate key value violates unique constraint "${index.relation.name}"`, {
+    detail: keyDetail(x.catalog, index.relation, values, x.context, 'already exists'),
+    ...tableFields(x.catalog, table.table),
+    constraint: index.relation.name,
+  })
+}
+
+/** Asks of the row as it is by then. */
+export function* exclusionCheck(x: Execution, table: TableWriter, index: IndexWriter, key: Key): Waits<void> {
+  const exclusion = new ExclusionRun(table, new IndexRun(index, table.prefix.length, x), x)
+  for (;;) {
+    const found = x.txn.getNewest(key)
+    if (found === undefined) return
+    const row = table.read(found.buffer, found.start)
+    const opponent = exclusion.find(row, key)
+    if (opponent === undefined) return
+    yield new Pause(exclusion.meet(opponent, row))
+  }
+}
