@@ -199,21 +199,23 @@ function inserts(plan: Plan): Step[] {
   ]
 }
 
+export const DELETE_HALF = 'delete from bench_delete where id % 2 = 0'
+
+export async function fillForDelete(server: TestServer, rows: number): Promise<void> {
+  await sql(
+    server,
+    'set client_min_messages = warning',
+    'drop table if exists bench_delete',
+    'create table bench_delete (id int primary key, a int, b text)',
+    `insert into bench_delete select i, i % 1000, 'some text of a row ' || i from generate_series(1, ${rows}) i`,
+    'analyze bench_delete',
+    'checkpoint',
+  )
+}
+
 /** Half of a table's rows, every other one, and what they leave behind. */
 function deletes(plan: Plan): Step[] {
   const rows = plan.scale * 100_000
-  const fill = async ({ server }: Side): Promise<void> => {
-    await sql(
-      server,
-      'set client_min_messages = warning',
-      'drop table if exists bench_delete',
-      'create table bench_delete (id int primary key, a int, b text)',
-      `insert into bench_delete select i, i % 1000, 'some text of a row ' || i from generate_series(1, ${rows}) i`,
-      'analyze bench_delete',
-      'checkpoint',
-    )
-  }
-  const half = 'delete from bench_delete where id % 2 = 0'
   const step = (name: string, run: Step['run']): Step => ({
     name,
     unit: 'ms',
@@ -223,12 +225,12 @@ function deletes(plan: Plan): Step[] {
   })
   return [
     step(`DELETE of half of ${rows.toLocaleString('en-US')} rows`, async (side) => {
-      await fill(side)
-      return timed(side.server, half)
+      await fillForDelete(side.server, rows)
+      return timed(side.server, DELETE_HALF)
     }),
     step('VACUUM after this DELETE', async (side) => {
-      await fill(side)
-      await sql(side.server, half)
+      await fillForDelete(side.server, rows)
+      await sql(side.server, DELETE_HALF)
       return timed(side.server, 'vacuum bench_delete')
     }),
   ]

@@ -1,81 +1,141 @@
 /**
  * `npm run bench -- threads [quick] [NAME …]`: what more threads give. PostgreSQL 15, Alopex with one thread, and Alopex with one
  * a core, in turns. Without further words it writes its table into docs/performance.md.
+ *
+ * The engine keeps what large scans have found until something is written there (storage/engine/native/stretches.h). So every
+ * aggregate has two rows: over a table that stays as it is, and over one of which nothing can be kept.
  */
 import { availableParallelism } from 'node:os'
+import { setTimeout } from 'node:timers/promises'
 import { DiscardClient } from '../support/discard-client.ts'
 import { pgbench } from '../support/psql.ts'
 import { startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { median } from './contest.ts'
 import { writeResults } from './results.ts'
-import { proportionalMegabytes, sql, tps } from './steps.ts'
+import { DELETE_HALF, fillForDelete, proportionalMegabytes, sql, timed, tps } from './steps.ts'
 
 const GROUP_BY = 'select bid, count(*), sum(abalance) from pgbench_accounts group by bid'
+const SUM = 'select count(*), sum(abalance) from pgbench_accounts'
+const JOIN =
+  'select b.bbalance, count(*), sum(a.abalance) from pgbench_accounts a join pgbench_branches b on b.bid = a.bid group by 1'
+const SORT = 'select aid, abalance from pgbench_accounts order by abalance desc, aid desc offset 999990'
+const FILTER = "select count(*) from pgbench_accounts where (aid::numeric / 7)::text like '%77%'"
 const SHORT_SUMS = new URL('short-sums.pgbench', import.meta.url).pathname
-const ALONE: Readonly<Record<string, string>> = {
-  'count, sum': 'select count(*), sum(abalance) from pgbench_accounts',
-  'GROUP BY': GROUP_BY,
-  'join, GROUP BY':
-    'select b.bbalance, count(*), sum(a.abalance) from pgbench_accounts a join pgbench_branches b on b.bid = a.bid group by 1',
-  'ORDER BY … LIMIT 10': 'select * from pgbench_accounts order by abalance, aid % 1000 limit 10',
-  'a filter that computes': "select count(*) from pgbench_accounts where (aid::numeric / 7)::text like '%77%'",
+const DELETED_OF = 3_000_000
+const THREAD_MEGABYTES = { floor: 60, aim: 45 }
+
+/** Every thousandth account; each session has others. */
+const changeFor = (session: number): string =>
+  `update pgbench_accounts set abalance = abalance + 1 where aid = any (array(select generate_series(${session + 1}, 1000000, 1000)))`
+
+/** A row of the table; more is better. */
+interface Line {
+  readonly name: string
+  /** The ratio to PostgreSQL has to reach them, unless `of` says otherwise. */
+  readonly floor?: number
+  readonly aim?: number
+  readonly of?: 'to 1 thread' | 'itself'
 }
 
 interface Work {
-  /** Of each figure that a run gives; all are so many a second. */
-  readonly names: readonly string[]
+  /** One for each figure that a run gives. */
+  readonly lines: readonly Line[]
+  /** It takes long, and threads have no part in it: the server with one is left out. */
+  readonly isLong?: boolean
+  /** A run before the rounds does not count: Alopex has much code to compile for it. */
+  readonly warmsUp?: boolean
   run(server: TestServer): Promise<readonly number[]>
 }
 
-function works(seconds: number): Work[] {
-  const wait = () => new Promise((resolve) => setTimeout(resolve, seconds * 1000))
-  const bench = (server: TestServer, clients: number, ...args: string[]) =>
-    tps({ seconds }, server, ['-M', 'prepared', '-c', String(clients), '-j', '2', ...args])
-  const repeated = (name: string, query: string, sessions: number): Work => ({
-    names: [name],
-    run: async (server) => [(await repeating(server, query, sessions, wait)).rate],
-  })
+interface Sessions {
+  readonly query: string
+  readonly count: number
+  /** Each changes rows all over the table before each of its queries; that time does not count. */
+  readonly changes: boolean
+}
+
+const pgbenchRate = (server: TestServer, seconds: number, clients: number, ...args: string[]) =>
+  tps({ seconds }, server, ['-M', 'prepared', '-c', String(clients), '-j', String(Math.min(clients, 2)), ...args])
+
+const repeated = (line: Line, sessions: Sessions): Work => ({
+  lines: [line],
+  run: async (server) => [(await repeating(server, sessions, () => setTimeout(600))).rate],
+})
+
+const benched = (line: Line, clients: number, ...args: string[]): Work => ({
+  lines: [line],
+  run: async (server) => [await pgbenchRate(server, 1, clients, ...args)],
+})
+
+function aggregates(changes: boolean): Work[] {
+  const rows = changes ? 'changed rows' : 'unchanged rows'
+  const one = { query: GROUP_BY, count: 1, changes }
   return [
-    repeated('four sessions repeat a GROUP BY', GROUP_BY, 4),
+    repeated({ name: `count, sum alone, ${rows}`, floor: 1.5, aim: 2 }, { ...one, query: SUM }),
+    repeated({ name: `GROUP BY alone, ${rows}`, floor: 1.5, aim: 2 }, one),
+    repeated({ name: `GROUP BY in four sessions, ${rows}`, floor: 1.2, aim: 1.8 }, { ...one, count: 4 }),
     {
-      names: ['pgbench -S, 8 clients, beside one such session', 'that session meanwhile'],
+      lines: [
+        { name: `pgbench -S, 8 clients, beside a GROUP BY of ${rows}`, floor: 1.2, aim: 1.8 },
+        { name: '… that session meanwhile' },
+        { name: '… which is this share of its speed alone', floor: 0.5, of: 'itself' },
+      ],
       async run(server) {
-        const { result, rate } = await repeating(server, GROUP_BY, 1, () => bench(server, 8, '-S'))
-        return [result, rate]
+        const alone = await repeating(server, one, () => setTimeout(400))
+        const { result, rate } = await repeating(server, one, () => pgbenchRate(server, 2, 8, '-S'))
+        return [result, rate, rate / alone.rate]
       },
     },
-    ...Object.entries(ALONE).map(([name, query]) => repeated(`alone: ${name}`, query, 1)),
-    ...[8, 32].map((clients) => ({
-      names: [`pgbench -S, ${clients} clients`],
-      run: async (server: TestServer) => [await bench(server, clients, '-S')],
-    })),
-    {
-      // The clients have little to do for these: a core is left even where there are two.
-      names: ['sums of 300 rows, 8 clients'],
-      run: async (server) => [await bench(server, 8, '-f', SHORT_SUMS)],
-    },
-    ...[8, 32].map((clients) => ({
-      names: [`TPC-B, ${clients} clients`],
-      run: async (server: TestServer) => [await bench(server, clients)],
-    })),
   ]
 }
 
+const NO_SLOWER = { floor: 1, aim: 1.2, of: 'to 1 thread' } as const
+
+/** What leaves the table as it is comes first. */
+const WORKS: readonly Work[] = [
+  ...[8, 32].map((clients) => ({
+    ...benched({ name: `pgbench -S, ${clients} clients`, ...NO_SLOWER }, clients, '-S'),
+    warmsUp: clients === 8,
+  })),
+  // The clients have little to do for these: a core is left even where there are two.
+  benched({ name: 'sums of 300 rows, 8 clients' }, 8, '-f', SHORT_SUMS),
+  repeated({ name: 'full sort', floor: 0.8, aim: 1.2 }, { query: SORT, count: 1, changes: false }),
+  repeated({ name: 'a filter that computes' }, { query: FILTER, count: 1, changes: false }),
+  ...aggregates(false),
+  ...aggregates(true),
+  ...[32, 8].map((clients) => ({
+    ...benched({ name: `TPC-B, ${clients} clients`, ...NO_SLOWER }, clients),
+    warmsUp: clients === 32,
+  })),
+  benched({ name: 'TPC-B, 1 client', floor: 0.9, aim: 1.2 }, 1),
+  {
+    lines: [
+      { name: `DELETE of half of ${DELETED_OF.toLocaleString('en-US')} rows`, floor: 0.8, aim: 1.2 },
+      { name: 'VACUUM after it', floor: 0.8, aim: 1.2 },
+    ],
+    isLong: true,
+    async run(server) {
+      await fillForDelete(server, DELETED_OF)
+      return [1000 / (await timed(server, DELETE_HALF)), 1000 / (await timed(server, 'vacuum bench_delete'))]
+    },
+  },
+]
+
 /** Sessions repeat a query for as long as something else lasts: its result, and their queries a second. */
-async function repeating<T>(server: TestServer, query: string, sessions: number, meanwhile: () => Promise<T>) {
-  const clients = await Promise.all(Array.from({ length: sessions }, () => DiscardClient.connect(server)))
-  const began = performance.now()
+async function repeating<T>(server: TestServer, { query, count, changes }: Sessions, meanwhile: () => Promise<T>) {
+  const clients = await Promise.all(Array.from({ length: count }, () => DiscardClient.connect(server)))
   let isOver = false
   const rates = Promise.all(
-    clients.map(async (client) => {
-      let [queries, ended] = [0, began]
-      // The last one is left out where there are others: it ran partly alone.
-      for (await client.query(query); !isOver || queries === 0; ) {
-        ;[queries, ended] = [queries + 1, performance.now()]
-        if (!isOver) await client.query(query)
+    clients.map(async (client, session) => {
+      const times: number[] = []
+      while (!isOver) {
+        if (changes) await client.query(changeFor(session))
+        const { ms } = await client.query(query)
+        // The last one is left out where there are others: it ran partly alone.
+        if (!isOver || times.length === 0) times.push(ms)
       }
       client.close()
-      return (queries / (ended - began)) * 1000
+      return (times.length / times.reduce((sum, ms) => sum + ms)) * 1000
     }),
   )
   const result = await meanwhile().finally(() => {
@@ -85,54 +145,87 @@ async function repeating<T>(server: TestServer, query: string, sessions: number,
 }
 
 export async function benchThreads(words: readonly string[]): Promise<void> {
-  const [seconds, rounds] = words.includes('quick') ? [1, 1] : [3, 3]
+  const rounds = words.includes('quick') ? 1 : 3
   const names = words.filter((word) => word !== 'quick' && word !== 'threads')
+  const chosen = WORKS.filter(({ lines }) => names.length === 0 || names.some((word) => lines[0]!.name.includes(word)))
   const threads = Math.max(2, availableParallelism())
-  const lines = [
-    `| a second, 1,000,000 accounts | PostgreSQL 15 | 1 thread | ${threads} threads | to PostgreSQL | to 1 thread |`,
-    '| --- | ---: | ---: | ---: | ---: | ---: |',
+  const table = [
+    `| a second, 1,000,000 accounts | PostgreSQL 15 | 1 thread | ${threads} threads | to PostgreSQL | to 1 thread | floor | aim | |`,
+    '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |',
   ]
+  const add = (cells: readonly string[]) => {
+    table.push(`| ${cells.join(' | ')} |`)
+    console.log(table.at(-1))
+  }
   const servers: TestServer[] = []
-  let megabytes: number
   try {
-    servers.push(
-      await startPostgres(),
-      await startAlopex({ args: ['--threads', '1'] }),
-      await startAlopex({ args: ['--threads', `${threads}`] }),
-    )
+    servers.push(await startPostgres())
+    for (const count of [1, threads]) servers.push(await startAlopex({ args: ['--threads', `${count}`] }))
     for (const server of servers) {
       const ran = await pgbench(server, ['-i', '-q', '-s', '10'], 600_000)
       if (ran.code !== 0) throw new Error(ran.err)
       await sql(server, 'analyze', 'checkpoint', GROUP_BY)
     }
-    megabytes = await megabytesOfThread(servers[2]!, threads)
-    for (const work of works(seconds)) {
-      if (names.length > 0 && !names.some((word) => work.names[0]!.includes(word))) continue
-      const samples = servers.map((): (readonly number[])[] => [])
-      for (let round = 0; round < rounds; round++)
-        for (const [i, server] of servers.entries()) samples[i]!.push(await work.run(server))
-      work.names.forEach((name, at) => {
-        const figures = samples.map((each) => median(each.map((run) => run[at]!)))
-        const [postgres, one, many] = figures as [number, number, number]
-        const shown = figures.map((n) => n.toLocaleString('en-US', { maximumFractionDigits: n < 100 ? 1 : 0 }))
-        lines.push(`| ${[name, ...shown, (many / postgres).toFixed(2), (many / one).toFixed(2)].join(' | ')} |`)
-        console.log(lines.at(-1))
-      })
+    const megabytes = await megabytesOfThread(servers[2]!, threads)
+    for (const work of chosen) {
+      const samples = await sampled(work, servers, rounds)
+      for (const [at, line] of work.lines.entries()) {
+        const figures = samples.map((runs) => (runs.length === 0 ? undefined : median(runs.map((run) => run[at]!))))
+        add(cellsOf(line, figures))
+      }
     }
+    add(memoryCells(megabytes))
   } finally {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} A thread that has worked takes ${Math.round(megabytes)} MB.\n\n${lines.join('\n')}`
+  const text = `${about} Medians of ${rounds} interleaved rounds.\n\n${table.join('\n')}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
+
+/** By server, the figures of each round. */
+async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<(readonly number[])[][]> {
+  const samples = servers.map((): (readonly number[])[] => [])
+  for (let round = work.warmsUp === true ? -1 : 0; round < rounds; round++) {
+    for (const [i, server] of servers.entries()) {
+      if ((i === 0 && round < 0) || (i === 1 && work.isLong === true)) continue
+      const figures = await work.run(server)
+      if (round >= 0) samples[i]!.push(figures)
+    }
+  }
+  return samples
+}
+
+function cellsOf({ name, floor, aim, of }: Line, figures: readonly (number | undefined)[]): string[] {
+  const [postgres, one, many] = figures as [number, number | undefined, number]
+  const [toPostgres, toOne] = of === 'itself' ? [] : [many / postgres, one === undefined ? undefined : many / one]
+  const judged = of === 'itself' ? many : of === undefined ? toPostgres! : toOne!
+  const bound = (value: number | undefined) =>
+    value === undefined ? '' : `${value}${of === 'to 1 thread' ? ` ${of}` : ''}`
+  return [
+    name,
+    ...figures.map((n) => n?.toLocaleString('en-US', { maximumFractionDigits: n < 10 ? 2 : n < 100 ? 1 : 0 }) ?? '–'),
+    ...[toPostgres, toOne].map((ratio) => ratio?.toFixed(2) ?? '–'),
+    bound(floor),
+    bound(aim),
+    floor === undefined ? '' : verdict(judged >= floor, aim !== undefined && judged >= aim),
+  ]
+}
+
+function memoryCells(megabytes: number): string[] {
+  const { floor, aim } = THREAD_MEGABYTES
+  const bounds = [`≤ ${floor} MB`, `≤ ${aim} MB`, verdict(megabytes <= floor, megabytes <= aim)]
+  return ['memory of a thread that has worked', '–', '–', `${Math.round(megabytes)} MB`, '–', '–', ...bounds]
+}
+
+const verdict = (isAtFloor: boolean, isAtAim: boolean): string => (isAtAim ? 'aim' : isAtFloor ? 'floor' : 'below')
 
 /** On a new start: what the same queries take more once the threads have them. Leaves all of them warm. */
 async function megabytesOfThread(server: TestServer, threads: number): Promise<number> {
   await server.stop()
   await server.start()
-  const queries = [GROUP_BY, ALONE['join, GROUP BY']!].flatMap((query) => [query, query, query])
+  const queries = [GROUP_BY, JOIN].flatMap((query) => [query, query, query])
   await sql(server, 'set max_parallel_workers_per_gather = 0', ...queries)
   const before = proportionalMegabytes(server.pid)
   const all = ['max_parallel_workers', 'max_parallel_workers_per_gather'].map((name) => `set ${name} = ${threads}`)
