@@ -17,6 +17,9 @@ import { type Cluster, cutStore } from '../sql/session/cluster.ts'
 import { isAlone } from '../sql/session/scheduler.ts'
 import { type Layer, SessionSettings } from '../sql/session/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
+import { GraphPool } from '../sql/vector/graph/pool.ts'
+import { openGraphs } from '../sql/vector/graphs.ts'
+import { linkersOf } from '../sql/vector/settings.ts'
 import { EngineError } from '../storage/engine/engine.ts'
 import { openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
 import { systemClock } from '../storage/keys/clock.ts'
@@ -79,6 +82,9 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
   }
 }
 
+/** Each has a context in the memory of every graph. */
+const GRAPH_THREADS_MAX = 16
+
 type OpenDatabase = (
   kv: Kv,
   cluster?: Cluster,
@@ -110,6 +116,9 @@ function databaseOpener(
       log,
       arrivals: { waiting: hasArrivals, serve: serveArrivals },
       vectorFolder: join(path, 'vector'),
+      vectorGraphs: openGraphs(
+        new GraphPool(Math.min(config.threads, GRAPH_THREADS_MAX), () => linkersOf(new SessionSettings(configuration))),
+      ),
       ...(cluster === undefined ? {} : { cluster }),
       foundCluster,
       steering,

@@ -5,7 +5,7 @@
 import { isVectorIndex, vectorIndexSpec } from '../access/vector-spec.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { type Progress, reporting } from '../session/progress.ts'
-import { graphTooLarge } from '../vector/settings.ts'
+import { graphTooLarge, linkersOf } from '../vector/settings.ts'
 import type { VectorIndex } from '../vector/vector-index.ts'
 import type { Ddl } from './context.ts'
 import { indexProgress } from './index-progress.ts'
@@ -45,6 +45,7 @@ export async function buildGraph(ddl: Ddl, table: RelationRow, index: RelationRo
   })
   const building = vectors.build(spec, session.transaction.ensure(), {
     bytesMax: session.settings.number('maintenance_work_mem') * 1024,
+    threads: linkersOf(session.settings),
     check: () => session.checkInterrupts(),
   })
   try {

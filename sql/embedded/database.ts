@@ -102,7 +102,7 @@ export interface DatabaseOptions {
   readonly backups?: BackupPlace
   /** Threads beside this one, for long queries. */
   readonly threads?: ThreadOptions | undefined
-  /** Other graphs for vector indexes, for tests. */
+  /** For vector indexes; without them the graphs have a thread for each core, four at most. */
   readonly vectorGraphs?: Graphs
 }
 

@@ -17,7 +17,7 @@ const WORKS: ReadonlySet<string> = new Set(
    default_text_search_config default_transaction_deferrable default_transaction_isolation
    default_transaction_read_only enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop
    enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join
-   max_parallel_workers_per_gather max_parallel_workers parallel_setup_cost parallel_tuple_cost
+   max_parallel_maintenance_workers max_parallel_workers_per_gather max_parallel_workers parallel_setup_cost parallel_tuple_cost
    min_parallel_table_scan_size parallel_leader_participation force_parallel_mode
    enable_seqscan enable_sort extra_float_digits hba_file huge_pages idle_in_transaction_session_timeout
    idle_session_timeout listen_addresses lock_timeout log_autovacuum_min_duration log_connections

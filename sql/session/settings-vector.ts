@@ -50,6 +50,12 @@ export const VECTOR_FIELDS: Readonly<Record<string, (to: VectorSettings, value: 
   'alopex.min_recall': (to, value) => {
     to.minRecall = Number(value)
   },
+  max_parallel_workers_per_gather: (to, value) => {
+    to.workersPerQuery = Number(value)
+  },
+  max_parallel_workers: (to, value) => {
+    to.workers = Number(value)
+  },
   'hnsw.ef_search': (to, value, isSet) => {
     to.efSearch = isSet ? Number(value) : undefined
   },

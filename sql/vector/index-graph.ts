@@ -29,7 +29,7 @@ export interface IndexGraph {
   vector(slot: Slot): Uint8Array
   /** In this thread, now: for few. */
   link(slot: Slot): void
-  linkAll(from: Slot, until: Slot, onProgress?: (linked: number) => void): Promise<void>
+  linkAll(from: Slot, until: Slot, onProgress?: (linked: number) => void, threads?: number): Promise<void>
   search(query: Uint8Array, options: GraphSearchOptions): GraphSearch
   /** The same of the slots from `from` on, each measured: what is not linked. */
   sweep(query: Uint8Array, options: GraphSearchOptions & { readonly from: Slot }): GraphSearch

@@ -76,15 +76,16 @@ export class Linker {
     this.want()
   }
 
-  /** Links the tail up to a slot. */
-  async until(until: number): Promise<void> {
+  /** Links the tail up to a slot, in so many threads at most. */
+  async until(until: number, threads?: number): Promise<void> {
     const { progress } = this.#options
     const slots = this.#options.slots()
     const { linked } = slots
     const done = (count: number) => {
       progress.blocksDone = linked + count
     }
-    this.#linking = until - linked <= LINKED_HERE ? this.#here(slots, until) : slots.graph.linkAll(linked, until, done)
+    this.#linking =
+      until - linked <= LINKED_HERE ? this.#here(slots, until) : slots.graph.linkAll(linked, until, done, threads)
     try {
       await this.#linking
       slots.linked = until

@@ -365,7 +365,7 @@ export class LiveIndex implements VectorIndex {
     }
     this.#mark = txn.markOwn()
     this.#progress.linking(graph.slots)
-    await this.#linker.until(graph.slots)
+    await this.#linker.until(graph.slots, options.threads)
     this.#checkOpen()
     check()
     this.#progress.built(began)
@@ -572,6 +572,7 @@ export class LiveIndex implements VectorIndex {
     return new LiveSearch(source, txn, query, this.#packQuery(query), {
       effort: options.effort,
       all: options.all === true,
+      staysHere: options.staysHere,
       // A transaction's own rows come from elsewhere: their slots are passed over.
       allow: allow && slots.bitmap(allow, this.spec.rowPrefix.length, txn.snapshot),
       allowNames: own && allow && new Set(this.#names(allow)),

@@ -62,6 +62,7 @@ export interface SearchPlan {
   readonly effort: number
   /** No walk: every slot is measured. */
   readonly all: boolean
+  readonly staysHere: boolean | undefined
   readonly allow: Uint8Array | undefined
   readonly allowNames: ReadonlySet<string> | undefined
   readonly own: OwnEntries | undefined
@@ -86,15 +87,17 @@ export class LiveSearch implements VectorSearch {
     this.#txn = txn
     this.#query = query
     this.#plan = plan
-    const { effort, all, allow } = plan
+    const { effort, all, allow, staysHere } = plan
     const at = txn.snapshot
     const { graph, linked } = source
     // The tail is what lies there now.
     const until = graph.slots
     const walked = all ? 0 : linked
     this.#sources = [
-      new Source(walked === 0 ? undefined : graph.search(packed, { effort, at, allow, until: walked })),
-      new Source(walked === until ? undefined : graph.sweep(packed, { effort, at, allow, from: walked, until })),
+      new Source(walked === 0 ? undefined : graph.search(packed, { effort, at, allow, staysHere, until: walked })),
+      new Source(
+        walked === until ? undefined : graph.sweep(packed, { effort, at, allow, staysHere, from: walked, until }),
+      ),
     ]
     this.#own = this.#measureOwn()
   }

@@ -15,7 +15,18 @@ export interface VectorSettings {
   ivfflatIterativeScan: 'off' | 'relaxed_order'
   /** Share of the true nearest rows that a search is to find, 0 to 1. */
   minRecall: number
+  /** max_parallel_workers_per_gather and max_parallel_workers. */
+  workersPerQuery: number
+  workers: number
 }
+
+/** A long search goes to one other thread, unless the session is to use none. */
+export const staysHere = ({ workersPerQuery, workers }: VectorSettings): boolean =>
+  workersPerQuery === 0 || workers === 0
+
+/** Threads that link a graph: as in PostgreSQL, one beside the workers. */
+export const linkersOf = (settings: { number(name: string): number }): number =>
+  1 + Math.min(settings.number('max_parallel_maintenance_workers'), settings.number('max_parallel_workers'))
 
 export const defaultVectorSettings = (): VectorSettings => ({
   efSearch: undefined,
@@ -23,6 +34,8 @@ export const defaultVectorSettings = (): VectorSettings => ({
   probes: undefined,
   ivfflatIterativeScan: 'off',
   minRecall: 0.95,
+  workersPerQuery: 2,
+  workers: 8,
 })
 
 /** 53200: beyond maintenance_work_mem. */

@@ -67,7 +67,8 @@ export class TenantIndex extends EntriesIndex {
   }
 
   /** CREATE INDEX: makes the graphs of large tenants from the transaction's own entries. Throws 53200 beyond the limit, and what `check` throws. */
-  async build(txn: Txn, { bytesMax, check }: BuildOptions): Promise<void> {
+  async build(txn: Txn, options: BuildOptions): Promise<void> {
+    const { check } = options
     const counts = new Map<string, number>()
     this.#entries = await this.#read(txn.scanNewest(prefixSpan(this.spec.prefix)), counts, check)
     let bytes = 0
@@ -76,7 +77,7 @@ export class TenantIndex extends EntriesIndex {
       const prefix = (this.spec.prefix + tenant) as Key
       const graph = this.#options.make(prefix, false)
       this.#graphs.set(prefix, graph)
-      await graph.build(txn, { bytesMax, bytesTaken: bytes, check })
+      await graph.build(txn, { ...options, bytesTaken: bytes })
       bytes += graph.status.bytes
     }
     // Without entries the feed would not tell of the commit.

@@ -49,6 +49,8 @@ export interface SearchOptions {
   readonly effort: number
   /** Every entry is measured, without a walk: nothing is missed. `effort` is then how many come at a time. */
   readonly all?: boolean
+  /** It uses no other thread. */
+  readonly staysHere?: boolean
   /** Encoded tenant columns, for an index that has them. */
   readonly tenant: Key | undefined
   /** Only these rows are wanted. The search leads through other nodes and returns none of them. */
@@ -122,6 +124,8 @@ export interface BuildOptions {
   /** What graph and keys may take, and what others of the same index have taken of it. */
   readonly bytesMax: number
   readonly bytesTaken?: number
+  /** That link the graph, at most. */
+  readonly threads?: number
   /** Throws when the statement is to end. */
   check(): void
 }

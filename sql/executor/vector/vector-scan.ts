@@ -21,8 +21,8 @@ import type { Value } from '../../types/value.ts'
 import { dimensionsOf, type VectorValue } from '../../types/vector/packed.ts'
 import { GATHER_ELEMENTS } from '../../vector/calibration.ts'
 import { RowList } from '../../vector/row-list.ts'
-import type { VectorSettings } from '../../vector/settings.ts'
-import type { Hits, VectorIndex, VectorSearch } from '../../vector/vector-index.ts'
+import { staysHere, type VectorSettings } from '../../vector/settings.ts'
+import type { Hits, SearchOptions, VectorIndex, VectorSearch } from '../../vector/vector-index.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { compileLimits } from '../limit.ts'
@@ -300,7 +300,7 @@ function* searched(
         found.clear()
         seen = new Set(run.given)
         reached = Number.NEGATIVE_INFINITY
-        search = index.search(x.txn, run.query, { effort: Math.ceil(goal / share), all: true, tenant, allow: rows })
+        search = searchOf(index, x, run.query, { effort: Math.ceil(goal / share), all: true, tenant, allow: rows })
         isSure = true
         ended = false
         answers = -1
@@ -322,7 +322,7 @@ function* searched(
       for (const key of keys) seen.add(key)
       reached = Math.max(reached, distances.at(-1) ?? reached)
       search.close()
-      search = index.search(x.txn, run.query, { effort, all: wider.all, tenant, allow: undefined })
+      search = searchOf(index, x, run.query, { effort, all: wider.all, tenant, allow: undefined })
       isSure = wider.all
       answers = -1
     }
@@ -447,7 +447,7 @@ function* proposals(
     const { effort, isSet, all } = chooseEffort(index, settings, wanted, plan.share, false)
     if (all) note(run, 'Search Method', 'every entry measured')
     note(run, 'Effort', effort)
-    const search = index.search(x.txn, query, { effort, all, tenant, allow: undefined })
+    const search = searchOf(index, x, query, { effort, all, tenant, allow: undefined })
     const open = isSet || plan.filter === undefined ? undefined : effort
     return { search, rows: undefined, effort: open, isSure: all }
   }
@@ -465,7 +465,7 @@ function* proposals(
   const { effort, all } = graph
   note(run, 'Search Method', `graph over ${rows.count} gathered rows`)
   note(run, 'Effort', effort)
-  const search = index.search(x.txn, query, { effort, all, tenant, allow: rows })
+  const search = searchOf(index, x, query, { effort, all, tenant, allow: rows })
   return { search, rows, effort: undefined, isSure: all }
 }
 
@@ -475,3 +475,6 @@ function graphEffort(index: VectorIndex, settings: VectorSettings, wanted: numbe
   const chosen = chooseEffort(index, settings, wanted, rows / entries, true)
   return !chosen.all && chosen.effort >= entries ? undefined : chosen
 }
+
+const searchOf = (index: VectorIndex, x: Execution, query: Value, options: SearchOptions): VectorSearch =>
+  index.search(x.txn, query, staysHere(x.vectorSettings) ? { ...options, staysHere: true } : options)

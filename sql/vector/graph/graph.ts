@@ -68,6 +68,8 @@ export interface GraphSearchOptions {
   readonly until?: Slot
   /** As if this slot were not there: the walk neither finds it nor passes through it, unless the graph's walks begin there. */
   readonly without?: Slot
+  /** However long it is, it uses no other thread: it goes in slices. */
+  readonly staysHere?: boolean | undefined
 }
 
 /** Slots by ascending distance. Distances are the operator's: `<->` not squared, `<#>` negative. */
@@ -307,11 +309,11 @@ export class Graph {
   /**
    * Links the slots from `from` to before `until`, in the pool's threads; resolves when all are linked. One call at a
    * time: a later one waits for the earlier. Rejects when the graph is closed meanwhile.
-   * `onProgress` hears now and then how many slots were begun.
+   * `onProgress` hears now and then how many slots were begun. `threads`: at most; without it the pool decides.
    */
-  async linkAll(from: Slot, until: Slot, onProgress?: (linked: number) => void): Promise<void> {
+  async linkAll(from: Slot, until: Slot, onProgress?: (linked: number) => void, threads?: number): Promise<void> {
     while (this.#linking !== undefined) await this.#linking.catch(() => undefined)
-    this.#linking = this.#linkAll(from, until, onProgress)
+    this.#linking = this.#linkAll(from, until, onProgress, threads)
     try {
       await this.#linking
     } finally {
@@ -319,7 +321,12 @@ export class Graph {
     }
   }
 
-  async #linkAll(from: Slot, until: Slot, onProgress: ((linked: number) => void) | undefined): Promise<void> {
+  async #linkAll(
+    from: Slot,
+    until: Slot,
+    onProgress: ((linked: number) => void) | undefined,
+    threads: number | undefined,
+  ): Promise<void> {
     invariant(until <= this.slots, 'a slot to be linked is not there')
     if (from >= until) return
     const { pool, kernel, context, graph } = this.#inside
@@ -328,7 +335,7 @@ export class Graph {
     if (pool !== undefined) {
       const timer = onProgress === undefined ? undefined : setInterval(report, PROGRESS_MS)
       try {
-        await pool.link(graph, until)
+        await pool.link(graph, until, threads)
       } finally {
         clearInterval(timer)
       }

@@ -1,5 +1,5 @@
 /**
- * The threads that work on graphs. They start when the first graph asks for one, share the memory of every graph they are
+ * The threads that work on graphs. Each starts when there is work for it. They share the memory of every graph they are
  * told of, and keep no process alive while they have nothing to do.
  */
 import { availableParallelism } from 'node:os'
@@ -31,12 +31,15 @@ export class GraphPool {
   /** By the number of its context; undefined: ended, or not started yet. */
   readonly #threads: (Thread | undefined)[] = []
   readonly #attached = new Map<number, Attachment>()
+  readonly #linkers: () => number
   #graphs = 0
   #tasks = 0
   #closed = false
 
-  constructor(size = Math.min(4, Math.max(1, availableParallelism()))) {
+  /** `linkers`: how many of them link a graph in the background. */
+  constructor(size = Math.min(4, Math.max(1, availableParallelism())), linkers = (): number => size) {
     this.size = size
+    this.#linkers = linkers
   }
 
   /** A number that names the graph from now on. */
@@ -57,15 +60,16 @@ export class GraphPool {
 
   /** Goes on with a search in the thread that has the least to do. */
   async run(graph: number, image: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
-    const thread = this.#start().reduce((a, b) => (b.waiting.size < a.waiting.size ? b : a))
+    const loads = Array.from({ length: this.size }, (_, place) => this.#threads[place]?.waiting.size ?? 0)
+    const thread = this.#started(loads.indexOf(Math.min(...loads)))
     const result = await this.#ask(thread, { kind: 'run', graph, image }, [image.buffer])
     invariant(result !== undefined, 'a search came back without its image')
     return result
   }
 
-  /** All threads link the graph's next slots, up to `until`. */
-  async link(graph: number, until: number, threads = this.size): Promise<void> {
-    const linking = this.#start().slice(0, threads)
+  /** So many threads link the graph's next slots, up to `until`. */
+  async link(graph: number, until: number, threads = this.#linkers()): Promise<void> {
+    const linking = Array.from({ length: Math.min(threads, this.size) }, (_, place) => this.#started(place))
     await Promise.all(linking.map((thread) => this.#ask(thread, { kind: 'link', graph, until })))
   }
 
@@ -74,10 +78,9 @@ export class GraphPool {
     await Promise.all(this.#threads.splice(0).map(async (thread) => await thread?.worker.terminate()))
   }
 
-  /** All threads; those that are not there are started. */
-  #start(): Thread[] {
+  #started(place: number): Thread {
     invariant(!this.#closed, 'the pool is closed')
-    return Array.from({ length: this.size }, (_, place) => (this.#threads[place] ??= this.#thread(place)))
+    return (this.#threads[place] ??= this.#thread(place))
   }
 
   #thread(place: number): Thread {

@@ -227,7 +227,8 @@ export class OpenSearch implements GraphSearch {
       if (answer !== MORE) return answer === NOTHING ? undefined : resident.hits()
     }
     this.#state = 'away'
-    return resident.inside.pool === undefined ? this.#inSlices() : this.#inWorker(resident.inside.pool)
+    const { pool } = resident.inside
+    return pool === undefined || this.#wanted.staysHere === true ? this.#inSlices() : this.#inWorker(pool)
   }
 
   close(): void {
