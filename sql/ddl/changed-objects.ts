@@ -21,7 +21,8 @@ import { CLASS, CLASS_OF } from '../catalog/classes.ts'
 import type { Change, Editor } from '../catalog/editor.ts'
 import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../catalog/named-objects.ts'
 import { formatType, functionSignature, namespaceNamed, quoteIdentifier, quoteQualified } from '../catalog/names.ts'
-import type { Backend, ChangedObject, DroppedObject } from '../session/backend.ts'
+import type { Backend } from '../session/backend.ts'
+import type { ChangedObject, DroppedObject } from '../session/ddl-event.ts'
 
 interface Command {
   readonly session: Backend

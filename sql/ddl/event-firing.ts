@@ -8,7 +8,8 @@
  */
 import type { EventTriggerRow } from '../catalog/catalog.ts'
 import type { Editor } from '../catalog/editor.ts'
-import type { Backend, DdlEvent } from '../session/backend.ts'
+import type { Backend } from '../session/backend.ts'
+import type { DdlEvent } from '../session/ddl-event.ts'
 import { addressesOf, droppedBy } from './changed-objects.ts'
 
 /** Objects of commands that event triggers are told of. */

@@ -12,7 +12,6 @@ import type { Kv, ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
-import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
 import { FEATURE, untrustedPart } from '../catalog/own-routines/owners.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
@@ -25,7 +24,6 @@ import type { TableSizes } from '../planner/level.ts'
 import { isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
-import { PG_CATALOG } from '../types/oids.ts'
 import { quoteAs } from '../types/text/quote.ts'
 import type { TriggerEvent } from '../types/trigger.ts'
 import type { TypeContext } from '../types/type.ts'
@@ -36,6 +34,7 @@ import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-
 import type { Cluster, Steering } from './cluster.ts'
 import { checkCommit } from './commit-gate.ts'
 import type { Configuration } from './configuration.ts'
+import type { DdlEvent } from './ddl-event.ts'
 import { FunctionCalls } from './function-calls.ts'
 import { Leftovers } from './leftovers.ts'
 import { Passage } from './passage.ts'
@@ -44,12 +43,13 @@ import { type Portal, Portals } from './portal.ts'
 import type { PreparedTransactions } from './prepared-transactions.ts'
 import type { Progress } from './progress.ts'
 import { startStatement } from './scheduler.ts'
+import { type Path, SearchPaths } from './search-path.ts'
 import { SequenceCache } from './sequences.ts'
 import type { ConnectOptions, Field, Lendable, LoggedSession, MaybePromise, Sink } from './session.ts'
 import type { SessionSettings, SettingContext } from './settings.ts'
 import { AGREED_PARAMETER, SESSION_TOKEN } from './settings-cluster.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
-import { type PreparedQuery, type Statement, type StatementCache, statementCache } from './statement.ts'
+import type { PreparedQuery, Statement, StatementCache } from './statement.ts'
 import { StatementLog } from './statement-log.ts'
 import { rowsOfTag, type StatementStatistics } from './statement-statistics.ts'
 import { StatisticsSeen } from './statistics-seen.ts'
@@ -126,32 +126,6 @@ export interface Server {
   ended(backend: Backend): void
 }
 
-/** What a command has made or altered. `type`: of GRANT, which names no single object. */
-export interface ChangedObject {
-  readonly classOid: Oid
-  readonly object: Oid
-  readonly sub: number
-  readonly tag: string
-  readonly type?: string
-}
-/** As pg_event_trigger_dropped_objects() tells it. */
-export interface DroppedObject {
-  readonly classOid: Oid
-  readonly object: Oid
-  readonly sub: number
-  readonly isOriginal: boolean
-  readonly isTemporary: boolean
-  readonly type: string
-  readonly schema: string | null
-  readonly name: string | null
-  readonly identity: string
-}
-export type DdlEvent =
-  | { readonly kind: 'start' }
-  | { readonly kind: 'end'; readonly commands: readonly ChangedObject[] }
-  | { readonly kind: 'drop'; readonly dropped: readonly DroppedObject[] }
-  | { readonly kind: 'rewrite'; readonly table: number; readonly reason: number }
-
 export interface Identity {
   readonly pid: number
   readonly secret: number
@@ -163,18 +137,6 @@ export interface Identity {
 }
 
 export type ActivityState = 'active' | 'idle' | 'idle in transaction' | 'idle in transaction (aborted)'
-
-const EARLIER_PATHS_MAX = 8
-
-interface Path {
-  readonly setting: string
-  readonly version: number
-  readonly user: Oid
-  readonly temporary: Oid
-  readonly planning: string
-  readonly path: readonly Oid[]
-  readonly cache: StatementCache
-}
 
 /** A prepared statement of this session. */
 export interface Named {
@@ -343,9 +305,7 @@ export abstract class Backend implements ContextHost {
   #idleTimer: NodeJS.Timeout | undefined
   #running = false
   #closed = false
-  #known: Path | undefined
-  /** Those before it: a function with SET search_path or SECURITY DEFINER comes back to its own, and keeps its plans. */
-  #earlierPaths: readonly Path[] = []
+  readonly #paths = new SearchPaths(this)
   /** Settings whose new values the client is told when the statement is over, with what it knows. */
   readonly #toReport = new Map<string, string>()
   /** Inside a simple Query with several statements: they share one implicit transaction. */
@@ -476,88 +436,14 @@ export abstract class Backend implements ContextHost {
     return this.path().path
   }
 
-  /** What "$user" stands for. The role alopex must not find its new tables in the schema that alopex_enable has made. */
-  get #userSchema(): string | undefined {
-    const { catalog } = this
-    const name = catalog.role(this.userOid)?.name
-    const own = name === OWN_SCHEMA ? catalog.namespaceByName(name) : undefined
-    return own !== undefined && catalog.relationByName(own.oid, OWN_SCHEMA_MARK) !== undefined ? undefined : name
-  }
-
-  /** The effective path: temporary schema, pg_catalog where it is not listed, then the listed schemas that exist. */
   path(): Path {
-    const { catalog } = this
-    const setting = this.settings.quick.searchPath
-    const known = this.#known
-    if (
-      known !== undefined &&
-      known.version === catalog.version &&
-      known.setting === setting &&
-      known.user === this.userOid &&
-      known.temporary === this.tempNamespace &&
-      known.planning === this.settings.planning
-    ) {
-      return known
-    }
-    const recent = known?.version === catalog.version ? [known, ...this.#earlierPaths] : []
-    this.#known = recent.find(
-      ({ setting: its, user, temporary, planning }) =>
-        its === setting &&
-        user === this.userOid &&
-        temporary === this.tempNamespace &&
-        planning === this.settings.planning,
-    )
-    this.#earlierPaths = recent.filter((each) => each !== this.#known).slice(0, EARLIER_PATHS_MAX)
-    if (this.#known !== undefined) return this.#known
-    const user = this.#userSchema
-    const path: Oid[] = []
-    for (const name of splitIdentifiers(setting)) {
-      const schema = name === '$user' ? (user ?? '') : name
-      const found = schema === 'pg_temp' ? this.tempNamespace : catalog.namespaceByName(schema)?.oid
-      if (found !== undefined && found !== 0 && !path.includes(found)) path.push(found)
-    }
-    if (!path.includes(PG_CATALOG)) path.unshift(PG_CATALOG)
-    if (this.tempNamespace !== 0 && !path.includes(this.tempNamespace)) path.unshift(this.tempNamespace)
-    this.#known = {
-      setting,
-      version: catalog.version,
-      user: this.userOid,
-      temporary: this.tempNamespace,
-      planning: this.settings.planning,
-      path,
-      // Where policies hold each role has plans of its own.
-      cache: statementCache(
-        this.databaseOid,
-        path,
-        `${this.settings.planning}|${this.tempNamespace}|${catalog.hasRowSecurity ? this.userOid : ''}`,
-      ),
-    }
-    return this.#known
+    return this.#paths.now()
   }
-
-  /** The schemas of search_path that exist, without those that are looked in anyway. */
   listedNamespaces(): readonly Oid[] {
-    const user = this.#userSchema
-    const found: Oid[] = []
-    for (const name of splitIdentifiers(this.settings.get('search_path'))) {
-      const namespace =
-        name === 'pg_temp'
-          ? this.tempNamespace
-          : (this.catalog.namespaceByName(name === '$user' ? (user ?? '') : name)?.oid ?? oid(0))
-      if (namespace !== 0 && !found.includes(namespace)) found.push(namespace)
-    }
-    return found
+    return this.#paths.listed()
   }
-
-  /** The schema new objects go to; undefined when the path has none. */
   creationNamespace(): Oid | undefined {
-    const listed = splitIdentifiers(this.settings.get('search_path'))
-    const user = this.#userSchema
-    for (const name of listed) {
-      const found = this.catalog.namespaceByName(name === '$user' ? (user ?? '') : name)
-      if (found !== undefined) return found.oid
-    }
-    return undefined
+    return this.#paths.forCreation()
   }
 
   get logged(): LoggedSession {
@@ -1014,13 +900,3 @@ export abstract class Backend implements ContextHost {
 const OF_CONNECTION: ReadonlySet<SettingContext> = new Set(['backend', 'superuser-backend'])
 const IDLE_STATES = { I: 'idle', T: 'idle in transaction', E: 'idle in transaction (aborted)' } as const
 const LEVELS = ['debug5', 'debug4', 'debug3', 'debug2', 'debug1', 'debug', 'log', 'info', 'notice', 'warning', 'error']
-
-/** 'a, "B c", $user' to its names, folded as identifiers are. */
-export function splitIdentifiers(text: string): string[] {
-  const names: string[] = []
-  const pattern = /\s*(?:"((?:[^"]|"")*)"|([^",\s]+))\s*(?:,|$)/gy
-  for (let match = pattern.exec(text); match !== null && match[0] !== ''; match = pattern.exec(text)) {
-    names.push(match[1] !== undefined ? match[1].replaceAll('""', '"') : match[2]!.toLowerCase())
-  }
-  return names
-}

@@ -3,7 +3,8 @@ import { DESCRIBE_FUNCTIONS } from '../../catalog/functions/functions-describe.t
 import { sqlError } from '../../types/error.ts'
 import type { CallInfo, FunctionTable } from '../../types/function.ts'
 import { ArrayValue, type RecordValue, type Value } from '../../types/value.ts'
-import type { Backend, DdlEvent } from '../backend.ts'
+import type { Backend } from '../backend.ts'
+import type { DdlEvent } from '../ddl-event.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 function eventOf<K extends DdlEvent['kind']>(session: Backend, kind: K, fn: string, where: string) {
