@@ -32,6 +32,8 @@ export interface AnalyzedServer {
 }
 
 export interface Autoanalyze {
+  /** The settings have been read again: a nap that is too long now ends. */
+  reloaded(): void
   close(): Promise<void>
 }
 
@@ -47,13 +49,19 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
   let worker: ClientSession | undefined
   let closed = false
 
+  /** undefined during a round. */
+  let asleepSince: number | undefined
+
   const sleep = (): void => {
     if (closed) return
+    asleepSince ??= performance.now()
+    clearTimeout(timer)
     timer = setTimeout(
       () => {
+        asleepSince = undefined
         round = analyzeAll().then(sleep)
       },
-      Number(settings.get('autovacuum_naptime')) * 1000,
+      Math.max(0, asleepSince + Number(settings.get('autovacuum_naptime')) * 1000 - performance.now()),
     )
     timer.unref()
   }
@@ -108,6 +116,9 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
 
   sleep()
   return {
+    reloaded() {
+      if (asleepSince !== undefined) sleep()
+    },
     async close() {
       closed = true
       clearTimeout(timer)

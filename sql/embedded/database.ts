@@ -249,6 +249,7 @@ class Node implements EmbeddedDatabase, Server {
     this.#unfollow = this.configuration?.follow(() => {
       this.lender?.recall()
       settings.reload(options.settings, () => true)
+      this.#autoanalyze?.reloaded()
       for (const backend of this.backends.values()) backend.reloadSettings()
     })
     this.vectors = openVectorIndexes({
