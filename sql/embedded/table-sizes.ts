@@ -2,7 +2,7 @@
  * About how many rows tables have, for the planner. A small table's are counted, whatever old versions lie between them:
  *
  *     up to SAMPLE_ROWS rows       counted
- *     analyzed by this process     counted then, and what was inserted and deleted since
+ *     made or analyzed since start counted then, and what was inserted and deleted since
  *     analyzed before              counted then, times how the store has grown
  *     never analyzed               bytes ÷ the width of the first rows, or of its columns when the table is large
  *
@@ -69,9 +69,10 @@ export function tableSizes(
     const bytes = kv.approximateBytes(relationSpan(catalog.databaseOid, table))
     const { rows, whole, rowBytes } = measured(catalog, table, bytes)
     if (whole) return Math.max(1, rows)
-    if (statistics === undefined || statistics.rows === 0 || statistics.bytes === 0)
-      return Math.max(rows, bytes / rowBytes)
     const counted = counters.known(oid)?.rows ?? Number.NaN
+    // Fewer than were just seen: they came uncounted. Bytes say little of rows in memory, which all take the average width there.
+    if (statistics === undefined || statistics.rows === 0 || statistics.bytes === 0)
+      return isFollowed && counted >= rows ? counted : Math.max(rows, bytes / rowBytes)
     if (!Number.isNaN(counted)) return Math.max(rows, counted)
     return Math.max(rows, (statistics.rows * bytes) / statistics.bytes)
   }

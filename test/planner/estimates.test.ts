@@ -74,6 +74,22 @@ test("a table's size follows its rows, not its old versions, and sees the transa
   await close()
 })
 
+test('the rows of a table that was never analyzed are followed, however they came', async () => {
+  const { ask, close } = await openEmbedded()
+  const rowsOf = async (table: string) => estimated(await ask(`EXPLAIN SELECT * FROM ${table}`))
+  await ask('CREATE TABLE made AS SELECT i FROM generate_series(1, 30000) i')
+  await ask('CREATE MATERIALIZED VIEW kept AS SELECT * FROM made')
+  await ask('DELETE FROM made WHERE i > 9000')
+  expect([await rowsOf('made'), await rowsOf('kept')]).toEqual([9000, 30_000])
+  await ask('REFRESH MATERIALIZED VIEW kept')
+  expect(await rowsOf('kept')).toBe(9000)
+  await ask('SET track_counts = off')
+  await ask('CREATE TABLE uncounted (i int)')
+  await ask('INSERT INTO uncounted SELECT generate_series(1, 30000)')
+  expect(await rowsOf('uncounted')).toBeGreaterThan(15_000)
+  await close()
+})
+
 test('a large table that was never analyzed is estimated by a look at its rows', async () => {
   const { ask, close } = await openEmbedded()
   await ask('CREATE TABLE big (id int PRIMARY KEY, day int, who int, status text, note text)')
