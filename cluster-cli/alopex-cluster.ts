@@ -2,6 +2,7 @@
  * The command `alopex-cluster`: a distributed cluster, and the certificates of any.
  *
  *     alopex-cluster init | start | stop                   its nodes on this machine
+ *     alopex-cluster init --from                           makes one of a running primary and its replicas
  *     alopex-cluster join                                  a further node, in the foreground
  *     alopex-cluster status | ranges | split               asked of any node
  *     alopex-cluster decommission | check                  likewise

@@ -3,6 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type pg from 'pg'
 import { check, printVerdict } from './check/check.ts'
+import { distribute, LARGE_ROWS } from './distribute.ts'
+import { joinArguments } from './join.ts'
 import { LocalCluster, type LocalNode, NODES_MAX } from './local-cluster.ts'
 import { addressText, readFrom } from './migrate/connections.ts'
 import { migrate, undo } from './migrate/migrate.ts'
@@ -12,6 +14,7 @@ import { addNode, connected, readStatus } from './replication.ts'
 import { addShapeCommands } from './shapes.ts'
 
 const FOLDER = './cluster'
+const SHARDS = 4
 
 interface Place {
   readonly data?: string
@@ -26,6 +29,9 @@ interface InitOptions {
   readonly data: string
   readonly port: number
   readonly clusterPort: number
+  readonly from?: string
+  readonly shards?: number
+  readonly username?: string
 }
 
 /** `serve` is given the arguments of a server that this process is to become. */
@@ -33,11 +39,30 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
   const local = (name: string): Command =>
     program.command(name).option('--data <folder>', "the cluster's folder", FOLDER)
   local('init')
-    .description('Makes a distributed cluster on this machine, and leaves it running.')
+    .description(
+      'Makes a distributed cluster on this machine, and leaves it running; or makes one of a running server.',
+    )
     .option('--nodes <number>', 'how many', upTo(NODES_MAX), 3)
     .option('--port <port>', 'for clients of the first node; the others have the next ones', upTo(65_535), 5432)
     .option('--cluster-port <port>', 'the same for the nodes among themselves', upTo(65_535), 7000)
-    .action(async ({ data, nodes, port, clusterPort }: InitOptions) => {
+    .addOption(
+      new Option('--from <host:port>', 'this server and its replicas become the nodes, while they serve').conflicts([
+        'nodes',
+        'data',
+        'port',
+        'clusterPort',
+      ]),
+    )
+    .option(
+      '--shards <number>',
+      `with --from: ranges for each table of ${LARGE_ROWS} rows or more (${SHARDS})`,
+      upTo(64),
+    )
+    .option('-U, --username <name>', 'with --from: as whom (PGUSER, postgres)')
+    .action(async ({ data, nodes, port, clusterPort, from, shards, username }: InitOptions) => {
+      if (from !== undefined)
+        return await distribute(readFrom(from, username ?? process.env.PGUSER ?? 'postgres'), shards ?? SHARDS, say)
+      if (shards !== undefined) throw new Error('--shards goes with --from: a new cluster has no tables to cut')
       const cluster = await LocalCluster.init(data, nodes, port, clusterPort)
       sayStarted(cluster, cluster.nodes)
     })
@@ -60,13 +85,11 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
     )
     .requiredOption(
       '--seed <host:port>',
-      'where clients reach a node of the cluster; status --join prints all it takes',
+      'a node of the cluster, by either of its ports; status --join prints all it takes',
     )
     .allowUnknownOption()
     .allowExcessArguments()
-    .action(({ seed }: { readonly seed: string }, { args }: Command) =>
-      serve(['--mode', 'replica', '--primary', seed, ...args]),
-    )
+    .action(async ({ seed }: { readonly seed: string }, { args }: Command) => serve(await joinArguments(seed, args)))
   addQuestions(program)
   addTasks(program)
   addShapeCommands<Place>({

@@ -21,6 +21,7 @@ import { GraphPool } from '../sql/vector/graph/pool.ts'
 import { openGraphs } from '../sql/vector/graphs.ts'
 import { linkersOf } from '../sql/vector/settings.ts'
 import { EngineError } from '../storage/engine/engine.ts'
+import { exchangeable } from '../storage/engine/exchangeable.ts'
 import { openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
 import { systemClock } from '../storage/keys/clock.ts'
 import type { Kv } from '../storage/kv/kv.ts'
@@ -88,7 +89,7 @@ const GRAPH_THREADS_MAX = 16
 type OpenDatabase = (
   kv: Kv,
   cluster?: Cluster,
-  openLine?: () => ThreadLine,
+  openLine?: () => ThreadLine | undefined,
   foundCluster?: () => Promise<Cluster>,
 ) => Promise<EmbeddedDatabase>
 
@@ -107,8 +108,7 @@ function databaseOpener(
       (await import('../storage/kv/tiny-ranges.ts')).cutAsWritten(kv, rangeRows)
     return await openDatabase(kv, {
       osUser: systemUser(),
-      settings:
-        cluster?.isReplica === true && cluster.distribution === undefined ? ofReplica(configuration) : configuration,
+      settings: cluster?.isReplica === true ? ofReplica(configuration, cluster) : configuration,
       configuration,
       firstPassword: config.firstPassword,
       spillFolder,
@@ -131,10 +131,10 @@ function databaseOpener(
   }
 }
 
-const ofReplica = (configuration: ServerConfiguration): Iterable<Layer> => ({
+const ofReplica = (configuration: ServerConfiguration, cluster: Cluster): Iterable<Layer> => ({
   *[Symbol.iterator]() {
     yield* configuration
-    yield ['in_hot_standby', 'on', { source: 'override' }]
+    if (cluster.distribution === undefined) yield ['in_hot_standby', 'on', { source: 'override' }]
   },
 })
 
@@ -204,14 +204,15 @@ async function openSingleNode(
   // A member of a cluster has other nodes to listen to.
   const engine = openStore(path, config, log, () => founding === undefined && isAlone())
   try {
-    const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
+    const store = exchangeable(engine)
+    const kv = await openKv(store.engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
     const { switchboard } = steering.options
     let node: Node | undefined
     let tls: Topology['tls']
     const found = async (): Promise<Node> => {
       if (steering.writes !== 'all') throw new ConfigError('nodes cannot be added while the consistency is "ap"')
       if (kv.cuts.isCut) throw cutStore()
-      node = await foundAround(nodeOptions(config, log, configuration, steering), engine, { kv, database })
+      node = await foundAround(nodeOptions(config, log, configuration, steering), engine, { kv, database, store })
       tls = node.credentials
       // The listener takes the node's certificate.
       if (tls !== undefined) configuration.reload()
@@ -223,7 +224,7 @@ async function openSingleNode(
     }
     const open = databaseOpener(config, configuration, path, steering)
     const foundOnce = (): Promise<Node> => (founding ??= found().catch(failed))
-    const database: EmbeddedDatabase = await open(kv, undefined, undefined, foundOnce)
+    const database: EmbeddedDatabase = await open(kv, undefined, () => node?.openLine(), foundOnce)
     let wasEmpty: boolean | undefined
     switchboard.current = database
     return {

@@ -8,6 +8,7 @@
  *
  * A message is lost when there is no connection: Raft sends again. Nodes that are reached from other machines speak TLS, each side
  * with a certificate of the cluster (certificate.ts): whoever has none is not even greeted. On one machine they do without.
+ * Anybody is told the node's port for clients, where newcomers ask to be let in.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
@@ -22,6 +23,8 @@ const PROTOCOL = 2
 /** A greeting is short: nobody makes this node keep more before he is known. */
 const HELLO_BYTES_MAX = 1 << 16
 const RETRY_MS = 200
+/** The first byte of a client's first record. */
+const TLS_HANDSHAKE = 0x16
 const HELLO_MS = 5000
 /** A machine that was switched off does not close its connections: who is dialled says every second that it is there. */
 const ALIVE_MS = 1000
@@ -41,6 +44,8 @@ export interface MeshOptions {
   readonly cluster: string
   readonly secret: Buffer
   readonly self: NodeId
+  /** Where this node's clients connect. */
+  readonly sqlPort?: number
   received(message: unknown, from: NodeId): void
   /** That node's connection to this one has ended. */
   lost(node: NodeId): void
@@ -78,10 +83,7 @@ export class Mesh {
   /** Port 0: any free one; host *: every address. Gives the port. Rejects with Node's error. */
   listen({ host, port }: MeshAddress): Promise<number> {
     const greet = (socket: Socket): void => this.#greet(socket)
-    const server =
-      host === undefined
-        ? createServer({ noDelay: true }, greet)
-        : tls.createServer({ ...tlsOptions(this.#credentials()), requestCert: true, handshakeTimeout: HELLO_MS }, greet)
+    const server = createServer({ noDelay: true }, host === undefined ? greet : this.#behindTls(greet))
     this.#server = server
     server.on('connection', (socket) => this.#keep(socket))
     return new Promise((resolve, reject) => {
@@ -91,6 +93,26 @@ export class Mesh {
         resolve((server.address() as AddressInfo).port)
       })
     })
+  }
+
+  /** Whoever begins with anything but TLS is told the port for clients, and nothing else. */
+  #behindTls(greet: (socket: Socket) => void): (socket: Socket) => void {
+    const options = { ...tlsOptions(this.#credentials()), requestCert: true, handshakeTimeout: HELLO_MS }
+    const secure = tls.createServer(options, greet).on('tlsClientError', (_, socket) => socket.destroy())
+    return (socket) => {
+      const late = setTimeout(() => socket.destroy(), HELLO_MS)
+      socket.on('error', () => {}) // 'close' follows
+      socket.on('close', () => clearTimeout(late))
+      socket.once('data', (first) => {
+        if (first[0] !== TLS_HANDSHAKE) {
+          socket.end(Buffer.concat(encodeFrame({ sqlPort: this.#options.sqlPort })))
+          return
+        }
+        clearTimeout(late)
+        socket.pause().unshift(first)
+        secure.emit('connection', socket)
+      })
+    }
   }
 
   setPeers(addresses: ReadonlyMap<NodeId, MeshAddress>): void {
@@ -166,7 +188,7 @@ export class Mesh {
       const alive = setInterval(() => write(socket, { isAlive: true }), ALIVE_MS)
       socket.on('close', () => clearInterval(alive))
     })
-    write(socket, { nonce })
+    write(socket, { nonce, sqlPort: this.#options.sqlPort })
   }
 
   async close(): Promise<void> {

@@ -7,13 +7,15 @@
  *     4   loads (storage/range/load.ts); questions about other nodes' sessions; packs in GIN indexes; foreign and text search objects
  *     5   a group for each range (../log/range-groups.ts); a quorum of all; changes of shape (server/cluster/shapes)
  *     6   commits over several ranges in one step (storage/router/rounds.ts)
- *     7   ranges that only some nodes hold, or another node leads; reads and fragments on other nodes
+ *     7   ranges that only some nodes hold, or another node leads; reads and fragments on other nodes; a running cluster
+ *         becomes a distributed one
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.
  */
 export const VERSION = 7
 export const PLACES_VERSION = 7
+export const DISTRIBUTING_VERSION = 7
 export const ROUNDS_VERSION = 6
 /** Of what SQL makes and keeps in the catalog. */
 export const OBJECTS_VERSION = 4

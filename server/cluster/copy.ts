@@ -20,6 +20,7 @@ import { addressOf } from './contact.ts'
 import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 import { FolderTaker, giveStore, isOfStore, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
+import { sqlPortAt } from './seed.ts'
 
 export interface Address {
   readonly host: string
@@ -187,17 +188,26 @@ async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
     const isRefused = code === '28P01' || code === '28000'
     const why =
       isRefused && login !== undefined ? (keys === undefined ? NOT_LET_IN : `${message} (--tls-ca there?)`) : message
-    const hint = message.includes('terminated unexpectedly') ? ' (it takes the port of SQL, not the cluster port)' : ''
-    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}${hint}`, { cause: code })
+    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}`, { cause: code })
   }
   return client
 }
 
+/** A person may have named a node by its cluster port. */
+export function clientsAddress({ host, port }: Address): Promise<Address> {
+  const refused = ({ code, message }: NodeJS.ErrnoException): never => {
+    throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${message || code}`, { cause: code })
+  }
+  return whenUp(async () => ({ host, port: await sqlPortAt(host, port).catch(refused) }))
+}
+
+const connectWhenUp = (primary: Address, way: Way): Promise<pg.Client> => whenUp(() => connect(primary, way))
+
 /** Nodes are often started together. */
-async function connectWhenUp(primary: Address, way: Way): Promise<pg.Client> {
+async function whenUp<T>(reach: () => Promise<T>): Promise<T> {
   for (const end = performance.now() + CONNECT_MS; ; await sleep(200)) {
     try {
-      return await connect(primary, way)
+      return await reach()
     } catch (error) {
       const { cause } = error as Error
       if ((cause !== 'ECONNREFUSED' && cause !== '57P03') || performance.now() > end) throw error
@@ -248,8 +258,9 @@ export async function joinCluster(
       'a node of another machine needs a token, which alopex-cli replication add prints, or a certificate with --tls-ca',
     )
   const way = { login, isEncrypted: host !== undefined, ...(keys && { keys }) }
+  const seed = await clientsAddress(named)
   // Only the node that has made a token knows it.
-  const primary = typeof proof === 'string' ? named : await primaryBehind(named, way)
+  const primary = typeof proof === 'string' ? seed : await primaryBehind(seed, way)
   const client = await connectWhenUp(primary, way)
   try {
     const port = newcomer.port ?? (await freePort())

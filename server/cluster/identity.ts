@@ -12,6 +12,8 @@ export interface Identity {
   readonly secret: string
   /** Where this node listens for the others. */
   readonly port: number
+  /** Where it last listened for clients, if all nodes are on this machine. */
+  readonly clientPort?: number
   /** It never votes, leads or takes writes. */
   readonly isForReads?: true
   /** It votes and has no rows. */

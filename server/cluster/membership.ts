@@ -8,7 +8,8 @@ import { CLUSTER } from '../../replication/log/entry-store.ts'
 import { everyone, VOTERS_MAX } from '../../replication/raft/members.ts'
 import { type MembersStep, NO_DATA } from '../../replication/raft/message.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
-import { versionOf } from '../../replication/transport/version.ts'
+import { DISTRIBUTING_VERSION, versionOf } from '../../replication/transport/version.ts'
+import { changingShape } from '../../sql/session/cluster.ts'
 import { notSupported, sqlError } from '../../sql/types/error.ts'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
@@ -131,6 +132,34 @@ export class Membership {
     await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>
       wanted().equals(agreementBytes(this.#roster.agreement)),
     )
+  }
+
+  /** This one entry makes the cluster a distributed one: each node does the rest when it applies it, or starts (serving.ts). */
+  distribute(): Promise<void> {
+    const wanted = (): Buffer => {
+      this.#refuseUndistributable()
+      return agreementBytes({ ...this.#roster.agreement, isDistributed: true })
+    }
+    const isDone = (): boolean => this.#roster.agreement.isDistributed === true
+    // No witness comes in between.
+    const done = this.#joining.then(() => this.#change([{ kind: 'update', node: CLUSTER }], wanted, isDone))
+    this.#joining = done.catch(() => {}) // its caller hears of it
+    return done
+  }
+
+  #refuseUndistributable(): void {
+    const { replication, needsAll, apart } = this.#roster.agreement
+    const refused = (what: string, hint: string) => notSupported(`${what} in a distributed cluster`, { hint })
+    if (apart !== undefined) throw changingShape()
+    if (replication !== 'semi-sync')
+      throw refused(`${replication} replication`, "First: ALTER SYSTEM SET alopex.replication = 'semi-sync'.")
+    if (needsAll === true) throw refused('the quorum "all"', "First: SELECT alopex_set_consistency('cp', 'majority').")
+    for (const { name, isWitness, isForReads, version } of this.#roster.contacts().values()) {
+      if (isWitness || isForReads)
+        throw refused(isWitness ? 'a witness' : 'a read replica', `First: alopex-cli replication remove ${name}.`)
+      if (versionOf({ version }) < DISTRIBUTING_VERSION)
+        throw sqlError('55000', `the node "${name}" is of an earlier release`, { hint: 'Upgrade it first.' })
+    }
   }
 
   /** One after the other: each gets a number of its own. */

@@ -40,6 +40,7 @@ import { ConfigError } from '../config.ts'
 import { hasArrivals } from '../socket-pump.ts'
 import { addressOf, type Contact } from './contact.ts'
 import { Entrance } from './entrance.ts'
+import type { ThreadLine } from './far/messages.ts'
 import { FragmentRunner } from './fragment-runner.ts'
 import { Fragments } from './fragments.ts'
 import { type Identity, type Member, writeIdentity } from './identity.ts'
@@ -107,6 +108,7 @@ export class Node implements Cluster {
       cluster: identity.cluster,
       secret: this.#secret,
       self: nodeId(identity.id),
+      sqlPort: addressOf(options.address).port,
       received: (message, from) => this.#post.receive(message as Received, from),
       lost: (node) => {
         this.#group.lost(node)
@@ -204,11 +206,15 @@ export class Node implements Cluster {
   }
 
   async #enter(founds: boolean, snapshot: Snapshot | undefined): Promise<void> {
-    const { folder, network, clusterPort } = this.#options
+    const { folder, network, clusterPort, address } = this.#options
     const wanted = clusterPort ?? this.#state.identity.port
     try {
       const port = await this.#mesh.listen({ host: network?.listen, port: wanted })
-      this.#state.identity = { ...this.#state.identity, port }
+      this.#state.identity = {
+        ...this.#state.identity,
+        port,
+        ...(network === undefined && { clientPort: addressOf(address).port }),
+      }
     } catch (error) {
       throw new ConfigError(`could not listen for other nodes on port ${wanted}: ${(error as Error).message}`)
     }
@@ -244,13 +250,19 @@ export class Node implements Cluster {
     const machine = machineOf(engine)
     if (founds) await foundLog(engine, machine, this.#options, this.#self, this.#contact)
     const store = openStoredLog(engine, machine, folder)
-    const ranges = readAgreement(store.contacts.get(CLUSTER)).isDistributed && (await loadRangeGroups())
-    if (isDistributed && ranges === undefined)
+    if (isDistributed && readAgreement(store.contacts.get(CLUSTER)).isDistributed === undefined)
       throw new ConfigError(
-        `${folder} belongs to a primary and its replicas: making a distributed cluster of them is not supported`,
+        `${folder} belongs to a primary and its replicas: start it as before, and run alopex-cluster init --from`,
       )
-    const far = ranges && (await import('./far/courier.ts'))
-    this.#state.courier = far && new far.Courier(this.#options, this.#state.identity, this.#roster)
+    const [ranges, far] = await Promise.all([loadRangeGroups(), import('./far/courier.ts')])
+    /** True: the nodes have agreed on them, and they were not there yet. */
+    const openRanges = (): boolean => {
+      if (this.#ranges !== undefined || this.#roster.agreement.isDistributed === undefined) return false
+      this.#state.courier = new far.Courier(this.#options, this.#state.identity, this.#roster)
+      this.#roster.ranges = new ranges.RangeGroups(this.#rangeOptions)
+      return true
+    }
+    this.#roster.ranges = this.#state.courier = undefined
     this.#recovery.failure = undefined
     this.#roster.group = new Group(
       {
@@ -271,6 +283,7 @@ export class Node implements Cluster {
         isWitness: this.#state.identity.isWitness,
         membersChanged: () => {
           if (this.#isRemoved) this.#retire()
+          else if (openRanges()) this.#serving.distribute()
           // A node that was removed is still to be told so.
           setTimeout(() => this.#state.isClosing || this.#connect(), FAREWELL_MS).unref()
           this.#await()
@@ -284,7 +297,7 @@ export class Node implements Cluster {
       },
       store,
     )
-    this.#roster.ranges = ranges && new ranges.RangeGroups(this.#rangeOptions)
+    openRanges()
     this.#connect()
     this.#await()
   }
@@ -547,6 +560,15 @@ export class Node implements Cluster {
     if (change.needsAll === true && this.#roster.version < QUORUM_VERSION)
       throw sqlError('55000', 'commits can wait for all nodes only when all have been upgraded')
     await this.#membership.agree(change)
+  }
+  /** Resolves when this primary commits through the ranges' logs. */
+  async distribute(): Promise<void> {
+    await this.#serving.sharing(() => this.#membership.distribute())
+    await this.#serving.settled
+  }
+  /** For a thread of its database, where rows may lie on other nodes. */
+  openLine(): ThreadLine | undefined {
+    return this.#state.courier?.openLine()
   }
   /** Commits wait for every replica that can be reached. */
   get isInStep(): boolean {

@@ -5,7 +5,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
-import { copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
+import { clientsAddress, copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
 import { type Identity, readIdentity } from './identity.ts'
 import { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
@@ -63,7 +63,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
       throw new ConfigError(
         `the copy of the primary in ${folder} is not whole: start this node with --mode replica --primary`,
       )
-    await copyAnew(primary, folder, Buffer.from(identity.secret, 'hex'), network !== undefined)
+    await copyAnew(await clientsAddress(primary), folder, Buffer.from(identity.secret, 'hex'), network !== undefined)
     isCopy = true
   }
   const engine = options.openEngine()

@@ -40,7 +40,7 @@ export interface NodeOptions {
   /** Default: this node's. */
   openEngine(folder?: string): Engine
   /** `openLine`: for each of its other threads, where rows may lie on other nodes. */
-  openDatabase(kv: Kv, cluster: Cluster, openLine?: () => ThreadLine): Promise<EmbeddedDatabase>
+  openDatabase(kv: Kv, cluster: Cluster, openLine?: () => ThreadLine | undefined): Promise<EmbeddedDatabase>
   /** What clients see. */
   readonly switchboard: Switchboard
   /** Of its HTTP door. */

@@ -28,7 +28,7 @@ export interface Agreement {
   readonly needsAll?: boolean
   /** The group ends: there are no more commits. */
   readonly apart?: Apart
-  /** The store is cut, and each range has a group of its own. Said when the cluster is founded. */
+  /** The store is cut, and each range has a group of its own. Said when the cluster is founded, or later; never taken back. */
   readonly isDistributed?: true
 }
 

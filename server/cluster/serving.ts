@@ -8,7 +8,9 @@ import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import type { Cluster } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { Batch } from '../../storage/engine/engine.ts'
+import { type Exchangeable, exchangeable } from '../../storage/engine/exchangeable.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
+import { hasDirectory } from '../../storage/kv/cuts.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
@@ -19,15 +21,19 @@ import { LOOK_MS } from './membership.ts'
 import type { NodeOptions, NodeState } from './options.ts'
 import { type ReplicaReaders, untilUnread } from './readers.ts'
 import type { Roster } from './roster.ts'
-import { syncStore } from './stored-log.ts'
+import { foundRangesOf, syncStore } from './stored-log.ts'
 
 /** Who has asked for what ends the sessions is answered before. */
 export const FAREWELL_MS = 200
+/** For transactions on a replica when the cluster becomes distributed. Commits may be waiting meanwhile. */
+const LAST_READS_MS = 1000
 
 /** A server on its own. */
 export interface Running {
   readonly kv: Kv
   readonly database: EmbeddedDatabase
+  /** Under its kv. */
+  readonly store: Exchangeable
 }
 
 export interface ServingParts {
@@ -55,6 +61,10 @@ export class Serving {
   #isShared = true
   /** Nodes that are being taken in. */
   #joining = 0
+  /** Under a database that was opened before the cluster was distributed, and has not followed yet. */
+  #undistributed: Exchangeable | undefined
+  /** Resolves when the last transaction of such a replica has ended. */
+  #lastReads: Promise<void> | undefined
 
   constructor(options: NodeOptions, { state, roster, readers, cluster }: ServingParts) {
     this.#options = options
@@ -65,7 +75,8 @@ export class Serving {
   }
 
   /** The database is open, and stays so. */
-  adopt({ kv, database }: Running): void {
+  adopt({ kv, database, store }: Running): void {
+    this.#undistributed = store
     this.kv = kv
     kv.oldestElsewhere = this.#readers.oldest
     this.database = database
@@ -121,11 +132,14 @@ export class Serving {
     this.#openedIn = group.term
     this.#isShared = role === 'replica' || this.#hasOthers
     const courier = role === 'primary' ? state.courier : undefined
-    const engine = courier?.engineOver(state.engine) ?? state.engine
+    if (courier !== undefined) await foundRangesOf(group, state.engine, this.#roster.self)
+    this.#undistributed = state.courier === undefined ? exchangeable(state.engine) : undefined
+    const engine = courier?.engineOver(state.engine) ?? this.#undistributed?.engine ?? state.engine
     this.kv = await openKv(engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
     this.kv.oldestElsewhere = role === 'primary' ? this.#oldestElsewhere : () => 0
     this.role = role
-    this.database = await this.#options.openDatabase(this.kv, this.#cluster, courier?.openLine)
+    const openLine = role === 'primary' ? () => state.courier?.openLine() : undefined
+    this.database = await this.#options.openDatabase(this.kv, this.#cluster, openLine)
     switchboard.current = this.database
     // Its role may have changed again meanwhile.
     if (!this.fits) void this.reopen()
@@ -165,6 +179,7 @@ export class Serving {
   /** Waits for readers that would miss what a batch takes away, then ends them. */
   readersGone(batches: readonly Batch[]): Promise<void> | undefined {
     if (this.role !== 'replica') return undefined
+    if (this.#lastReads !== undefined) return this.#lastReads
     return untilUnread(batches, {
       before: (at) => this.kv?.readersBefore(at) ?? [],
       end: (pid) => this.database?.endReader(pid),
@@ -192,6 +207,42 @@ export class Serving {
     } finally {
       this.#joining--
     }
+  }
+
+  /** The nodes have just agreed to be a distributed cluster. Sessions go on. */
+  distribute(): void {
+    const follow = async (): Promise<void> => {
+      const [store, kv, database] = [this.#undistributed, this.kv, this.database]
+      this.#undistributed = undefined
+      if (store === undefined || kv === undefined || database === undefined) return
+      if (this.role === 'primary') await this.#coordinate(store, kv, database)
+      // One that was behind has applied what came next too: its tables are at no one moment any more.
+      else await database.stopAnswering(hasDirectory(this.#state.engine) ? 0 : LAST_READS_MS)
+      this.#options.log.info('the cluster is distributed now')
+    }
+    const followed = this.inTurn(follow, (error) => {
+      this.#options.log.error({ err: error }, 'could not go on in a distributed cluster: sessions end')
+      this.role = undefined
+      void this.reopen()
+    })
+    if (this.role === 'replica')
+      this.#lastReads = followed.then(() => {
+        this.#lastReads = undefined
+      })
+  }
+
+  /** Commits wait from before the tables have a range of their own until its log takes them. */
+  async #coordinate(store: Exchangeable, kv: Kv, database: EmbeddedDatabase): Promise<void> {
+    const { engine, courier } = this.#state
+    const { group, ranges, self } = this.#roster
+    const openLog: OpenLog = async (id, machine) => {
+      await foundRangesOf(group, engine, self)
+      return await ranges!.openLog(id, machine)
+    }
+    store.exchange(courier!.engineOver(engine))
+    database.renewThreads()
+    await kv.changeLog(openLog, true)
+    kv.oldestElsewhere = this.#oldestElsewhere
   }
 
   /** On the primary. */

@@ -47,7 +47,11 @@ const IDLE_MS = 10_000
 const ownHeapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MB)
 
 /** Together their heaps may grow as large as this thread's. */
-export function workerThreads(count: number, place: ThreadPlace, openLine?: () => ThreadLine): ThreadOptions {
+export function workerThreads(
+  count: number,
+  place: ThreadPlace,
+  openLine?: () => ThreadLine | undefined,
+): ThreadOptions {
   const heapMb = Math.max(HEAP_MB_MIN, Math.floor(ownHeapMb() / count))
   return {
     count,

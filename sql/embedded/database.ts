@@ -145,6 +145,10 @@ export interface EmbeddedDatabase extends Database {
   isEmpty(): boolean
   /** A database on its own has become a primary. */
   enterCluster(cluster: Cluster): void
+  /** The cluster has become distributed. On a replica: transactions that are still open here after so long are ended. */
+  stopAnswering(graceMs: number): Promise<void>
+  /** On its primary: threads that know nothing of rows on other nodes make room for new ones. */
+  renewThreads(): void
   /** From now on no other thread answers a client. */
   recallConnections(): void
   /** For other nodes: what this one's sessions do, and signals to them. */
@@ -466,6 +470,23 @@ class Node implements EmbeddedDatabase, Server {
 
   recallConnections(): void {
     this.lender?.recall()
+  }
+
+  async stopAnswering(graceMs: number): Promise<void> {
+    const isReading = ({ pid, running, transaction }: Backend): boolean =>
+      this.backends.has(pid) && (running || transaction.block !== 'idle')
+    let readers = [...this.backends.values()].filter(isReading)
+    for (const end = performance.now() + graceMs; readers.length > 0 && performance.now() < end; ) {
+      await new Promise((resolve) => setTimeout(resolve, 2))
+      readers = readers.filter(isReading)
+    }
+    for (const reader of readers) reader.endReader()
+    await this.vectors.close()
+  }
+
+  renewThreads(): void {
+    this.lender?.recall()
+    for (const thread of this.threads?.all ?? []) thread.renew()
   }
 
   enterCluster(cluster: Cluster): void {

@@ -45,8 +45,6 @@ export class Passage {
   readonly #cluster: Cluster
   /** This node is the primary: what is passed on are queries, and each leaves nothing behind. A session ends with its node's role. */
   readonly isOfPrimary: boolean
-  /** Nothing is answered here. Another node that calls for its client only asks whether this one is the primary. */
-  readonly passesAll: boolean
   /** By text, for one version of the catalog. */
   readonly #known = new Map<string, Reach>()
   #version = 0
@@ -59,8 +57,13 @@ export class Passage {
     this.#host = host
     this.#cluster = cluster
     this.isOfPrimary = !cluster.isReplica
-    this.passesAll =
-      cluster.isReplica && cluster.distribution !== undefined && host.identity.options.isPassedOn !== true
+  }
+
+  /** Nothing is answered here. Another node that calls for its client only asks whether this one is the primary. */
+  get passesAll(): boolean {
+    return (
+      !this.isOfPrimary && this.#cluster.distribution !== undefined && this.#host.identity.options.isPassedOn !== true
+    )
   }
 
   get #readsFrom(): string {

@@ -119,13 +119,13 @@ export class LocalCuts implements Cuts {
     return (await placed) ?? false
   }
 
-  /** Only of a whole store. */
-  changeLog(openLog: OpenLog): Promise<void> {
+  /** Only of a whole store. `cutsIt`: opening the first of these logs gives it a directory. */
+  changeLog(openLog: OpenLog, cutsIt = false): Promise<void> {
     return this.#inTurn(async () => {
       await this.#dropRouter()
       invariant(this.#router === undefined, 'the ranges of a store that is cut keep their logs')
       this.#openLog = openLog
-      await this.#range!.changeLog(openLog)
+      await this.#range!.changeLog(cutsIt ? this.openRouted : openLog)
     })
   }
 

@@ -177,7 +177,7 @@ export interface Kv {
   /** The store's ranges; splits and merges. */
   readonly cuts: Cuts
   /** Commits go through another log from now on; transactions go on. */
-  changeLog(openLog: OpenLog): Promise<void>
+  changeLog(openLog: OpenLog, cutsIt?: boolean): Promise<void>
   close(): Promise<void>
 }
 

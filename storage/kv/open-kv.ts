@@ -416,8 +416,8 @@ export class LocalKv implements Kv {
     if (this.cuts.isCut) await this.range.untilVisible()
   }
 
-  async changeLog(openLog: OpenLog): Promise<void> {
-    await this.cuts.changeLog(openLog)
+  async changeLog(openLog: OpenLog, cutsIt?: boolean): Promise<void> {
+    await this.cuts.changeLog(openLog, cutsIt)
     if (!this.range.isReplicated) await this.vacuum.markAll()
     // What a rewriting removes is in no log: a replica that was copied before its end would keep it for ever.
     await this.vacuum.rewritten()

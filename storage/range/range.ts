@@ -125,6 +125,7 @@ export class Range {
   readonly #idle: (() => void)[] = []
   /** A large commit is being turned into a batch, or the log exchanged; what else wants to be appended waits in order. */
   #isBusy = false
+  #isChangingLog = false
   #queued: (() => void)[] = []
   /** Loads whose rows are on their way. */
   readonly #loads = new Set<Promise<void>>()
@@ -157,12 +158,13 @@ export class Range {
   async changeLog(openLog: OpenLog): Promise<void> {
     while (this.#isBusy) await this.untilVisible()
     const drained = this.untilVisible()
-    this.#isBusy = true
+    this.#isBusy = this.#isChangingLog = true
     try {
       await drained
       await this.#openLog().close()
       await this.#connect(openLog)
     } finally {
+      this.#isChangingLog = false
       this.#goOn()
     }
     await this.#lead()
@@ -220,6 +222,11 @@ export class Range {
    */
   commit(commit: Commit, done: (error: KvError | undefined, at: Timestamp) => void): void {
     const { writes } = commit
+    // Which way it takes depends on the log.
+    if (this.#isChangingLog) {
+      this.#queued.push(() => this.commit(commit, done))
+      return
+    }
     if (this.#log?.untilTaken !== undefined) {
       this.#commitWhenTaken(commit, done, 1)
       return
@@ -299,7 +306,8 @@ export class Range {
       this.#append(batch, entry)
     } else if (isLoad && this.#openLog().ingest) {
       this.#ingest(writes, batch, entry)
-    } else if (loadId !== undefined) {
+    } else if (loadId !== undefined && this.#openLog().takesLoads?.() === true) {
+      // The log may have been exchanged since its pages were sent.
       this.#recent.recordMany(at)
       this.#enqueue(entry)
       this.#batch = this.#engine.createBatch()

@@ -52,7 +52,7 @@ export interface Switched {
 
 export type Request =
   | SteeringRequest
-  | { readonly kind: 'state' | 'invite' | 'catch up' | 'freeze' }
+  | { readonly kind: 'state' | 'invite' | 'catch up' | 'freeze' | 'distribute' }
   | { readonly kind: 'part'; readonly apart: Apart }
 
 export interface Answers {
@@ -64,6 +64,7 @@ export interface Answers {
   'catch up': null
   freeze: Readonly<Record<number, LastValues>>
   part: null
+  distribute: null
 }
 
 export class Helm {
@@ -110,6 +111,14 @@ export class Helm {
         return this.#byLeader(request, () => this.#invite())
       case 'consistency':
         return this.#byLeader(request, () => this.#alone(() => this.#switchTo(request)))
+      case 'distribute':
+        if (this.#peers !== undefined)
+          throw sqlError('0A000', 'the consistency "ap" in a distributed cluster is not supported', {
+            hint: 'Set it to "cp" first.',
+          })
+        return this.#byLeader(request, () =>
+          this.#alone(async () => (await this.#steering.shape.found()).distribute().then(() => null)),
+        )
       case 'remove':
         return this.#remove(request.name)
       case 'catch up':

@@ -130,6 +130,8 @@ export class Thread {
   readonly #options: ThreadOptions
   readonly #warn: (message: string) => void
   #link: Link | undefined
+  /** It finishes its jobs, and takes no more. */
+  #outdated: Link | undefined
   /** By performance.now(); Infinity once it is closed. */
   #startsFrom = 0
   #idleTimer: NodeJS.Timeout | undefined
@@ -164,7 +166,7 @@ export class Thread {
   }
 
   takes(workMemBytes: number, mayStart: boolean): boolean {
-    if (this.#link === undefined && !mayStart) return false
+    if (this.#link === undefined ? !mayStart : this.#link === this.#outdated) return false
     let bytes = workMemBytes
     for (const job of this.jobs.values()) bytes += job.workMemBytes
     return bytes <= this.#options.workMemBytes && performance.now() >= this.#startsFrom
@@ -201,6 +203,20 @@ export class Thread {
       this.#kept.delete(loan)
       this.#link!.order({ kind: 'recall', loan })
     }
+  }
+
+  /** What runs now was started for a store that is read otherwise by now. Jobs that take long end with it. */
+  renew(): void {
+    const link = this.#link
+    this.#retire()
+    if (link === undefined || this.#link === undefined) return
+    this.#outdated = link
+    const end = (): void => {
+      if (this.#link !== link) return
+      this.#retiring = Promise.all([this.#retiring, link.close()]).then(() => undefined)
+      this.#ended('the cluster has become a distributed one')
+    }
+    setTimeout(end, this.#options.idleMs).unref()
   }
 
   #started(): Link | undefined {
