@@ -5,7 +5,7 @@
  * Once a later stream has begun, nothing of an earlier one is taken. That shuts out a coordinator that was replaced, and lets one give
  * up on requests whose fate it does not know.
  */
-import { WriteBatch } from '../../storage/engine/batch.ts'
+import { forEachOperation, WriteBatch } from '../../storage/engine/batch.ts'
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import type { RangeId } from '../../storage/keys/brand.ts'
 import { groupKey } from '../log/entry-store.ts'
@@ -20,6 +20,16 @@ export function putRequest(batch: Batch, range: RangeId, [term, opening]: Stream
   value.writeDoubleLE(opening, 8)
   value.writeDoubleLE(number, 16)
   batch.putRaw('raft', requestKeyOf(range), value)
+}
+
+/** The term of the coordinator that has sent the last request in the batch. */
+export function termOfRequests(batch: Batch, range: RangeId): number {
+  const key = requestKeyOf(range)
+  let term = 0
+  forEachOperation(batch.serialize(), (operation) => {
+    if (operation.kind === 'put' && operation.key === key) term = Buffer.from(operation.value).readDoubleLE(0)
+  })
+  return term
 }
 
 export const compareStreams = (a: Stream, b: Stream): number => a[0] - b[0] || a[1] - b[1]

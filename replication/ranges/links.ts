@@ -155,7 +155,7 @@ export class Links {
       return { id, from, to, nodes: [...new Set(nodes)].filter((node) => members.includes(node)) }
     })
     const routes = `${lastId} ${listed.map(({ nodes }) => nodes.join()).join(' ')}`
-    if (routes !== this.#routes) whereabouts.setRoutes(listed, lastId)
+    if (routes !== this.#routes) whereabouts.setRoutes(listed, lastId, this.#term)
     this.#routes = routes
   }
 

@@ -20,14 +20,14 @@ const unversionedSpan = (range: RangeId): KeySpan => rangeSpan(`${range}/`)
 
 export function readPage(engine: Engine, entry: RangeEntry, cursor?: Cursor): Pick<CopiedPage, 'data' | 'next'> {
   const batch = new WriteBatch()
+  const request = engine.getRaw('raft', requestKeyOf(entry.id))
+  if (request !== undefined) batch.putRaw('raft', requestKeyOf(entry.id), request)
   let next = cursor?.isRow === true ? cursor : readUnversioned(engine, entry, cursor?.key, batch)
   if (next.isRow) next = readRows(engine, { from: next.key, to: entry.to }, batch)
   return { data: batch.serialize(), next: next.isRow && next.key === entry.to ? undefined : next }
 }
 
 function readUnversioned(engine: Engine, entry: RangeEntry, from: Key | undefined, batch: Batch): Cursor {
-  const request = engine.getRaw('raft', requestKeyOf(entry.id))
-  if (request !== undefined) batch.putRaw('raft', requestKeyOf(entry.id), request)
   const span = unversionedSpan(entry.id)
   for (const [key, value] of engine.scanRaw('raft', from ?? span.from, span.to)) {
     if (batch.bytes >= PAGE_BYTES) return { isRow: false, key }

@@ -8,6 +8,7 @@
  *
  * In the column family `raft`, beside its log: `rows`, absent for one that has never needed a copy.
  */
+import { asWriteBatch } from '../../storage/engine/batch.ts'
 import type { Batch } from '../../storage/engine/engine.ts'
 import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
@@ -19,7 +20,7 @@ import { everyone, isJoint } from '../raft/members.ts'
 import { NO_DATA } from '../raft/message.ts'
 import { VERSION } from '../transport/version.ts'
 import type { Copied, Copy } from './copy.ts'
-import { Desk } from './desk.ts'
+import { Desk, requestKeyOf, termOfRequests } from './desk.ts'
 import type { Host } from './host.ts'
 import { peekAt } from './link.ts'
 import type { Led, PageWanted, Peek, Request } from './messages.ts'
@@ -129,7 +130,7 @@ export class Replica {
         },
         membersChanged: () => this.steer(),
         applied: () => events.applied(this),
-        mayApply: () => (this.rows === 'whole' ? undefined : new Promise((resolve) => (this.#mayApply = resolve))),
+        mayApply: (batches) => this.#beforeApplying(batches),
         copyNeeded: (_from, { index }) => events.tooFarBehind(this, index),
         replaced: copyNeeded,
         failed,
@@ -142,7 +143,15 @@ export class Replica {
     return true
   }
 
+  #beforeApplying(batches: readonly Batch[]): Promise<void> | undefined {
+    for (const batch of batches)
+      if (asWriteBatch(batch).purges) this.#host.whereabouts.setPurgedIn(termOfRequests(batch, this.id))
+    return this.rows === 'whole' ? undefined : new Promise((resolve) => (this.#mayApply = resolve))
+  }
+
   becomeWhole(copiedAt = 0): void {
+    const { engine, whereabouts } = this.#host
+    whereabouts.setPurgedIn(engine.getRaw('raft', requestKeyOf(this.id))?.readDoubleLE(0) ?? 0)
     this.rows = 'whole'
     this.copiedAt = copiedAt
     this.held = this.entry

@@ -49,6 +49,7 @@ type Done = (error: Error | undefined, index: LogIndex) => void
 
 /** Ranges that move are looked at so often. */
 const SETTLE_MS = 50
+const TIDY_MS = 1000
 /** A split or merge waits so long for them. */
 const MOVE_MS = 120_000
 
@@ -101,6 +102,7 @@ export class Router implements RangeLog {
   #ended: KvError | undefined
   #isClosing = false
   #isSettling = false
+  #isTidying = false
 
   constructor(system: RangeLog, options: RouterOptions) {
     this.#options = options
@@ -277,8 +279,28 @@ export class Router implements RangeLog {
     const show = (): void => {
       shown = Promise.allSettled([this.#system.append(first.mark, false)]).then(applied)
     }
-    await this.#coordinator.commit(this.#piecesOf(first, parts), makesRoom, isShown ? show : applied)
+    await this.#coordinator
+      .commit(this.#piecesOf(first, parts), makesRoom, isShown ? show : applied)
+      .finally(() => this.#tidySoon())
     await shown
+  }
+
+  /** What a range could not be told while it was away. */
+  #tidySoon(): void {
+    const isOver = (): boolean => this.#isClosing || this.#ended !== undefined || !this.#coordinator.hasLeftovers
+    if (this.#isTidying || isOver() || this.#system.log.coordinating === undefined) return
+    this.#isTidying = true
+    const tidy = async (): Promise<void> => {
+      try {
+        if (!isOver() && this.#absences.ranges.size === 0) await this.#coordinator.finishLeftovers()
+      } catch (error) {
+        if (!isRefusal(error)) throw error
+        if (isAway(error)) this.#absences.add(error.reason.range)
+      }
+      this.#isTidying = false
+      this.#tidySoon()
+    }
+    this.#options.clock.after(TIDY_MS, () => void this.#inTurn(tidy).then(() => {}), 'background')
   }
 
   async #writeStateAhead(makesRoom: boolean): Promise<void> {

@@ -30,6 +30,8 @@ export interface Route extends Listed {
   readonly index: number
   /** A range with a higher id was made later than this route: it has begun with all that the route asks for. */
   readonly lastId: number
+  /** Of the coordinator that gave it. A later one knows nothing of its snapshots, and collects what they need. */
+  readonly term?: number
   /** Versions above it may lie in a copy, and were never committed: no read is to see them. */
   readonly upTo?: Timestamp | undefined
 }
@@ -49,6 +51,9 @@ interface Spans {
   readonly holdings: readonly Holding[]
   readonly listed: readonly Listed[]
   readonly lastId: number
+  readonly term: number
+  /** The term of the last coordinator that has had versions removed here. */
+  readonly purgedIn: number
 }
 
 // Places among the counters. The version is odd while spans and numbers are being laid out anew.
@@ -62,7 +67,7 @@ const SPANS_BYTES_MAX = 64 << 20
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
 export class Whereabouts {
-  #spans: Spans = { holdings: [], listed: [], lastId: 0 }
+  #spans: Spans = { holdings: [], listed: [], lastId: 0, term: 0, purgedIn: 0 }
   /** For each route, the place of the holding of its own range where that covers it; else -1. */
   #own: readonly number[] = []
   #counters: Int32Array = new Int32Array(3)
@@ -107,6 +112,13 @@ export class Whereabouts {
     if (isLost) Atomics.add(this.#counters, LOSSES, 1)
   }
 
+  /** Before versions are removed here by order of the coordinator of that term. */
+  setPurgedIn(term: number): void {
+    if (term <= this.#spans.purgedIn) return
+    this.#layOut({ ...this.#spans, purgedIn: term })
+    Atomics.add(this.#counters, LOSSES, 1)
+  }
+
   /** Only of a holding. Called for every batch of entries. */
   setApplied(id: RangeId, index: number): void {
     const applied = this.#applied.get(id)
@@ -121,10 +133,15 @@ export class Whereabouts {
   }
 
   /** In the order of their keys, without the system range, which every node has. None: this node does not coordinate. */
-  setRoutes(listed: readonly Listed[], lastId: number): void {
+  setRoutes(listed: readonly Listed[], lastId: number, term = 0): void {
     const ids = new Set(listed.map(({ id }) => id))
     for (const id of this.#needed.keys()) if (id <= lastId && !ids.has(id)) this.#needed.delete(id)
-    this.#layOut({ ...this.#spans, listed: listed.map(({ id, from, to, nodes }) => ({ id, from, to, nodes })), lastId })
+    this.#layOut({
+      ...this.#spans,
+      listed: listed.map(({ id, from, to, nodes }) => ({ id, from, to, nodes })),
+      lastId,
+      term,
+    })
   }
 
   /** Called before the range is among the routes, and before each of its commits is visible. */
@@ -169,7 +186,7 @@ export class Whereabouts {
     const places = new Map(spans.holdings.map(({ id }, place) => [id, place]))
     this.#own = spans.listed.map((range) => {
       const place = places.get(range.id) ?? -1
-      return covers(spans.holdings[place], range) ? place : -1
+      return spans.term >= spans.purgedIn && covers(spans.holdings[place], range) ? place : -1
     })
     this.#spans = spans
     this.#seen = version
@@ -201,10 +218,10 @@ export class Whereabouts {
   /** This node's store shows the route's span as the route asks. That may end at any time: ask again after reading. */
   has(route: Route): boolean {
     for (;;) {
-      const { holdings } = this.#spans
+      const { holdings, purgedIn } = this.#spans
       const serves = ({ id }: Holding, place: number): boolean =>
         id === route.id ? this.#numbers[place]! >= route.index : id > route.lastId
-      let from: Key | undefined = route.from
+      let from: Key | undefined = (route.term ?? 0) < purgedIn ? undefined : route.from
       while (from !== undefined && from < route.to) {
         const next: Key = from
         from = holdings.find((each, place) => each.from <= next && each.to > next && serves(each, place))?.to
@@ -255,7 +272,7 @@ export class Whereabouts {
   }
 
   #route(place: number, span: KeySpan): Route {
-    const { holdings, listed, lastId } = this.#spans
+    const { holdings, listed, lastId, term } = this.#spans
     const { id, from, to, nodes } = listed[place]!
     const [isCutBelow, isCutAbove] = [from < span.from, to > span.to]
     const upTo = this.#numbers[holdings.length + 2 * place + 1]!
@@ -266,6 +283,7 @@ export class Whereabouts {
       nodes,
       index: this.#numbers[holdings.length + 2 * place]!,
       lastId,
+      term,
       upTo: upTo === NO_LIMIT ? undefined : (upTo as Timestamp),
     }
   }
