@@ -39,6 +39,7 @@ import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, system
 import type { ServerConfiguration } from './configuration.ts'
 import { connectForeign } from './foreign-link.ts'
 import type { Log } from './log.ts'
+import { limitLog } from './log-limit.ts'
 import { memoryLeft } from './memory.ts'
 import { readTls, type Topology } from './serve.ts'
 import { hasArrivals, lingerForLoneClients, serveArrivals } from './socket-pump.ts'
@@ -291,13 +292,15 @@ function openStore(path: string, config: Config, log: Log, hasTime?: () => boole
   try {
     // For the power-cut rig's control run alone: it must see commits lost, or it would not see them with fsync either.
     const unsafeNoSync = process.env.ALOPEX_UNSAFE_NO_SYNC === '1'
-    return openRocksEngine({
+    const engine = openRocksEngine({
       path,
       cacheBytes: cacheBytes(config),
       unsafeNoSync,
       hasTime,
       onWriting: writingTeller(path, log),
     })
+    void limitLog(engine, path, Number(new SessionSettings(config.settings).get('max_wal_size')), log)
+    return engine
   } catch (error) {
     if (error instanceof EngineError && error.reason === 'locked') {
       throw new StoreLockedError(`the store in ${path} is open in another process`)

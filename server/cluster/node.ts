@@ -39,6 +39,7 @@ import { KvError } from '../../storage/range/errors.ts'
 import { ConfigError } from '../config.ts'
 import { hasArrivals } from '../socket-pump.ts'
 import { addressOf, type Contact } from './contact.ts'
+import { Copies } from './copies.ts'
 import { Entrance } from './entrance.ts'
 import type { ThreadLine } from './far/messages.ts'
 import { FragmentRunner } from './fragment-runner.ts'
@@ -85,6 +86,7 @@ export class Node implements Cluster {
   readonly #membership: Membership
   readonly #lines: Lines
   readonly #sessions: Sessions
+  readonly #copies: Copies
   readonly #readers: ReplicaReaders
   readonly #serving: Serving
   readonly #recovery: Recovery
@@ -123,6 +125,7 @@ export class Node implements Cluster {
     this.#promotions = new Promotions({ roster, mesh, log })
     this.#lines = new Lines({ roster, secret: this.#secret, log, syncTimeoutMs, clusterTimeoutMs })
     this.#sessions = new Sessions({ roster, mesh, database: () => this.#serving.database, syncTimeoutMs })
+    this.#copies = new Copies(roster, mesh)
     this.#readers = new ReplicaReaders({ roster, syncTimeoutMs, replicaReadMs: options.replicaReadMs })
     const isReplica = (): boolean => this.isReplica
     this.#membership = new Membership({
@@ -144,6 +147,7 @@ export class Node implements Cluster {
     this.#post = new Post({
       fragments: this.#fragments,
       runner: new FragmentRunner({ state, roster, mesh, serving }),
+      copies: this.#copies,
       state,
       mesh,
       roster,
@@ -472,6 +476,7 @@ export class Node implements Cluster {
     return (
       ranges && {
         isFull: ranges.isFull,
+        untilCopied: (spans, copies, timeoutMs) => this.#copies.until(spans, copies, timeoutMs),
         nodesOf: (range) => {
           const { leader, voters, learners } = ranges.stateOf(range)
           const nameOf = (node: NodeId): string => this.#roster.nameOf(node)

@@ -10,6 +10,7 @@ import type { GroupMessage } from '../../replication/log/group.ts'
 import type { RangeMessage } from '../../replication/log/range-groups.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
+import { type Copies, type CopiesMessage, isAboutCopies } from './copies.ts'
 import type { FragmentRunner } from './fragment-runner.ts'
 import type { FragmentOrder, FragmentReport, Fragments } from './fragments.ts'
 import type { Membership } from './membership.ts'
@@ -21,7 +22,7 @@ import type { Card, Roster } from './roster.ts'
 import type { Serving } from './serving.ts'
 import { isAboutSessions, type Sessions, type SessionsMessage } from './sessions.ts'
 
-export type Received = NodeMessage | SessionsMessage | RangeMessage | FragmentOrder | FragmentReport
+export type Received = NodeMessage | SessionsMessage | CopiesMessage | RangeMessage | FragmentOrder | FragmentReport
 
 export interface PostParts {
   readonly state: NodeState
@@ -31,6 +32,7 @@ export interface PostParts {
   readonly promotions: Promotions
   readonly readers: ReplicaReaders
   readonly sessions: Sessions
+  readonly copies: Copies
   readonly serving: Serving
   readonly fragments: Fragments
   readonly runner: FragmentRunner
@@ -61,6 +63,10 @@ export class Post {
     }
     if (isAboutSessions(message)) {
       sessions.receive(message, from)
+      return
+    }
+    if (isAboutCopies(message)) {
+      this.#parts.copies.receive(message, from)
       return
     }
     const { promotion = 0 } = message

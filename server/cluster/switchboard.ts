@@ -11,7 +11,6 @@ import type {
   Role,
   Session,
 } from '../../sql/session/session.ts'
-import { MOVED_TO } from '../../sql/session/settings-cluster.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
 import { CLIENT_PID, CLIENT_USER, type Entrance } from './entrance.ts'
 
@@ -57,13 +56,7 @@ export class Switchboard implements Database {
     if (user === undefined) throw sqlError('28000', 'there is no superuser that may log in', { severity: 'FATAL' })
     this.entrance.admit(options.user)
     const client = options.parameters.get(CLIENT_USER)
-    // Nodes ask each other in a database that may have moved away.
-    if (client === undefined)
-      return this.#ready.connect({
-        ...options,
-        user: user.name,
-        parameters: new Map(options.parameters).set(MOVED_TO, ''),
-      })
+    if (client === undefined) return this.#ready.connect({ ...options, user: user.name })
     const parameters = new Map([...options.parameters].filter(([name]) => name !== CLIENT_USER && name !== CLIENT_PID))
     const pid = options.parameters.get(CLIENT_PID)
     return this.#ready.connect({

@@ -1,4 +1,5 @@
 /** What lies behind all doors, made when the first client comes. */
+import { PLACES_VERSION, versionOf } from '../../replication/transport/version.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { Sagas } from '../sagas/sagas.ts'
 import { Admission } from './admission.ts'
@@ -28,6 +29,12 @@ export class House {
   /** What other nodes call this one, or would. */
   get nodeName(): string {
     return this.options.steering?.name ?? this.#givenName
+  }
+
+  /** A statement may be passed on to a node that knows nothing of ranges' places, nor has the functions about them. */
+  get hasOlderNodes(): boolean {
+    const members = this.options.steering?.shape.node?.members() ?? []
+    return members.some((member) => versionOf(member) < PLACES_VERSION)
   }
 
   /** Not while it stops or changes its role, never as a witness, and in a distributed cluster only while a node leads. */

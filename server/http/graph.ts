@@ -1,12 +1,16 @@
-/** A walk over a table of edges, by alopex_graph_traverse (sql/catalog/own-routines/graph.ts). */
+/** A walk over a table of edges, by alopex_graph_walk (sql/catalog/own-routines/graph.ts). */
 import { SqlError } from '../../sql/types/error.ts'
 import { type Link, textsOf } from '../doors/link.ts'
 import { forFeature } from '../doors/pool.ts'
-import { type Call, inSession, type Route, wholeNumber } from './route.ts'
+import { type Call, inSession, type Route, trueOrFalse, wholeNumber } from './route.ts'
 import { Allowance, ROWS_MAX } from './rows.ts'
 import { notFound, tableName } from './tables.ts'
 
 const USUAL_EDGES = 'alopex.edges'
+const WALK = 'select * from pg_catalog.alopex_graph_walk($1, $2, $3, $4, $5, $6, $7, $8)'
+/** For nodes of earlier releases, each of which has all ranges. */
+const WHOLE_WALK = `select case when edge is null then 'start' else 'edge' end, *, $8::boolean
+  from pg_catalog.alopex_graph_traverse($1, $2, $3, $4, $5, $6, $7)`
 
 /** Nobody has named the usual table, so it must be one that the role can trust. */
 const overEdges = (work: (link: Link, call: Call) => Promise<string>) => (call: Call) =>
@@ -25,10 +29,10 @@ export const GRAPH_ROUTES: readonly Route[] = [
       source: 'its column for where an edge begins (source)',
       target: 'and for where it ends (target)',
       max_edges: 'more edges are an error (10000)',
-      require_complete: 'changes nothing: a part that cannot be reached is always an error',
+      require_complete: 'true: a range that cannot be reached is an error, and no gap that "missing" names (false)',
     },
     required: ['from'],
-    answer: overEdges(async (link, { query }) => {
+    answer: overEdges(async (link, { query, house }) => {
       const { from, direction = 'outbound', edges: table, source = 'source', target = 'target' } = query
       const depth = wholeNumber(query.depth, 'depth', 0, 1000) ?? 1
       const most = wholeNumber(query.max_edges, 'max_edges', 0, ROWS_MAX - 1) ?? 10_000
@@ -36,15 +40,16 @@ export const GRAPH_ROUTES: readonly Route[] = [
         throw new SqlError('22023', 'direction must be outbound, inbound or both')
       const allowance = new Allowance()
       const depths = new Map<string, number>()
-      const edges: string[] = []
+      const [edges, asked, missing]: [string[], string[], string[]] = [[], [], []]
       const row = (bytes: Buffer, at: number): void => {
-        const [node, step, begin, end, edge] = textsOf(bytes, at, 5)
-        allowance.take(edge?.length ?? 0)
-        if (!depths.has(node!)) depths.set(node!, Number(step))
-        if (edge !== null)
+        const [kind, node, step, begin, end, detail] = textsOf(bytes, at, 6)
+        allowance.take(detail?.length ?? 0)
+        if (node !== null && !depths.has(node!)) depths.set(node!, Number(step))
+        if (kind === 'edge')
           edges.push(
-            `{"source":${JSON.stringify(begin)},"target":${JSON.stringify(end)},"depth":${step},"row":${edge}}`,
+            `{"source":${JSON.stringify(begin)},"target":${JSON.stringify(end)},"depth":${step},"row":${detail}}`,
           )
+        else if (kind !== 'start') (kind === 'asked' ? asked : missing).push(JSON.stringify(JSON.parse(detail!)))
       }
       const parameters = [
         tableName(table ?? USUAL_EDGES),
@@ -54,9 +59,10 @@ export const GRAPH_ROUTES: readonly Route[] = [
         source,
         target,
         String(most),
+        String(trueOrFalse(query.require_complete, 'require_complete')),
       ]
       try {
-        await link.run('select * from pg_catalog.alopex_graph_traverse($1, $2, $3, $4, $5, $6, $7)', parameters, {
+        await link.run(house.hasOlderNodes ? WHOLE_WALK : WALK, parameters, {
           columns: () => {},
           row,
         })
@@ -65,7 +71,7 @@ export const GRAPH_ROUTES: readonly Route[] = [
         if (table !== undefined || notFound(error) === error) throw notFound(error)
       }
       const nodes = JSON.stringify([...depths].map(([id, steps]) => ({ id, depth: steps })))
-      return `{"nodes":${nodes},"edges":[${edges.join(',')}],"complete":true}`
+      return `{"nodes":${nodes},"edges":[${edges}],"complete":${missing.length === 0},"missing":[${missing}],"asked":[${asked}]}`
     }),
   },
 ]

@@ -60,10 +60,24 @@ function conditionOf({ 'if-match': match, 'if-none-match': none }: Call['headers
 }
 
 /** Refused where too few nodes are there, and answered when enough have it. */
-async function withQuorum(link: Link, { query, house }: Call, work: () => Promise<string>): Promise<string> {
+async function withQuorum(
+  link: Link,
+  { query, house }: Call,
+  keys: readonly string[],
+  work: () => Promise<string>,
+): Promise<string> {
   const quorum = wholeNumber(query.quorum, 'quorum', 1, 1000) ?? 1
+  // Only the nodes that hold these keys count.
+  const isSpread = quorum > 1 && house.options.steering?.shape.node?.distribution !== undefined && !house.hasOlderNodes
+  const copies = (verb: 'require' | 'await'): Promise<unknown> =>
+    isSpread
+      ? link.run(`select alopex_${verb}_copies('alopex.kv', $1, 'key', array(select json_array_elements_text($2)))`, [
+          String(quorum),
+          JSON.stringify(keys.map(checked)),
+        ])
+      : link.run(`select alopex.kv_${verb}_quorum($1)`, [String(quorum)])
   const write = async (): Promise<string> => {
-    if (quorum > 1) await link.run('select alopex.kv_require_quorum($1)', [String(quorum)])
+    if (quorum > 1) await copies('require')
     return work()
   }
   // The write is committed, and the table works wherever it lies.
@@ -73,7 +87,7 @@ async function withQuorum(link: Link, { query, house }: Call, work: () => Promis
       .catch((error: unknown) => house.options.log.warn(`alopex.kv_place() has failed: ${house.told(error).message}`))
   const answer = await writing(link, 'kv', write, place)
   try {
-    if (quorum > 1) await link.transaction(() => link.run('select alopex.kv_await_quorum($1)', [String(quorum)]))
+    if (quorum > 1) await link.transaction(() => copies('await'))
   } catch (error) {
     // Whatever has gone wrong, the client must not think that nothing is written.
     const { code, message } = house.told(error)
@@ -155,7 +169,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
       const text = textOf((call.body as Buffer | undefined) ?? Buffer.alloc(0))
       const json = /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '') ? text : JSON.stringify(text)
       const [ttl, ifTs] = [wholeNumber(query.ttl, 'ttl', 1, TTL_MAX), conditionOf(headers)]
-      return withQuorum(link, call, () => put(link, query.key!, json, ttl, ifTs))
+      return withQuorum(link, call, [query.key!], () => put(link, query.key!, json, ttl, ifTs))
     }),
   },
   {
@@ -165,7 +179,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     query: { ...KEY, ...QUORUM, ...TRACE },
     required: ['key'],
     answer: traced(placeOf, (link, call) =>
-      withQuorum(link, call, () => remove(link, call.query.key!, conditionOf(call.headers))),
+      withQuorum(link, call, [call.query.key!], () => remove(link, call.query.key!, conditionOf(call.headers))),
     ),
   },
   {
@@ -215,7 +229,8 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     },
     answer: inFeature('kv', (link, call) => {
       const { operations } = call.body as { readonly operations: readonly Operation[] }
-      if (operations.some(({ op }) => op !== 'get')) return withQuorum(link, call, () => batch(link, operations))
+      const written = operations.flatMap(({ op, key }) => (op === 'get' ? [] : key))
+      if (written.length > 0) return withQuorum(link, call, written, () => batch(link, operations))
       const reading = link.transaction(() => batch(link, operations), 'isolation level repeatable read read only')
       return orEmpty(reading, `{"results":[${operations.map(() => NOT_FOUND).join(',')}]}`)
     }),

@@ -2,6 +2,7 @@
 
 import type { Duplex } from 'node:stream'
 import type { Oid, RangeId } from '../../storage/keys/brand.ts'
+import type { KeySpan } from '../../storage/keys/map.ts'
 import type { Nodes } from '../executor/exchange/nodes.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 
@@ -137,6 +138,8 @@ export interface Distribution {
   readonly isFull: boolean
   /** By their names. */
   nodesOf(range: RangeId): { readonly leader: string | undefined; readonly members: readonly string[] }
+  /** So many nodes have all that is committed there by now. False: fewer have said so in time. */
+  untilCopied(spans: readonly KeySpan[], copies: number, timeoutMs: number): Promise<boolean>
 }
 
 export interface Cluster {

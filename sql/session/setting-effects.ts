@@ -23,7 +23,7 @@ const WORKS: ReadonlySet<string> = new Set(
    idle_session_timeout listen_addresses lock_timeout log_autovacuum_min_duration log_connections
    log_disconnections log_duration log_error_verbosity log_line_prefix log_lock_waits log_temp_files
    log_min_duration_statement log_min_error_statement log_min_messages log_statement maintenance_work_mem
-   max_connections max_prepared_transactions password_encryption port quote_all_identifiers role row_security search_path session_authorization
+   max_connections max_prepared_transactions max_wal_size password_encryption port quote_all_identifiers role row_security search_path session_authorization
    session_replication_role shared_buffers ssl ssl_ca_file ssl_cert_file ssl_key_file statement_timeout
    superuser_reserved_connections tcp_keepalives_idle temp_file_limit track_counts transaction_deferrable
    transaction_isolation transaction_read_only transform_null_equals unix_socket_directories
@@ -35,6 +35,7 @@ const LIMITS: Readonly<Record<string, string>> = {
   huge_pages: 'transparent ones, where the kernel has them; on is as try',
   log_autovacuum_min_duration: 'tells of ANALYZE: there is no vacuum that runs by itself',
   log_error_verbosity: 'verbose adds the SQLSTATE and the place where PostgreSQL raises an error; not that of RAISE',
+  max_wal_size: 'as it is at the start; above 256MB it is 256MB',
   log_temp_files: 'the files of one sort, join or grouping are one',
   log_line_prefix: '%i, %P and %v are empty, %x and %Q are 0',
 }

@@ -22,7 +22,7 @@ test('reading makes nothing; the first writes, all at once, make the table, and 
     ['/kv/scan', '{"items":[]}'],
     ['/v1/saga', '{"sagas":[]}'],
     ['/v1/ledger', '{"records":[]}'],
-    ['/v1/graph/traverse?from=a', '{"nodes":[],"edges":[],"complete":true}'],
+    ['/v1/graph/traverse?from=a', '{"nodes":[],"edges":[],"complete":true,"missing":[],"asked":[]}'],
   ])
     expect((await http(server, `GET ${path}`)).text).toBe(text)
   expect((await batch({ op: 'get', key: 'a' })).json).toEqual({ results: [{ found: false }] })
@@ -184,6 +184,8 @@ describe('graphs', () => {
         row: { source, target, label: '', properties: null },
       })),
       complete: true,
+      missing: [],
+      asked: [1, 2].map((depth) => ({ depth, direction: 'outbound', ranges: [1], holders: [], node_count: 1 })),
     })
     expect((await walk('from=agent-a&depth=0')).json).toMatchObject({ nodes: [{ id: 'agent-a' }], edges: [] })
     expect((await walk('from=nobody')).json.nodes).toEqual([])
@@ -195,6 +197,7 @@ describe('graphs', () => {
       '': 400,
       'from=a&direction=up': 400,
       'from=a&depth=x': 400,
+      'from=a&require_complete=yes': 400,
       'from=a&source=x%22': 400,
       'from=a&edges=none': 404,
       'from=agent-a&depth=9&max_edges=2': 413,
@@ -202,6 +205,47 @@ describe('graphs', () => {
     for (const [search, status] of Object.entries(refused))
       expect([search, (await walk(search)).status]).toEqual([search, status])
     expect((await http(server, 'GET /v1/graph/traverse?from=agent-a', undefined, basic('app'))).status).toBe(403)
+  })
+
+  test('a level is asked for range by range, and gives what the whole table gives', async () => {
+    const rows = 'select i / 3, i * 7 % 20 from generate_series(0, 59) i'
+    await sql(
+      server,
+      `create table whole (source int, target int8); create table cut (like whole, primary key (source, target));
+       create table hashed (like cut including all) partition by hash (source);
+       create table h0 partition of hashed for values with (modulus 2, remainder 0);
+       create table h1 partition of hashed for values with (modulus 2, remainder 1);
+       insert into whole ${rows}; insert into whole values (0, 1e10); insert into cut table whole; insert into hashed table whole`,
+    )
+    await sql(
+      server,
+      `select alopex_split('cut', 7), alopex_split('cut', 14, 10), alopex_split('h0', -1), alopex_split('h1', -1)`,
+    )
+    const sorted = (list: readonly object[]) => list.map((each) => JSON.stringify(each)).sort()
+    for (const direction of ['outbound', 'inbound', 'both']) {
+      const of = async (table: string) => (await walk(`from=0&depth=9&direction=${direction}&edges=${table}`)).json
+      const whole = await of('whole')
+      expect(whole.edges.length).toBeGreaterThan(20)
+      for (const { nodes, edges, asked } of [await of('cut'), await of('hashed')]) {
+        expect([sorted(nodes), sorted(edges)]).toEqual([sorted(whole.nodes), sorted(whole.edges)])
+        const queries = asked.map(
+          ({ depth, direction, ranges }: Record<string, unknown>) => `${depth} ${direction} ${ranges}`,
+        )
+        expect(new Set(queries).size).toBe(queries.length)
+        expect(queries.length > whole.asked.length).toBe(direction !== 'inbound')
+      }
+    }
+    const [a, b, c] = (await sql(server, `select range::text from alopex_ranges('cut')`)).flat()
+    expect(await sql(server, `select keys, ranges from alopex_spread('cut', 'source', '{1,8,2,14,15}')`)).toEqual([
+      [['1', '2'], [a]],
+      [['8'], [b]],
+      [['14'], [b, c]],
+      [['15'], [c]],
+    ])
+    expect(await sql(server, `select ranges from alopex_spread('cut', 'source', '{1,8}')`, { user: 'app' })).toEqual([
+      [null],
+    ])
+    await sql(server, 'drop table whole, cut, hashed')
   })
 
   test('any table gives what a recursive query gives', async () => {

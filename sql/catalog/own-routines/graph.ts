@@ -1,8 +1,14 @@
 /**
- * Walks any table of edges breadth first, with one query a level, in one snapshot and with the caller's rights. The first row is the
- * start; each further one is an edge, once, with the step that took it and the node that it led to. No node is left twice, so
- * cycles end; a walk that is too large is an error, never a part of the answer. The caller's search_path holds, for the sake of his
- * table, so functions are named with their schema.
+ * Walks any table of edges breadth first, in one snapshot and with the caller's rights. A level's nodes are grouped by the ranges
+ * where their edges lie (session/functions/spread-functions.ts), and each group is one query. Its rows, by their `kind`:
+ *
+ *     start      the first one
+ *     edge       each once, with the step that took it and the node that it led to
+ *     asked      a query that was answered: its ranges, and who holds them
+ *     missing    one that was not, where the caller takes gaps: the nodes whose edges may be left out
+ *
+ * No node is left twice, so cycles end; a walk that is too large is an error, never a part of the answer. The caller's search_path
+ * holds, for the sake of his table, so functions are named with their schema.
  */
 import type { BuiltinFunction } from '../system-tables/function-view.ts'
 
@@ -12,35 +18,65 @@ CREATE TABLE IF NOT EXISTS alopex.edges (
 );
 CREATE INDEX IF NOT EXISTS edges_target ON alopex.edges (target);`
 
+const ARGUMENTS = [
+  ['edges', 'regclass'],
+  ['start', 'text'],
+  ['max_depth', 'int4'],
+  ['direction', 'text'],
+  ['source_column', 'text'],
+  ['target_column', 'text'],
+  ['max_edges', 'int4'],
+] as const
+const DEFAULTS = ['1', "'outbound'::text", "'source'::text", "'target'::text", '10000']
+const STEP = [
+  ['node', 'text'],
+  ['depth', 'int4'],
+  ['source', 'text'],
+  ['target', 'text'],
+] as const
+
+/** The start and the edges alone, and all of them. */
 export const GRAPH_TRAVERSE: BuiltinFunction = {
   oid: 15_946,
   name: 'alopex_graph_traverse',
-  arguments: [
-    ['edges', 'regclass'],
-    ['start', 'text'],
-    ['max_depth', 'int4'],
-    ['direction', 'text'],
-    ['source_column', 'text'],
-    ['target_column', 'text'],
-    ['max_edges', 'int4'],
-  ],
-  defaults: ['1', "'outbound'::text", "'source'::text", "'target'::text", '10000'],
-  output: [
-    ['node', 'text'],
-    ['depth', 'int4'],
-    ['source', 'text'],
-    ['target', 'text'],
-    ['edge', 'json'],
-  ],
+  arguments: ARGUMENTS,
+  defaults: DEFAULTS,
+  output: [...STEP, ['edge', 'json']],
+  isStable: true,
+  plpgsql: `
+BEGIN
+  RETURN QUERY SELECT w.node, w.depth, w.source, w.target, w.detail
+  FROM pg_catalog.alopex_graph_walk(edges, start, max_depth, direction, source_column, target_column, max_edges, true) w
+  WHERE w.kind IN ('start', 'edge');
+END`,
+}
+
+export const GRAPH_WALK: BuiltinFunction = {
+  oid: 15_975,
+  name: 'alopex_graph_walk',
+  arguments: [...ARGUMENTS, ['require_complete', 'bool']],
+  defaults: [...DEFAULTS, 'false'],
+  output: [['kind', 'text'], ...STEP, ['detail', 'json']],
   isStable: true,
   plpgsql: `
 DECLARE
-  kind text;
+  callers_scans text := pg_catalog.current_setting('enable_seqscan');
+  node_type text;
   is_known boolean;
+  doubt text;
+  way text;
+  near text;
+  far text;
   step text;
+  part record;
   frontier text[];
   reached text[];
   behind text[] := '{}';
+  told text[];
+  -- Ranges that have not answered are not waited for again; with each, why.
+  failed text[] := '{}';
+  reasons text[] := '{}';
+  reason text;
   taken integer := 0;
 BEGIN
   IF direction NOT IN ('outbound', 'inbound', 'both') THEN
@@ -49,37 +85,81 @@ BEGIN
   IF max_depth NOT BETWEEN 0 AND 1000 THEN RAISE invalid_parameter_value USING MESSAGE = 'depth must be from 0 to 1000'; END IF;
   IF max_edges NOT BETWEEN 0 AND 1000000 THEN RAISE invalid_parameter_value USING MESSAGE = 'max_edges must be from 0 to 1000000'; END IF;
   EXECUTE pg_catalog.format('SELECT pg_catalog.format_type(pg_catalog.pg_typeof(coalesce(e.%I, e.%I)), -1) FROM (SELECT) one LEFT JOIN (SELECT * FROM %s LIMIT 0) e ON true',
-    source_column, target_column, edges) INTO kind;
-  EXECUTE pg_catalog.format('SELECT $1::%4$s::text, CASE WHEN EXISTS (SELECT FROM %3$s e WHERE e.%1$I = $1::%4$s) THEN true
-      ELSE EXISTS (SELECT FROM %3$s e WHERE e.%2$I = $1::%4$s) END',
-    CASE direction WHEN 'inbound' THEN target_column ELSE source_column END,
-    CASE direction WHEN 'inbound' THEN source_column ELSE target_column END, edges, kind) INTO node, is_known USING start;
-  IF NOT is_known THEN RETURN; END IF;
+    source_column, target_column, edges) INTO node_type;
+  EXECUTE pg_catalog.format('SELECT $1::%s::text', node_type) INTO node USING start;
+  -- A scan of the whole table would need all of its ranges.
+  IF pg_catalog.alopex_is_distributed() THEN PERFORM pg_catalog.set_config('enable_seqscan', 'off', true); END IF;
+  BEGIN
+    EXECUTE pg_catalog.format('SELECT CASE WHEN EXISTS (SELECT FROM %3$s e WHERE e.%1$I = $1::%4$s) THEN true
+        ELSE EXISTS (SELECT FROM %3$s e WHERE e.%2$I = $1::%4$s) END',
+      CASE direction WHEN 'inbound' THEN target_column ELSE source_column END,
+      CASE direction WHEN 'inbound' THEN source_column ELSE target_column END, edges, node_type) INTO is_known USING start;
+  EXCEPTION WHEN cannot_connect_now THEN
+    IF require_complete THEN RAISE; END IF;
+    doubt := SQLERRM;
+  END;
+  frontier := CASE WHEN is_known IS NOT FALSE THEN ARRAY[node] ELSE '{}' END;
+  kind := 'start';
   depth := 0;
-  RETURN NEXT;
-  frontier := ARRAY[node];
-  -- $1: the nodes to leave now. $2: those that were left before; in both directions their edges have been told.
-  step := pg_catalog.format(CASE direction
-    WHEN 'outbound' THEN 'SELECT e.%2$I::text, %5$s WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I IS NOT NULL'
-    WHEN 'inbound' THEN 'SELECT e.%1$I::text, %5$s WHERE e.%2$I = ANY ($1::%4$s[]) AND e.%1$I IS NOT NULL'
-    ELSE 'SELECT e.%2$I::text, %5$s WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) AND e.%2$I IS NOT NULL
-      UNION ALL SELECT e.%1$I::text, %5$s WHERE e.%2$I = ANY ($1::%4$s[]) AND e.%1$I NOT IN (SELECT pg_catalog.unnest(pg_catalog.array_cat($1, $2)::%4$s[]))' END,
-    source_column, target_column, edges, kind,
-    pg_catalog.format('e.%I::text, e.%I::text, pg_catalog.to_json(e.*) FROM %s e', source_column, target_column, edges)) || ' LIMIT $3';
+  IF is_known IS NOT FALSE THEN RETURN NEXT; END IF;
   WHILE depth < max_depth AND pg_catalog.cardinality(frontier) > 0 LOOP
     depth := depth + 1;
     reached := '{}';
-    FOR node, source, target, edge IN EXECUTE step USING frontier, behind, max_edges - taken + 1 LOOP
-      taken := taken + 1;
-      IF taken > max_edges THEN
-        RAISE program_limit_exceeded USING MESSAGE = pg_catalog.format('the traversal has more than %s edges', max_edges),
-          HINT = 'Ask for less depth, or raise max_edges.';
-      END IF;
-      reached := pg_catalog.array_append(reached, node);
-      RETURN NEXT;
+    FOREACH way IN ARRAY CASE direction WHEN 'both' THEN ARRAY['outbound', 'inbound'] ELSE ARRAY[direction] END LOOP
+      near := CASE way WHEN 'outbound' THEN source_column ELSE target_column END;
+      far := CASE way WHEN 'outbound' THEN target_column ELSE source_column END;
+      -- In both directions, the edges of these nodes have been told from their side.
+      told := CASE WHEN direction <> 'both' THEN '{}' WHEN way = 'outbound' THEN behind ELSE pg_catalog.array_cat(behind, frontier) END;
+      step := pg_catalog.format('SELECT e.%2$I::text, e.%5$I::text, e.%6$I::text, pg_catalog.to_json(e.*) FROM %3$s e
+        WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I IS NOT NULL AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) LIMIT $3',
+        near, far, edges, node_type, source_column, target_column);
+      FOR part IN SELECT s.*, pg_catalog.concat(s.ranges) AS name FROM pg_catalog.alopex_spread(edges, near, frontier) s LOOP
+        reason := reasons[pg_catalog.array_position(failed, part.name)];
+        IF reason IS NULL THEN
+          kind := 'edge';
+          BEGIN
+            FOR node, source, target, detail IN EXECUTE step USING part.keys, told, max_edges - taken + 1 LOOP
+              taken := taken + 1;
+              IF taken > max_edges THEN
+                RAISE program_limit_exceeded USING MESSAGE = pg_catalog.format('the traversal has more than %s edges', max_edges),
+                  HINT = 'Ask for less depth, or raise max_edges.';
+              END IF;
+              reached := pg_catalog.array_append(reached, node);
+              RETURN NEXT;
+            END LOOP;
+          EXCEPTION WHEN cannot_connect_now THEN
+            IF require_complete THEN RAISE; END IF;
+            reason := SQLERRM;
+            failed := pg_catalog.array_append(failed, part.name);
+            reasons := pg_catalog.array_append(reasons, reason);
+          END;
+        END IF;
+        node := NULL;
+        source := NULL;
+        target := NULL;
+        IF reason IS NULL THEN
+          kind := 'asked';
+          detail := pg_catalog.json_build_object('depth', depth, 'direction', way, 'ranges', part.ranges, 'holders', part.holders,
+            'node_count', pg_catalog.cardinality(part.keys));
+        ELSE
+          kind := 'missing';
+          detail := pg_catalog.json_build_object('depth', depth, 'direction', way, 'ranges', part.ranges, 'holders', part.holders,
+            'nodes', part.keys, 'error', reason);
+        END IF;
+        RETURN NEXT;
+      END LOOP;
     END LOOP;
     behind := pg_catalog.array_cat(behind, frontier);
-    EXECUTE pg_catalog.format('SELECT ARRAY(SELECT pg_catalog.unnest($1::%1$s[]) EXCEPT SELECT pg_catalog.unnest($2::%1$s[]))::text[]', kind) INTO frontier USING reached, behind;
+    EXECUTE pg_catalog.format('SELECT ARRAY(SELECT pg_catalog.unnest($1::%1$s[]) EXCEPT SELECT pg_catalog.unnest($2::%1$s[]))::text[]', node_type) INTO frontier USING reached, behind;
   END LOOP;
+  -- Whether any edge has the start is still not known.
+  IF is_known IS NULL AND taken = 0 AND pg_catalog.cardinality(failed) = 0 THEN
+    kind := 'missing';
+    node := NULL;
+    depth := 0;
+    detail := pg_catalog.json_build_object('depth', 0, 'direction', direction, 'ranges', NULL, 'holders', NULL, 'nodes', ARRAY[start], 'error', doubt);
+    RETURN NEXT;
+  END IF;
+  IF pg_catalog.alopex_is_distributed() THEN PERFORM pg_catalog.set_config('enable_seqscan', callers_scans, true); END IF;
 END`,
 }

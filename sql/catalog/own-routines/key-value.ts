@@ -104,30 +104,29 @@ BEGIN
   IF there < nodes THEN
     RAISE SQLSTATE 'AX002' USING MESSAGE = format('the quorum is %s nodes, and %s can be reached', nodes, there);
   END IF;
-  -- Fails before anything is written, where it would afterwards.
-  IF nodes > 1 AND NOT alopex_is_distributed() THEN PERFORM pg_current_wal_lsn(); END IF;
+  IF nodes <= 1 THEN RETURN; END IF;
+  IF alopex_is_distributed() THEN
+    PERFORM alopex_require_copies('alopex.kv', nodes);
+  ELSE
+    -- Fails before anything is written, where it would afterwards.
+    PERFORM pg_current_wal_lsn();
+  END IF;
 END $f$;
 
 CREATE OR REPLACE FUNCTION alopex.kv_await_quorum(nodes integer) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
 DECLARE
-  began timestamptz := clock_timestamp();
-  deadline timestamptz := began + current_setting('alopex.sync_timeout')::interval;
+  deadline timestamptz := clock_timestamp() + current_setting('alopex.sync_timeout')::interval;
   wanted pg_lsn;
-  waited_ms numeric;
-  others integer;
 BEGIN
   IF nodes <= 1 THEN RETURN; END IF;
-  IF NOT alopex_is_distributed() THEN wanted := pg_current_wal_lsn(); END IF;
+  IF alopex_is_distributed() THEN
+    PERFORM alopex_await_copies('alopex.kv', nodes);
+    RETURN;
+  END IF;
+  wanted := pg_current_wal_lsn();
   LOOP
-    -- Each range has a log of its own: there a node has the write when all that it lacks is younger.
-    waited_ms := extract(epoch FROM clock_timestamp() - began) * 1000;
-    IF wanted IS NULL THEN
-      others := (SELECT count(*) FROM alopex_nodes WHERE state = 'streaming' AND (lag_bytes = 0 OR lag_ms + 1 < waited_ms));
-    ELSE
-      others := (SELECT count(*) FROM pg_stat_get_wal_senders() WHERE flush_lsn >= wanted);
-    END IF;
-    EXIT WHEN others + 1 >= nodes;
+    EXIT WHEN (SELECT count(*) FROM pg_stat_get_wal_senders() WHERE flush_lsn >= wanted) + 1 >= nodes;
     IF clock_timestamp() > deadline THEN
       RAISE SQLSTATE 'AX003' USING MESSAGE = format('the write is committed, but fewer than %s nodes have said that they have it', nodes);
     END IF;

@@ -25,6 +25,7 @@ const TYPES = {
   numeric: { oid: 1700, length: -1, byValue: false, align: 'i', storage: 'm', collation: 0 },
   timestamptz: { oid: 1184, length: 8, byValue: true, align: 'd', storage: 'p', collation: 0 },
   'text[]': { oid: 1009, length: -1, byValue: false, align: 'i', storage: 'x', collation: 100 },
+  'int8[]': { oid: 1016, length: -1, byValue: false, align: 'd', storage: 'x', collation: 0 },
   any: { oid: 2276, length: 4, byValue: true, align: 'i', storage: 'p', collation: 0 },
 } as const
 

@@ -11,7 +11,7 @@
  * And functions of its own, for `alopex-cli`.
  */
 import { ENABLE } from '../own-routines/enable.ts'
-import { GRAPH_TRAVERSE } from '../own-routines/graph.ts'
+import { GRAPH_TRAVERSE, GRAPH_WALK } from '../own-routines/graph.ts'
 import { type BuiltinFunction, type FunctionView, functionRow, functionView, type ViewColumn } from './function-view.ts'
 
 const VECTOR_STATUS: readonly ViewColumn[] = [
@@ -171,6 +171,7 @@ export const CLUSTER_FUNCTION_OIDS = {
   divide: 15_938,
   consistency: 15_939,
   tip: 15_947,
+  awaitCopies: 15_978,
 } as const
 
 export const RANGE_FUNCTION_OIDS = { split: 15_955, merge: 15_956, mergeAll: 15_957, list: 15_958 } as const
@@ -194,9 +195,38 @@ const AT_KEY = {
   result: BOOL,
 } as const
 
+const OF_COPIES = {
+  arguments: [
+    ['relation', 'regclass'],
+    ['copies', 'int4'],
+    ['key_column', 'text'],
+    ['keys', 'text[]'],
+  ],
+  defaults: ['NULL::text', 'NULL::text[]'],
+  calledOnNull: true,
+} as const
+
 const FUNCTIONS: readonly BuiltinFunction[] = [
   ENABLE,
   GRAPH_TRAVERSE,
+  GRAPH_WALK,
+  {
+    oid: 15_976,
+    name: 'alopex_spread',
+    arguments: [
+      ['relation', 'regclass'],
+      ['key_column', 'text'],
+      ['wanted', 'text[]'],
+    ],
+    output: [
+      ['keys', 'text[]'],
+      ['ranges', 'int8[]'],
+      ['holders', 'text[]'],
+    ],
+    isStable: true,
+  },
+  { oid: 15_977, name: 'alopex_require_copies', ...OF_COPIES },
+  { oid: CLUSTER_FUNCTION_OIDS.awaitCopies, name: 'alopex_await_copies', ...OF_COPIES },
   {
     oid: CLUSTER_FUNCTION_OIDS.join,
     name: 'alopex_node_join',
@@ -281,23 +311,6 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     ],
     result: BYTEA,
     calledOnNull: true,
-  },
-  { oid: 15_890, name: 'alopex_changes_hold', arguments: [['name', 'text']], result: TEXT, calledOnNull: true },
-  {
-    oid: 15_891,
-    name: 'alopex_changes',
-    arguments: [
-      ['name', 'text'],
-      ['after', 'float8'],
-      ['wait_ms', 'int4'],
-    ],
-    output: [
-      ['change', 'text'],
-      ['relation', 'oid'],
-      ['old_row', 'json'],
-      ['new_row', 'json'],
-      ['up_to', 'int8'],
-    ],
   },
   { oid: RANGE_FUNCTION_OIDS.split, name: 'alopex_split', ...AT_KEY },
   { oid: RANGE_FUNCTION_OIDS.merge, name: 'alopex_merge', ...AT_KEY },
