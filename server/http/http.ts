@@ -3,7 +3,8 @@
  *
  *     front.ts → guard.ts → doors/admission.ts → the body, by the route's schema → its `answer` → doors/link.ts
  */
-import type { IncomingMessage } from 'node:http'
+import { type IncomingMessage, STATUS_CODES } from 'node:http'
+import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
@@ -12,12 +13,13 @@ import type { Welcome } from '../doors/doors.ts'
 import type { House } from '../doors/house.ts'
 import type { Caller } from '../doors/pool.ts'
 import { aboutRoutes } from './about.ts'
+import { jsonOf } from './body.ts'
 import { CLUSTER_ROUTES } from './cluster.ts'
 import { errorJson, HttpError, headersOf, statusOf } from './errors.ts'
 import { Front } from './front.ts'
 import { GRAPH_ROUTES } from './graph.ts'
 import { guard, isForwarded, namesOf } from './guard.ts'
-import { parseJson, textOf, withoutMarkedStrings } from './json.ts'
+import { parseJson, withoutMarkedStrings } from './json.ts'
 import { KEY_VALUE_ROUTES } from './key-value.ts'
 import { QUERY_ROUTES } from './query.ts'
 import { KEEP_ALIVE_MS, repeatOf } from './repeats.ts'
@@ -51,6 +53,7 @@ export async function openHttp(house: House): Promise<Welcome> {
     keepAliveTimeout: KEEP_ALIVE_MS,
     routerOptions: { maxParamLength: 1000 },
     frameworkErrors: refuse,
+    clientErrorHandler: refuseUnread,
     ajv: { customOptions: { coerceTypes: false, removeAdditional: false, allowUnionTypes: true } },
     schemaErrorFormatter: ([first], part) => {
       const { instancePath, keyword, params } = first!
@@ -94,8 +97,11 @@ export async function openHttp(house: House): Promise<Welcome> {
   })
   app.removeAllContentTypeParsers()
   app.register(async (ofJson) => {
-    ofJson.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_: FastifyRequest, body: Buffer) =>
-      body.length === 0 ? undefined : parseJson(textOf(body)),
+    ofJson.addContentTypeParser(
+      'application/json',
+      { parseAs: 'buffer' },
+      async ({ headers }: FastifyRequest, body: Buffer) =>
+        body.length === 0 ? undefined : parseJson(jsonOf(body, headers)),
     )
     for (const route of ROUTES) if (route.body !== 'raw') add(ofJson, route, house)
   })
@@ -174,4 +180,22 @@ function ofFastify({ code, statusCode = 500, message, name }: FastifyError): Sql
     return sqlError('54000', `a body can have ${BODY_BYTES_MAX >> 20} MB at most`)
   if (statusCode === 415) return new HttpError(415, '22023', 'the body must have Content-Type: application/json')
   return statusCode < 500 && name !== 'SqlError' ? new HttpError(statusCode, '08P01', message) : undefined
+}
+
+/** What Node's parser could not read has no request to be answered through. */
+function refuseUnread({ code, message }: { readonly code?: string; readonly message: string }, socket: Duplex): void {
+  const error = unread(code, message)
+  const body = errorJson(error)
+  const head = `HTTP/1.1 ${error.status} ${STATUS_CODES[error.status]}\r\ncontent-type: ${JSON_HEADERS['content-type']}`
+  if (socket.writable && code !== 'ECONNRESET')
+    socket.write(`${head}\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`)
+  socket.destroy()
+}
+
+function unread(code: string | undefined, message: string): HttpError {
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpError(408, '57014', 'the request has not arrived in time')
+  if (code === 'HPE_HEADER_OVERFLOW') return new HttpError(431, '54000', 'the URL and the headers are too long')
+  const hint = 'In a URL, spaces and what is not ASCII are escaped: é is %C3%A9. curl does so with --url-query.'
+  const isOfUrl = code === 'HPE_INVALID_URL' || code === 'HPE_INVALID_CONSTANT'
+  return new HttpError(400, '08P01', `the request is not HTTP/1.1: ${message}`, isOfUrl ? hint : undefined)
 }

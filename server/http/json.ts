@@ -2,7 +2,6 @@
  * JSON that comes in, and how its values become parameters. A number keeps every digit that was written: one that JavaScript would
  * round travels as a string with a mark before it, which no client can know.
  */
-import { isUtf8 } from 'node:buffer'
 import { randomUUID } from 'node:crypto'
 import { sqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
@@ -15,12 +14,6 @@ const MARKED = new RegExp(`"${MARK}([^"]*)"`, 'g')
 const MAY_CHANGE = /\d{8}|\d[eE]|\.\d{0,7}0(?!\d)/
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?/y
 const DEPTH_MAX = 1000
-
-/** Throws 22021. */
-export function textOf(body: Buffer): string {
-  if (!isUtf8(body)) throw sqlError('22021', 'the body is not UTF-8')
-  return body.toString()
-}
 
 /** Throws 22P02, 54001. */
 export function parseJson(text: string): unknown {

@@ -2,8 +2,9 @@
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import type { Link, TextRow } from '../doors/link.ts'
 import { wellFormed } from '../doors/statements.ts'
+import { isJson, jsonOf, textOf } from './body.ts'
 import { nodesOf } from './cluster.ts'
-import { printJson, textOf } from './json.ts'
+import { printJson } from './json.ts'
 import { type Call, inFeature, inOwnSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
 import { Allowance, JsonRows } from './rows.ts'
 import { TRACE, traced } from './trace.ts'
@@ -104,6 +105,8 @@ async function batch(link: Link, operations: readonly Operation[]): Promise<stri
   const results: string[] = []
   for (const { op, key, value, ttl, if_ts } of operations) {
     if ((op === 'put') !== (value !== undefined)) throw sqlError('22023', 'every put has a value, and nothing else has')
+    if (op !== 'put' && ttl !== undefined) throw sqlError('22023', 'only a put has a ttl')
+    if (op === 'get' && if_ts !== undefined) throw sqlError('22023', 'only a put or a delete has an if_ts')
     if (op === 'get') results.push(found((await link.rows(GET, [checked(key)]))[0]))
     else results.push(await (op === 'put' ? put(link, key, printJson(value), ttl, if_ts) : remove(link, key, if_ts)))
     allowance.take(results.at(-1)!.length)
@@ -166,8 +169,8 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     example: { name: 'Alice', age: 30 },
     answer: traced(placeOf, (link, call) => {
       const { query, headers } = call
-      const text = textOf((call.body as Buffer | undefined) ?? Buffer.alloc(0))
-      const json = /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '') ? text : JSON.stringify(text)
+      const body = (call.body as Buffer | undefined) ?? Buffer.alloc(0)
+      const json = isJson(headers['content-type']) ? jsonOf(body, headers) : JSON.stringify(textOf(body, headers))
       const [ttl, ifTs] = [wholeNumber(query.ttl, 'ttl', 1, TTL_MAX), conditionOf(headers)]
       return withQuorum(link, call, [query.key!], () => put(link, query.key!, json, ttl, ifTs))
     }),

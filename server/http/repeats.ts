@@ -7,9 +7,10 @@ import { STATUS_CODES } from 'node:http'
 import type { FastifyRequest } from 'fastify'
 import type { Claim } from '../doors/admission.ts'
 import type { House } from '../doors/house.ts'
+import { charsetOf, textOf } from './body.ts'
 import { errorJson, headersOf, statusOf } from './errors.ts'
 import type { Repeat } from './front.ts'
-import { parseJson, textOf } from './json.ts'
+import { parseJson } from './json.ts'
 import { type Call, JSON_HEADERS, type Reply, type Route, streamOf } from './route.ts'
 
 /** What any parser of URLs takes as it is, and escapes. */
@@ -29,6 +30,7 @@ export function repeatOf(
   const [query, params] = [request.query as Call['query'], request.params as Call['params']]
   if (request.method !== route.method || streamOf(headers.accept) !== undefined) return undefined
   if (query.trace !== undefined || headers.expect !== undefined || headers.upgrade !== undefined) return undefined
+  if (headers['content-encoding'] !== undefined || charsetOf(headers) !== undefined) return undefined
   const { socket } = claim
   const answer = async (query: Call['query'], body: unknown): Promise<string> => {
     const reply = new TextReply()
@@ -79,7 +81,7 @@ function keyOf(text: string): string | undefined {
 
 function bodyOf(latin1: string): unknown {
   try {
-    return parseJson(/[\x80-\xff]/.test(latin1) ? textOf(Buffer.from(latin1, 'latin1')) : latin1)
+    return parseJson(/[\x80-\xff]/.test(latin1) ? textOf(Buffer.from(latin1, 'latin1'), {}) : latin1)
   } catch {
     return undefined
   }

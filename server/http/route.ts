@@ -112,10 +112,14 @@ export async function answerRows(
   return undefined
 }
 
-/** The first that is named of those that there are; JSON where none is. */
+/** Of those that there are, the one with the highest q, and of equals the first; JSON where none is named. */
 export function streamOf(accept: string | undefined): (typeof STREAMS)[number] | undefined {
-  const first = accept?.match(/application\/(?:x-nd)?json|text\/csv/i)?.[0].toLowerCase()
-  return STREAMS.find((type) => type === first)
+  let best: { readonly type: string; readonly weight: number } | undefined
+  for (const [, type, rest] of accept?.matchAll(/(application\/(?:x-nd)?json|text\/csv)([^,]*)/gi) ?? []) {
+    const weight = Number(/;\s*q=([\d.]+)/i.exec(rest!)?.[1] ?? 1)
+    if (weight > (best?.weight ?? 0)) best = { type: type!.toLowerCase(), weight }
+  }
+  return STREAMS.find((type) => type === best?.type)
 }
 
 /** Its schema, function or table is not there. */

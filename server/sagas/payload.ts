@@ -2,6 +2,8 @@
  * A record's payload is one value of MessagePack. It is checked by walking over it, not by decoding it: a few bytes can announce
  * lists that would fill the memory.
  */
+import { randomUUID } from 'node:crypto'
+import { encode } from '@msgpack/msgpack'
 import { sqlError } from '../../sql/types/error.ts'
 
 /** From 0xc4 on: bytes of the length that follows, bytes besides it, and values for each that the length counts (0: it counts bytes). */
@@ -38,4 +40,40 @@ function isOneValue(bytes: Buffer): boolean {
     }
   }
   return at === bytes.length
+}
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
+const MARK = randomUUID()
+
+/** As JSON.parse, but an integer of 64 bits that a double would round is a bigint. */
+export function parseExactly(json: string): unknown {
+  const isLong = (token: string): boolean =>
+    /^-?\d{16,20}$/.test(token) &&
+    !Number.isSafeInteger(Number(token)) &&
+    BigInt(token) >= -(2n ** 63n) &&
+    BigInt(token) < 2n ** 64n
+  const marked = json.replace(STRING_OR_NUMBER, (token) => (isLong(token) ? `"${MARK}${token}"` : token))
+  if (marked === json) return JSON.parse(json)
+  return JSON.parse(marked, (_, value: unknown) =>
+    typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value,
+  )
+}
+
+/** In base64. It may be as deep as JSON can be. */
+export function packed(value: unknown): string {
+  const useBigInt64 = hasBigint(value)
+  // With bigints, the encoder takes other integers beyond 32 bits for floats.
+  const bytes = encode(useBigInt64 ? widened(value) : value, { maxDepth: Number.POSITIVE_INFINITY, useBigInt64 })
+  return Buffer.from(bytes).toString('base64')
+}
+
+const hasBigint = (value: unknown): boolean =>
+  typeof value === 'bigint' || (typeof value === 'object' && value !== null && Object.values(value).some(hasBigint))
+
+function widened(value: unknown): unknown {
+  if (typeof value === 'number')
+    return Number.isSafeInteger(value) && Math.abs(value) >= 2 ** 31 ? BigInt(value) : value
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(widened)
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, widened(each)]))
 }

@@ -10,11 +10,11 @@
  * a tombstone too, which also keeps the step out if it is still on its way.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { encode } from '@msgpack/msgpack'
 import type { Link } from '../doors/link.ts'
 import { type Caller, withSettings } from '../doors/pool.ts'
 import type { Log } from '../log.ts'
 import { deliver, type Target } from './deliver.ts'
+import { packed, parseExactly } from './payload.ts'
 
 /** "alos", and the saga's id. */
 const LOCK = "1634496371, ('x' || $1)::bit(32)::integer"
@@ -202,7 +202,7 @@ class Run {
 
   async #steps(): Promise<readonly Step[]> {
     const rows = await this.#link.rows('select * from alopex.saga_plan($1, $2)', [this.#id, this.#run])
-    return rows.map(([json]) => JSON.parse(json!) as Step)
+    return rows.map(([json]) => parseExactly(json!) as Step)
   }
 
   async #note(step: Step, changes: string, ...values: readonly string[]): Promise<void> {
@@ -214,7 +214,3 @@ class Run {
     return `saga/${this.#id}/${this.#run}/${step.step_id}`
   }
 }
-
-/** As deep as JSON can be. */
-const packed = (value: unknown): string =>
-  Buffer.from(encode(value, { maxDepth: Number.POSITIVE_INFINITY })).toString('base64')

@@ -88,6 +88,27 @@ test('strings stay strings, and JSON keeps its types', async () => {
   expect((await Promise.all(refused)).map(({ status }) => status)).toEqual(refused.map(() => 400))
 })
 
+test('a body is read as its headers say, or refused', async () => {
+  const stored = async (body: Buffer, type: string, more = {}) => {
+    const { status } = await http(server, 'PUT /kv?key=coded', body, { 'content-type': type, ...more })
+    return status === 200 ? (await get('coded')).value : status
+  }
+  const wide = Buffer.from('\ufeff["é"]', 'utf16le')
+  expect(await stored(Buffer.from('café', 'latin1'), 'text/plain; charset=ISO-8859-1')).toBe('café')
+  expect(await stored(wide, 'text/plain;charset="utf-16"')).toBe('["é"]')
+  expect(await stored(Buffer.from(wide).swap16(), 'application/json; charset=utf-16')).toEqual(['é'])
+  expect(await stored(Buffer.from('\ufeff["é"]'), 'application/json; charset=iso-8859-1')).toEqual(['é'])
+  expect(await stored(wide.subarray(1), 'text/plain; charset=utf-16')).toBe(400)
+  expect(await stored(wide, 'text/plain; charset=runes')).toBe(415)
+  expect(await stored(Buffer.from('x'), 'text/plain', { 'content-encoding': 'br' })).toBe(415)
+  for (const idle of [
+    { op: 'get', if_ts: 1 },
+    { op: 'delete', ttl: 5 },
+  ])
+    expect((await batch({ key: 'coded', ...idle })).status).toBe(400)
+  await http(server, 'DELETE /kv?key=coded')
+})
+
 test('conditional writes lose no update', async () => {
   expect((await put('n', '0', { 'if-none-match': '*' })).status).toBe(200)
   expect(await put('n', '0', { 'if-none-match': '*' })).toMatchObject({

@@ -115,6 +115,17 @@ describe('POST /v1/query', () => {
     expect(await told('GET /v1/query')).toBe('405 42809 this path takes POST')
     expect(await told('GET /v2')).toMatch(/^404/)
     expect(await told('GET /kv?key=%ff')).toMatch(/^400 22021/)
+    expect(await told('GET /kv?key=é')).toMatch(/^400 08P01 the request is not HTTP/)
+    expect(await told(`GET /kv?key=${'x'.repeat(20_000)}`)).toBe('431 54000 the URL and the headers are too long')
+  })
+
+  test('Accept is weighed, and a byte order mark skipped', async () => {
+    const typeFor = async (accept: string) =>
+      (await http(server, 'POST /v1/query', '\ufeff{"sql": "select 1"}', { ...JSON_BODY, accept })).headers[
+        'content-type'
+      ]
+    expect(await typeFor('application/json;q=0.5, text/csv')).toMatch(/^text\/csv/)
+    expect(await typeFor('text/csv; q=0')).toMatch(/^application\/json/)
   })
 
   test('an answer past the limit changes nothing; a commit that fails is an error', async () => {

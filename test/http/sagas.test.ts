@@ -126,6 +126,22 @@ test.each([
   expect([state, held, await counts(second, json.id)]).toEqual([state, 2, expected])
 })
 
+test('integers of a payload keep every digit', async () => {
+  const payload =
+    '[18446744073709551615, -9007199254740993, {"a": 5000000000}, 7, 0.12345678901234567, "9007199254740993"]'
+  const body = `{"steps": [{"target_agent_url": "${urlOf(second)}", "payload": ${payload}}]}`
+  const { steps } = (await http(first, 'POST /v1/saga', body, { 'content-type': 'application/json' })).json
+  const { payload_b64 } = await recordOf(second, steps[0].record_hash)
+  expect(decode(Buffer.from(payload_b64, 'base64'), { useBigInt64: true })).toEqual([
+    2n ** 64n - 1n,
+    -(2n ** 53n) - 1n,
+    { a: 5_000_000_000n },
+    7,
+    Number('0.12345678901234567'),
+    '9007199254740993',
+  ])
+})
+
 test('with an idempotency key it runs once', async () => {
   const key = { 'idempotency-key': 'order 7' }
   const [one, other] = await Promise.all([saga([step(urlOf(second))], key), saga([step(urlOf(second))], key)])

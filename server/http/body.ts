@@ -1,0 +1,40 @@
+/** The text of a body. What its headers say of the bytes holds or is refused: read as anything else, it would be stored garbled. */
+import { isUtf8 } from 'node:buffer'
+import type { IncomingHttpHeaders } from 'node:http'
+import { sqlError } from '../../sql/types/error.ts'
+import { HttpError } from './errors.ts'
+
+/** Throws 22021, and 415. */
+export function textOf(body: Buffer, headers: IncomingHttpHeaders): string {
+  const packing = headers['content-encoding']?.toLowerCase() ?? 'identity'
+  if (packing !== 'identity' && packing !== '')
+    throw new HttpError(415, '0A000', `a body with Content-Encoding: ${packing} is not supported`)
+  const charset = charsetOf(headers)
+  if (charset !== undefined) return decoded(body, charset)
+  if (!isUtf8(body)) throw sqlError('22021', 'the body is not UTF-8')
+  return body.toString()
+}
+
+/** Editors on Windows begin a file with a byte order mark. */
+export const jsonOf = (body: Buffer, headers: IncomingHttpHeaders): string =>
+  textOf(body, headers).replace(/^\ufeff/, '')
+
+/** undefined: UTF-8. JSON is never anything else, but for UTF-16: some clients name Latin-1 whatever they send. */
+export function charsetOf({ 'content-type': type = '' }: IncomingHttpHeaders): string | undefined {
+  const charset = /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1]?.toLowerCase()
+  if (charset === undefined || /^(?:utf-?8|us-ascii)$/.test(charset)) return undefined
+  return isJson(type) && !charset.startsWith('utf-16') ? undefined : charset
+}
+
+export const isJson = (type: string | undefined): boolean => /^application\/json\s*(?:;|$)/i.test(type ?? '')
+
+function decoded(body: Buffer, charset: string): string {
+  // Without a mark that says otherwise, Node takes UTF-16 for little-endian.
+  const label = charset === 'utf-16' && body[0] === 0xfe ? 'utf-16be' : charset
+  try {
+    return new TextDecoder(label, { fatal: true }).decode(body)
+  } catch (error) {
+    if (error instanceof RangeError) throw new HttpError(415, '0A000', `the charset ${charset} is not supported`)
+    throw sqlError('22021', `the body is not ${charset}`)
+  }
+}
