@@ -124,13 +124,15 @@ interface KeyRoute {
 async function routeOf(link: Link, call: Call): Promise<KeyRoute> {
   const key = checked(call.query.key!)
   const { consistency, shape } = call.house.options.steering ?? {}
-  const unmade = [shape?.node?.distribution === undefined ? '1' : null, null, '[]']
+  const isDistributed = shape?.node?.distribution !== undefined
+  const unmade = [isDistributed ? null : '1', null, '[]']
   const [[range, leader, members] = unmade] = await orEmpty(link.rows(ROUTE, [key]), []).catch((error: unknown) => {
     if (error instanceof SqlError && error.code === '42501') return [[null, null, '[]']]
     throw error
   })
   const number = range === null ? null : Number(range)
-  if (members !== '[]') return { key, shard: leader ?? null, range: number, nodes: JSON.parse(members!) as string[] }
+  if (isDistributed || members !== '[]')
+    return { key, shard: leader ?? null, range: number, nodes: JSON.parse(members!) as string[] }
   // No Raft group is known to have it.
   const nodes = nodesOf(call).filter(({ role }) => role !== 'witness')
   const primary = nodes.find(({ role }) => role === 'primary')?.agent_id ?? null

@@ -138,6 +138,10 @@ export async function writing<T>(
   } catch (error) {
     if (!isMissing(error)) throw error
     const result = await link.transaction(async () => {
+      if ((await link.value('select pg_catalog.alopex_consistency()')) === 'ap')
+        throw sqlError('55000', `the tables of "${feature}" cannot be made while the consistency is "ap"`, {
+          hint: `Set it to "cp", run SELECT alopex_enable('${feature}'), and set it to "ap" again.`,
+        })
       await link.run('select pg_catalog.alopex_enable($1)', [feature])
       return work()
     }, 'isolation level read committed')

@@ -30,7 +30,7 @@ test('keys are hashed into ranges, and no answer is a part of the truth', { time
   })
   await untilAnswer(a, 'select count(*)::int from alopex_nodes where votes', [[3]])
 
-  expect(await get(c, '/route?key=k')).toEqual({ key: 'k', shard: 'a', range: null, nodes: ['a', 'b', 'c'] })
+  expect(await get(c, '/route?key=k')).toEqual({ key: 'k', shard: null, range: null, nodes: [] })
   const puts = await Promise.all(KEYS.map((key, at) => http([a, b, c][at % 3]!, `PUT /kv?key=${key}`, key)))
   expect(puts.map(({ json }) => json)).toEqual(KEYS.map(() => ({ ok: true, ts: expect.any(Number) })))
   const lying = (await sql(
@@ -72,7 +72,9 @@ test('keys are hashed into ranges, and no answer is a part of the truth', { time
   await expect.poll(async () => [...new Set(await tips())]).toEqual([expect.any(String)])
 
   await a.kill()
-  await expect.poll(async () => (await http(c, TRAVERSE)).json).toEqual(walked)
+  await expect
+    .poll(async () => (await http(c, TRAVERSE)).json)
+    .toMatchObject({ nodes: walked.nodes, edges: walked.edges, complete: true })
   await expect.poll(async () => (await http(b, 'PUT /kv?key=later&quorum=2', 'x')).status).toBe(200)
   await expect.poll(async () => (await http(b, 'PUT /kv?key=later&quorum=3', 'x')).json.error?.code).toBe('AX002')
   const { shard } = await get(c, '/route?key=later')

@@ -55,6 +55,10 @@ test('a cluster is made by SQL and by commands, and switches as it was configure
   for (const at of [a, b, nameless]) await expect.poll(() => command(at, 'consistency')).toBe('ap\n')
   await expect.poll(async () => (await http(nameless, 'GET /route?key=k')).json.shard).toBe(id)
 
+  expect((await http(a, 'POST /v1/ledger', { payload_b64: 'AQ==' })).json.error.hint).toContain(
+    `alopex_enable('ledger')`,
+  )
+
   await expect.poll(() => command(b, 'consistency', 'cp', '--quorum', 'majority')).toMatch(/becomes cp; it was ap/)
   await expect.poll(() => sql(a, `select from alopex_nodes where state = 'streaming'`).catch(() => [])).toHaveLength(2)
   await Promise.all([a.kill(), nameless.kill()])

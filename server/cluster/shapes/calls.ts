@@ -33,7 +33,9 @@ export class Call {
     } catch (error) {
       this.close()
       const { severity, code, message, detail, hint } = error as pg.DatabaseError
-      throw severity === 'ERROR' ? sqlError(code!, message, { detail, hint }) : outOfReach(name, message)
+      throw severity === 'ERROR'
+        ? sqlError(code!, message, { detail, hint })
+        : outOfReach(name, message.replace('to the primary at', 'to'))
     }
   }
 
