@@ -7,6 +7,7 @@
  *     alopex-cluster status | ranges | split               asked of any node
  *     alopex-cluster decommission | check                  likewise
  *     alopex-cluster divide | remove | consistency         likewise, and of a primary with replicas too
+ *     alopex-cluster migrate                               fills a server or cluster from another one
  *     alopex-cluster cert create-ca                        an authority
  *     alopex-cluster cert create-node HOST [HOST…]         a server's certificate
  *     alopex-cluster cert create-client ROLE               a client's

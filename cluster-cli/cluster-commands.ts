@@ -6,6 +6,8 @@ import { check, printVerdict } from './check/check.ts'
 import { distribute, LARGE_ROWS } from './distribute.ts'
 import { joinArguments } from './join.ts'
 import { LocalCluster, type LocalNode, NODES_MAX } from './local-cluster.ts'
+import { addressText, readFrom } from './migrate/connections.ts'
+import { migrate, undo } from './migrate/migrate.ts'
 import { explained } from './printing.ts'
 import { clusterStatus, decommission, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
 import { addNode, connected, readStatus } from './replication.ts'
@@ -94,11 +96,12 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
     command: (name) => askingOf(program)(name, 'postgres'),
     ask: (place, work) => ofAnyNode(place, 'postgres', (at) => connected(at, work)),
   })
+  addMigrate(program)
 }
 
 const askingOf =
   (program: Command) =>
-  (name: string, database: string): Command =>
+  (name: string, database?: string): Command =>
     program
       .command(name)
       .helpOption('--help', 'show this')
@@ -106,7 +109,10 @@ const askingOf =
       .option('-h, --host <host>', 'or this one (PGHOST, localhost)')
       .option('-p, --port <port>', 'its port (PGPORT, 5432)', upTo(65_535))
       .option('-U, --username <name>', 'as whom (PGUSER, postgres); the password: PGPASSWORD or ~/.pgpass')
-      .option('-d, --dbname <name>', `database (PGDATABASE, ${database})`)
+      .option(
+        '-d, --dbname <name>',
+        database === undefined ? "database (as the source's)" : `database (PGDATABASE, ${database})`,
+      )
 
 function addQuestions(program: Command): void {
   const asking = askingOf(program)
@@ -183,6 +189,47 @@ function addTasks(program: Command): void {
       if (isWrong) throw new Error('transactions saw what their isolation level does not allow')
       if (committed === 0) throw new Error('no transaction was committed: nothing is checked')
       say(`${committed} transactions: none that was acknowledged is lost, and none saw what its level forbids`)
+    })
+}
+
+interface MigrateOptions extends Place {
+  readonly from: string
+  readonly live?: true
+  readonly switch?: true
+  readonly undo?: true
+  readonly anew?: true
+  readonly advertise?: string
+}
+
+function addMigrate(program: Command): void {
+  askingOf(program)('migrate')
+    .description('Fills this server or cluster from another Alopex server, or from PostgreSQL.')
+    .requiredOption('--from <source>', 'host:port for all its databases, host:port/database, or a URL as psql takes it')
+    .option('--live', 'then keep it current, until --switch; run again, it goes on where it was')
+    .option('--switch', 'stop writes at the source, fetch the last changes, compare, and send its clients here')
+    .option('--advertise <host:port>', 'the address that they are told (that of -h and -p)')
+    .option('--anew', 'first empty the databases that an unfinished migration has filled')
+    .addOption(
+      new Option('--undo', 'the source takes writes again, and keeps no changes').conflicts(['live', 'switch', 'anew']),
+    )
+    .action(async (options: MigrateOptions) => {
+      const named = readFrom(options.from, options.username ?? process.env.PGUSER ?? 'postgres')
+      const from = { ...(options.dbname && { database: options.dbname }), ...named }
+      if (options.undo) return await undo(from, say)
+      const { database: _, ...node } = await ofAnyNode({ ...options, dbname: 'postgres' }, 'postgres', (at) =>
+        connected(at, async ({ port }) => ({ ...at, port })),
+      )
+      const stopping = new AbortController()
+      for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.abort())
+      await migrate({
+        goal: options.switch ? 'switch' : options.live ? 'live' : 'copy',
+        from,
+        to: { ...node, ...(options.dbname && { database: options.dbname }) },
+        address: options.advertise ?? addressText(node),
+        isAnew: options.anew === true,
+        signal: stopping.signal,
+        say,
+      })
     })
 }
 

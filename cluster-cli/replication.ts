@@ -33,13 +33,13 @@ export async function connected<T>(connection: pg.ClientConfig, use: (client: pg
 
 export function opened(connection: pg.ClientConfig): Promise<pg.Client> {
   const open = async (options: pg.ClientConfig): Promise<pg.Client> => {
-    const client = new pg.Client({ ...connection, ...options, application_name: 'alopex-cli replication' })
+    const client = new pg.Client({ application_name: 'alopex-cli replication', ...connection, ...options })
     client.on('error', () => {}) // the query that runs throws it too
     await client.connect()
     return client
   }
   // As psql does: over TLS where there is some. On this machine nobody listens in.
-  const prefersTls = process.env.PGSSLMODE === undefined && !isHere(connection.host ?? 'localhost')
+  const prefersTls = (connection.ssl ?? process.env.PGSSLMODE) === undefined && !isHere(connection.host ?? 'localhost')
   if (!prefersTls) return open({})
   return open({ ssl: { rejectUnauthorized: false }, enableChannelBinding: true }).catch((error: Error) => {
     if (!error.message.includes('does not support SSL')) throw error

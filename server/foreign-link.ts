@@ -195,7 +195,7 @@ function refusalOf(rowBytes: number): SqlError | undefined {
 }
 
 /** By libpq's sslmode. As there, a root certificate that is given is checked. */
-function tlsOf(mode: string, options: Options): ConnectionOptions {
+export function tlsOf(mode: string, options: Options): ConnectionOptions {
   const file = (name: string) => (options.has(name) ? readFileSync(options.get(name)!) : undefined)
   return {
     ca: file('sslrootcert'),

@@ -11,6 +11,7 @@ import type {
   Role,
   Session,
 } from '../../sql/session/session.ts'
+import { MOVED_TO } from '../../sql/session/settings-cluster.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
 import { CLIENT_PID, CLIENT_USER, type Entrance } from './entrance.ts'
 
@@ -56,7 +57,13 @@ export class Switchboard implements Database {
     if (user === undefined) throw sqlError('28000', 'there is no superuser that may log in', { severity: 'FATAL' })
     this.entrance.admit(options.user)
     const client = options.parameters.get(CLIENT_USER)
-    if (client === undefined) return this.#ready.connect({ ...options, user: user.name })
+    // Nodes ask each other in a database that may have moved away.
+    if (client === undefined)
+      return this.#ready.connect({
+        ...options,
+        user: user.name,
+        parameters: new Map(options.parameters).set(MOVED_TO, ''),
+      })
     const parameters = new Map([...options.parameters].filter(([name]) => name !== CLIENT_USER && name !== CLIENT_PID))
     const pid = options.parameters.get(CLIENT_PID)
     return this.#ready.connect({

@@ -85,7 +85,7 @@ async function ofFile(file: string): Promise<Source> {
 }
 
 /** In their order; those that lack something wait for the others. */
-async function runAll(client: pg.ClientBase, statements: readonly string[]): Promise<void> {
+export async function runAll(client: pg.ClientBase, statements: readonly string[]): Promise<void> {
   for (let rest = statements; rest.length > 0; ) {
     const later: string[] = []
     let failure: unknown

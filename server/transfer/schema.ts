@@ -25,7 +25,7 @@ export interface Schema {
 }
 
 /** Whose objects are everybody's. */
-const OWN = `NOT LIKE 'pg\\_%' AND nspname <> 'information_schema'`
+export const OWN = `NOT LIKE 'pg\\_%' AND nspname <> 'information_schema'`
 const NAME = `format('%I.%I', nspname, relname)`
 /** Where one table is asked for ($1), its own things alone. */
 const ASKED = `($1::oid[] IS NULL OR c.oid = ANY ($1))`
@@ -52,7 +52,7 @@ const TYPE_ASKED = `($1::oid[] IS NULL OR EXISTS (
   SELECT FROM pg_attribute JOIN pg_type u ON u.oid = atttypid WHERE attrelid = ANY ($1) AND NOT attisdropped AND t.oid IN (u.oid, u.typelem)))`
 const TYPE_NAME = `format('%I.%I', nspname, typname)`
 const FROM_TYPES = `FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE nspname ${OWN} AND ${TYPE_ASKED}`
-const NOT_OF_EXTENSION = (catalog: string, oid: string): string =>
+export const NOT_OF_EXTENSION = (catalog: string, oid: string): string =>
   `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass AND e.objid = ${oid} AND e.deptype = 'e')`
 
 const SEQUENCES = `pg_sequence JOIN pg_class s ON s.oid = seqrelid JOIN pg_namespace n ON n.oid = s.relnamespace
@@ -93,7 +93,9 @@ const AFTER = [
      ${FROM_TABLES} JOIN pg_inherits ON inhrelid = c.oid JOIN (SELECT c.oid, ${NAME} AS name ${FROM_TABLES}) p ON p.oid = inhparent
      WHERE relkind IN ('r', 'p') AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid, inhseqno`,
   `${CONSTRAINTS} AND contype IN ('p', 'u', 'x', 'c') ORDER BY contype = 'c', k.oid`,
-  `SELECT pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
+  // Without ONLY, an index of a partitioned table makes those of its partitions.
+  `SELECT replace(pg_get_indexdef(indexrelid), ' ON ONLY ' || ${NAME}, ' ON ' || ${NAME})
+     FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind IN ('r', 'p') AND relpersistence <> 't' AND ${ASKED}
        AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype IN ('p', 'u', 'x'))
        AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = indexrelid) ORDER BY indexrelid`,

@@ -16,7 +16,7 @@ import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
 import { FIRST_USER_OID, POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
-import type { RoleRow } from '../catalog/catalog.ts'
+import type { DatabaseRow, RoleRow } from '../catalog/catalog.ts'
 import { installCatalogFunctions } from '../catalog/functions/functions.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store.ts'
 import { registerDdl } from '../ddl/ddl.ts'
@@ -47,6 +47,7 @@ import { makeScramVerifier } from '../session/scram-verifier.ts'
 import { settleSequences } from '../session/sequences.ts'
 import type { ConnectOptions, Database, DatabaseFigures, MaybePromise, Role, Session } from '../session/session.ts'
 import { checkContext, type Layer, type Place, SessionSettings, settingDefinition, shown } from '../session/settings.ts'
+import { MOVED_TO, MOVING } from '../session/settings-cluster.ts'
 import { StatementStatistics } from '../session/statement-statistics.ts'
 import { hearFromElsewhere } from '../session/utilities/notify.ts'
 import { registerSessionUtilities } from '../session/utilities/utilities.ts'
@@ -373,6 +374,7 @@ class Node implements EmbeddedDatabase, Server {
       if (definition !== undefined) checkContext(definition, role.superuser, 'connecting')
       layers.push([name, value, { source: 'client' }])
     }
+    if (options.isSteering !== true) refuseMoved(row, options)
     const identity = new Set(['role', 'session_authorization'])
     const backend = this.#newBackend({ databaseOid: row.oid, authenticatedUser: role, options }, [
       ...layers.filter(([name]) => !identity.has(name)),
@@ -559,6 +561,14 @@ class Node implements EmbeddedDatabase, Server {
     if (this.cluster === undefined) settleSequences(this.kv)
     await this.vectors.close()
   }
+}
+
+/** 57P03, on which drivers try the next of several hosts. A superuser gets in by setting the parameter when connecting. */
+function refuseMoved({ name, settings = [] }: DatabaseRow, { parameters }: ConnectOptions): void {
+  const address = settings.map(cut).find(([setting]) => setting === MOVED_TO)?.[1] ?? ''
+  if (address === '' || parameters.has(MOVED_TO)) return
+  const what = address === MOVING ? 'is being moved to another server' : `has moved to ${address}`
+  throw sqlError('57P03', `database "${name}" ${what}`, { severity: 'FATAL' })
 }
 
 const roleOf = (row: RoleRow): Role => ({

@@ -8,6 +8,11 @@ export const AGREED_PARAMETER = 'alopex.replication'
 /** What a client takes from one node to another, to read there what it has written here. */
 export const SESSION_TOKEN = 'alopex.session_token'
 
+/** Of a database: where its clients are sent, as host:port, or MOVING. */
+export const MOVED_TO = 'alopex.moved_to'
+/** It lets nobody in, and its new server does not have everything yet. */
+export const MOVING = 'moving'
+
 export const KV_SHARDS = 'alopex.kv_shards'
 /** Each is a range, and a cluster has room for few. */
 export const KV_SHARDS_MAX = 64
@@ -52,6 +57,9 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
     'Sets how old what a replica shows may be; -1 is any age, 0 the newest.',
     { unit: 'ms', min: -1, max: 2147483647 },
   ),
+  ownParameter(MOVED_TO, 'string', '', 'Refuses connections to a database, and names its new server.', {
+    context: 'superuser',
+  }),
   ownParameter(SESSION_TOKEN, 'string', '', 'Shows the newest commit seen; set elsewhere, as much is seen there.', {}),
   ownParameter('alopex.pass_writes', 'bool', 'on', 'Passes what a replica cannot do itself on to the primary.', {}),
   ownParameter('alopex.read_from', 'enum', 'nearest', 'Sets which node answers queries.', {

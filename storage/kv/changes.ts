@@ -6,6 +6,7 @@
  *
  * Commits are copied as they come. Those from before the reader was there, and those too large to keep, are read from the store.
  */
+import { forEachOperation, splitStored } from '../engine/batch.ts'
 import type { Batch, Engine } from '../engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, rowValue, valueBytes } from '../engine/page.ts'
 import { type Key, type Timestamp, timestamp } from '../keys/brand.ts'
@@ -103,6 +104,14 @@ export interface Piece {
   readonly upTo: Timestamp | undefined
 }
 
+export interface ChangedKeys {
+  /** In their order, through all pieces of a stretch; each once. */
+  readonly keys: readonly Key[]
+  /** Where the stretch ends. */
+  readonly upTo: Timestamp
+  readonly isLast: boolean
+}
+
 export class ChangeReader {
   readonly #engine: Engine
   readonly #range: Range
@@ -119,6 +128,9 @@ export class ChangeReader {
   #fresh: Batch
   #isBehind = true
   #reading: AsyncGenerator<Piece> | undefined
+  /** The end of the stretch that is being read, and the last of its keys that was given. */
+  #readingUpTo: Timestamp
+  #lastKey: Key | undefined
   #woken: (() => void) | undefined
   /** Unversioned state as it was given last. */
   readonly #told = new Map<Key, Buffer>()
@@ -128,7 +140,7 @@ export class ChangeReader {
     this.#range = range
     this.#holds = holds
     this.#name = name
-    this.after = this.#filledUpTo = after
+    this.after = this.#filledUpTo = this.#readingUpTo = after
     this.#fresh = engine.createBatch()
     this.#unfollow = VERSIONED_SPANS.map(({ from }) =>
       range.feed.follow(from, (at, changes) => {
@@ -173,6 +185,24 @@ export class ChangeReader {
     return piece
   }
 
+  /** In place of `next`: which keys it has versions of. */
+  async nextKeys(waitMs: number): Promise<ChangedKeys> {
+    const { batch, upTo } = await this.next(waitMs)
+    const written = new Set<Key>()
+    forEachOperation(batch, (operation) => {
+      if (operation.kind === 'put' && operation.family === 0) written.add(splitStored(operation.key).user)
+    })
+    const keys = [...written].filter((key) => key !== this.#lastKey).sort()
+    this.#lastKey = upTo === undefined ? (keys.at(-1) ?? this.#lastKey) : undefined
+    return { keys, upTo: this.#readingUpTo, isLast: upTo !== undefined }
+  }
+
+  /** At either end of the stretch that was read last. */
+  valueAt(key: Key, at: Timestamp): Buffer | undefined {
+    const found = this.#engine.get(key, at)
+    return found && Buffer.from(found.buffer.subarray(found.start, found.end))
+  }
+
   #change(waitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, waitMs)
@@ -186,6 +216,7 @@ export class ChangeReader {
   async *#read(): AsyncGenerator<Piece> {
     const settled = await this.#range.settled()
     const upTo = timestamp(Math.max(settled, this.#range.visible))
+    this.#readingUpTo = upTo
     const kept = this.#fresh
     const isKept = !this.#isBehind
     // In the same turn as the look at what is visible: whatever comes now is newer, and for the next round.

@@ -155,6 +155,8 @@ export interface Kv {
    * in the store, for an hour after it was last heard of. Undefined: some of it is gone.
    */
   readChanges(name: string, after: Timestamp | undefined): Promise<ChangeReader | undefined>
+  /** For `readChanges` from that moment on, which a snapshot that is still open has. */
+  holdChanges(name: string, after: Timestamp): Promise<void>
   /** How often the background work has found nothing more to take away: what commits left behind before is gone. */
   readonly cleanings: number
   /**

@@ -389,6 +389,10 @@ export class LocalKv implements Kv {
     return new ChangeReader(this.engine, this.range, this.#holds, name, from)
   }
 
+  holdChanges(name: string, after: Timestamp): Promise<void> {
+    return this.#holds.renew(name, after)
+  }
+
   get cleanings(): number {
     return this.vacuum.cleanings
   }

@@ -312,6 +312,23 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     result: BYTEA,
     calledOnNull: true,
   },
+  { oid: 15_890, name: 'alopex_changes_hold', arguments: [['name', 'text']], result: TEXT, calledOnNull: true },
+  {
+    oid: 15_891,
+    name: 'alopex_changes',
+    arguments: [
+      ['name', 'text'],
+      ['after', 'float8'],
+      ['wait_ms', 'int4'],
+    ],
+    output: [
+      ['change', 'text'],
+      ['relation', 'oid'],
+      ['old_row', 'json'],
+      ['new_row', 'json'],
+      ['up_to', 'int8'],
+    ],
+  },
   { oid: RANGE_FUNCTION_OIDS.split, name: 'alopex_split', ...AT_KEY },
   { oid: RANGE_FUNCTION_OIDS.merge, name: 'alopex_merge', ...AT_KEY },
   { oid: RANGE_FUNCTION_OIDS.mergeAll, name: 'alopex_merge', arguments: [['relation', 'regclass']], result: BOOL },

@@ -1,15 +1,25 @@
-/** The functions that `alopex-cli backup` calls (../backups.ts). They give the whole store: for superusers and roles that may replicate. */
+/**
+ * The functions that `alopex-cli backup` (../backups.ts) and `alopex-cluster migrate` (../row-changes.ts) call. They give all rows,
+ * whoever owns them: for superusers and roles that may replicate.
+ */
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Backend } from '../backend.ts'
 import type { BackupContents } from '../backups.ts'
+import { nextChanges, type RowChange } from '../row-changes.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 const PIECE_BYTES_MAX = 64 << 20
+const WAIT_MS_MAX = 10_000
 
-function requireRight(session: Backend): void {
+function requireRight(session: Backend, what = 'run a backup'): void {
   if (!session.isSuperuser && session.catalog.role(session.userOid)?.replication !== true)
-    throw sqlError('42501', 'must be superuser or replication role to run a backup')
+    throw sqlError('42501', `must be superuser or replication role to ${what}`)
+}
+
+function checkedName(name: string | null): string {
+  if (name !== null && /^[\w-]{1,63}$/.test(name)) return name
+  throw sqlError('22023', 'a copy has a name of letters, digits and hyphens')
 }
 
 export const BACKUP_FUNCTIONS: FunctionTable = {
@@ -27,9 +37,22 @@ export const BACKUP_FUNCTIONS: FunctionTable = {
   }),
   alopex_backup_changes: ofSession((session, name: string | null, after: number | null) => {
     requireRight(session)
-    if (name === null || !/^[\w-]{1,63}$/.test(name))
-      throw sqlError('22023', 'a copy has a name of letters, digits and hyphens')
-    return session.suspend(() => session.server.backups.changes(session.pid, name, after), 'IPC') as Buffer
+    const copy = checkedName(name)
+    return session.suspend(() => session.server.backups.changes(session.pid, copy, after), 'IPC') as Buffer
+  }),
+  alopex_changes_hold: ofSession((session, name: string | null) => {
+    requireRight(session, 'read changes')
+    const txn = session.transaction.ensure()
+    if (!txn.hasBegun) txn.beginStatement()
+    if (name === null) return String(txn.snapshot)
+    const [copy, at] = [checkedName(name), txn.snapshot]
+    return session.suspend(() => session.server.kv.holdChanges(copy, at).then(() => String(at)), 'IPC') as string
+  }),
+  ...rowsOfSession('alopex_changes', (session, name: string, after: number, waitMs: number) => {
+    requireRight(session, 'read changes')
+    const copy = checkedName(name)
+    if (!Number.isSafeInteger(after) || after < 0) throw sqlError('22023', 'that is no moment of this server')
+    return session.suspend(() => nextChanges(session, copy, after, Math.min(waitMs, WAIT_MS_MAX)), 'IPC') as RowChange[]
   }),
   alopex_backup_end: ofSession((session) => {
     requireRight(session)

@@ -1,0 +1,122 @@
+/**
+ * Writes a source's changes into the target's open transaction. They are gathered first, so that a row that changed a hundred times
+ * is written once, and a table takes two statements however many rows changed:
+ *
+ *     insert 7 · update 5 · update 7 · delete 3      ─▶      DELETE 5, 3;  COPY 5, 7
+ *
+ * All deletes come before all inserts, so rows may swap their keys. The session fires no triggers and checks no foreign keys: what
+ * those did at the source is among the changes.
+ */
+import type pg from 'pg'
+import { copyIn } from '../../server/transfer/copy-streams.ts'
+import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
+import type { Table } from './definitions.ts'
+import { BrokenOff, type Change, type PartialRow, type Row } from './source.ts'
+
+/** Of one statement, or one message of a COPY. */
+const ROWS_MAX = 500
+const AS_TEXT = { getTypeParser: () => String }
+
+interface Gathered {
+  /** Rows that the target has. */
+  readonly removed: PartialRow[]
+  /** By their keys; without a key, a row may be there twice. */
+  readonly added: Map<string, Row[]>
+}
+
+export class Applier {
+  readonly #client: pg.ClientBase
+  readonly #gathered = new Map<Table, Gathered>()
+  #isNet = false
+
+  constructor(client: pg.ClientBase) {
+    this.#client = client
+  }
+
+  /** `isWhole`: no transaction of the source is incomplete after these. */
+  async apply(changes: readonly Change[], isWhole: boolean): Promise<void> {
+    for (const change of changes) {
+      if (change.kind === 'truncate') await this.empty(change.table)
+      else await this.#gather(change)
+    }
+    for (const [table, { removed }] of this.#gathered) await this.#delete(table, removed.splice(0))
+    if (this.#isNet && !isWhole) return
+    for (const [table, { added }] of this.#gathered)
+      if (added.size > 0) await copyIn(this.#client, copyFrom(table), linesOf([...added.values()].flat()))
+    this.#gathered.clear()
+  }
+
+  async empty(table: Table): Promise<void> {
+    this.#gathered.delete(table)
+    await this.#client.query(`${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`)
+  }
+
+  async #gather({ kind, table, old, row }: Exclude<Change, { kind: 'truncate' }>): Promise<void> {
+    this.#isNet = kind === 'net'
+    const { removed, added } = this.#gathered.get(table) ?? { removed: [], added: new Map<string, Row[]>() }
+    this.#gathered.set(table, { removed, added })
+    const replaced = old !== undefined && kind === 'step' ? added.get(keyOf(table, old))?.pop() : undefined
+    if (old !== undefined && replaced === undefined) removed.push(old)
+    if (row === undefined) return
+    const before = (row as PartialRow).includes(undefined) ? (replaced ?? (await this.#read(table, old!))) : row
+    const whole = row.map((cell, place) => (cell === undefined ? (before[place] as string | null) : cell))
+    const key = keyOf(table, whole)
+    if (added.get(key)?.push(whole) === undefined) added.set(key, [whole])
+  }
+
+  async #read(table: Table, old: PartialRow): Promise<Row> {
+    const text = `SELECT ${table.columns.map(quoted).join(', ')} FROM ONLY ${nameOf(table)} WHERE ${isRow(table, old)} LIMIT 1`
+    const [row] = (await this.#client.query<(string | null)[]>({ text, rowMode: 'array', types: AS_TEXT })).rows
+    if (row === undefined) throw lacksRow(table)
+    return row
+  }
+
+  async #delete(table: Table, rows: readonly PartialRow[]): Promise<void> {
+    for (let at = 0; at < rows.length; at += ROWS_MAX) {
+      const some = rows.slice(at, at + ROWS_MAX)
+      const statements = conditionsFor(table, some).map((where) => `DELETE FROM ONLY ${nameOf(table)} WHERE ${where}`)
+      const results = [await this.#client.query(statements.join(';'))].flat()
+      if (results.reduce((sum, { rowCount }) => sum + rowCount!, 0) !== some.length) throw lacksRow(table)
+    }
+  }
+}
+
+const lacksRow = (table: Table): BrokenOff =>
+  new BrokenOff(
+    `the target lacks a row of ${nameOf(table)} that the source has changed: somebody else has written there`,
+  )
+
+const cellOf = (table: Table, row: PartialRow, name: string): string => row[table.columns.indexOf(name)]!
+const keyOf = (table: Table, row: PartialRow): string =>
+  JSON.stringify(table.key.length === 0 ? row : table.key.map((name) => cellOf(table, row, name)))
+
+function conditionsFor(table: Table, rows: readonly PartialRow[]): readonly string[] {
+  const [first, second] = table.key
+  if (first === undefined)
+    return rows.map((row) => `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, row)} LIMIT 1)`)
+  if (second !== undefined) return rows.map((row) => isRow(table, row))
+  return [`${quoted(first)} IN (${rows.map((row) => literal(cellOf(table, row, first))).join(', ')})`]
+}
+
+/** Without a key texts are compared: not every type has an equality, and 1.0 equals 1.00. */
+function isRow(table: Table, row: PartialRow): string {
+  const { key, columns, types } = table
+  if (key.length > 0) return key.map((name) => `${quoted(name)} = ${literal(cellOf(table, row, name))}`).join(' AND ')
+  const same = (name: string, place: number): string =>
+    row[place] === null
+      ? `${quoted(name)}::text IS NULL`
+      : `${quoted(name)}::text COLLATE "C" = CAST(${literal(row[place]!)} AS ${types[place]})::text`
+  return columns.map(same).join(' AND ') || 'true'
+}
+
+export const copyFrom = (table: Table): string =>
+  `COPY ${nameOf(table)} ${table.columns.length === 0 ? '' : `(${table.columns.map(quoted).join(', ')})`} FROM STDIN`
+
+const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
+const lineOf = (row: Row): string =>
+  `${row.map((cell) => cell?.replaceAll(/[\\\t\n\r]/g, (char) => ESCAPES[char]!) ?? '\\N').join('\t')}\n`
+
+function* linesOf(rows: readonly Row[]): Iterable<Buffer> {
+  for (let at = 0; at < rows.length; at += ROWS_MAX)
+    yield Buffer.concat(rows.slice(at, at + ROWS_MAX).map((row) => Buffer.from(lineOf(row))))
+}

@@ -1,0 +1,167 @@
+/**
+ * What a database is beside its rows, as the statements that make it again: all that an export has (server/transfer/schema.ts), and
+ * whose things are, who may use them, and policies. Read twice, the two readings also tell whether somebody has run DDL.
+ */
+import type pg from 'pg'
+import { nameOf } from '../../server/transfer/formats.ts'
+import { NOT_OF_EXTENSION, OWN, schemaOf } from '../../server/transfer/schema.ts'
+import { column, OWN_SCHEMA } from './connections.ts'
+
+export interface Table {
+  /** At the source. */
+  readonly oid: number
+  readonly schema: string
+  readonly name: string
+  /** Not the generated ones. */
+  readonly columns: readonly string[]
+  readonly types: readonly string[]
+  /** The columns that tell its rows apart; none: all together do. */
+  readonly key: readonly string[]
+  /** As pg_class.relreplident. */
+  readonly identity: 'd' | 'n' | 'f' | 'i'
+  readonly isLogged: boolean
+  readonly hasUniqueIndex: boolean
+  /** By a foreign key. */
+  readonly isReferenced: boolean
+}
+
+export interface Definitions {
+  /** Those that have rows of their own. */
+  readonly tables: readonly Table[]
+  readonly statements: readonly string[]
+}
+
+const USERS = `nspname ${OWN} AND nspname <> '${OWN_SCHEMA}'`
+const NAME = `format('%I.%I', nspname, relname)`
+const RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE ${USERS} AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')}`
+const ROUTINES = `pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_proc', 'p.oid')}`
+const TYPES = `pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_type', 't.oid')}`
+const COLUMNS = `FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum`
+
+const TABLES = `SELECT c.oid, nspname AS schema, relname AS name,
+    ARRAY(SELECT attname::text ${COLUMNS}) AS columns, ARRAY(SELECT format_type(atttypid, atttypmod) ${COLUMNS}) AS types,
+    ARRAY(SELECT attname::text FROM pg_index, generate_series(0, indnkeyatts - 1) place, pg_attribute
+      WHERE indrelid = c.oid AND indimmediate AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
+        AND attrelid = c.oid AND attnum = indkey[place] ORDER BY place) AS key,
+    relreplident::text AS identity, relpersistence = 'p' AS "isLogged",
+    EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)) AS "hasUniqueIndex",
+    EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid) AS "isReferenced"
+  FROM ${RELATIONS} AND relkind = 'r' ORDER BY c.oid`
+
+/** What has an owner and rights. An owned sequence changes its owner with its table. */
+const OBJECTS = `(
+  SELECT 1 AS turn, n.oid, 'SCHEMA' AS kind, quote_ident(nspname) AS name, nspowner AS owner, nspacl AS acl, true AS "isFree"
+    FROM pg_namespace n WHERE ${USERS}
+  UNION ALL SELECT 2, t.oid, 'TYPE', format('%I.%I', nspname, typname), typowner, typacl, true FROM ${TYPES}
+    AND (typtype IN ('e', 'd') OR (SELECT relkind = 'c' FROM pg_class WHERE oid = typrelid))
+  UNION ALL SELECT 3, c.oid, CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, ${NAME}, relowner, relacl,
+      relkind <> 'S' OR NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('a', 'i'))
+    FROM ${RELATIONS} AND relkind IN ('r', 'p', 'v', 'm', 'S')
+  UNION ALL SELECT 4, p.oid, 'ROUTINE', p.oid::regprocedure::text, proowner, proacl, true FROM ${ROUTINES} AND prokind IN ('f', 'p')) o`
+const roleName = (oid: string): string =>
+  `CASE ${oid} WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(${oid})) END`
+const GRANTEE = `${roleName('grantee')} || CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END`
+
+const RIGHTS = [
+  `SELECT format('ALTER %s %s OWNER TO %I', kind, name, pg_get_userbyid(owner)) FROM ${OBJECTS}
+     WHERE "isFree" AND (kind, name) <> ('SCHEMA', 'public') ORDER BY turn, oid`,
+  `SELECT format('REVOKE ALL ON %s %s FROM PUBLIC', kind, name) FROM ${OBJECTS}
+     WHERE acl IS NOT NULL AND NOT (kind = 'SCHEMA' AND name = 'public' AND acl::text ~ '[{,]=U') ORDER BY turn, oid`,
+  `SELECT format('GRANT %s ON %s %s TO %s', privilege_type, kind, name, ${GRANTEE}) FROM ${OBJECTS}, aclexplode(acl)
+     WHERE grantee <> owner AND (kind, name, grantee, privilege_type) <> ('SCHEMA', 'public', 0, 'USAGE') ORDER BY turn, oid, 1`,
+  `SELECT format('GRANT %s (%I) ON %s TO %s', privilege_type, attname, ${NAME}, ${GRANTEE})
+     FROM pg_attribute, aclexplode(attacl), ${RELATIONS} AND attrelid = c.oid AND NOT attisdropped ORDER BY 1`,
+  `SELECT format('ALTER VIEW %s SET (%s)', ${NAME}, array_to_string(reloptions, ', ')) FROM ${RELATIONS}
+     AND relkind = 'v' AND reloptions IS NOT NULL ORDER BY c.oid`,
+  `SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY', ${NAME}) FROM ${RELATIONS} AND relrowsecurity ORDER BY c.oid`,
+  `SELECT format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', ${NAME}) FROM ${RELATIONS} AND relforcerowsecurity ORDER BY c.oid`,
+  `SELECT format('CREATE POLICY %I ON %s AS %s FOR %s TO %s', polname, ${NAME}, CASE WHEN polpermissive THEN 'PERMISSIVE' ELSE 'RESTRICTIVE' END,
+       CASE polcmd WHEN 'r' THEN 'SELECT' WHEN 'a' THEN 'INSERT' WHEN 'w' THEN 'UPDATE' WHEN 'd' THEN 'DELETE' ELSE 'ALL' END,
+       (SELECT string_agg(${roleName('whom')}, ', ') FROM unnest(polroles) whom))
+       || coalesce(' USING (' || pg_get_expr(polqual, polrelid) || ')', '') || coalesce(' WITH CHECK (' || pg_get_expr(polwithcheck, polrelid) || ')', '')
+     FROM pg_policy y, ${RELATIONS} AND polrelid = c.oid ORDER BY y.oid`,
+]
+
+export async function readTables(client: pg.ClientBase): Promise<readonly Table[]> {
+  const { rows } = await client.query<Table>(TABLES)
+  // Changes do not tell generated columns.
+  return rows.map((table) => (table.key.every((name) => table.columns.includes(name)) ? table : { ...table, key: [] }))
+}
+
+export async function readDefinitions(client: pg.ClientBase): Promise<Definitions> {
+  const { before, after } = await schemaOf(client, [], true)
+  const statements = [...before, ...after].filter((text) => !text.startsWith('SELECT setval(') && !isOwn(text))
+  for (const text of RIGHTS) statements.push(...(await column(client, text)))
+  return { tables: await readTables(client), statements }
+}
+
+const isOwn = (statement: string): boolean => new RegExp(`\\b${OWN_SCHEMA}(\\.|$)`).test(statement)
+
+/** For people: the first thing that is not as it was. undefined: there is none. */
+export function difference(then: Definitions, now: Definitions): string | undefined {
+  const lacking = (all: readonly string[], others: readonly string[]): string | undefined => {
+    const known = new Set(others)
+    return all.find((text) => !known.has(text))?.replaceAll(/\s+/g, ' ')
+  }
+  const added = lacking(now.statements, then.statements)
+  if (added !== undefined) return `it now has ${added.slice(0, 300)}`
+  const gone = lacking(then.statements, now.statements)
+  if (gone !== undefined) return `it no longer has ${gone.slice(0, 300)}`
+  const other = now.tables.find((table, place) => JSON.stringify(table) !== JSON.stringify(then.tables[place]))
+  return other && `the table ${nameOf(other)} was made anew, or has another replica identity`
+}
+
+export async function isEmpty(client: pg.ClientBase): Promise<boolean> {
+  const text = `SELECT FROM ${RELATIONS} UNION ALL SELECT FROM ${ROUTINES} UNION ALL SELECT FROM ${TYPES} LIMIT 1`
+  return (await client.query(text)).rowCount === 0
+}
+
+/** Partitioned ones too. */
+export const tableNames = (client: pg.ClientBase): Promise<string[]> =>
+  column(client, `SELECT ${NAME} FROM ${RELATIONS} AND relkind IN ('r', 'p') ORDER BY c.oid`)
+
+export const schemaNames = (client: pg.ClientBase): Promise<string[]> =>
+  column(client, `SELECT quote_ident(nspname) FROM pg_namespace WHERE ${USERS}`)
+
+/** What is done last: sequences come to where they are, views are filled, and triggers that would have fired twice are set as they were. */
+export async function lastStatements(client: pg.ClientBase): Promise<readonly string[]> {
+  const statements: string[] = []
+  for (const name of await column(client, `SELECT ${NAME} FROM ${RELATIONS} AND relkind = 'S' ORDER BY c.oid`)) {
+    const text = `SELECT format('SELECT setval(%L, %s, %L)', $1::text, last_value, is_called) FROM ${name}`
+    statements.push(...(await column(client, text, [name])))
+  }
+  for (const text of [
+    `SELECT format('REFRESH MATERIALIZED VIEW %s', ${NAME}) FROM ${RELATIONS} AND relkind = 'm' AND relispopulated ORDER BY c.oid`,
+    `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
+         CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' ELSE 'ENABLE REPLICA' END, tgname)
+       FROM pg_trigger g, ${RELATIONS} AND tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'O' AND tgname <> '${OWN_SCHEMA}' ORDER BY g.oid`,
+  ])
+    statements.push(...(await column(client, text)))
+  return statements
+}
+
+const made = (catalog: string): string => `${catalog} o WHERE o.oid >= 16384 AND ${NOT_OF_EXTENSION(catalog, 'o.oid')}`
+const NOT_CARRIED = {
+  'large objects': 'pg_largeobject_metadata',
+  'foreign tables': `${RELATIONS} AND relkind = 'f'`,
+  rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
+  aggregates: `${ROUTINES} AND prokind = 'a'`,
+  'range types': `${TYPES} AND typtype = 'r'`,
+  operators: made('pg_operator'),
+  casts: made('pg_cast'),
+  collations: made('pg_collation'),
+  'text search configurations': made('pg_ts_config'),
+  'event triggers': 'pg_event_trigger',
+  'default privileges': 'pg_default_acl',
+  'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'
+    AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,
+}
+
+/** The kinds of things that this database has, and a migration does not carry. */
+export async function leftBehind(client: pg.ClientBase): Promise<readonly string[]> {
+  const found: string[] = []
+  for (const [kind, from] of Object.entries(NOT_CARRIED))
+    if ((await client.query(`SELECT FROM ${from} LIMIT 1`)).rowCount === 1) found.push(kind)
+  return found
+}

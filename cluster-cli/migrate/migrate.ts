@@ -1,0 +1,262 @@
+/**
+ * `alopex-cluster migrate`: one database, or all of a server, each with a Migration of its own.
+ *
+ *     copy      definitions, and rows at one snapshot
+ *     live      then all changes, until a switch takes over; it waits for a server that is away
+ *     switch    what is missing of those, and then for all databases together: no more writes ─▶ compare ─▶ the new address
+ *     undo      the source as it was
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type pg from 'pg'
+import { quoted } from '../../server/transfer/formats.ts'
+import { explained } from '../printing.ts'
+import { addressText, Connections, column, isPassing, withConnections } from './connections.ts'
+import { isEmpty } from './definitions.ts'
+import { Migration, openSource, type Route } from './migration.ts'
+import { copyRoles } from './roles.ts'
+
+const RETRY_MS = 1000
+/** Writes are stopped when catching up takes no longer, or has been tried so often. */
+const NEAR = { ms: 300, rounds: 20 }
+
+export interface Plan {
+  readonly goal: 'copy' | 'live' | 'switch'
+  /** Without a database: all of them. */
+  readonly from: pg.ClientConfig
+  /** Without a database: that of the source's name. */
+  readonly to: pg.ClientConfig
+  /** What the source's clients are told. */
+  readonly address: string
+  /** What an unfinished migration has brought is thrown away. */
+  readonly isAnew: boolean
+  readonly signal: AbortSignal
+  say(line: string): void
+}
+
+export async function migrate(plan: Plan): Promise<void> {
+  const { routes, empty } = await withConnections((connections) => prepare(connections, plan))
+  if (routes.length === 0) throw new Error('the source has nothing to move: all its databases are empty')
+  const failing = new AbortController()
+  const signal = AbortSignal.any([plan.signal, failing.signal])
+  const runs = routes.map((route) => new Run(route, signal, plan.isAnew))
+  const together = async (work: (run: Run) => Promise<void>): Promise<void> => {
+    await Promise.all(runs.map((run) => work(run).catch((error: unknown) => failing.abort(run.failed(error)))))
+    signal.throwIfAborted()
+  }
+  try {
+    if (plan.goal === 'switch') await switchOver(plan, together, empty)
+    else await together((run) => (plan.goal === 'live' ? run.live() : run.copy()))
+  } catch (error) {
+    const notes = await Promise.all(runs.map((run) => run.leave()))
+    const why = plan.signal.aborted ? 'interrupted' : explained(error)
+    throw new Error([why, ...notes.flat()].join('\n'))
+  } finally {
+    for (const run of runs) run.close()
+  }
+}
+
+export async function undo(from: pg.ClientConfig, say: (line: string) => void): Promise<void> {
+  await withConnections(async (connections) => {
+    for (const database of await databasesOf(connections, from)) {
+      const [source] = await openSource(connections, { ...from, database })
+      const state = await source.state()
+      await source.resumeWrites()
+      await source.release()
+      if (state === 'moved') say(`${database}: takes writes again; what was written to the new server stays there`)
+      if (state === 'stopped') say(`${database}: takes writes again`)
+    }
+  })
+  say(`${addressText(from)} is as it was before`)
+}
+
+async function databasesOf(connections: Connections, from: pg.ClientConfig): Promise<readonly string[]> {
+  if (from.database !== undefined) return [from.database]
+  const client = await connections.openSource({ ...from, database: 'postgres' })
+  return await column(client, 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY oid')
+}
+
+/** Makes the roles and databases that the target lacks. Empty databases need no migration. */
+async function prepare(connections: Connections, plan: Plan): Promise<{ routes: Route[]; empty: pg.ClientConfig[] }> {
+  const [routes, empty] = [[] as Route[], [] as pg.ClientConfig[]]
+  const names: string[] = []
+  let client: pg.Client | undefined
+  for (const database of await databasesOf(connections, plan.from)) {
+    const [from, to] = [
+      { ...plan.from, database },
+      { database, ...plan.to },
+    ]
+    const opened = await openSource(connections, from)
+    client = opened[1]
+    names.push(to.database!)
+    if (plan.from.database === undefined && (await isEmpty(client))) empty.push(from)
+    else {
+      if (plan.goal !== 'copy') await opened[0].check()
+      routes.push({ from, to, say: (line) => plan.say(`${database}: ${line}`) })
+    }
+  }
+  if (client === undefined || routes.length === 0) return { routes, empty }
+  const target = await connections.open({ ...plan.to, database: 'postgres' })
+  const [isSuperuser] = await column(target, 'SHOW is_superuser')
+  if (isSuperuser !== 'on') throw new Error('it takes a superuser of the target: triggers have to be kept from firing')
+  const made = await copyRoles(client, target)
+  if (made !== undefined) plan.say(made)
+  const there = await column(target, 'SELECT datname FROM pg_database')
+  for (const name of names.filter((each) => !there.includes(each))) {
+    const text = 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = $1'
+    const [owner] = await column(client, text, [plan.from.database ?? name])
+    await target.query(`CREATE DATABASE ${quoted(name)} OWNER ${quoted(owner!)}`)
+  }
+  return { routes, empty }
+}
+
+async function switchOver(
+  { address, say }: Plan,
+  together: (work: (run: Run) => Promise<void>) => Promise<void>,
+  empty: readonly pg.ClientConfig[],
+): Promise<void> {
+  await together((run) => run.comeNear())
+  const began = performance.now()
+  await together((run) => run.stopWrites())
+  await together((run) => run.complete())
+  await together((run) => run.announce(address))
+  const seconds = ((performance.now() - began) / 1000).toFixed(1)
+  await together((run) => run.tidyUp())
+  await withConnections(async (connections) => {
+    // Whoever looks after the old server gets in there.
+    for (const from of empty.filter(({ database }) => database !== 'postgres'))
+      await (await openSource(connections, from))[0].announce(address)
+  })
+  say(`switched after ${seconds} s without writes: the source sends its clients to ${address}`)
+}
+
+/** One database through one run of the command. */
+class Run {
+  readonly #route: Route
+  readonly #signal: AbortSignal
+  #isAnew: boolean
+  #connections = new Connections()
+  #migration: Migration | undefined
+  #failure: unknown
+  #hasStoppedWrites = false
+
+  constructor(route: Route, signal: AbortSignal, isAnew: boolean) {
+    this.#route = route
+    this.#signal = signal
+    this.#isAnew = isAnew
+    signal.addEventListener('abort', () => this.close())
+  }
+
+  async #open(takesOver: boolean): Promise<Migration> {
+    this.close()
+    this.#signal.throwIfAborted()
+    this.#connections = new Connections()
+    const migration = await Migration.open(this.#connections, this.#route)
+    await migration.claim(takesOver)
+    this.#migration = migration
+    if (this.#isAnew) await migration.startOver()
+    this.#isAnew = false
+    return migration
+  }
+
+  async copy(): Promise<void> {
+    const migration = await this.#open(false)
+    if (migration.phase === 'following' || migration.phase === 'switched')
+      throw new Error('a live migration has filled the target: --live goes on with it, and --switch ends it')
+    await migration.fill(false)
+  }
+
+  async live(): Promise<void> {
+    const { say } = this.#route
+    for (let isAway = false; ; await sleep(RETRY_MS)) {
+      try {
+        const migration = await this.#open(false)
+        if (migration.phase === 'switched' || (await migration.source.state()) !== 'open')
+          throw new Error('a switch has stopped writes at the source: --switch ends it, and --undo takes it back')
+        await migration.fill(true)
+        await migration.catchUp()
+        isAway = false
+        say('the target is current, and is kept so: --switch ends that')
+        await migration.keepCurrent()
+        this.close()
+        return say('a switch has taken over')
+      } catch (error) {
+        if (this.#signal.aborted || this.#migration === undefined || !isPassing(error)) throw error
+        this.close()
+        if (!isAway) say(`waiting for a server: ${(error as Error).message}`)
+        isAway = true
+      }
+    }
+  }
+
+  async comeNear(): Promise<void> {
+    const migration = await this.#open(true)
+    const state = await migration.source.state()
+    if (migration.phase === 'switched') {
+      if (state === 'open')
+        throw new Error('the switch was undone, and the source has taken writes since: drop the target database')
+      return
+    }
+    if (state === 'moved') {
+      this.#route.say('has moved already')
+      this.#migration = undefined
+      return
+    }
+    this.#hasStoppedWrites = state === 'stopped'
+    await migration.fill(true)
+    for (let round = 0; round < NEAR.rounds; round++) {
+      const began = performance.now()
+      await migration.catchUp()
+      if (performance.now() - began < NEAR.ms) break
+    }
+  }
+
+  async stopWrites(): Promise<void> {
+    if (this.#migration?.phase !== 'following') return
+    this.#hasStoppedWrites = true
+    await this.#migration.source.stopWrites()
+    await this.#migration.catchUp()
+    await this.#migration.compare()
+  }
+
+  async complete(): Promise<void> {
+    if (this.#migration?.phase !== 'following') return
+    await this.#migration.complete()
+    this.#hasStoppedWrites = false
+  }
+
+  async announce(address: string): Promise<void> {
+    await this.#migration?.source.announce(address)
+  }
+
+  async tidyUp(): Promise<void> {
+    await this.#migration?.tellLeftBehind()
+    await this.#migration?.tidyUp()
+  }
+
+  /** Gives the error with the database's name. */
+  failed(error: unknown): Error {
+    if (!this.#signal.aborted) this.#failure = error
+    return new Error(`${this.#route.from.database}: ${explained(error)}`)
+  }
+
+  /** After a failure, or Ctrl+C. Gives what the user should know. */
+  async leave(): Promise<readonly string[]> {
+    this.close()
+    const notes = [await this.#resumeWrites(), await this.#migration?.leave(this.#failure)]
+    return notes.flatMap((note) => (note === undefined ? [] : `${this.#route.from.database}: ${note}`))
+  }
+
+  async #resumeWrites(): Promise<string | undefined> {
+    if (!this.#hasStoppedWrites) return undefined
+    try {
+      await withConnections(async (connections) => (await openSource(connections, this.#route.from))[0].resumeWrites())
+      return 'The source takes writes again.'
+    } catch (error) {
+      return `The source may refuse writes (${(error as Error).message}): --switch goes on, and --undo takes it back.`
+    }
+  }
+
+  close(): void {
+    this.#connections.close()
+  }
+}

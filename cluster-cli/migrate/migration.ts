@@ -1,0 +1,275 @@
+/**
+ * One database on its way to another server, over one set of connections. When one of them breaks, another Migration goes on from
+ * what the target has noted (progress.ts).
+ *
+ *     fill ─▶ follow ─▶ stopWrites ─▶ follow to the end ─▶ compare ─▶ complete ─▶ announce ─▶ tidy up
+ */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
+import type pg from 'pg'
+import { nameOf } from '../../server/transfer/formats.ts'
+import { runAll } from '../../server/transfer/import.ts'
+import { Applier } from './applier.ts'
+import { type Connections, column, isPassing, OWN_SCHEMA, withConnections } from './connections.ts'
+import { difference, isEmpty, lastStatements, leftBehind, readDefinitions, schemaNames } from './definitions.ts'
+import { AlopexSource } from './from-alopex.ts'
+import { PostgresSource } from './from-postgres.ts'
+import { advance, dropProgress, type Progress, readProgress, writeProgress } from './progress.ts'
+import { copyTable, sumOf } from './rows.ts'
+import { BrokenOff, type Position, redefined, type Source, type Stream } from './source.ts'
+
+/** Advisory locks at the target: of whoever writes there, and of a switch that waits for it. */
+const [WRITING, WANTED] = ['1634496368, 1', '1634496368, 2']
+/** The session of a process that was killed has ended by then. */
+const LOCK_MS = 5000
+/** How often definitions are compared where the source does not say that they have changed. */
+const COMPARE_MS = 5000
+/** Changes gather for so long at least: a commit of many costs the target less than many commits. */
+const PACE_MS = 50
+const IDLE_MS = 1000
+
+export interface Route {
+  readonly from: pg.ClientConfig
+  readonly to: pg.ClientConfig
+  say(line: string): void
+}
+
+export async function openSource(connections: Connections, from: pg.ClientConfig): Promise<[Source, pg.Client]> {
+  const client = await connections.openSource(from)
+  const [isAlopex] = await column<boolean>(client, "SELECT to_regproc('pg_catalog.alopex_node_list') IS NOT NULL")
+  const replication = (): Promise<pg.Client> => connections.openSource({ ...from, replication: 'database' })
+  return [isAlopex ? new AlopexSource(client) : new PostgresSource(client, replication), client]
+}
+
+export class Migration {
+  readonly source: Source
+  readonly #route: Route
+  readonly #from: pg.Client
+  readonly #to: pg.Client
+  readonly #applier: Applier
+  #progress: Progress | undefined
+  #stream: Stream | undefined
+  #comparedAt = Number.NEGATIVE_INFINITY
+
+  static async open(connections: Connections, route: Route): Promise<Migration> {
+    const [source, from] = await openSource(connections, route.from)
+    const to = await connections.open(route.to)
+    await to.query('SET session_replication_role = replica')
+    return new Migration(route, source, from, to)
+  }
+
+  constructor(route: Route, source: Source, from: pg.Client, to: pg.Client) {
+    this.#route = route
+    this.source = source
+    this.#from = from
+    this.#to = to
+    this.#applier = new Applier(to)
+  }
+
+  get phase(): Progress['phase'] | undefined {
+    return this.#progress?.phase
+  }
+
+  /** Becomes the only one that writes to the target. `takesOver`: one that keeps it current is asked to end. */
+  async claim(takesOver: boolean): Promise<void> {
+    if (takesOver) await this.#to.query(`SELECT pg_advisory_lock(${WANTED})`)
+    const end = takesOver ? Number.POSITIVE_INFINITY : performance.now() + LOCK_MS
+    while (!(await column<boolean>(this.#to, `SELECT pg_try_advisory_lock(${WRITING})`))[0]) {
+      if (performance.now() > end) throw new Error('another migration into this database is running')
+      await sleep(PACE_MS)
+    }
+    this.#progress = await readProgress(this.#to)
+  }
+
+  async #isWanted(): Promise<boolean> {
+    const text = `SELECT CASE WHEN pg_try_advisory_lock(${WANTED}) THEN NOT pg_advisory_unlock(${WANTED}) ELSE true END`
+    return (await column<boolean>(this.#to, text))[0]!
+  }
+
+  // ── The first copy ─────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Throws away what an unfinished migration has brought. */
+  async startOver(): Promise<void> {
+    if (this.#progress === undefined || this.phase === 'switched') return
+    await this.source.release(this.#progress.name)
+    await this.#to.query('BEGIN')
+    for (const schema of await schemaNames(this.#to)) await this.#to.query(`DROP SCHEMA ${schema} CASCADE`)
+    await this.#to.query(`CREATE SCHEMA public AUTHORIZATION pg_database_owner; GRANT USAGE ON SCHEMA public TO PUBLIC`)
+    await this.#note({ phase: 'new' })
+  }
+
+  /** Unless the target has its rows already. `isLive`: changes are to follow. */
+  async fill(isLive: boolean): Promise<void> {
+    if (this.phase === 'following' || this.phase === 'switched') return
+    if (isLive) await this.source.check()
+    if (this.#progress === undefined) {
+      if (!(await isEmpty(this.#to))) throw new Error('the target database is not empty')
+      await this.#to.query('BEGIN')
+      await this.#note({ phase: 'new' })
+    }
+    // A copy that was broken off has lost its snapshot.
+    const { name } = this.#progress!
+    await this.source.release(name)
+    if (isLive) {
+      const position = await this.source.atSnapshot(name, () => this.#copy(true))
+      await this.#to.query('BEGIN')
+      await this.#note({ phase: 'following', position })
+      return
+    }
+    await this.#from.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')
+    await this.#copy(false)
+    await this.#to.query('BEGIN')
+    await runAll(this.#to, await lastStatements(this.#from))
+    await dropProgress(this.#to)
+    await this.#to.query('COMMIT')
+    this.#progress = undefined
+  }
+
+  async #copy(isLive: boolean): Promise<void> {
+    const { say } = this.#route
+    const definitions = await readDefinitions(this.#from)
+    const names = definitions.tables.map((table) => `ONLY ${nameOf(table)}`)
+    // What empties or rewrites a table does not heed snapshots.
+    if (names.length > 0) await this.#from.query(`LOCK TABLE ${names.join(', ')} IN ACCESS SHARE MODE`)
+    if (this.phase === 'new') {
+      await this.#to.query("BEGIN; SET LOCAL search_path = ''")
+      await runAll(this.#to, definitions.statements)
+      await this.#note({ phase: 'copying', definitions })
+    } else {
+      const changed = difference(this.#progress!.definitions, definitions)
+      if (changed !== undefined) throw redefined(changed)
+      if (names.length > 0) await this.#to.query(`TRUNCATE ${names.join(', ')}`)
+    }
+    await this.tellLeftBehind()
+    let rows = 0
+    for (const table of definitions.tables) {
+      const gap = isLive ? this.source.gapIn(table) : undefined
+      if (gap !== undefined) say(`${nameOf(table)} ${gap}. The switch copies it again if it differs`)
+      rows += await copyTable(this.#from, this.#to, table)
+    }
+    say(`copied ${counted(definitions.tables.length, 'table')}, ${counted(rows, 'row')}`)
+  }
+
+  async tellLeftBehind(): Promise<void> {
+    const left = await leftBehind(this.#from)
+    if (left.length > 0) this.#route.say(`not carried over: ${left.join(', ')}`)
+  }
+
+  /** Ends the target's open transaction. */
+  async #note(change: Partial<Progress> & Pick<Progress, 'phase'>): Promise<void> {
+    const name = `${OWN_SCHEMA}_${randomBytes(8).toString('hex')}`
+    const progress = { name, definitions: { tables: [], statements: [] }, position: 0n, ...this.#progress, ...change }
+    await writeProgress(this.#to, progress)
+    await this.#to.query('COMMIT')
+    this.#progress = progress
+  }
+
+  // ── Changes ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Until all that the source has committed by now is at the target. */
+  async catchUp(): Promise<void> {
+    const end = await this.source.now()
+    while (this.#progress!.position < end) await this.#applyNext(PACE_MS)
+  }
+
+  /** Until a switch wants to take over. */
+  async keepCurrent(): Promise<void> {
+    while (!(await this.#isWanted())) await Promise.all([this.#applyNext(IDLE_MS), sleep(PACE_MS)])
+  }
+
+  /** Whole transactions of the source, in one of the target. */
+  async #applyNext(waitMs: number): Promise<void> {
+    const { name, definitions, position } = this.#progress!
+    if (performance.now() - this.#comparedAt > COMPARE_MS) await this.#compareDefinitions()
+    this.#stream ??= await this.source.follow(name, definitions, position)
+    let upTo: Position | undefined
+    let isBegun = false
+    while (upTo === undefined) {
+      const piece = await this.#stream.next(waitMs)
+      upTo = piece.upTo
+      if (piece.isRedefined === true) await this.#compareDefinitions()
+      if (!isBegun && piece.changes.length === 0 && (upTo ?? position) === position) return
+      if (!isBegun) await this.#to.query('BEGIN')
+      isBegun = true
+      await this.#applier.apply(piece.changes, upTo !== undefined).catch(async (error: unknown) => {
+        // A value may not fit because its column has another type by now.
+        if (!isPassing(error)) await this.#compareDefinitions()
+        throw error
+      })
+    }
+    await advance(this.#to, position, upTo)
+    await this.#to.query('COMMIT')
+    this.#progress = { ...this.#progress!, position: upTo }
+  }
+
+  async #compareDefinitions(): Promise<void> {
+    const changed = difference(this.#progress!.definitions, await readDefinitions(this.#from))
+    if (changed !== undefined) throw redefined(changed)
+    this.#comparedAt = performance.now()
+  }
+
+  // ── The switch ─────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** The source takes no writes. Throws where the target is not its equal. */
+  async compare(): Promise<void> {
+    await this.#compareDefinitions()
+    await this.#to.query("SET search_path = ''")
+    const { tables } = this.#progress!.definitions
+    let rows = 0
+    for (const table of tables) {
+      let [there, here] = await Promise.all([sumOf(this.#from, table), sumOf(this.#to, table)])
+      if (!isDeepStrictEqual(there, here) && this.source.gapIn(table) !== undefined) {
+        await this.#copyAgain(table)
+        here = await sumOf(this.#to, table)
+      }
+      if (!isDeepStrictEqual(there, here)) {
+        const how =
+          there.rows === here.rows ? 'in the values of its rows' : `${there.rows} rows there, ${here.rows} here`
+        throw new BrokenOff(`${nameOf(table)} differs from the source's: ${how}`)
+      }
+      rows += Number(here.rows)
+    }
+    await this.#to.query('RESET search_path')
+    this.#route.say(`${counted(tables.length, 'table')}, ${counted(rows, 'row')}: counts and checksums are equal`)
+  }
+
+  async #copyAgain(table: Progress['definitions']['tables'][number]): Promise<void> {
+    await this.#applier.empty(table)
+    this.#route.say(`copied ${nameOf(table)} again: ${counted(await copyTable(this.#from, this.#to, table), 'row')}`)
+  }
+
+  /** From here on there is no way back but `--undo`. */
+  async complete(): Promise<void> {
+    await this.#to.query('BEGIN')
+    await runAll(this.#to, await lastStatements(this.#from))
+    await this.#note({ phase: 'switched' })
+  }
+
+  async tidyUp(): Promise<void> {
+    await this.source.release(this.#progress!.name)
+    await dropProgress(this.#to)
+    this.#progress = undefined
+  }
+
+  // ── When it ends before that ───────────────────────────────────────────────────────────────────────────────────
+
+  /** Its connections are closed. What cannot serve a later run is taken from the source. Gives what the user should know. */
+  async leave(error: unknown): Promise<string | undefined> {
+    if (this.#progress === undefined) return undefined
+    const { name, phase } = this.#progress
+    if (phase === 'switched') return 'The target has everything: run --switch again, to end the switch.'
+    const kept = this.source.kept(name)
+    if (phase === 'following' && !(error instanceof BrokenOff))
+      return `The same command goes on from here; until then, or --undo, ${kept}.`
+    const again = error instanceof BrokenOff ? '--anew empties the target database, and begins again.' : undefined
+    try {
+      await withConnections(async (connections) => (await openSource(connections, this.#route.from))[0].release(name))
+      return again
+    } catch (failure) {
+      return `The source could not be tidied up (${(failure as Error).message}): until --undo, ${kept}.`
+    }
+  }
+}
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`

@@ -1,0 +1,53 @@
+/** A whole table: copied from one server to the other, and compared on both. */
+import type pg from 'pg'
+import { copyIn, copyOut } from '../../server/transfer/copy-streams.ts'
+import { nameOf, quoted } from '../../server/transfer/formats.ts'
+import { copyFrom } from './applier.ts'
+import type { Table } from './definitions.ts'
+
+/** The target holds a transaction's rows in memory: a large table takes several. */
+const TRANSACTION_BYTES = 16 << 20
+const MESSAGE_BYTES = 64 << 10
+
+/** Gives the number of rows. */
+export async function copyTable(source: pg.ClientBase, target: pg.ClientBase, table: Table): Promise<number> {
+  // Each piece is one row.
+  const lines = copyOut(
+    source,
+    `COPY (SELECT ${table.columns.map(quoted).join(', ')} FROM ONLY ${nameOf(table)}) TO STDOUT`,
+  )
+  let isOver = false
+  async function gather(): Promise<Buffer> {
+    const some: Buffer[] = []
+    for (let bytes = 0; bytes < MESSAGE_BYTES && !isOver; ) {
+      const line = await lines.next()
+      if (line.done === true) isOver = true
+      else bytes += some[some.push(line.value) - 1]!.length
+    }
+    return Buffer.concat(some)
+  }
+  async function* transaction(): AsyncGenerator<Buffer> {
+    for (let bytes = 0; bytes < TRANSACTION_BYTES && !isOver; ) {
+      const message = await gather()
+      bytes += message.length
+      yield message
+    }
+  }
+  let rows = 0
+  while (!isOver) rows += await copyIn(target, copyFrom(table), transaction())
+  return rows
+}
+
+export interface Sum {
+  readonly rows: string
+  /** Of the rows' texts, in any order. */
+  readonly checksum: string | null
+}
+
+export async function sumOf(client: pg.ClientBase, table: Table): Promise<Sum> {
+  const text = `convert_to(ROW(${table.columns.map(quoted).join(', ')})::text, 'UTF8')`
+  const { rows } = await client.query<Sum>(
+    `SELECT count(*) AS rows, sum(('x' || left(md5(${text}), 15))::bit(60)::int8) AS checksum FROM ONLY ${nameOf(table)}`,
+  )
+  return rows[0]!
+}

@@ -1,0 +1,140 @@
+/** `alopex-cluster migrate` as a person runs it, from an Alopex server and from PostgreSQL. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { readFrom } from '../../cluster-cli/migrate/connections.ts'
+import { LIMIT_MS, until } from '../support/cluster.ts'
+import { psql } from '../support/psql.ts'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+
+const PROGRAM = new URL('../../cluster-cli/bin/alopex-cluster.js', import.meta.url).pathname
+const [BEFORE, MEANWHILE] = readFileSync(new URL('migrate.sql', import.meta.url), 'utf8').split('-- meanwhile')
+const SEEN = `TABLE "odd; schema"."a ""table""" ORDER BY 1; TABLE parent ORDER BY 1; TABLE child ORDER BY 1, 2;
+  SELECT what, count(*) FROM audit GROUP BY 1 ORDER BY 1; SELECT tableoid::regclass, * FROM parted ORDER BY id;
+  SELECT count(*), sum(id) FROM emptied; TABLE keyless ORDER BY 1; TABLE scratch; SELECT count(*) FROM nothing; TABLE counted;
+  SELECT last_value, is_called FROM unused; SELECT tgname, tgenabled FROM pg_trigger WHERE tgname IN ('noted', 'always') ORDER BY 1;
+  SELECT count(*) FROM pg_indexes WHERE tablename = 'early'; SELECT has_function_privilege('clerk', 'note()', 'EXECUTE');
+  SET ROLE clerk; TABLE parent`
+
+test('--from takes what psql takes', () => {
+  expect(readFrom('db1:5433', 'me')).toEqual({ host: 'db1', port: 5433, user: 'me' })
+  expect(readFrom('[::1]/shop', 'me')).toEqual({ host: '::1', port: 5432, user: 'me', database: 'shop' })
+  expect(readFrom('postgres://u:p%40@db1/a%20b?sslmode=disable', 'me')).toMatchObject({
+    user: 'u',
+    password: 'p@',
+    database: 'a b',
+    ssl: false,
+  })
+  expect(readFrom("host=db1 dbname='a b'", 'me')).toMatchObject({ host: 'db1', database: 'a b' })
+  expect(() => readFrom('u:secret@db1:port', 'me')).toThrow(/^--from takes host:port[^@]*$/)
+})
+
+describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])('from %s', (kind) => {
+  let source: TestServer
+  let target: TestServer
+  beforeAll(async () => {
+    source = await (kind === 'alopex' ? startAlopex() : startPostgres({ args: ['-c', 'wal_level=logical'] }))
+    target = await startAlopex()
+  }, LIMIT_MS)
+  afterAll(() => Promise.all([source.dispose(), target.dispose()]), LIMIT_MS)
+
+  function migrate(database: string, ...args: string[]) {
+    const from = `127.0.0.1:${source.port}/${database}`
+    const to = ['-h', '127.0.0.1', '-p', `${target.port}`, '-U', 'postgres']
+    const child = spawn(process.execPath, [PROGRAM, 'migrate', '--from', from, ...to, ...args])
+    onTestFinished(() => void child.kill('SIGKILL'))
+    let said = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (said += text))
+    const ended = once(child, 'close').then(([code]) => ({ code, said }))
+    const isCurrent = async (): Promise<void> => {
+      await until(async () => said.includes('is current') || child.exitCode !== null)
+      expect(said).toContain('is current')
+    }
+    return { child, ended, isCurrent }
+  }
+  async function run(server: TestServer, database: string, input: string): Promise<string> {
+    const env = { PGTZ: 'UTC' }
+    const { code, out, err } = await psql(server, ['-qAt', '-v', 'ON_ERROR_STOP=1'], { database, input, env })
+    if (code !== 0) throw new Error(err)
+    return out
+  }
+  async function make(database: string, input: string): Promise<void> {
+    await run(source, 'postgres', `create database ${database}`)
+    await run(source, database, input)
+  }
+  const leftAtSource = (database: string): Promise<string> =>
+    run(source, database, 'select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)')
+
+  test('everything arrives once, the switch sends clients on, and can be undone', { timeout: LIMIT_MS }, async () => {
+    await make('shop', BEFORE!)
+    const live = migrate('shop', '--live')
+    await live.isCurrent()
+    await run(source, 'shop', MEANWHILE!)
+    const expected = await run(source, 'shop', SEEN)
+    const { code, said } = await migrate('shop', '--switch').ended
+    expect(said).toContain('counts and checksums are equal')
+    expect(code).toBe(0)
+    expect(await live.ended).toMatchObject({ code: 0, said: expect.stringContaining('a switch has taken over') })
+    if (kind === 'postgres') expect((await live.ended).said).toContain('"keyless" has no replica identity')
+    expect(await run(target, 'shop', SEEN)).toBe(expected)
+    expect(await run(target, 'shop', "insert into parent (name) values ('e') returning id")).toBe('6\n')
+    const password = "select rolpassword from pg_authid where rolname = 'clerk'"
+    expect(await run(target, 'shop', password)).toBe(await run(source, 'postgres', password))
+
+    const write = 'insert into keyless values (9)'
+    await expect(run(source, 'shop', write)).rejects.toThrow(`database "shop" has moved to 127.0.0.1:${target.port}`)
+    expect((await migrate('shop', '--undo').ended).code).toBe(0)
+    await run(source, 'shop', write)
+    expect(await leftAtSource('shop')).toBe('0\n')
+    expect((await migrate('shop').ended).said).toContain('the target database is not empty')
+  })
+
+  test('it goes on after a kill of itself, the source or the target', { timeout: LIMIT_MS }, async () => {
+    await make('kills', 'create table log (n int)')
+    const add = (n: number) => run(source, 'kills', `insert into log select ${n} from generate_series(1, 100)`)
+    const arrived = (sum: number) =>
+      until(async () => (await run(target, 'kills', 'select sum(n) from log')) === `${sum}\n`)
+    const first = migrate('kills', '--live')
+    await first.isCurrent()
+    await add(1)
+    first.child.kill('SIGKILL')
+    await add(2)
+    const second = migrate('kills', '--live')
+    await second.isCurrent()
+    await target.kill()
+    await add(3)
+    await target.start()
+    await arrived(600)
+    await (kind === 'alopex' ? source.kill() : source.stop())
+    await source.start()
+    await add(4)
+    await arrived(1000)
+    second.child.kill('SIGINT')
+    expect((await second.ended).said).toContain('The same command goes on from here')
+    const { code, said } = await migrate('kills', '--switch').ended
+    expect(said).not.toContain('again')
+    expect(code).toBe(0)
+    await arrived(1000)
+  })
+
+  test('DDL stops it, and a target that differs is not switched to', { timeout: LIMIT_MS }, async () => {
+    await make('altered', 'create table t (id int primary key); insert into t values (1)')
+    const live = migrate('altered', '--live')
+    await live.isCurrent()
+    await run(source, 'altered', 'alter table t add note text; insert into t values (2)')
+    expect(await live.ended).toMatchObject({ code: 1, said: expect.stringContaining('definitions have changed') })
+    expect(await leftAtSource('altered')).toBe('0\n')
+
+    await migrate('altered', '--live', '--anew').isCurrent()
+    await run(target, 'altered', "update t set note = 'other' where id = 2")
+    const { code, said } = await migrate('altered', '--switch').ended
+    expect(said).toContain(`"public"."t" differs from the source's`)
+    expect(code).toBe(1)
+    await run(source, 'altered', 'insert into t values (3)')
+    expect(await leftAtSource('altered')).toBe('0\n')
+
+    expect((await migrate('altered', '--anew').ended).code).toBe(0)
+    expect(await run(target, 'altered', 'table t')).toBe('1|\n2|\n3|\n')
+  })
+})
