@@ -114,7 +114,11 @@ async function switchOver(
   together: (work: (run: Run) => Promise<void>) => Promise<void>,
   empty: readonly pg.ClientConfig[],
 ): Promise<void> {
-  await together((run) => run.comeNear())
+  let isLeft = false
+  await together(async (run) => {
+    if (await run.comeNear()) isLeft = true
+  })
+  if (!isLeft) return
   const began = performance.now()
   await together((run) => run.stopWrites())
   await together((run) => run.complete())
@@ -188,18 +192,19 @@ class Run {
     }
   }
 
-  async comeNear(): Promise<void> {
+  /** False: there is nothing left to do. */
+  async comeNear(): Promise<boolean> {
     const migration = await this.#open(true)
     const state = await migration.source.state()
     if (migration.phase === 'switched') {
       if (state === 'open')
         throw new Error('the switch was undone, and the source has taken writes since: drop the target database')
-      return
+      return true
     }
     if (state === 'moved') {
       this.#route.say('has moved already')
       this.#migration = undefined
-      return
+      return false
     }
     this.#hasStoppedWrites = state === 'stopped'
     await migration.fill(true)
@@ -208,6 +213,7 @@ class Run {
       await migration.catchUp()
       if (performance.now() - began < NEAR.ms) break
     }
+    return true
   }
 
   async stopWrites(): Promise<void> {

@@ -563,7 +563,7 @@ class Node implements EmbeddedDatabase, Server {
   }
 }
 
-/** 57P03, on which drivers try the next of several hosts. A superuser gets in by setting the parameter when connecting. */
+/** Throws 57P03. A superuser gets in by setting the parameter when connecting. */
 function refuseMoved({ name, settings = [] }: DatabaseRow, { parameters }: ConnectOptions): void {
   const address = settings.map(cut).find(([setting]) => setting === MOVED_TO)?.[1] ?? ''
   if (address === '' || parameters.has(MOVED_TO)) return
