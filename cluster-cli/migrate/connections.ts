@@ -82,10 +82,14 @@ export class Connections {
 
   /** Also where the database has moved away. Names in what it tells are whole. */
   async openSource(config: Parameters<Connections['open']>[0]): Promise<pg.Client> {
-    const client = await this.open(config).catch((error: unknown) => {
-      if (!(error instanceof pg.DatabaseError) || error.code !== '57P03' || !/ moved /.test(error.message)) throw error
-      return this.open({ ...config, options: `${config.options ?? ''} -c ${MOVED_TO}=` })
-    })
+    const client = await this.open(config)
+      .catch((error: unknown) => {
+        if (!(error instanceof pg.DatabaseError) || error.code !== '57P03' || !/ moved /.test(error.message)) throw error
+        return this.open({ ...config, options: `${config.options ?? ''} -c ${MOVED_TO}=` })
+      })
+      .catch((error: NodeJS.ErrnoException) => {
+        throw new Error(`could not connect to the source: ${error.message || error.code}`, { cause: error })
+      })
     await client.query("SET search_path = ''")
     return client
   }
@@ -115,7 +119,8 @@ const PASSING_STATES = /^(08...|57P0[123]|40001|40P01|53300|55006)$/
 
 /** A server stops, starts, changes its leader or cannot be reached: worth another try. */
 export function isPassing(error: unknown): boolean {
-  const { code = '', syscall, message } = error as NodeJS.ErrnoException
+  const { code = '', syscall, message, cause } = error as NodeJS.ErrnoException
+  if (cause !== undefined) return isPassing(cause)
   if (error instanceof pg.DatabaseError) return PASSING_STATES.test(code) && code !== '08P01'
   return (
     syscall !== undefined ||
