@@ -8,6 +8,7 @@
  *     alopex-cluster decommission | check                  likewise
  *     alopex-cluster divide | remove | consistency         likewise, and of a primary with replicas too
  *     alopex-cluster migrate                               fills a server or cluster from another one
+ *     alopex-cluster recover                               a new cluster of the folders that are left of one
  *     alopex-cluster cert create-ca                        an authority
  *     alopex-cluster cert create-node HOST [HOST…]         a server's certificate
  *     alopex-cluster cert create-client ROLE               a client's
@@ -17,6 +18,7 @@ import { Command, CommanderError, InvalidArgumentError } from 'commander'
 import { createAuthority, createCertificate } from './certificates.ts'
 import { addClusterCommands } from './cluster-commands.ts'
 import { explained } from './printing.ts'
+import { addRecoveryCommands } from './recover/commands.ts'
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string }
 
@@ -36,6 +38,7 @@ export async function main(args: readonly string[]): Promise<readonly string[] |
   addClusterCommands(program, (given) => {
     server = given
   })
+  addRecoveryCommands(program)
   const cert = program.command('cert').description('Certificates of an authority that you keep.')
   const making = (command: Command, days: string): Command =>
     command

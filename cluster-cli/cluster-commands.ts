@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type pg from 'pg'
+import { restoring } from './backup/restore.ts'
 import { check, printVerdict } from './check/check.ts'
 import { distribute, LARGE_ROWS } from './distribute.ts'
 import { joinArguments } from './join.ts'
@@ -32,6 +33,7 @@ interface InitOptions {
   readonly from?: string
   readonly shards?: number
   readonly username?: string
+  readonly restore?: string
 }
 
 /** `serve` is given the arguments of a server that this process is to become. */
@@ -51,19 +53,22 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
         'data',
         'port',
         'clusterPort',
+        'restore',
       ]),
     )
+    .option('--restore <folder>', 'begin with the newest backup that alopex-cli backup has put there')
     .option(
       '--shards <number>',
       `with --from: ranges for each table of ${LARGE_ROWS} rows or more (${SHARDS})`,
       upTo(64),
     )
     .option('-U, --username <name>', 'with --from: as whom (PGUSER, postgres)')
-    .action(async ({ data, nodes, port, clusterPort, from, shards, username }: InitOptions) => {
+    .action(async ({ data, nodes, port, clusterPort, from, shards, username, restore }: InitOptions) => {
       if (from !== undefined)
         return await distribute(readFrom(from, username ?? process.env.PGUSER ?? 'postgres'), shards ?? SHARDS, say)
       if (shards !== undefined) throw new Error('--shards goes with --from: a new cluster has no tables to cut')
-      const cluster = await LocalCluster.init(data, nodes, port, clusterPort)
+      const fill = restore === undefined ? undefined : restoring(restore)
+      const cluster = await LocalCluster.init(data, nodes, port, clusterPort, fill)
       sayStarted(cluster, cluster.nodes)
     })
   local('start')
@@ -262,7 +267,7 @@ async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientC
   throw failure
 }
 
-function sayStarted(cluster: LocalCluster, started: readonly LocalNode[]): void {
+export function sayStarted(cluster: LocalCluster, started: readonly LocalNode[]): void {
   if (started.length === 0) say('all nodes run already')
   for (const node of started) {
     const { host, port } = cluster.addressOf(node)
@@ -272,7 +277,7 @@ function sayStarted(cluster: LocalCluster, started: readonly LocalNode[]): void 
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
-const upTo =
+export const upTo =
   (most: number) =>
   (text: string): number => {
     if (!/^[1-9]\d*$/.test(text) || Number(text) > most)

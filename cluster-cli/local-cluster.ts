@@ -46,8 +46,8 @@ export class LocalCluster {
     return existsSync(join(folder, 'cluster.json'))
   }
 
-  /** Resolves when its nodes serve. Where that fails, nothing is left of it. */
-  static async init(folder: string, count: number, port: number, clusterPort: number): Promise<LocalCluster> {
+  /** Resolves when its nodes serve. Where that fails, nothing is left of it. `fill` makes the store that it begins with. */
+  static async init(folder: string, count: number, port: number, clusterPort: number, fill?: (store: string) => Promise<unknown>): Promise<LocalCluster> {
     if (LocalCluster.isIn(folder))
       throw new Error(`${folder} holds a cluster already: alopex-cluster start --data ${folder}`)
     if (existsSync(folder) && readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`)
@@ -69,6 +69,7 @@ export class LocalCluster {
     writeNodes(folder, nodes)
     const cluster = new LocalCluster(folder)
     try {
+      await fill?.(join(folder, nodes[0]!.name))
       await cluster.start()
     } catch (error) {
       await cluster.stop()

@@ -25,6 +25,7 @@ import { exchangeable } from '../storage/engine/exchangeable.ts'
 import { openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
 import { systemClock } from '../storage/keys/clock.ts'
 import type { Kv } from '../storage/kv/kv.ts'
+import { hasDirectory } from '../storage/kv/cuts.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
 import type { ThreadLine } from './cluster/far/messages.ts'
@@ -205,6 +206,7 @@ async function openSingleNode(
   // A member of a cluster has other nodes to listen to.
   const engine = openStore(path, config, log, () => founding === undefined && isAlone())
   try {
+    if (hasDirectory(engine)) (await import('./cluster/whole.ts')).checkWhole(engine, path)
     const store = exchangeable(engine)
     const kv = await openKv(store.engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
     const { switchboard } = steering.options

@@ -12,8 +12,11 @@ import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 
 const FORMAT = 1
+/** Of a cluster whose ranges are spread: an earlier release would restore only a part of it. */
+const SPREAD_FORMAT = 2
 
 export interface StoredFile {
   readonly name: string
@@ -80,7 +83,7 @@ export class Archive {
       throw new BackupError(`${path} is damaged: ${(error as Error).message}`)
     }
     const { checksum, ...backup } = parsed
-    if (backup.format !== FORMAT)
+    if (backup.format !== FORMAT && backup.format !== SPREAD_FORMAT)
       throw new BackupError(`${path} was written by a later release: format ${backup.format}`)
     if (checksum !== checksumOf(backup))
       throw new BackupError(`${path} is damaged: its checksum is not that of its contents`)
@@ -88,7 +91,8 @@ export class Archive {
   }
 
   async write(made: Omit<Backup, 'format'>): Promise<string> {
-    const backup: Backup = { format: FORMAT, ...made }
+    const isSpread = made.files.some(({ name }) => name === REST_FILE)
+    const backup: Backup = { format: isSpread ? SPREAD_FORMAT : FORMAT, ...made }
     const name = backup.taken.replaceAll(':', '-')
     const text = JSON.stringify({ ...backup, checksum: checksumOf(backup) }, undefined, 1)
     await writeWhole(join(this.folder, 'backups', `${name}.json`), [Buffer.from(text)])

@@ -4,8 +4,9 @@
  */
 import { mkdir, readdir, rename, rm, rmdir, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
-import { type Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
+import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
+import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
+import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
 
 export interface Checked {
   readonly name: string
@@ -53,11 +54,13 @@ export async function restoreBackup(
   const coming = join(parent, `.${basename(target)}.restoring-${process.pid}`)
   try {
     await mkdir(coming, { mode: 0o700 })
-    for (const file of found.backup.files) {
+    const rest = found.backup.files.find((file) => file.name === REST_FILE)
+    for (const file of found.backup.files.filter((each) => each !== rest)) {
       if (basename(file.name) !== file.name)
         throw new BackupError(`the backup names a file outside of it: ${file.name}`)
       await writeWhole(join(coming, file.name), counting(archive.contents(file), progress))
     }
+    if (rest !== undefined) await (await import('./rest.ts')).addRest(coming, counting(archive.contents(rest), progress))
     await finish?.(coming)
     if (there !== undefined) await rmdir(target)
     await rename(coming, target)
@@ -68,6 +71,12 @@ export async function restoreBackup(
   }
   return { name: found.name, files: found.backup.files.length, bytes }
 }
+
+/** For the first node of a new cluster. */
+export const restoring =
+  (backups: string) =>
+  (data: string): Promise<Checked> =>
+    withProgress((progress) => restoreBackup(new Archive(backups), undefined, data, progress))
 
 /** undefined: there is no such folder. */
 async function entriesOf(path: string): Promise<string[] | undefined> {

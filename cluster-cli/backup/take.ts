@@ -4,6 +4,7 @@
  */
 import pg from 'pg'
 import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
+import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
 
 export interface Taken {
@@ -58,7 +59,7 @@ export async function takeFrom(archive: Archive, client: pg.ClientBase, progress
   let copiedBytes = 0
   progress.begin(
     'copying the store',
-    offered.rows.reduce((sum, { bytes }) => sum + Number(bytes), 0),
+    offered.rows.reduce((sum, { bytes }) => sum + Math.max(Number(bytes), 0), 0),
   )
   for (const { name, bytes, modified_ms: modifiedMs } of offered.rows) {
     const size = Number(bytes)
@@ -68,10 +69,12 @@ export async function takeFrom(archive: Archive, client: pg.ClientBase, progress
       progress.add(size)
       continue
     }
-    const stored = await archive.store(counting(piecesOf(client, name, size), progress))
-    if (stored.bytes !== size) throw new BackupError(`${name} has ${stored.bytes} bytes instead of ${size}`)
-    copiedBytes += size
-    files.push({ name, bytes: size, modifiedMs, sha256: stored.sha256 })
+    const isKnown = size !== UNKNOWN_BYTES
+    if (!isKnown) progress.begin("copying other nodes' rows")
+    const stored = await archive.store(counting(piecesOf(client, name, isKnown ? size : Infinity), progress))
+    if (isKnown && stored.bytes !== size) throw new BackupError(`${name} has ${stored.bytes} bytes instead of ${size}`)
+    copiedBytes += stored.bytes
+    files.push({ name, bytes: stored.bytes, modifiedMs, sha256: stored.sha256 })
   }
   await client.query('select alopex_backup_end()')
   const name = await archive.write({ taken, server: version.rows[0]!.version, store, after, upTo, readyMs, files })

@@ -63,7 +63,10 @@ const READ_PIECE = `select case when sum is distinct from $4 then piece end as b
 /** The store of the server that `client` is connected to, as it is now. Gives the number of pieces that had to be sent. */
 export async function giveStore(client: pg.Client, taker: Taker): Promise<number> {
   await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
-  const { rows: files } = await client.query<StoreFile>('select name, bytes::float8 from alopex_backup_begin()')
+  // Without the rows that only other nodes hold: a node fetches those ranges that it is to have.
+  const { rows: files } = await client.query<StoreFile>(
+    'select name, bytes::float8 from alopex_backup_begin() where bytes >= 0',
+  )
   let sent = 0
   for (let wanted = await taker.begin(files); wanted !== undefined; ) {
     const { block, name, at, length, known } = wanted

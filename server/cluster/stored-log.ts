@@ -31,12 +31,13 @@ export function openStoredLog(engine: Engine, machine: Machine, folder: string):
 export async function foundLog(
   engine: Engine,
   machine: Machine,
-  { isDistributed, replication = FIRST_AGREEMENT.replication }: NodeOptions,
+  { folder, isDistributed, replication = FIRST_AGREEMENT.replication }: NodeOptions,
   self: NodeId,
   contact: Contact,
 ): Promise<void> {
   if (isDistributed && replication !== 'semi-sync')
     throw new ConfigError(`${replication} replication in a distributed cluster is not supported`)
+  if (hasDirectory(engine)) (await import('./whole.ts')).checkWhole(engine, folder)
   const contacts = new Map([
     [self, contactBytes(contact)],
     [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...(isDistributed && { isDistributed }) })],

@@ -6,6 +6,8 @@
  *     select alopex_backup_read('000012.sst', 0, 4194304)       a piece
  *     select alopex_backup_end()
  *
+ * Where a cluster's ranges are spread, the checkpoint is only this node's part: one more file has the rest (rest-of-backup.ts).
+ *
  * And `backup --follow`, which keeps all that is committed after a backup:
  *
  *     select alopex_backup_changes('7f3c…', 5)                  after the moment 5 (null: from now on), a piece at a time
@@ -18,6 +20,7 @@ import type { ChangeReader, Kv } from '../../storage/kv/kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import { sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
+import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
 
 export interface BackupFile {
   readonly name: string
@@ -56,6 +59,7 @@ export class Backups {
   readonly #settingsCopies = new Map<number, { readonly name: string; readonly contents: Buffer }>()
   /** Who reads changes, by session. */
   readonly #readers = new Map<number, { readonly name: string; readonly reader: ChangeReader }>()
+  readonly #rests = new Map<number, RestOfBackup>()
   #count = 0
 
   /** Without `place` there are no backups. What an ended process left there goes. */
@@ -79,8 +83,10 @@ export class Backups {
     this.#open.set(pid, path)
     try {
       const after = this.#kv.now()
-      await this.#kv.checkpoint(path)
-      const upTo = this.#kv.now()
+      const rest = this.#kv.cuts.isCut ? new RestOfBackup(this.#kv) : undefined
+      if (rest !== undefined) this.#rests.set(pid, rest)
+      const lacking = await this.#kv.checkpoint(path)
+      const upTo = lacking === undefined ? this.#kv.now() : after
       const files: BackupFile[] = []
       if (this.#settings !== undefined && existsSync(this.#settings)) {
         const name = basename(this.#settings)
@@ -91,6 +97,11 @@ export class Backups {
       for (const name of (await readdir(path)).sort()) {
         const { size, mtimeMs } = await stat(join(path, name))
         files.push({ name, bytes: size, modifiedAt: mtimeMs })
+      }
+      if (lacking === undefined) this.#endRest(pid)
+      else {
+        rest!.begin(lacking)
+        files.push({ name: REST_FILE, bytes: UNKNOWN_BYTES, modifiedAt: Date.now() })
       }
       return { files, after, upTo }
     } catch (error) {
@@ -108,6 +119,8 @@ export class Backups {
     const path = this.#open.get(pid)
     if (path === undefined) throw sqlError('55000', 'a backup is not in progress')
     if (basename(name) !== name || name === '..') throw sqlError('22023', `"${name}" is no file of the backup`)
+    const rest = name === REST_FILE ? this.#rests.get(pid) : undefined
+    if (rest !== undefined) return await rest.read(position)
     const settings = this.#settingsCopies.get(pid)
     if (settings?.name === name) return settings.contents.subarray(position, position + length)
     const file = await open(join(path, name)).catch((error: NodeJS.ErrnoException) => {
@@ -168,6 +181,12 @@ export class Backups {
     if (path === undefined) return
     this.#open.delete(pid)
     this.#settingsCopies.delete(pid)
+    this.#endRest(pid)
     await rm(path, { recursive: true, force: true })
+  }
+
+  #endRest(pid: number): void {
+    this.#rests.get(pid)?.close()
+    this.#rests.delete(pid)
   }
 }

@@ -8,6 +8,7 @@
 import type { Key, Timestamp } from '../../storage/keys/brand.ts'
 import { prefixSpan } from '../../storage/keys/map.ts'
 import { type Kv, PAGE_HEADER_BYTES, type Page, type Txn } from '../../storage/kv/kv.ts'
+import { whenInReach } from '../../storage/range/errors.ts'
 import { PAGE_ROWS_MAX, pageRows, Slices } from './slices.ts'
 import type { Slots } from './slots.ts'
 
@@ -72,9 +73,13 @@ export class EntryLoader {
     const rows = pageRows(dimensions)
     const slices = new Slices()
     const scanner = txn.scan(prefixSpan(prefix))
+    const readPage = (): boolean => {
+      const page = scanner.next(rows)
+      if (page !== undefined) this.#page(page)
+      return page !== undefined
+    }
     try {
-      for (let page = scanner.next(rows); page !== undefined; page = scanner.next(rows)) {
-        this.#page(page)
+      while (await whenInReach(readPage, isOver)) {
         if (!slices.isOver) continue
         await slices.next()
         if (isOver()) return false

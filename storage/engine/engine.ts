@@ -12,6 +12,7 @@
  * that commits all that is waiting with one fsync.
  */
 import type { Key, Timestamp } from '../keys/brand.ts'
+import type { KeySpan } from '../keys/map.ts'
 
 /** `data` holds rows and index entries; `raft` and `state` the log and hard state of replicas; `local` what is derived. */
 export const COLUMN_FAMILIES = ['data', 'raft', 'state', 'local'] as const
@@ -155,6 +156,11 @@ export interface Engine {
   unload(buffer: Buffer): void
   /** Hard-linked consistent copy in a new folder. */
   checkpoint(path: string): Promise<void>
+  /**
+   * The same of an engine that reads from other nodes too. Gives the spans in which the copy may lack what was visible at the call;
+   * undefined: it is as any other store's.
+   */
+  checkpointOwn?(path: string): Promise<readonly KeySpan[] | undefined>
   /** Bytes on disk and in memory between two keys, approximately. */
   approximateBytes(from: Key, to: Key): number
   /** Blocks that this thread has found in the cache, and those it has read. */

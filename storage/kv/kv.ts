@@ -173,7 +173,8 @@ export interface Kv {
   approximateBytes(span: Span): number
   /** Blocks of data files that this thread has found in memory, and those it has read. */
   blocks(): BlockCounts
-  checkpoint(path: string): Promise<void>
+  /** Of a cluster whose ranges are spread, it gives the spans that the copy may lack: they have to be read at a snapshot. */
+  checkpoint(path: string): Promise<readonly Span[] | undefined>
   /** The store's ranges; splits and merges. */
   readonly cuts: Cuts
   /** Commits go through another log from now on; transactions go on. */

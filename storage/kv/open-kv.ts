@@ -408,12 +408,14 @@ export class LocalKv implements Kv {
     return this.engine.blocks()
   }
 
-  async checkpoint(path: string): Promise<void> {
-    await this.engine.checkpoint(path).catch((error: Error) => {
+  async checkpoint(path: string): Promise<readonly Span[] | undefined> {
+    const copied = this.engine.checkpointOwn?.(path) ?? this.engine.checkpoint(path).then(() => undefined)
+    const lacking = await copied.catch((error: Error) => {
       throw kvError(error)
     })
     // It may hold commits that are not applied in all their ranges yet: `now` is to be no older than they are.
     if (this.cuts.isCut) await this.range.untilVisible()
+    return lacking
   }
 
   async changeLog(openLog: OpenLog, cutsIt?: boolean): Promise<void> {

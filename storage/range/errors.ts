@@ -57,3 +57,17 @@ export const rangeAway = (range: RangeId): KvError =>
 
 export const isAway = (error: unknown): error is KvError & { readonly reason: { readonly kind: 'range-away' } } =>
   error instanceof KvError && error.reason.kind === 'range-away'
+const AGAIN_MS = 250
+const AGAIN_TIMES = 60
+
+/** For long work that nobody is blocked by: it reads again while a range is out of reach, for a quarter of a minute. */
+export async function whenInReach<T>(read: () => T, isOver: () => boolean = () => false): Promise<T> {
+  for (let times = 0; ; times++) {
+    try {
+      return read()
+    } catch (error) {
+      if (!isOutOfReach(error) || times === AGAIN_TIMES || isOver()) throw error
+      await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
+    }
+  }
+}

@@ -95,7 +95,7 @@ export async function openRange(options: RangeOptions): Promise<Range> {
   return range
 }
 
-const clockKeyOf = (id: RangeId): Key => systemKey(`range/${id}/clock`)
+export const clockKeyOf = (id: RangeId): Key => systemKey(`range/${id}/clock`)
 /** Up to there followers may show everything. */
 export const commitKeyOf = (id: RangeId): Key => systemKey(`range/${id}/commit`)
 

@@ -39,6 +39,12 @@ const ANCHOR_BYTES = 4
 const NOTE_BYTES = 12
 const COMMITTED = Buffer.from([1])
 
+export const readNote = (value: Buffer): Note => ({
+  round: value.readDoubleLE(0),
+  next: rangeId(value.readUInt32LE(8)),
+  undo: WriteBatch.from(value.subarray(NOTE_BYTES)),
+})
+
 /** `makesRoom`, wherever it is asked: the entry is written on a full disk too. */
 export class RangeService {
   entry: RangeEntry
@@ -69,9 +75,7 @@ export class RangeService {
 
   async note(): Promise<Note | undefined> {
     const value = await this.#get(noteKeyOf(this.entry.id))
-    if (value === undefined) return undefined
-    const undo = WriteBatch.from(value.subarray(NOTE_BYTES))
-    return { round: value.readDoubleLE(0), next: rangeId(value.readUInt32LE(8)), undo }
+    return value && readNote(value)
   }
 
   /** Once: the timestamps may be given again. The note stays, or the round before would seem to lack this range. */

@@ -7,7 +7,7 @@ import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { PageBuilder, rowsOf } from '../../storage/engine/page.ts'
 import { key, type NodeId, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
-import type { Clock } from '../../storage/keys/clock.ts'
+import { type Clock, systemClock } from '../../storage/keys/clock.ts'
 import { TABLES } from '../../storage/keys/map.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
 import { answerRead, askInTurn, type Read } from '../../storage/router/far/reads.ts'
@@ -75,7 +75,7 @@ async function cluster(...held: readonly (readonly number[])[]) {
       reads.push(read)
       return inTurn(read)
     },
-    clock: { now: () => 0 },
+    clock: systemClock,
   })
   return { far, holders, whereabouts, reads }
 }

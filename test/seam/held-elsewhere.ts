@@ -1,6 +1,7 @@
 /** A store of which the keys from "b" to "s" are read as from another node, in two ranges. */
 import type { Engine } from '../../storage/engine/engine.ts'
 import { key, nodeId, rangeId } from '../../storage/keys/brand.ts'
+import { systemClock } from '../../storage/keys/clock.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
 import { answerRead, askInTurn } from '../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
@@ -26,5 +27,5 @@ export function heldElsewhere(store: Engine): Engine {
   }
   goOn()
   const ask = askInTurn((_, read) => answerRead(store, goOn(), read))
-  return withFarRanges(store, { whereabouts: here, ask, clock: { now: () => index * 1e6 } })
+  return withFarRanges(store, { whereabouts: here, ask, clock: { ...systemClock, now: () => index * 1e6 } })
 }

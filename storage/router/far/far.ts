@@ -33,7 +33,7 @@ import { FarScan, type ScanHost } from './scan.ts'
 export interface FarOptions {
   readonly whereabouts: Whereabouts
   readonly ask: Ask
-  readonly clock: Pick<Clock, 'now'>
+  readonly clock: Pick<Clock, 'now' | 'after'>
 }
 
 export const withFarRanges = (local: Engine, options: FarOptions): Engine => new FarEngine(local, options)
@@ -43,6 +43,8 @@ const KEPT_MAX = 4096
 const KEPT_VALUE_BYTES_MAX = 2048
 /** Sizes are asked for with every plan: one that was fetched is used for so long, also when its range is written. */
 const SIZE_MS = 1000
+/** A checkpoint waits so long for copies that lag: files are cheaper to back up than rows. */
+const COMING_MS = 200
 
 type Kept = Answers['key'] & { readonly route: Route; readonly at: Timestamp }
 
@@ -228,6 +230,20 @@ class FarEngine implements Engine, ScanHost {
       sum += bytes
     }
     return sum + local.approximateBytes(rest, to)
+  }
+
+  async checkpointOwn(path: string): Promise<readonly KeySpan[] | undefined> {
+    const { whereabouts, local } = this
+    const routes = whereabouts.routesIn(TABLES)
+    this.checkRouted(TABLES)
+    const isComing = (route: Route): boolean => !whereabouts.has(route) && whereabouts.has({ ...route, index: 0 })
+    if (routes.some(isComing)) await new Promise<void>((resolve) => this.#clock.after(COMING_MS, resolve))
+    const { losses } = whereabouts
+    const lacking = routes.filter((route) => !whereabouts.has(route))
+    await local.checkpoint(path)
+    const isPlain = lacking.length === 0 && readDirectory(local).ranges.every(({ placement }) => placement === undefined)
+    if (whereabouts.losses !== losses) return [TABLES]
+    return isPlain ? undefined : lacking.map(({ from, to }) => ({ from, to }))
   }
 
   // ---- asking

@@ -1,0 +1,143 @@
+/**
+ * One whole store of stopped nodes' folders, which stay as they are. It begins as a copy of the one with the newest system range;
+ * each range of which another has a newer copy is taken from there (choice.ts). Commits that were under way are then finished or
+ * taken back, as any new coordinator does it.
+ */
+import { existsSync } from 'node:fs'
+import { copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { putWhole } from '../../server/cluster/whole.ts'
+import { systemFileOf } from '../../server/config.ts'
+import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
+import type { Batch, Engine } from '../../storage/engine/engine.ts'
+import { nextRow, rowTimestamp } from '../../storage/engine/page.ts'
+import { systemClock } from '../../storage/keys/clock.ts'
+import { GARBAGE_MARK, type KeySpan, rangeSpan, TABLES, VERSIONED_SPANS } from '../../storage/keys/map.ts'
+import { finishCommits } from '../../storage/kv/cuts.ts'
+import { clockKeyOf } from '../../storage/range/range.ts'
+import { type RangeEntry, readDirectory, SYSTEM_RANGE } from '../../storage/router/directory.ts'
+import { NEWEST } from '../../storage/router/far/reads.ts'
+import { noteKeyOf, readNote } from '../../storage/router/service.ts'
+import { syncFolder } from '../backup/archive.ts'
+import { clearSpan, putRows } from '../backup/rest.ts'
+import { type Choice, choose } from './choice.ts'
+import { identityOf, openSurvivor, type Survivor } from './survivor.ts'
+
+export interface Recovered {
+  readonly entry: RangeEntry
+  /** The name of the node that it is from. Undefined: it is gone. */
+  readonly from: string | undefined
+  /** No answered commit can be missing. */
+  readonly isComplete: boolean
+  /** The timestamp of its newest row; 0 where it has none. */
+  readonly newest: number
+}
+
+const PAGE_ROWS = 4096
+
+/** `finish`: what else is done in the store before it is moved to `target`, which is not there yet, or empty. */
+export async function assemble(
+  folders: readonly string[],
+  target: string,
+  finish: (store: string, ranges: readonly Recovered[]) => Promise<void>,
+): Promise<void> {
+  checkSameCluster(folders)
+  await mkdir(dirname(target), { recursive: true })
+  const scratch = await mkdtemp(join(dirname(target), '.recovering-'))
+  const survivors: Survivor[] = []
+  const close = (): Promise<unknown> => Promise.all(survivors.map(({ engine }) => engine.close()))
+  try {
+    for (const [place, folder] of folders.entries()) survivors.push(await openSurvivor(folder, join(scratch, `${place}`)))
+    const base = choose(survivors[0]!.copies[0]!.entry, survivors).giver!
+    const ranges = await fill(base, survivors)
+    await close()
+    if (existsSync(systemFileOf(base.folder))) await copyFile(systemFileOf(base.folder), systemFileOf(base.path))
+    await finish(base.path, ranges)
+    await rename(base.path, target)
+    await syncFolder(dirname(target))
+  } finally {
+    await close()
+    await rm(scratch, { recursive: true, force: true })
+  }
+}
+
+function checkSameCluster(folders: readonly string[]): void {
+  const identities = folders.map(identityOf)
+  for (const [place, { cluster, id }] of identities.entries()) {
+    const first = identities.findIndex((each) => each.id === id)
+    if (cluster !== identities[0]!.cluster) throw new Error(`${folders[0]} and ${folders[place]} are of two clusters`)
+    if (first < place) throw new Error(`${folders[first]} and ${folders[place]} are the same node's`)
+  }
+}
+
+async function fill(base: Survivor, survivors: readonly Survivor[]): Promise<readonly Recovered[]> {
+  const { engine } = base
+  // Where copies are alike, its own stays.
+  const offers = [base, ...survivors.filter((each) => each !== base)]
+  const ranges: Recovered[] = []
+  for (const entry of readDirectory(engine).ranges) {
+    const choice = choose(entry, offers)
+    if (choice.giver !== base) await replace(engine, choice)
+    const spans = entry.id === SYSTEM_RANGE ? VERSIONED_SPANS.filter(({ from }) => from !== TABLES.from) : [entry]
+    const newest = Math.max(...spans.map((span) => newestIn(engine, span)))
+    ranges.push({ entry, from: choice.giver?.identity.name, isComplete: choice.isComplete, newest })
+  }
+  const batch = engine.createBatch()
+  putWhole(batch, engine)
+  if (ranges.some(({ isComplete }) => !isComplete)) keepSettledRound(batch, engine, ranges)
+  // The system range may be older than the rows of another.
+  const clock = engine.getRaw('state', clockKeyOf(SYSTEM_RANGE)) ?? Buffer.alloc(16)
+  clock.writeDoubleLE(Math.max(clock.readDoubleLE(), ...ranges.map(({ newest }) => newest)))
+  batch.putRaw('state', clockKeyOf(SYSTEM_RANGE), clock)
+  await engine.write(batch, 'synced')
+  await finishCommits(engine, systemClock)
+  await engine.flush()
+  return ranges
+}
+
+/** Its rows, and what it knows of commits that were under way. */
+async function replace(engine: Engine, { entry, giver, isOwn }: Choice<Survivor>): Promise<void> {
+  await clearSpan(engine, entry)
+  const batch = engine.createBatch()
+  const { from, to } = rangeSpan(`${entry.id}/`)
+  for (const [key] of engine.scanRaw('raft', from, to)) batch.deleteRaw('raft', key)
+  if (isOwn) for (const [key, value] of giver!.engine.scanRaw('raft', from, to)) batch.putRaw('raft', key, value)
+  await engine.write(batch, 'buffered')
+  for (const rows of giver === undefined ? [] : versionsIn(giver.engine, entry)) {
+    batch.clear()
+    putRows(batch, rows)
+    await engine.write(batch, 'buffered')
+  }
+}
+
+/**
+ * A range that is old or gone makes the last round (storage/router/rounds.ts) look unfinished. That is not taken back where the
+ * versions before it may have been collected: rows would vanish.
+ */
+function keepSettledRound(batch: Batch, engine: Engine, ranges: readonly Recovered[]): void {
+  const notes = ranges.flatMap(({ entry }) => {
+    const value = engine.getRaw('raft', noteKeyOf(entry.id))
+    return value === undefined ? [] : [readNote(value)]
+  })
+  const last = Math.max(...notes.map(({ round }) => round))
+  const collected = engine.getRaw('state', GARBAGE_MARK)?.readDoubleLE() ?? 0
+  let isSettled = false
+  for (const { undo } of notes.filter(({ round }) => round === last))
+    forEachOperation(undo.serialize(), (operation) => {
+      isSettled ||= operation.kind === 'delete' && splitStored(operation.key).timestamp <= collected
+    })
+  if (isSettled) for (const { entry } of ranges) batch.deleteRaw('raft', noteKeyOf(entry.id))
+}
+
+function newestIn(engine: Engine, span: KeySpan): number {
+  let newest = 0
+  for (const rows of versionsIn(engine, span))
+    for (let o = 0; o < rows.length; o = nextRow(rows, o)) newest = Math.max(newest, rowTimestamp(rows, o))
+  return newest
+}
+
+function* versionsIn(engine: Engine, { from, to }: KeySpan): Generator<Buffer> {
+  const scanner = engine.scan({ from, to, at: NEWEST, versions: true })
+  for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS))
+    yield page.buffer.subarray(0, page.bytes)
+}
