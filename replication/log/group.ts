@@ -356,6 +356,10 @@ export class Group {
     this.#schedule()
   }
 
+  heardOf(node: NodeId): void {
+    this.#raft.heardOf(node)
+  }
+
   /** Repeatedly: the others may not have noticed yet, or stand at the same moment. */
   #campaignSoon(attempt: number): void {
     const { clock, isWitness } = this.#options

@@ -192,6 +192,10 @@ export class RangeGroups {
     for (const replica of this.#replicas.all()) replica.lost(node)
   }
 
+  heardOf(node: NodeId): void {
+    for (const { group } of this.#replicas.all()) group?.heardOf(node)
+  }
+
   /** That node will take a copy of the whole store. */
   keepFor(node: NodeId): void {
     this.#host.system.keepFor(node)

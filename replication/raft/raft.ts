@@ -167,6 +167,11 @@ export class Raft {
     }
   }
 
+  /** The host knows that the node is at work, though it is silent: if that is the leader, the wait for it begins anew. */
+  heardOf(node: NodeId): void {
+    if (this.role === 'follower' && this.leader === node) this.#electionElapsed = 0
+  }
+
   /** Ticks until an election begins. */
   set patience(ticks: number) {
     this.#patience = ticks

@@ -148,6 +148,12 @@ export class Mesh {
     return heard === undefined ? undefined : Math.floor(performance.now() - heard.at)
   }
 
+  /** By another way. */
+  heardOf(node: NodeId): void {
+    const heard = this.#heard.get(node)
+    if (heard !== undefined) heard.at = performance.now()
+  }
+
   #keep(socket: Socket): void {
     this.#sockets.add(socket)
     socket.on('close', () => this.#sockets.delete(socket))

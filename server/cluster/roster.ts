@@ -113,6 +113,13 @@ export class Roster {
     return !this.isAlone && countVotes(this.group.members, (node) => this.isThere(node)) === 'won'
   }
 
+  /** By another way than its messages: it is at work, and what it leads needs no other leader. */
+  heardOf(node: NodeId): void {
+    this.#mesh.heardOf(node)
+    this.group.heardOf(node)
+    this.ranges?.heardOf(node)
+  }
+
   isThere(node: NodeId): boolean {
     return node === this.self || (this.#mesh.silence(node) ?? Number.POSITIVE_INFINITY) < SILENCE_MS
   }

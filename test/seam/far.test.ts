@@ -147,6 +147,17 @@ describe('rows on other nodes', () => {
     expect(textAt(far, 1, 50)).toBe('new')
   })
 
+  test('key after key is fetched in stretches, with the same answers', async () => {
+    const { far, holders, reads } = await cluster([], [0, 1, 2])
+    const { engine } = holders[1]!
+    for (let n = 0; n < 900; n++) expect(textAt(far, n, 35)).toBe(textAt(engine, n, 35))
+    expect(reads.length).toBeLessThan(25)
+    for (let n = 0; n < 400; n += 3) {
+      expect(textAt(far, n, 25)).toBe(textAt(engine, n, 25))
+      expect(far.newest(rowKey(n))).toEqual(engine.newest(rowKey(n)))
+    }
+  })
+
   test.each([
     ['here', [0]],
     ['elsewhere', []],

@@ -4,6 +4,9 @@
  *
  *     a thread that reads ─line─▶ courier ══ the couriers' mesh ══▶ courier ─▶ the holder's store
  *
+ * A statement may read for seconds without a turn of the event loop, and so without a heartbeat. Its courier tells the others as long
+ * as it does, and they call no election.
+ *
  * A socket cannot be handed to another thread, so couriers listen on a port of their own, which the node's card tells.
  */
 import { isDeepStrictEqual } from 'node:util'
@@ -14,7 +17,7 @@ import type { Identity } from '../identity.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Roster } from '../roster.ts'
 import { askOver, engineOver, MAIN_WAIT_MS } from './line.ts'
-import type { CourierData, Listening, Order, ThreadLine } from './messages.ts'
+import type { CourierData, Order, Report, ThreadLine } from './messages.ts'
 
 /** Above a cluster port that was chosen for a firewall's sake. */
 const PORT_DISTANCE = 100
@@ -45,7 +48,9 @@ export class Courier {
     })
     // Nobody listens for its errors: they end the process, as the main thread's do.
     this.#ended = new Promise((resolve) => this.#worker.once('exit', resolve))
-    this.#worker.once('message', ({ port, refusal }: Listening) => {
+    this.#worker.on('message', (report: Report) => {
+      if (report.kind === 'reading') return roster.heardOf(report.node)
+      const { port, refusal } = report
       this.port = port
       if (refusal !== undefined) log.warn(`other nodes read from this one on port ${port}, not ${wanted}: ${refusal}`)
     })
@@ -54,14 +59,16 @@ export class Courier {
   /** For the main thread. */
   engineOver(local: Engine): Engine {
     this.look()
-    this.#ask ??= askOver(this.openLine(), MAIN_WAIT_MS)
+    this.#ask ??= askOver(this.#openLine(true), MAIN_WAIT_MS)
     return engineOver(local, this.#roster.whereabouts, this.#ask)
   }
 
-  readonly openLine = (): ThreadLine => {
+  readonly openLine = (): ThreadLine => this.#openLine(false)
+
+  #openLine(isMain: boolean): ThreadLine {
     const { port1, port2 } = new MessageChannel()
     const bell = new Int32Array(new SharedArrayBuffer(4))
-    this.#worker.postMessage({ kind: 'line', end: { port: port2, bell } } satisfies Order, [port2])
+    this.#worker.postMessage({ kind: 'line', end: { port: port2, bell }, isMain } satisfies Order, [port2])
     return { port: port1, bell, whereabouts: this.#roster.whereabouts.share() }
   }
 

@@ -12,7 +12,7 @@ import type { Ask } from '../../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../../storage/router/whereabouts.ts'
 import type { LineEnd, Question, Reply, ThreadLine } from './messages.ts'
 
-/** The main thread sends Raft's heartbeats, and the others call an election after a second without one. */
+/** All sessions stand still with the main thread, and after a second the other nodes call an election. */
 export const MAIN_WAIT_MS = 700
 const THREAD_WAIT_MS = 3000
 /** For a courier that does not even say that the time is up. */

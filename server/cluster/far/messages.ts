@@ -32,14 +32,18 @@ export interface Peer extends MeshAddress {
 }
 
 export type Order =
-  | { readonly kind: 'line'; readonly end: LineEnd }
+  | { readonly kind: 'line'; readonly end: LineEnd; readonly isMain: boolean }
   | { readonly kind: 'peers'; readonly peers: readonly Peer[]; readonly names: ReadonlyMap<NodeId, string> }
   | { readonly kind: 'close' }
 
-/** `refusal`: why it does not listen on the port that was wanted. */
-export interface Listening {
-  readonly port: number
-  readonly refusal?: string
+export type Report =
+  /** `refusal`: why not on the port that was wanted. */
+  | { readonly kind: 'listening'; readonly port: number; readonly refusal?: string }
+  | { readonly kind: 'reading'; readonly node: NodeId }
+
+/** Between nodes: the sender's main thread is at work, though it may be sending no heartbeats. */
+export interface Reading {
+  readonly isReading: true
 }
 
 /** On a line, `waitMs` is for all holders together; between nodes, for a copy that is behind. */

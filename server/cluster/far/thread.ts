@@ -11,10 +11,14 @@ import { answerRead, type Read, routesOf } from '../../../storage/router/far/rea
 import { Whereabouts } from '../../../storage/router/whereabouts.ts'
 import { BEHIND, Errands } from './errands.ts'
 import { steadyClock } from './line.ts'
-import type { CourierData, LineEnd, Listening, Order, Peer, Question, Reply } from './messages.ts'
+import type { CourierData, LineEnd, Order, Peer, Question, Reading, Reply, Report } from './messages.ts'
 
 /** How often a copy that is behind is looked at. */
 const AGAIN_MS = 1
+/** How often the others are told that the main thread reads. */
+const READING_MS = 100
+
+const report = (what: Report): void => parentPort!.postMessage(what)
 
 export async function serveCourier(): Promise<void> {
   const { path, cluster, secret, self, address, whereabouts: memory } = workerData as CourierData
@@ -26,6 +30,7 @@ export async function serveCourier(): Promise<void> {
     secret: Buffer.from(secret, 'hex'),
     self,
     received(message, from) {
+      if ('isReading' in (message as Question | Reading)) return report({ kind: 'reading', node: from })
       const { id, read, waitMs } = message as Question
       const until = performance.now() + waitMs
       const attempt = (): void => {
@@ -42,7 +47,7 @@ export async function serveCourier(): Promise<void> {
     },
   })
   const listening = await mesh.listen(address).then(
-    (port): Listening => ({ port }),
+    (port) => ({ port }),
     async (error: Error) => ({ port: await mesh.listen({ ...address, port: 0 }), refusal: error.message }),
   )
   let known = new Map<NodeId, Peer>()
@@ -55,15 +60,21 @@ export async function serveCourier(): Promise<void> {
       if (was?.port !== is?.port || was?.host !== is?.host) errands.connected(node, undefined)
     }
   }
+  let toldAt = 0
+  const tellReading = (): void => {
+    if (performance.now() - toldAt < READING_MS) return
+    toldAt = performance.now()
+    for (const node of known.keys()) mesh.send(node, { isReading: true } satisfies Reading)
+  }
   parentPort!.on('message', (order: Order) => {
-    if (order.kind === 'line') serveLine(order.end, errands)
+    if (order.kind === 'line') serveLine(order.end, errands, order.isMain ? tellReading : () => {})
     else if (order.kind === 'close') void Promise.all([mesh.close(), engine.close()]).then(() => process.exit())
     else {
       errands.names = order.names
       setPeers(order.peers)
     }
   })
-  parentPort!.postMessage(listening)
+  report({ kind: 'listening', ...listening })
 }
 
 function answerOrRefusal(engine: Engine, whereabouts: Whereabouts, read: Read): Reply['answer'] {
@@ -77,12 +88,13 @@ function answerOrRefusal(engine: Engine, whereabouts: Whereabouts, read: Read): 
   return routesOf(read).every((route) => whereabouts.has({ ...route, index: 0, lastId: 0 })) ? BEHIND : 'has no copy'
 }
 
-function serveLine({ port, bell }: LineEnd, errands: Errands): void {
+function serveLine({ port, bell }: LineEnd, errands: Errands, served: () => void): void {
   port.on('message', (question: Question) =>
     errands.run(question, (answer) => {
       port.postMessage({ id: question.id, answer: withOwnBytes(answer) } satisfies Reply)
       Atomics.add(bell, 0, 1)
       Atomics.notify(bell, 0)
+      served()
     }),
   )
 }

@@ -10,12 +10,13 @@
  */
 import type { Engine, Found, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
 import { nextRow, PageBuilder, rowKey, rowTimestamp, rowValue } from '../../engine/page.ts'
-import { type Key, key as keyOf, type Timestamp } from '../../keys/brand.ts'
+import { type Key, key as keyOf, type RangeId, type Timestamp } from '../../keys/brand.ts'
 import type { Clock } from '../../keys/clock.ts'
 import { type KeySpan, TABLES } from '../../keys/map.ts'
 import { KvError } from '../../range/errors.ts'
 import { readDirectory } from '../directory.ts'
 import type { Route, Whereabouts } from '../whereabouts.ts'
+import { KeptRange } from './kept.ts'
 import {
   type Answer,
   type Answers,
@@ -38,22 +39,20 @@ export interface FarOptions {
 
 export const withFarRanges = (local: Engine, options: FarOptions): Engine => new FarEngine(local, options)
 
-/** Single keys whose answers are kept, and the largest value among them. */
-const KEPT_MAX = 4096
-const KEPT_VALUE_BYTES_MAX = 2048
+const KEPT_BYTES_MAX = 8 << 20
+const SIZES_MAX = 4096
 /** Sizes are asked for with every plan: one that was fetched is used for so long, also when its range is written. */
 const SIZE_MS = 1000
 /** A checkpoint waits so long for copies that lag: files are cheaper to back up than rows. */
 const COMING_MS = 200
-
-type Kept = Answers['key'] & { readonly route: Route; readonly at: Timestamp }
 
 class FarEngine implements Engine, ScanHost {
   readonly local: Engine
   readonly whereabouts: Whereabouts
   readonly ask: Ask
   readonly #clock: FarOptions['clock']
-  readonly #kept = new Map<Key, Kept>()
+  readonly #kept = new Map<RangeId, KeptRange>()
+  #keptBytes = 0
   readonly #sizes = new Map<string, { readonly bytes: number; readonly index: number; readonly until: number }>()
   readonly #merged = new PageBuilder()
   /** The version of the whereabouts at which, without routes, every node was found to hold every range. */
@@ -103,19 +102,39 @@ class FarEngine implements Engine, ScanHost {
     return route
   }
 
-  /**
-   * While a route's index stays, no commit of its range has become visible: an answer holds for its own snapshot, and for every
-   * other one if both see the newest version.
-   */
+  /** Undefined: try again. */
   #fetchKey(route: Route, key: Key, at: Timestamp): Answers['key'] | undefined {
-    const kept = this.#kept.get(key)
-    if (kept !== undefined && isAsFar(kept.route, route))
-      if (kept.at === at || (kept.newest?.timestamp ?? 0) <= Math.min(kept.at, at)) return kept
-    const answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
-    if (answer === undefined || (answer.found?.value.length ?? 0) > KEPT_VALUE_BYTES_MAX) return answer
-    if (this.#kept.size === KEPT_MAX) this.#kept.clear()
-    this.#kept.set(key, { ...answer, route, at })
+    const kept = this.#keptOf(route)
+    const known = kept.find(key, at)
+    if (known !== undefined) return known
+    const rows = kept.wantedRows(key)
+    const before = kept.bytes
+    let answer: Answers['key'] | undefined
+    if (rows === undefined) {
+      answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
+      if (answer !== undefined) kept.addSingle(key, at, answer)
+    } else {
+      const rest = { ...route, from: key }
+      const read: Read = { kind: 'scan', route: rest, manner: { at: NEWEST, tombstones: true }, after: undefined, rows }
+      const stretch = this.#wait(route, this.#begin(read)) as Answers['scan'] | undefined
+      if (stretch !== undefined) kept.addStretch(rest, rows, stretch)
+      answer = kept.find(key, at)
+    }
+    this.#keptBytes += kept.bytes - before
+    if (this.#keptBytes > KEPT_BYTES_MAX) {
+      this.#kept.clear()
+      this.#keptBytes = 0
+    }
     return answer
+  }
+
+  #keptOf(route: Route): KeptRange {
+    const kept = this.#kept.get(route.id)
+    if (kept?.isOf(route) === true) return kept
+    this.#keptBytes -= kept?.bytes ?? 0
+    const fresh = new KeptRange(route)
+    this.#kept.set(route.id, fresh)
+    return fresh
   }
 
   // ---- many keys
@@ -225,7 +244,7 @@ class FarEngine implements Engine, ScanHost {
       const answer = each.wait() as Answers['size'] | string
       const isKnown = typeof answer !== 'string'
       const bytes = isKnown ? answer.bytes : (this.#sizes.get(name)?.bytes ?? 0)
-      if (this.#sizes.size === KEPT_MAX) this.#sizes.clear()
+      if (this.#sizes.size === SIZES_MAX) this.#sizes.clear()
       this.#sizes.set(name, { bytes, index: isKnown ? index : -1, until: now + SIZE_MS })
       sum += bytes
     }
@@ -299,8 +318,6 @@ class FarEngine implements Engine, ScanHost {
   discard: Engine['discard'] = (from, to) => this.local.discard(from, to)
   close: Engine['close'] = () => this.local.close()
 }
-
-const isAsFar = (a: Route, b: Route): boolean => a.id === b.id && a.index === b.index && a.upTo === b.upTo
 
 /** The rows that were found for some of the keys, and the place of the next one. */
 interface Source {

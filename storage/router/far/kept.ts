@@ -1,0 +1,105 @@
+/**
+ * What was read of one range on another node, for as long as its route's index stays: until then no commit of the range has become
+ * visible. A key's newest version then answers every snapshot that sees it, and an answer holds for its own snapshot anyway.
+ *
+ * A statement that asks for key after key (a nested loop, the checks of a large INSERT) gets whole stretches, with the gaps between
+ * their rows. They grow while that pays.
+ */
+import { nextRow, rowKey, rowTimestamp, rowValue } from '../../engine/page.ts'
+import type { Key, Timestamp } from '../../keys/brand.ts'
+import type { KeySpan } from '../../keys/map.ts'
+import type { Route } from '../whereabouts.ts'
+import { type Answers, asBuffer, keyBehind } from './reads.ts'
+
+type Answer = Answers['key']
+
+/** So many keys are fetched one by one before the first stretch. */
+const SINGLES = 4
+const STRETCH_ROWS = { least: 8, first: 64, most: 2048 }
+/** To fetch so many rows more takes about as long as to ask once more. */
+const ROWS_FOR_A_READ = 128
+const STRETCHES_MAX = 64
+/** What a kept key takes beside its value. */
+const KEY_BYTES = 128
+
+interface Stretch extends KeySpan {
+  readonly rows: Buffer
+  /** Of each row in `rows`. */
+  readonly places: readonly number[]
+}
+
+export class KeptRange {
+  /** Since it was made; what has gone is not taken off. */
+  bytes = 0
+  readonly #route: Route
+  readonly #singles = new Map<Key, Answer & { readonly at: Timestamp }>()
+  /** The newest first. */
+  readonly #stretches: Stretch[] = []
+  #stretchRows = STRETCH_ROWS.first
+  /** Since the last stretch was fetched. */
+  #hits = 0
+
+  constructor(route: Route) {
+    this.#route = route
+  }
+
+  isOf({ index, upTo }: Route): boolean {
+    return index === this.#route.index && upTo === this.#route.upTo
+  }
+
+  find(key: Key, at: Timestamp): Answer | undefined {
+    const single = this.#singles.get(key)
+    if (single !== undefined && (single.at === at || (single.newest?.timestamp ?? 0) <= Math.min(single.at, at)))
+      return single
+    const stretch = this.#stretchOf(key)
+    const answer = stretch && newestIn(stretch, key)
+    if (answer === undefined || (answer.newest?.timestamp ?? 0) > at) return undefined
+    this.#hits++
+    return answer
+  }
+
+  /** For a key that `find` has no answer to: of how many rows from there on to fetch the newest versions. Undefined: none. */
+  wantedRows(key: Key): number | undefined {
+    if (this.#singles.size < SINGLES || this.#stretchOf(key) !== undefined) return undefined
+    if (this.#stretches.length === 0) return this.#stretchRows
+    // The key that it was fetched for is no gain.
+    const pays = (this.#hits - 1) * ROWS_FOR_A_READ >= this.#stretchRows
+    return pays
+      ? Math.min(this.#stretchRows * 2, STRETCH_ROWS.most)
+      : Math.max(this.#stretchRows / 2, STRETCH_ROWS.least)
+  }
+
+  addSingle(key: Key, at: Timestamp, answer: Answer): void {
+    this.#singles.set(key, { ...answer, at })
+    this.bytes += KEY_BYTES + (answer.found?.value.length ?? 0)
+  }
+
+  addStretch({ from, to }: KeySpan, wantedRows: number, answer: Answers['scan']): void {
+    const rows = asBuffer(answer.rows)
+    const places: number[] = []
+    for (let o = 0; o < rows.length; o = nextRow(rows, o)) places.push(o)
+    this.#stretches.unshift({ from, to: answer.last === undefined ? to : keyBehind(answer.last.key), rows, places })
+    this.#stretches.splice(STRETCHES_MAX)
+    this.bytes += KEY_BYTES + rows.length
+    this.#stretchRows = wantedRows
+    this.#hits = 0
+  }
+
+  #stretchOf(key: Key): Stretch | undefined {
+    return this.#stretches.find(({ from, to }) => from <= key && key < to)
+  }
+}
+
+function newestIn({ rows, places }: Stretch, key: Key): Answer {
+  let low = 0
+  for (let high = places.length; low < high; ) {
+    const middle = (low + high) >> 1
+    if (rowKey(rows, places[middle]!) < key) low = middle + 1
+    else high = middle
+  }
+  const place = places[low]
+  if (place === undefined || rowKey(rows, place) !== key) return { newest: undefined }
+  const [value, at] = [rowValue(rows, place), rowTimestamp(rows, place)]
+  const newest = { timestamp: at, deleted: value.length === 0 }
+  return newest.deleted ? { newest } : { newest, found: { value, at } }
+}
