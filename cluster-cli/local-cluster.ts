@@ -47,7 +47,13 @@ export class LocalCluster {
   }
 
   /** Resolves when its nodes serve. Where that fails, nothing is left of it. `fill` makes the store that it begins with. */
-  static async init(folder: string, count: number, port: number, clusterPort: number, fill?: (store: string) => Promise<unknown>): Promise<LocalCluster> {
+  static async init(
+    folder: string,
+    count: number,
+    port: number,
+    clusterPort: number,
+    fill?: (store: string) => Promise<unknown>,
+  ): Promise<LocalCluster> {
     if (LocalCluster.isIn(folder))
       throw new Error(`${folder} holds a cluster already: alopex-cluster start --data ${folder}`)
     if (existsSync(folder) && readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`)

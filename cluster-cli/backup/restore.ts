@@ -60,7 +60,8 @@ export async function restoreBackup(
         throw new BackupError(`the backup names a file outside of it: ${file.name}`)
       await writeWhole(join(coming, file.name), counting(archive.contents(file), progress))
     }
-    if (rest !== undefined) await (await import('./rest.ts')).addRest(coming, counting(archive.contents(rest), progress))
+    if (rest !== undefined)
+      await (await import('./rest.ts')).addRest(coming, counting(archive.contents(rest), progress))
     await finish?.(coming)
     if (there !== undefined) await rmdir(target)
     await rename(coming, target)

@@ -47,7 +47,8 @@ export async function assemble(
   const survivors: Survivor[] = []
   const close = (): Promise<unknown> => Promise.all(survivors.map(({ engine }) => engine.close()))
   try {
-    for (const [place, folder] of folders.entries()) survivors.push(await openSurvivor(folder, join(scratch, `${place}`)))
+    for (const [place, folder] of folders.entries())
+      survivors.push(await openSurvivor(folder, join(scratch, `${place}`)))
     const base = choose(survivors[0]!.copies[0]!.entry, survivors).giver!
     const ranges = await fill(base, survivors)
     await close()

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CLUSTER, EntryStore } from '../../replication/log/entry-store.ts'
 import type { Position } from '../../replication/raft/message.ts'
+import { FOUNDED } from '../../replication/ranges/replicas.ts'
 import { isUnfinished } from '../../server/cluster/copy.ts'
 import { type Identity, readIdentity } from '../../server/cluster/identity.ts'
 import { readAgreement } from '../../server/cluster/policy.ts'
@@ -56,7 +57,9 @@ export async function openSurvivor(folder: string, path: string): Promise<Surviv
   try {
     const contacts = openLog(engine, SYSTEM_RANGE)?.contacts
     if (readAgreement(contacts?.get(CLUSTER)).isDistributed !== true)
-      throw new Error(`${folder} is no node of a distributed cluster: for a replica, see alopex-cli replication promote`)
+      throw new Error(
+        `${folder} is no node of a distributed cluster: for a replica, see alopex-cli replication promote`,
+      )
     return { folder, identity, engine, path, copies: await catchUp(engine) }
   } catch (error) {
     await engine.close()
@@ -85,11 +88,13 @@ async function catchUp(engine: Engine): Promise<readonly Copy[]> {
   const system = await applyAll(engine, SYSTEM_RANGE, openLog(engine, SYSTEM_RANGE)!)
   const entries = readEntries(engine).sort((a, b) => a.id - b.id)
   const copies = new Map<RangeId, Copy>([[SYSTEM_RANGE, { entry: entries[0]!, log: system }]])
+  const founded = Number(engine.getRaw('raft', FOUNDED)?.toString() ?? Number.POSITIVE_INFINITY)
   for (const entry of entries.slice(1)) {
     const { id, origin } = entry
     const store = openLog(engine, id)
     const { isLacking, copiedAt } = notedRows(engine, id)
-    if (isLacking) continue
+    // Without a log, it has let the range go or never had it, unless it had not heard of it yet.
+    if (isLacking || (store === undefined && id <= founded)) continue
     const sources = origin!.after.filter(([source]) => entries.some((each) => each.id === source))
     // Rows that were copied after this range was made are those of the narrower one alone.
     const hasSources = sources.every(([source]) => copies.has(source) && (notedRows(engine, source).copiedAt ?? 0) < id)

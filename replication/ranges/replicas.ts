@@ -40,7 +40,7 @@ const FORSAKEN_LOOKS = 10
 /** Of more bytes, the disk is given back at once. */
 const DISCARDED_BYTES = 4 << 20
 /** The last id of the directory for which this node has decided whether it founds the range. */
-const FOUNDED = groupKey(rangeId(0), 'founded')
+export const FOUNDED = groupKey(rangeId(0), 'founded')
 
 type Source = Origin['after'][number]
 

@@ -131,15 +131,16 @@ export class Serving {
     const role = group.logRole.kind === 'leader' ? 'primary' : 'replica'
     this.#openedIn = group.term
     this.#isShared = role === 'replica' || this.#hasOthers
-    const courier = role === 'primary' ? state.courier : undefined
-    if (courier !== undefined) await foundRangesOf(group, state.engine, this.#roster.self)
-    this.#undistributed = state.courier === undefined ? exchangeable(state.engine) : undefined
+    if (state.courier !== undefined && role === 'primary') await foundRangesOf(group, state.engine, this.#roster.self)
+    const { courier } = state
+    // What reads here all the same is refused where the store may lack rows.
+    if (courier !== undefined && role === 'replica') this.#roster.whereabouts.setRoutes([], 0)
+    this.#undistributed = courier === undefined ? exchangeable(state.engine) : undefined
     const engine = courier?.engineOver(state.engine) ?? this.#undistributed?.engine ?? state.engine
     this.kv = await openKv(engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
     this.kv.oldestElsewhere = role === 'primary' ? this.#oldestElsewhere : () => 0
     this.role = role
-    const openLine = role === 'primary' ? () => state.courier?.openLine() : undefined
-    this.database = await this.#options.openDatabase(this.kv, this.#cluster, openLine)
+    this.database = await this.#options.openDatabase(this.kv, this.#cluster, () => state.courier?.openLine())
     switchboard.current = this.database
     // Its role may have changed again meanwhile.
     if (!this.fits) void this.reopen()
@@ -216,8 +217,11 @@ export class Serving {
       this.#undistributed = undefined
       if (store === undefined || kv === undefined || database === undefined) return
       if (this.role === 'primary') await this.#coordinate(store, kv, database)
-      // One that was behind has applied what came next too: its tables are at no one moment any more.
-      else await database.stopAnswering(hasDirectory(this.#state.engine) ? 0 : LAST_READS_MS)
+      else {
+        // One that was behind has applied what came next too: its tables are at no one moment any more.
+        await database.stopAnswering(hasDirectory(this.#state.engine) ? 0 : LAST_READS_MS)
+        store.exchange(this.#state.courier!.engineOver(this.#state.engine))
+      }
       this.#options.log.info('the cluster is distributed now')
     }
     const followed = this.inTurn(follow, (error) => {

@@ -27,6 +27,7 @@ export function exchangeable(first: Engine): Exchangeable {
     ingest: (rows, at) => inner.ingest(rows, at),
     unload: (buffer) => inner.unload(buffer),
     checkpoint: (path) => inner.checkpoint(path),
+    checkpointOwn: (path) => inner.checkpointOwn?.(path) ?? inner.checkpoint(path).then(() => undefined),
     approximateBytes: (from, to) => inner.approximateBytes(from, to),
     blocks: () => inner.blocks(),
     approximateKeys: () => inner.approximateKeys(),

@@ -57,6 +57,7 @@ export const rangeAway = (range: RangeId): KvError =>
 
 export const isAway = (error: unknown): error is KvError & { readonly reason: { readonly kind: 'range-away' } } =>
   error instanceof KvError && error.reason.kind === 'range-away'
+
 const AGAIN_MS = 250
 const AGAIN_TIMES = 60
 

@@ -254,10 +254,6 @@ export class Whereabouts {
   get hasRoutes(): boolean {
     return this.#spans.listed.length > 0
   }
-  /** Of holdings and routes, as of the last question. */
-  get version(): number {
-    return this.#seen
-  }
 
   /** The place of the first route that ends behind the key. */
   #firstBehind(key: Key): number {

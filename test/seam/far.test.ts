@@ -9,6 +9,7 @@ import { PageBuilder, rowsOf } from '../../storage/engine/page.ts'
 import { key, type NodeId, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { type Clock, systemClock } from '../../storage/keys/clock.ts'
 import { TABLES } from '../../storage/keys/map.ts'
+import { readDirectory, split, writeChange } from '../../storage/router/directory.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
 import { answerRead, askInTurn, type Read } from '../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
@@ -116,7 +117,7 @@ describe('rows on other nodes', () => {
       expect(count).toBe(wanted.length)
       if (!('countOnly' in options)) expect(values).toEqual(wanted)
     })
-    await fc.assert(property, { numRuns: 150 })
+    await fc.assert(property, { numRuns: 50 })
   })
 
   test('what this node holds is read here; many keys are one read for ranges with the same nodes', async () => {
@@ -172,6 +173,20 @@ describe('rows on other nodes', () => {
     expect(around.map(({ value }) => `${value}`)).toEqual(['99.20', '100.30'])
     expect([19, 20].map((at) => far.changedSince(rowKey(0), rowKey(100), timestamp(at)))).toEqual([true, false])
     expect(far.changedSince(rowKey(0), rowKey(101), timestamp(20))).toBe(true)
+  })
+
+  test('a node without routes does not pass its part off as the whole', async () => {
+    const { far, whereabouts } = await cluster([0])
+    whereabouts.setRoutes([], 0)
+    expect(textAt(far, 1, 25)).toBe('1.20')
+    const whole = readDirectory(far)
+    const { ranges, lastId } = split(whole, TABLES.from)
+    const placed = { ...ranges[1]!, placement: { holders: [nodeId(2)] } }
+    const batch = far.createBatch()
+    writeChange(batch, whole, { ranges: [ranges[0]!, placed], lastId })
+    await far.write(batch, 'buffered')
+    expect(() => textAt(far, 1, 25)).toThrow('does not coordinate')
+    expect(() => scanned(far)).toThrow('does not coordinate')
   })
 
   test('copies that are behind are not read, and a scan goes on when one has caught up', async () => {

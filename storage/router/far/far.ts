@@ -14,7 +14,7 @@ import { type Key, key as keyOf, type RangeId, type Timestamp } from '../../keys
 import type { Clock } from '../../keys/clock.ts'
 import { type KeySpan, TABLES } from '../../keys/map.ts'
 import { KvError } from '../../range/errors.ts'
-import { readDirectory } from '../directory.ts'
+import { readDirectory, readStamp } from '../directory.ts'
 import type { Route, Whereabouts } from '../whereabouts.ts'
 import { KeptRange } from './kept.ts'
 import {
@@ -55,8 +55,8 @@ class FarEngine implements Engine, ScanHost {
   #keptBytes = 0
   readonly #sizes = new Map<string, { readonly bytes: number; readonly index: number; readonly until: number }>()
   readonly #merged = new PageBuilder()
-  /** The version of the whereabouts at which, without routes, every node was found to hold every range. */
-  #wholeAt: number | undefined
+  /** The stamp of a directory by which every node holds every range. */
+  #wholeAt: string | undefined
 
   constructor(local: Engine, { whereabouts, ask, clock }: FarOptions) {
     this.local = local
@@ -260,7 +260,8 @@ class FarEngine implements Engine, ScanHost {
     const { losses } = whereabouts
     const lacking = routes.filter((route) => !whereabouts.has(route))
     await local.checkpoint(path)
-    const isPlain = lacking.length === 0 && readDirectory(local).ranges.every(({ placement }) => placement === undefined)
+    const isPlain =
+      lacking.length === 0 && readDirectory(local).ranges.every(({ placement }) => placement === undefined)
     if (whereabouts.losses !== losses) return [TABLES]
     return isPlain ? undefined : lacking.map(({ from, to }) => ({ from, to }))
   }
@@ -287,16 +288,17 @@ class FarEngine implements Engine, ScanHost {
     throw new KvError({ kind: 'out-of-reach', range: route.id }, `range ${route.id} cannot be read: ${why}`)
   }
 
-  /** Without routes this node coordinates no longer, or the store has no cuts: it must not pass a part off as the whole. */
+  /** Without routes this node does not coordinate, or the store has no cuts: it must not pass a part off as the whole. */
   checkRouted({ from, to }: KeySpan): void {
-    const { hasRoutes, version } = this.whereabouts
-    if (hasRoutes || version === this.#wholeAt || from >= TABLES.to || to <= TABLES.from) return
+    if (this.whereabouts.hasRoutes || from >= TABLES.to || to <= TABLES.from) return
+    const stamp = readStamp(this.local)
+    if (stamp === this.#wholeAt) return
     const placed = readDirectory(this.local).ranges.find(({ placement }) => placement !== undefined)
-    if (placed === undefined) this.#wholeAt = version
+    if (placed === undefined) this.#wholeAt = stamp
     else
       throw new KvError(
         { kind: 'out-of-reach', range: placed.id },
-        `range ${placed.id} cannot be read: this node does not coordinate the cluster now`,
+        `range ${placed.id} cannot be read: this node holds a part of its cluster's rows, and does not coordinate it`,
       )
   }
 
