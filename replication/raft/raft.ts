@@ -194,7 +194,7 @@ export class Raft {
     })
     return this.#propose(proposals)
   }
-  proposeChange(change: MembersChange, data = NO_DATA): Refusal | undefined {
+  proposeChange(change: MembersChange, data: Uint8Array = NO_DATA): Refusal | undefined {
     return this.#propose([{ data, change }])
   }
 
