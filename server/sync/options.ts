@@ -74,6 +74,12 @@ const demandText = (name: string, text: string): void =>
   demand(typeof text === 'string' && text !== '', `${name} must be a string, and not empty`)
 
 export function checkOptions(options: ClientOptions): void {
+  // One that is misspelt would leave its default in force, a secret too.
+  const known = ClientOptions.memory('')
+  for (const name of Object.keys(options)) demand(name in known, `there is no option ${name}`)
+  for (const name of ['autoFlush', 'enableTransport', 'enableDiscovery'] as const)
+    demand(typeof options[name] === 'boolean', `${name} must be true or false`)
+  demand(typeof options.onError === 'function', 'onError must be a function')
   for (const name of ['path', 'transportHost', 'discoveryHost'] as const) demandText(name, options[name])
   demand(Array.isArray(options.discoveryTargets), 'discoveryTargets must be a list of hosts')
   for (const host of options.discoveryTargets) demandText('a discovery target', host)
@@ -92,7 +98,9 @@ export function checkOptions(options: ClientOptions): void {
   demandWhole('ackTimeoutMs', options.ackTimeoutMs, 0, DAY_MS)
 }
 
-export function checkPeer({ id, host, port }: Peer): void {
+export function checkPeer(peer: Peer): void {
+  demand(typeof peer === 'object' && peer !== null, 'a peer is given as new Peer(id, host, port)')
+  const { id, host, port } = peer
   demandNodeId(id)
   demandText("a peer's host", host)
   demandWhole("a peer's port", port, 1, 65_535)
