@@ -13,6 +13,7 @@
  *     alopex-cli import FILE [--to DATA]                          and back
  *     alopex-cli config check [FILE]                               which lines of alopex.toml are wrong
  *     alopex-cli replication status | enable | add | switchover | promote | lost | remove    the nodes around a primary
+ *     alopex-cli sharding enable | disable | status                whether a distributed cluster balances itself
  *     alopex-cli store | sync | peers                              a folder that works offline and merges with peers
  *     alopex-cli snapshot create [--out FILE] [--tables …]         a file for viewers in browsers
  *     alopex-cli snapshot view FILE
@@ -39,6 +40,7 @@ import {
   replicationStatus,
   switchOver,
 } from './replication.ts'
+import { addSharding } from './sharding.ts'
 import { addSync } from './sync.ts'
 import { addTokens } from './tokens.ts'
 import { addTransfer } from './transfer.ts'
@@ -207,6 +209,7 @@ function commands(): Command {
 
   addTransfer(program, connecting, connectionOf)
   addTokens(program, connecting, connectionOf)
+  addSharding(program, connecting, connectionOf)
   addSync(program)
 
   program

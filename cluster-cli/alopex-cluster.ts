@@ -5,7 +5,7 @@
  *     alopex-cluster init --from                           makes one of a running primary and its replicas
  *     alopex-cluster join                                  a further node, in the foreground
  *     alopex-cluster status | ranges | split               asked of any node
- *     alopex-cluster decommission | check                  likewise
+ *     alopex-cluster move | drain | decommission | check   likewise
  *     alopex-cluster divide | remove | consistency         likewise, and of a primary with replicas too
  *     alopex-cluster migrate                               fills a server or cluster from another one
  *     alopex-cluster recover                               a new cluster of the folders that are left of one

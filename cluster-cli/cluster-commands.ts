@@ -10,12 +10,15 @@ import { LocalCluster, type LocalNode, NODES_MAX } from './local-cluster.ts'
 import { addressText, readFrom } from './migrate/connections.ts'
 import { migrate, undo } from './migrate/migrate.ts'
 import { explained } from './printing.ts'
-import { clusterStatus, decommission, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
+import { clusterStatus, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
 import { addNode, connected, readStatus } from './replication.ts'
 import { addShapeCommands } from './shapes.ts'
+import { decommission, drain, moveRange, undrain } from './sharding.ts'
 
 const FOLDER = './cluster'
 const SHARDS = 4
+/** The exit code of `status` while a range lacks a member or a leader. */
+const DEGRADED = 2
 
 interface Place {
   readonly data?: string
@@ -122,7 +125,7 @@ const askingOf =
 function addQuestions(program: Command): void {
   const asking = askingOf(program)
   asking('status', 'postgres')
-    .description('The nodes, their ranges, and who leads them.')
+    .description('The nodes, their ranges and load, and what is being moved. Ends with 2 while a range lacks a node.')
     .option('--json', 'for programs')
     .option('--watch', 'again every second')
     .addOption(new Option('--join', 'print the command by which another node joins').conflicts(['json', 'watch']))
@@ -130,6 +133,7 @@ function addQuestions(program: Command): void {
       if (options.join) return say(await ofAnyNode(options, 'postgres', joinCommand))
       const look = async (): Promise<string> => {
         const status = await ofAnyNode(options, 'postgres', clusterStatus)
+        if (options.watch !== true && status.under_replicated + status.without_leader > 0) process.exitCode = DEGRADED
         return options.json ? JSON.stringify(status) : printClusterStatus(status)
       }
       if (options.watch !== true) return say(await look())
@@ -165,11 +169,30 @@ async function joinCommand(at: pg.ClientConfig): Promise<string> {
 
 function addTasks(program: Command): void {
   const asking = askingOf(program)
+  asking('move', 'postgres')
+    .description('Moves a range, and waits until it is there. It stays for an hour at least.')
+    .argument('<range>', 'its number', upTo(Number.MAX_SAFE_INTEGER))
+    .requiredOption('--to <node>', 'the node that is to lead it; or all its nodes, with commas, the leader first')
+    .action(async (range: number, options: Place & { readonly to: string }) => {
+      const nodes = options.to.split(',')
+      say(await ofAnyNode(options, 'postgres', (at) => connected(at, (client) => moveRange(client, range, nodes))))
+    })
+  asking('drain', 'postgres')
+    .description('Moves all ranges off a node, and waits for that. It stays a member, and takes none.')
+    .argument('<node>', 'its name')
+    .option('--undo', 'let it take ranges again')
+    .action(async (name: string, options: Place & { readonly undo?: true }) => {
+      if (options.undo)
+        return say(await ofAnyNode(options, 'postgres', (at) => connected(at, (client) => undrain(client, name))))
+      const kept = await ofAnyNode(options, 'postgres', (at) => drain(at, name, say))
+      const rest = `${name} keeps ${kept} that no other node can take now: they move when one is there`
+      say(kept === 0 ? `${name} has handed over all its ranges` : rest)
+    })
   asking('decommission', 'postgres')
-    .description('Takes a node out of the cluster for good, where three others have all ranges.')
+    .description('Drains a node and takes it out of the cluster for good, where three others stay.')
     .argument('<node>', 'its name')
     .action(async (name: string, options: Place) => {
-      await ofAnyNode(options, 'postgres', (at) => decommission(at, name))
+      await ofAnyNode(options, 'postgres', (at) => decommission(at, name, say))
       const cluster = localClusterOf(options)
       const own = cluster?.nodes.find((node) => node.name === name)
       if (own !== undefined) await cluster!.forget(own)

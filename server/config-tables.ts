@@ -5,7 +5,7 @@
  *                    replication_factor    nodes that hold each row; here all do
  *     [raft]         election_timeout_min, election_timeout_max, heartbeat_interval: milliseconds
  *     [sharding]     strategy, shard_count  how a distributed cluster lays out alopex.kv
- *                    auto_rebalance         for data that is spread over nodes, which this version does not do
+ *                    auto_rebalance         alopex.balance: whether a new distributed cluster balances itself
  */
 import { SERVER_TIMING, type Timing, ticksOf } from '../replication/raft/timing.ts'
 import type { ReplicationPolicy } from '../sql/session/cluster.ts'

@@ -12,9 +12,10 @@ import { join, resolve } from 'node:path'
 import { Command, CommanderError, Option } from 'commander'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import type { Timing } from '../replication/raft/timing.ts'
+import { isRegionName, REGION_NAMES } from '../sql/catalog/placement-options.ts'
 import type { ReplicationPolicy } from '../sql/session/cluster.ts'
 import type { Place } from '../sql/session/settings.ts'
-import { AGREED_PARAMETER, KV_SHARDS } from '../sql/session/settings-cluster.ts'
+import { AGREED_PARAMETER, KV_SHARDS, SHARDING } from '../sql/session/settings-cluster.ts'
 import { errorOf, POLICY_OF_LEVEL, shardsOf, TABLES, timingOf } from './config-tables.ts'
 import { LOG_LEVELS, type LogLevel } from './log.ts'
 import { AUTO_THREADS_MAX, autoThreads, THREADS_MAX } from './threads/cores.ts'
@@ -117,6 +118,12 @@ const OPTIONS = [
     help: "what the other nodes call this one (the machine's name and port)",
   },
   {
+    name: 'region',
+    kind: 'text',
+    argument: 'name',
+    help: 'where this node stands: copies of a range go to different ones',
+  },
+  {
     name: 'advertise',
     kind: 'text',
     argument: 'host[:port]',
@@ -155,6 +162,7 @@ export interface Config {
   readonly consistencyNodes: number
   readonly timing: Timing | undefined
   readonly name: string | undefined
+  readonly region: string | undefined
   readonly advertise: { readonly host: string; readonly port: number } | undefined
   readonly clusterPort: number | undefined
   readonly token: string | undefined
@@ -316,6 +324,7 @@ export function readWhatIsRight(
     consistencyNodes: numberOf('consistency-nodes', 2, 1000) ?? 2,
     timing: attempt(() => timing(fromFile.options)),
     name: textOf('name'),
+    region: attempt(() => region(said('region'))),
     advertise: attempt(() => address(said('advertise'), port)),
     clusterPort: numberOf('cluster-port', 1, 65_535),
     token: textOf('token'),
@@ -439,6 +448,9 @@ function readFile(name: string, mayLack: boolean, attempt: Attempt): Source {
         const shards = key === 'sharding' && !settings.has(KV_SHARDS) ? shardsOf(value) : undefined
         if (shards !== undefined)
           settings.set(KV_SHARDS, { value: String(shards), origin: where, place: placeOf(lineOf(text, key)) })
+        const balances = key === 'sharding' && 'auto_rebalance' in value ? value.auto_rebalance : undefined
+        if (typeof balances === 'boolean' && !settings.has(SHARDING.balance))
+          settings.set(SHARDING.balance, { value: String(balances), origin: where, place: placeOf(lineOf(text, key)) })
       } else if (OPTIONS.some((row) => row.name === key)) {
         const origin = `${where}: ${key}`
         options.set(key, { value: scalar(value, origin), origin, place: placeOf(lineOf(text, key)) })
@@ -586,6 +598,12 @@ function consistency(said: Said | undefined, mode: Said | undefined): Config['co
     throw new ConfigError(`${said!.origin} is for a primary with replicas: a distributed cluster goes by majorities`)
   if (value === undefined || value === 'cp' || value === 'ap') return value
   throw new ConfigError(`${said!.origin} must be cp or ap, not "${value}"`)
+}
+
+function region(said: Said | undefined): string | undefined {
+  const value = text(said)
+  if (value === undefined || isRegionName(value)) return value
+  throw new ConfigError(`${said!.origin} cannot be "${value}". ${REGION_NAMES}`)
 }
 
 function address(said: Said | undefined, otherwise?: number): Config['primary'] {

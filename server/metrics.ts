@@ -9,6 +9,7 @@
 import { createServer, type Server } from 'node:http'
 import { type CollectFunction, Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import type { Database, DatabaseFigures } from '../sql/session/session.ts'
+import { addClusterMetrics } from './cluster-metrics.ts'
 
 /** Name, help and value of each database's counters. */
 const DATABASE_COUNTERS: readonly (readonly [name: string, help: string, value: (of: DatabaseFigures) => number])[] = [
@@ -71,6 +72,7 @@ function makeRegistry(database: Database): Registry {
       for (const { name, bytes } of database.figures()) this.set({ database: name }, bytes)
     },
   })
+  addClusterMetrics(registry, database)
   return registry
 }
 

@@ -157,6 +157,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
     name: config.name ?? `${hostname()}:${config.port}`,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
     network,
+    region: config.region,
     clusterPort: config.clusterPort,
     token: config.token,
     keys: config.tlsCa === undefined ? undefined : readTls(config),
@@ -175,6 +176,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
       // One that is still starting is seen to after that.
       if (steering.isOpen) void steering.helm().then((helm) => helm.part(apart))
     },
+    setting: (name) => new SessionSettings(configuration).get(name),
     clusterTimeoutMs: () => new SessionSettings(configuration).number('alopex.cluster_timeout'),
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
     replicaReadMs: () => new SessionSettings(configuration).number('alopex.max_replica_read'),

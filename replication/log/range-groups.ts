@@ -91,6 +91,9 @@ export class RangeGroups {
 
   // ── What is known of them ──────────────────────────────────────────────────────────────────────────────────────
 
+  /** For so many groups on a node. */
+  readonly room: number = GROUPS_MAX
+
   /** Some node has no room for another group. */
   get isFull(): boolean {
     const entries = [...this.#replicas.entries.values()]

@@ -5,7 +5,7 @@
 import { type Board, counted } from './board.ts'
 import { isSameWish, type Limits, type RangeFacts, type Splitting } from './picture.ts'
 
-/** How much of the room for ranges may be in use for each kind of split: the less needful stop first, and people get the rest. */
+/** How much of a node's room for ranges may be in use for each kind of split: the less needful stop first, and people get the rest. */
 const ROOM: Readonly<Record<Splitting['at'], number>> = { bytes: 7 / 8, border: 5 / 8, writes: 1 / 2 }
 /** Together, two ranges that are merged have less than this share of either limit. */
 const MERGED_SHARE = 1 / 4
@@ -13,13 +13,13 @@ const MERGED_SHARE = 1 / 4
 export function split(board: Board): void {
   const { ranges, limits } = board.picture
   const halvable = ranges.filter(({ canBeHalved, wish }) => canBeHalved && wish !== undefined)
-  let count = ranges.length
   const each = (at: Splitting['at'], wanting: readonly RangeFacts[], reason: (range: RangeFacts) => string): void => {
     for (const range of wanting) {
-      if (board.isFull || count >= limits.ranges * ROOM[at]) return
-      if (!board.isFree(range)) continue
+      if (board.isFull) return
+      const seats = board.seatsOf(range.holders)
+      if (!board.isFree(range) || seats.some(({ copies }) => copies >= limits.ranges * ROOM[at])) continue
       board.add({ kind: 'split', range: range.id, at, reason: reason(range) }, range)
-      count++
+      for (const seat of seats) seat.copies++
     }
   }
   each(
@@ -51,12 +51,13 @@ export function merge(board: Board): void {
 }
 
 function whyMerge(range: RangeFacts, next: RangeFacts, limits: Limits): string | undefined {
-  if (next.isCutByHand || range.isYoung || next.isYoung) return undefined
+  if (next.isCutByHand) return undefined
   const [bytes, writes] = [range.bytes + next.bytes, range.writes + next.writes]
   if (range.wish === undefined || next.wish === undefined) {
     const empty = range.wish === undefined ? range : next
     return bytes <= limits.rangeBytes ? `no table lies in range ${empty.id}` : undefined
   }
+  if (range.isYoung || next.isYoung) return undefined
   if (range.hasBorder || next.hasBorder || !isSameWish(range.wish, next.wish)) return undefined
   if (bytes >= limits.rangeBytes * MERGED_SHARE || writes >= limits.rangeWrites * MERGED_SHARE) return undefined
   return `together with range ${next.id} it has only ${sizeOf(bytes)}, and few writes`

@@ -38,7 +38,7 @@ export interface RangeFacts {
   readonly isLed: boolean
   /** Holders that are still copying it. */
   readonly arriving: readonly NodeId[]
-  /** It is being moved, split or merged. */
+  /** It is being moved, split or merged, or its size is not known yet. */
   readonly isBusy: boolean
   /** A person has moved it lately. */
   readonly isPinned: boolean
@@ -63,7 +63,7 @@ export interface Limits {
   readonly rangeBytes: number
   /** So is one that takes more writes a second. */
   readonly rangeWrites: number
-  /** How many ranges there is room for. */
+  /** How many ranges a node has room for. */
   readonly ranges: number
 }
 

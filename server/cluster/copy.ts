@@ -42,6 +42,7 @@ export interface Newcomer {
   /** Where the other nodes do; without a host, on the primary's machine. */
   readonly port: number
   readonly host?: string
+  readonly region?: string
   /** It is never to vote or lead. */
   readonly isForReads?: true
   /** It is to vote, and wants no rows. */

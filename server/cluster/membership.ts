@@ -33,6 +33,8 @@ export interface MembershipOptions {
   isReplica(): boolean
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
+  /** In a distributed cluster: a node that is out of reach for so long is dead. */
+  deadMs(): number
 }
 
 export class Membership {
@@ -105,9 +107,23 @@ export class Membership {
       if (others.length > 0) this.#propose(others.map((node) => ({ kind: 'learner', node })))
       return
     }
-    const ready = [...learners].filter((node) => this.#roster.hasCaughtUp(node))
+    const ready = [...learners].filter((node) => this.#roster.hasCaughtUp(node) && !this.#isLeaving(node))
+    const leaving = [...voters].find((node) => node !== this.#roster.self && this.#isLeaving(node))
+    if (leaving !== undefined && ready.length > 0) {
+      this.#propose([
+        { kind: 'voter', node: ready[0]! },
+        { kind: 'learner', node: leaving },
+      ])
+      return
+    }
     if (ready.length < 2 || voters.size + 2 > VOTERS_MAX) return
     this.#propose(ready.slice(0, 2).map((node) => ({ kind: 'voter', node })))
+  }
+
+  /** In a distributed cluster: it drains, or is dead. Its vote goes to a node that has none. */
+  #isLeaving(node: NodeId): boolean {
+    const { isDistributed, draining = [] } = this.#roster.agreement
+    return isDistributed === true && (draining.includes(node) || this.#roster.absentMs(node) >= this.#options.deadMs())
   }
 
   /** This node is reached elsewhere than before. */
@@ -124,11 +140,13 @@ export class Membership {
 
   // ── What a person asks for ─────────────────────────────────────────────────────────────────────────────────────
 
-  async agree(change: Partial<Agreement>): Promise<void> {
-    const { replication = 'semi-sync', needsAll = false } = change
+  /** A function is given what holds, whenever the change is proposed: another one may have come between. */
+  async agree(change: Partial<Agreement> | ((now: Agreement) => Partial<Agreement>)): Promise<void> {
+    const changed = () => (typeof change === 'function' ? change(this.#roster.agreement) : change)
+    const { replication = 'semi-sync', needsAll = false } = changed()
     if (this.#roster.agreement.isDistributed && (replication !== 'semi-sync' || needsAll))
       throw notSupported('a distributed cluster whose commits wait for anything but a majority')
-    const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...change })
+    const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...changed() })
     await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>
       wanted().equals(agreementBytes(this.#roster.agreement)),
     )
@@ -189,7 +207,17 @@ export class Membership {
       })
   }
 
-  async #takeIn({ name, address, port, host, user, version, isForReads, isWitness }: Newcomer): Promise<Welcome> {
+  async #takeIn({
+    name,
+    address,
+    port,
+    host,
+    region,
+    user,
+    version,
+    isForReads,
+    isWitness,
+  }: Newcomer): Promise<Welcome> {
     const contacts = this.#roster.contacts()
     if (versionOf({ version }) < this.#roster.version)
       throw sqlError('0A000', 'the nodes of this cluster are of a later release', {
@@ -222,6 +250,7 @@ export class Membership {
       address,
       port,
       ...(host && { host }),
+      ...(region && { region }),
       ...(version && { version }),
       ...(isForReads && { isForReads }),
       ...(isWitness && { isWitness }),

@@ -49,6 +49,7 @@ import { Lines } from './lines.ts'
 import { lostChanges } from './lost.ts'
 import { LOOK_MS, Membership } from './membership.ts'
 import type { NodeOptions, NodeState } from './options.ts'
+import { NodeSharding } from './placement/sharding.ts'
 import {
   type Agreement,
   awaitedBy,
@@ -92,6 +93,7 @@ export class Node implements Cluster {
   readonly #recovery: Recovery
   readonly #post: Post
   readonly #fragments: Fragments
+  readonly #sharding: NodeSharding
   readonly confirm: Cluster['confirm']
   #hasMetLeader = false
   /** As of the last change of the members. */
@@ -137,6 +139,7 @@ export class Node implements Cluster {
       isReplica,
       syncTimeoutMs,
       clusterTimeoutMs,
+      deadMs: () => this.#sharding.deadMs,
     })
     const serving = new Serving(options, { state, roster, readers: this.#readers, cluster: this })
     this.#serving = serving
@@ -144,6 +147,7 @@ export class Node implements Cluster {
     const openGroup = (): Promise<void> => this.#openGroup()
     this.#recovery = new Recovery(options, { state, roster, serving, secret: this.#secret, openGroup })
     this.#fragments = new Fragments({ roster, mesh, log })
+    this.#sharding = new NodeSharding(options, { state, roster, mesh, membership: this.#membership, serving })
     this.#post = new Post({
       fragments: this.#fragments,
       runner: new FragmentRunner({ state, roster, mesh, serving }),
@@ -155,6 +159,7 @@ export class Node implements Cluster {
       promotions: this.#promotions,
       readers: this.#readers,
       sessions: this.#sessions,
+      survey: this.#sharding.survey,
       serving,
       recovery: this.#recovery,
       endpoint: options.endpoint,
@@ -342,7 +347,9 @@ export class Node implements Cluster {
       port: this.#state.identity.port,
       version: VERSION,
     }
-    return { ...contact, ...(network && { host: network.host }), ...this.#purpose }
+    // There is no group yet while it is being founded.
+    const region = this.#options.region ?? (this.#group && this.#roster.contacts().get(this.#self)?.region)
+    return { ...contact, ...(network && { host: network.host }), ...(region && { region }), ...this.#purpose }
   }
   /** A folder remembers what its node was made for. */
   get #purpose(): Pick<Contact, 'isForReads' | 'isWitness'> {
@@ -421,6 +428,7 @@ export class Node implements Cluster {
     this.#readers.look()
     this.#sessions.endOrphans()
     this.#serving.look()
+    this.#sharding.look()
   }
 
   // ── What sessions ask ──────────────────────────────────────────────────────────────────────────────────────────
@@ -478,10 +486,11 @@ export class Node implements Cluster {
         isFull: ranges.isFull,
         untilCopied: (spans, copies, timeoutMs) => this.#copies.until(spans, copies, timeoutMs),
         nodesOf: (range) => {
-          const { leader, voters, learners } = ranges.stateOf(range)
+          const { leader, members } = this.#roster.placeOf(range)
           const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
-          return { leader: leader && nameOf(leader), members: [...voters, ...learners].map(nameOf) }
+          return { leader: leader && nameOf(leader), members: members.map(nameOf) }
         },
+        sharding: this.#sharding,
       }
     )
   }
@@ -515,6 +524,7 @@ export class Node implements Cluster {
     return this.#membership.invite()
   }
   async remove(name: string): Promise<void> {
+    await this.#sharding.release(name)
     await this.#membership.remove(name)
     await this.#serving.fitLog()
   }

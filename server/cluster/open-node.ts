@@ -25,12 +25,16 @@ const firstIdentity = (name: string): Identity => ({
   addedAt: Date.now(),
 })
 
-export const newcomerOf = ({ address, clusterPort, network, isForReads, isWitness }: NodeOptions, name: string) => ({
+export const newcomerOf = (
+  { address, clusterPort, network, region, isForReads, isWitness }: NodeOptions,
+  name: string,
+) => ({
   name,
   address,
   port: clusterPort,
   version: VERSION,
   ...(network && { host: network.host }),
+  ...(region && { region }),
   ...(isForReads && { isForReads: true as const }),
   ...(isWitness && { isWitness: true as const }),
 })

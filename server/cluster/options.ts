@@ -19,6 +19,8 @@ export interface NodeOptions {
   readonly address: string
   /** Where it listens for nodes of other machines, and where they reach it; undefined: all are on this machine. */
   readonly network: { readonly listen: string; readonly host: string } | undefined
+  /** undefined: the one that it had. */
+  readonly region: string | undefined
   /** undefined: any free one, and then always that. */
   readonly clusterPort: number | undefined
   /** Lets a new replica in. */
@@ -47,6 +49,8 @@ export interface NodeOptions {
   endpoint(): string | undefined
   /** The nodes have agreed to leave their group. */
   part(apart: Apart): void
+  /** As this node is configured, in its base unit. */
+  setting(name: string): string
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
   aloneTimeoutMs(): number

@@ -30,6 +30,12 @@ export interface Agreement {
   readonly apart?: Apart
   /** The store is cut, and each range has a group of its own. Said when the cluster is founded, or later; never taken back. */
   readonly isDistributed?: true
+  /** Its ranges are split, merged and moved without being asked. */
+  readonly isBalancing?: boolean
+  /** Nodes that hand their ranges over. */
+  readonly draining?: readonly number[]
+  /** What ALTER SYSTEM has set of that, by name. */
+  readonly settings?: Readonly<Record<string, string | undefined>>
 }
 
 export const FIRST_AGREEMENT: Agreement = { replication: 'semi-sync', inStep: [], promotion: 0, lastRemoved: 0 }

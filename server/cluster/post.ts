@@ -15,6 +15,7 @@ import type { FragmentRunner } from './fragment-runner.ts'
 import type { FragmentOrder, FragmentReport, Fragments } from './fragments.ts'
 import type { Membership } from './membership.ts'
 import type { NodeState } from './options.ts'
+import type { Survey, SurveyMessage } from './placement/survey.ts'
 import type { NodeMessage, Promotions } from './promotion.ts'
 import type { ReplicaReaders } from './readers.ts'
 import type { Recovery } from './recovery.ts'
@@ -22,7 +23,14 @@ import type { Card, Roster } from './roster.ts'
 import type { Serving } from './serving.ts'
 import { isAboutSessions, type Sessions, type SessionsMessage } from './sessions.ts'
 
-export type Received = NodeMessage | SessionsMessage | CopiesMessage | RangeMessage | FragmentOrder | FragmentReport
+export type Received =
+  | NodeMessage
+  | SessionsMessage
+  | CopiesMessage
+  | RangeMessage
+  | FragmentOrder
+  | FragmentReport
+  | SurveyMessage
 
 export interface PostParts {
   readonly state: NodeState
@@ -33,6 +41,7 @@ export interface PostParts {
   readonly readers: ReplicaReaders
   readonly sessions: Sessions
   readonly copies: Copies
+  readonly survey: Survey
   readonly serving: Serving
   readonly fragments: Fragments
   readonly runner: FragmentRunner
@@ -54,6 +63,10 @@ export class Post {
     const { state, roster, promotions, readers, sessions, recovery } = this.#parts
     if ('range' in message) {
       roster.ranges?.receive(message, from)
+      return
+    }
+    if ('survey' in message) {
+      this.#parts.survey.receive(message, from)
       return
     }
     if (message.kind === 'fragment-order' || message.kind === 'fragment-report') {

@@ -3,6 +3,7 @@
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import type { Group } from '../../replication/log/group.ts'
 import type { RangeGroups } from '../../replication/log/range-groups.ts'
+import { everyone } from '../../replication/raft/members.ts'
 import type { Members } from '../../replication/raft/message.ts'
 import { countVotes } from '../../replication/raft/quorum.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
@@ -10,6 +11,8 @@ import { versionOf } from '../../replication/transport/version.ts'
 import { type ClusterNode, PIDS_PER_NODE } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
+import type { RangeState } from '../../storage/kv/kv.ts'
+import { SYSTEM_RANGE } from '../../storage/router/directory.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { type Contact, readContact } from './contact.ts'
 import { type Agreement, awaitedBy, readAgreement, replicasOf } from './policy.ts'
@@ -40,6 +43,14 @@ export interface Card {
   readonly addedAt?: number | undefined
   /** Of a node that is gone, its last sign of life. */
   readonly writtenAt?: number | undefined
+}
+
+/** Where a range is now. */
+export interface Place {
+  readonly leader: NodeId | undefined
+  readonly members: readonly NodeId[]
+  /** Its members are those that are wanted. */
+  readonly isSettled: boolean
 }
 
 export class Roster {
@@ -145,11 +156,34 @@ export class Roster {
     return hasAnswered && this.group.lagBytes(node) < CAUGHT_UP_BYTES
   }
 
+  /** On the primary: it is there, and knows which ranges there are. */
+  isReady(node: NodeId): boolean {
+    if (node === this.self) return true
+    const hasAnswered = (this.group.progress().get(node)?.match ?? 0) > 0
+    const isHeard = this.#mesh.silence(node) !== undefined && this.absentMs(node) < SILENCE_MS
+    return isHeard && hasAnswered && this.group.lagBytes(node) < CAUGHT_UP_BYTES
+  }
+
+  /** On the coordinator of a distributed cluster. A node that is still copying a range is no member, nor one that drains of range 1. */
+  placeOf({ id, placement }: Pick<RangeState, 'id' | 'placement'>): Place {
+    const { leader, members } = this.group
+    if (id === SYSTEM_RANGE) {
+      const { draining = [] } = this.agreement
+      const staying = everyone(members).filter((node) => node === leader || !draining.includes(node))
+      return { leader, members: staying, isSettled: true }
+    }
+    const state = this.ranges?.stateOf(id)
+    if (state === undefined)
+      return { leader: undefined, members: placement?.holders ?? everyone(members), isSettled: false }
+    const nodes = placement === undefined ? [...state.voters, ...state.learners] : [...state.voters]
+    return { leader: state.leader, members: nodes.sort((a, b) => a - b), isSettled: state.isSettled }
+  }
+
   nodes(): readonly ClusterNode[] {
     const { group, agreement, self } = this
     const leads = group.logRole.kind === 'leader'
     const awaited = awaitedBy(agreement, this.holders, group.leader ?? self)
-    return [...this.contacts()].map(([node, { name, address, isForReads, isWitness }]): ClusterNode => {
+    return [...this.contacts()].map(([node, { name, address, region, isForReads, isWitness }]): ClusterNode => {
       const isPrimary = node === group.leader && isWitness !== true
       const told = leads || node === group.leader ? undefined : this.reports.find((report) => report.node === node)
       const { state, lagBytes, lagMs, lastContactMs } = told ?? this.#reportOf(node)
@@ -157,6 +191,8 @@ export class Roster {
       return {
         name,
         address,
+        region,
+        isDraining: agreement.isDistributed && (agreement.draining?.includes(node) ?? false),
         role: isPrimary ? 'primary' : isWitness ? 'witness' : isForReads ? 'read-replica' : 'replica',
         state:
           node === self && !isPrimary && group.leader !== undefined && state !== 'catching up' ? 'streaming' : state,

@@ -3,6 +3,7 @@ import { CLUSTER, EntryStore } from '../../replication/log/entry-store.ts'
 import type { Group } from '../../replication/log/group.ts'
 import { everyone, NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
+import { SHARDING } from '../../sql/session/settings-cluster.ts'
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import { logIndex, type NodeId } from '../../storage/keys/brand.ts'
 import { TABLES } from '../../storage/keys/map.ts'
@@ -31,16 +32,17 @@ export function openStoredLog(engine: Engine, machine: Machine, folder: string):
 export async function foundLog(
   engine: Engine,
   machine: Machine,
-  { folder, isDistributed, replication = FIRST_AGREEMENT.replication }: NodeOptions,
+  { folder, isDistributed, setting, replication = FIRST_AGREEMENT.replication }: NodeOptions,
   self: NodeId,
   contact: Contact,
 ): Promise<void> {
   if (isDistributed && replication !== 'semi-sync')
     throw new ConfigError(`${replication} replication in a distributed cluster is not supported`)
   if (hasDirectory(engine)) (await import('./whole.ts')).checkWhole(engine, folder)
+  const distribution = isDistributed && { isDistributed, isBalancing: setting(SHARDING.balance) === 'on' }
   const contacts = new Map([
     [self, contactBytes(contact)],
-    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...(isDistributed && { isDistributed }) })],
+    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...distribution })],
   ])
   const batch = engine.createBatch()
   EntryStore.forget(batch, engine)

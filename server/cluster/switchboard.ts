@@ -83,6 +83,9 @@ export class Switchboard implements Database {
   figures(): readonly DatabaseFigures[] {
     return this.#current?.figures() ?? []
   }
+  clusterFigures(): ReturnType<NonNullable<Database['clusterFigures']>> {
+    return this.#current?.clusterFigures?.()
+  }
   trustedTables(schema: string, name: string): ReturnType<NonNullable<Database['trustedTables']>> {
     return this.#current?.trustedTables?.(schema, name) ?? []
   }

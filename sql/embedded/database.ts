@@ -35,7 +35,14 @@ import type { Backend, CountedSizes, Identity, Server } from '../session/backend
 import { type BackupPlace, Backups } from '../session/backups.ts'
 import { clockMicros } from '../session/call-context.ts'
 import { ClientSession } from '../session/client-session.ts'
-import { type Activity, alone, type Cluster, type Signal, type Steering } from '../session/cluster.ts'
+import {
+  type Activity,
+  alone,
+  type Cluster,
+  type ClusterFigures,
+  type Signal,
+  type Steering,
+} from '../session/cluster.ts'
 import type { Configuration } from '../session/configuration.ts'
 import { registerControl, setByName } from '../session/control.ts'
 import { activityOf, obey } from '../session/functions/activity-functions.ts'
@@ -61,6 +68,7 @@ import type { Graphs } from '../vector/index-graph.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
 import { openVectorIndexes } from '../vector/vector-indexes.ts'
 import { type Autoanalyze, startAutoanalyze } from './autoanalyze.ts'
+import { extentsOf, type TableExtent } from './extents.ts'
 import { followRules } from './rules.ts'
 import { tableSizes } from './table-sizes.ts'
 
@@ -143,6 +151,8 @@ export interface EmbeddedDatabase extends Database {
   endReader(pid: number): void
   /** No database, table, function or large object was made. */
   isEmpty(): boolean
+  /** Of all databases, in the order of their keys. */
+  extents(): readonly TableExtent[]
   /** A database on its own has become a primary. */
   enterCluster(cluster: Cluster): void
   /** The cluster has become distributed. On a replica: transactions that are still open here after so long are ended. */
@@ -236,6 +246,7 @@ class Node implements EmbeddedDatabase, Server {
   #nextPid = FIRST_PID
   #closing = false
   #catalogAt = 0
+  #extents: { readonly version: number; readonly all: readonly TableExtent[] } | undefined
 
   constructor(kv: Kv, catalogs: CatalogStore, settings: SessionSettings, options: DatabaseOptions) {
     this.kv = kv
@@ -284,6 +295,19 @@ class Node implements EmbeddedDatabase, Server {
       const bytes = this.kv.approximateBytes(databaseSpan(oid))
       return { name, bytes, commits, rollbacks, deadlocks, temporaryBytes, activeMs, ...counters.totals(), sessions }
     })
+  }
+
+  clusterFigures(): ClusterFigures | undefined {
+    const { cluster } = this
+    if (cluster === undefined || cluster.isReplica) return undefined
+    return { nodes: cluster.nodes(), overview: cluster.distribution?.sharding.overview() }
+  }
+
+  extents(): readonly TableExtent[] {
+    const { version } = this.catalogs
+    if (this.#extents?.version !== version)
+      this.#extents = { version, all: extentsOf(this.catalogs, (database) => this.counters(database)) }
+    return this.#extents.all
   }
 
   trustedTables(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[] {

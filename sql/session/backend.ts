@@ -47,7 +47,7 @@ import { type Path, SearchPaths } from './search-path.ts'
 import { SequenceCache } from './sequences.ts'
 import type { ConnectOptions, Field, Lendable, LoggedSession, MaybePromise, Sink } from './session.ts'
 import type { SessionSettings, SettingContext } from './settings.ts'
-import { AGREED_PARAMETER, SESSION_TOKEN } from './settings-cluster.ts'
+import { AGREED_PARAMETER, SESSION_TOKEN, SHARDING_NAMES } from './settings-cluster.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
 import type { PreparedQuery, Statement, StatementCache } from './statement.ts'
 import { StatementLog } from './statement-log.ts'
@@ -383,6 +383,10 @@ export abstract class Backend implements ContextHost {
     else if (this.identity.options.callerPid !== undefined) this.#leftovers = new Leftovers(this)
     const { settings } = this
     settings.computed.set(AGREED_PARAMETER, { get: () => cluster.wantedPolicy, set: () => {} })
+    const sharding = cluster.distribution?.sharding
+    if (sharding !== undefined)
+      for (const name of SHARDING_NAMES)
+        settings.computed.set(name, { get: () => sharding.setting(name), set: () => {} })
     // The newest commit that this session may have seen: a session of another node that is given it sees no less.
     settings.computed.set(SESSION_TOKEN, {
       get: () => String(this.kv.now()),

@@ -1,10 +1,12 @@
 /** What a session may ask of the nodes around its own. A database on its own has no cluster. */
 
 import type { Duplex } from 'node:stream'
-import type { Oid, RangeId } from '../../storage/keys/brand.ts'
+import type { Oid } from '../../storage/keys/brand.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
+import type { RangeState } from '../../storage/kv/kv.ts'
 import type { Nodes } from '../executor/exchange/nodes.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
+import type { Overview, Sharding } from './sharding.ts'
 
 export const alone = (): SqlError =>
   sqlError('55000', 'this server is on its own', { hint: 'alopex-cli replication enable gives it replicas.' })
@@ -86,6 +88,9 @@ export interface ClusterNode {
   /** Where clients connect: host:port. */
   readonly address: string
   readonly role: NodeRole
+  readonly region?: string | undefined
+  /** In a distributed cluster: it hands its ranges over, and takes none. */
+  readonly isDraining?: boolean | undefined
   readonly state: 'leading' | 'streaming' | 'catching up' | 'syncing' | 'unreachable' | 'unknown'
   /** Elections and commits wait for it. */
   readonly votes: boolean
@@ -137,9 +142,17 @@ export interface Distribution {
   /** There is no room for another one. */
   readonly isFull: boolean
   /** By their names. */
-  nodesOf(range: RangeId): { readonly leader: string | undefined; readonly members: readonly string[] }
   /** So many nodes have all that is committed there by now. False: fewer have said so in time. */
   untilCopied(spans: readonly KeySpan[], copies: number, timeoutMs: number): Promise<boolean>
+  nodesOf(range: RangeState): { readonly leader: string | undefined; readonly members: readonly string[] }
+  readonly sharding: Sharding
+}
+
+/** For monitoring. */
+export interface ClusterFigures {
+  readonly nodes: readonly ClusterNode[]
+  /** Of a distributed cluster. */
+  readonly overview: Overview | undefined
 }
 
 export interface Cluster {

@@ -37,7 +37,7 @@ const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 
 
 /** PostgreSQL's own functions that a replica refuses, or that count for all nodes. */
 const PRIMARY_FUNCTIONS =
-  /^(?:nextval|setval|currval|lastval|pg_notify|txid_current|txid_current_if_assigned|pg_current_xact_id|pg_(?:try_)?advisory_\w+|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
+  /^(?:nextval|setval|currval|lastval|pg_notify|txid_current|txid_current_if_assigned|pg_current_xact_id|pg_(?:try_)?advisory_\w+|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_move|alopex_(?:un)?drain|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
 const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
 /** They tell of this server or session, or change it: another node's would be the wrong ones. */
 const OWN_FUNCTIONS =

@@ -11,6 +11,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Notice } from '../types/error.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row } from '../types/value.ts'
+import type { ClusterFigures } from './cluster.ts'
 import type { Passage } from './passage.ts'
 
 export type MaybePromise<T> = T | Promise<T>
@@ -212,6 +213,8 @@ export interface Database {
   /** Number of open sessions. */
   readonly sessions: number
   figures(): readonly DatabaseFigures[]
+  /** Undefined unless this is a primary. */
+  clusterFigures?(): ClusterFigures | undefined
   /** Where this node may write: the databases that have such a table, which like its schema is a superuser's. */
   trustedTables?(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[]
   /** Value of a server-level setting (max_connections, authentication_timeout, …) as SHOW prints it. */

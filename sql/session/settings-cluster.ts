@@ -17,6 +17,16 @@ export const KV_SHARDS = 'alopex.kv_shards'
 /** Each is a range, and a cluster has room for few. */
 export const KV_SHARDS_MAX = 64
 
+/** In a distributed cluster ALTER SYSTEM sets these for all nodes at once. */
+export const SHARDING = {
+  balance: 'alopex.balance',
+  delay: 'alopex.balance_delay',
+  deadTimeout: 'alopex.dead_timeout',
+  rangeSize: 'alopex.range_size',
+  rangeWrites: 'alopex.range_writes',
+} as const
+export const SHARDING_NAMES: readonly string[] = Object.values(SHARDING)
+
 export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
   ownParameter(AGREED_PARAMETER, 'enum', 'semi-sync', 'Sets which nodes must have a commit before it is answered.', {
     values: ['sync', 'semi-sync', 'async'],
@@ -29,12 +39,29 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
     'Sets how long an asynchronous primary goes on when too few nodes are there to elect another one.',
     { unit: 'ms', min: 0, max: 2147483647, context: 'sighup' },
   ),
+  ownParameter(SHARDING.balance, 'bool', 'on', 'Lets a distributed cluster split, merge and move its ranges.', {
+    context: 'sighup',
+  }),
+  ownParameter(
+    SHARDING.delay,
+    'integer',
+    '60000',
+    'Sets how long the load of a new or moved range is watched before it counts.',
+    { unit: 'ms', min: 0, max: 2147483647, context: 'sighup' },
+  ),
   ownParameter(
     'alopex.cluster_timeout',
     'integer',
     '10000',
     'Sets how long a statement waits for a primary, or for the nodes to agree on a change.',
     { unit: 'ms', min: 1000, max: 2147483647, context: 'sighup' },
+  ),
+  ownParameter(
+    SHARDING.deadTimeout,
+    'integer',
+    '300000',
+    'Sets how long a node may be out of reach before its ranges are copied to others.',
+    { unit: 'ms', min: 3000, max: 2147483647, context: 'sighup' },
   ),
   ownParameter(
     KV_SHARDS,
@@ -62,6 +89,17 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
   }),
   ownParameter(SESSION_TOKEN, 'string', '', 'Shows the newest commit seen; set elsewhere, as much is seen there.', {}),
   ownParameter('alopex.pass_writes', 'bool', 'on', 'Passes what a replica cannot do itself on to the primary.', {}),
+  ownParameter(SHARDING.rangeSize, 'integer', '65536', 'Sets the size above which a range is split.', {
+    unit: 'kB',
+    min: 64,
+    max: 2147483647,
+    context: 'sighup',
+  }),
+  ownParameter(SHARDING.rangeWrites, 'integer', '2500', 'Sets the writes a second above which a range is split.', {
+    min: 10,
+    max: 2147483647,
+    context: 'sighup',
+  }),
   ownParameter('alopex.read_from', 'enum', 'nearest', 'Sets which node answers queries.', {
     values: ['primary', 'replica', 'nearest'],
   }),

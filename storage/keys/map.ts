@@ -176,6 +176,17 @@ export function overlap(a: KeySpan, b: KeySpan): KeySpan {
   return { from: [a.from, b.from].sort()[1]!, to: [a.to, b.to].sort()[0]! }
 }
 
+/** The key halfway between two, which are read as fractions of base 256. */
+export function between(from: Key, to: Key): Key {
+  const length = Math.max(from.length, to.length) + 1
+  const number = (key: Key) => BigInt(`0x${Buffer.from(key.padEnd(length, '\0'), 'latin1').toString('hex')}`)
+  const middle = ((number(from) + number(to)) / 2n).toString(16).padStart(2 * length, '0')
+  const key = Buffer.from(middle, 'hex').toString('latin1')
+  let end = key.length
+  while (end > from.length && key[end - 1] === '\0') end--
+  return key.slice(0, end) as Key
+}
+
 /**
  * The least key above every key that begins with this one. As no key begins another, [key, successor(key)) holds `key`
  * alone, and [successor(key), …) is what lies behind it.

@@ -19,6 +19,8 @@ export interface RangeState extends KeySpan, Cut {
   readonly id: RangeId
   /** Writes that it was sent since the store was opened; those of a whole store are not counted. */
   readonly requests?: number
+  /** How long those have waited for its log, together. */
+  readonly waitedMs?: number
   readonly placement?: Placement | undefined
 }
 
@@ -90,7 +92,7 @@ export class LocalCuts implements Cuts {
   ranges(): readonly RangeState[] {
     const router = this.#router
     if (router === undefined) return [{ id: rangeId(1), from: FIRST_KEY, to: LAST_KEY }]
-    return router.directory.ranges.map((range) => ({ ...range, requests: router.requestsOf(range.id) }))
+    return router.directory.ranges.map((range) => ({ ...range, ...router.trafficOf(range.id) }))
   }
 
   async split(key: Key, cut?: Cut): Promise<boolean> {

@@ -30,6 +30,8 @@ export interface Placement {
   readonly holders: readonly NodeId[]
   /** One of them. Absent: the system range's leader where that is a holder, else whoever is elected. */
   readonly leader?: NodeId | undefined
+  /** When a person has asked for it, by the wall clock. */
+  readonly byHandAt?: number | undefined
   /** Grows with every wish. */
   readonly number?: number
   /** At this index of its log the holders were its only members: others let their copies go. Absent while it moves. */

@@ -12,7 +12,7 @@ import {
   writeChange,
 } from './directory.ts'
 
-export type Wish = Pick<Placement, 'holders' | 'leader'>
+export type Wish = Pick<Placement, 'holders' | 'leader' | 'byHandAt'>
 
 const holdersText = (holders: readonly NodeId[] | undefined): string => holders?.toSorted().join() ?? 'all'
 
@@ -30,15 +30,15 @@ export function givers(before: Directory, after: Directory): readonly RangeEntry
 }
 
 /** The same directory where the range is wanted so already, or is not there. */
-export function place(directory: Directory, id: RangeId, { holders, leader }: Wish): Directory {
+export function place(directory: Directory, id: RangeId, { holders, leader, byHandAt }: Wish): Directory {
   const at = directory.ranges.findIndex((range) => range.id === id)
   const range = directory.ranges[at]
   if (range === undefined) return directory
   const { placement } = range
   const stays = holdersText(placement?.holders) === holdersText(holders)
-  if (stays && placement?.leader === leader) return directory
+  if (stays && placement?.leader === leader && placement?.byHandAt === byHandAt) return directory
   const number = (placement?.number ?? 0) + 1
-  const wanted = { holders, leader, number, settledAt: stays ? placement?.settledAt : undefined }
+  const wanted = { holders, leader, byHandAt, number, settledAt: stays ? placement?.settledAt : undefined }
   return { ...directory, ranges: directory.ranges.with(at, { ...range, placement: wanted }) }
 }
 

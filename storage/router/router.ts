@@ -125,8 +125,9 @@ export class Router implements RangeLog {
   get directory(): Directory {
     return this.#directory
   }
-  requestsOf(id: RangeId): number {
-    return this.#services.get(id)?.requests ?? 0
+  trafficOf(id: RangeId): Pick<RangeService, 'requests' | 'waitedMs'> {
+    const { requests = 0, waitedMs = 0 } = this.#services.get(id) ?? {}
+    return { requests, waitedMs }
   }
 
   // ---- commits

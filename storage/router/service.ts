@@ -51,6 +51,8 @@ export class RangeService {
   readonly log: RangeLog
   /** Writes and prepared pieces, since it was opened. */
   requests = 0
+  /** How long they have waited for the log, together. */
+  waitedMs = 0
   readonly #engine: Engine
   /** By the key of a prepared piece: the last request that looks at it and is not applied yet. */
   readonly #latches = new Map<Key, Promise<unknown>>()
@@ -64,7 +66,7 @@ export class RangeService {
   /** All of a commit lies here. */
   async write(epoch: number, batch: Batch, makesRoom: boolean): Promise<void> {
     this.#admit(epoch)
-    await this.append(batch, makesRoom)
+    await this.#timed(batch, makesRoom)
   }
 
   /** Its part of a round. The note is added to the batch. */
@@ -104,7 +106,7 @@ export class RangeService {
     value.set(writes.serialize(), ANCHOR_BYTES)
     const batch = new WriteBatch()
     batch.putRaw('raft', this.#pieceKey(commit, piece), value)
-    await this.append(batch, makesRoom)
+    await this.#timed(batch, makesRoom)
   }
 
   /** At the anchor, when every piece is prepared: this is the commit. The anchor's writes are applied with it. */
@@ -168,6 +170,11 @@ export class RangeService {
     return new Promise((resolve, reject) => {
       this.log.append(batch, (error) => (error === undefined ? resolve() : reject(error)))
     })
+  }
+
+  #timed(batch: Batch, makesRoom: boolean): Promise<void> {
+    const began = performance.now()
+    return this.append(batch, makesRoom).then(() => void (this.waitedMs += performance.now() - began))
   }
 
   #admit(epoch: number): void {

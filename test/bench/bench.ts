@@ -7,6 +7,7 @@
  *     npm run bench -- vector …       vector indexes beside pgvector (vector.ts says what may follow); docs/performance-vectors.md
  *     npm run bench -- replicated     three nodes beside PostgreSQL with two standbys and three of etcd (replicated.ts)
  *     npm run bench -- distributed    three nodes with a Raft group for each range, beside one node and etcd (distributed.ts)
+ *     npm run bench -- growth [MB]    how soon a fourth node has its share (growth.ts)
  *     npm run bench -- placement      the planner of a distributed cluster, with 1,000 nodes on paper (placement.ts)
  *     npm run bench -- embedded       the library, Parquet and the viewer beside their peers (embedded/)
  *     npm run bench -- threads        one thread beside one a core, and PostgreSQL (threads.ts)
@@ -25,6 +26,7 @@ import { contest, type Result } from './contest.ts'
 import { benchDistributed } from './distributed.ts'
 import { benchDoors } from './doors.ts'
 import { benchEmbedded } from './embedded/embedded.ts'
+import { benchGrowth } from './growth.ts'
 import { benchPlacement } from './placement.ts'
 import { benchReplicated } from './replicated.ts'
 import { report } from './report.ts'
@@ -70,6 +72,7 @@ const words = process.argv.slice(2)
 if (words.some((word) => word.startsWith('before='))) await benchBefore(words)
 else if (words.includes('replicated')) await benchReplicated(words)
 else if (words.includes('distributed')) await benchDistributed(words)
+else if (words.includes('growth')) await benchGrowth(words)
 else if (words.includes('placement')) benchPlacement(words)
 else if (words.includes('threads')) await benchThreads(words)
 else if (words.includes('shop')) await benchShop(words)

@@ -13,7 +13,7 @@ const get = async (at: TestServer, path: string) => (await http(at, `GET ${path}
 test('keys are hashed into ranges, and no answer is a part of the truth', { timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const [a, b, c] = await Promise.all([
-    start('a', '--mode', 'cluster', '-c', 'alopex.kv_shards=4'),
+    start('a', '--mode', 'cluster', '-c', 'alopex.kv_shards=4', '-c', 'alopex.balance=off'),
     start('b'),
     start('c'),
   ])

@@ -52,11 +52,12 @@ afterAll(async () => {
 
 test('the commands show ranges and cut them', async () => {
   expect((await cluster('split', 'accounts', '90', '-d', 'postgres')).text).toBe('a range begins there now\n')
+  await until(async () => (await status()).balanced === true)
   expect(JSON.parse((await cluster('ranges', 'accounts', '-d', 'postgres', '--json')).text)).toMatchObject(
-    [25, 25, 25, 15, 10].map((rows) => ({ rows, leader: 'node1', members: ['node1', 'node2', 'node3'] })),
+    [25, 25, 25, 15, 10].map((rows) => ({ rows, members: ['node1', 'node2', 'node3'] })),
   )
   expect((await cluster('status')).text).toMatch(
-    /: 6 ranges, 0 under-replicated\n.*\nnode1 .* leading +6 +6\nnode2 .* streaming +6 +0\n/,
+    /: 6 ranges, 0 under-replicated, balanced\n.*\nnode1 .* leading +6 +3 .*\nnode2 .* streaming +6 +[12] .*\n/,
   )
   expect(await cluster('split', 'nothing', '1')).toEqual({
     code: 1,
@@ -129,8 +130,8 @@ test('a fourth node joins, the leader is decommissioned, and a check beside that
   const fourth = spawn(process.execPath, [COMMAND, ...words], { cwd: folder, env, stdio: 'ignore' })
   onTestFinished(async () => void (fourth.kill('SIGKILL') && (await once(fourth, 'exit'))))
   await until(async () => {
-    const { nodes: all, ranges, under_replicated: lacking } = await status()
-    return all.length === 4 && lacking === 0 && all.every((node) => node.ranges === ranges)
+    const { nodes: all, balanced } = await status()
+    return all.length === 4 && balanced === true
   })
   const leader = (await status()).nodes.find(({ state }) => state === 'leading')!.name
   const checking = cluster('check', '--time', '3')

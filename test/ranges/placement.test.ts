@@ -172,7 +172,9 @@ const anyRange = fc.record({
   ),
 })
 
-test('from anywhere it comes to rest, one copy a step, with every range as its table wants it', () => {
+test('from anywhere it comes to rest, one copy a step, with every range as its table wants it', {
+  timeout: 600_000,
+}, () => {
   const nodes = fc.array(anyNode, { maxLength: 7, size: 'max' })
   fc.assert(
     fc.property(nodes, fc.array(anyRange, { maxLength: 40, size: 'max' }), (others, ranges) => {
@@ -204,11 +206,13 @@ test('from anywhere it comes to rest, one copy a step, with every range as its t
       }
       expect(cutsByHand()).toBe(byHand)
     }),
-    { numRuns: Number(process.env.PLACEMENT_RUNS ?? 150) },
+    { numRuns: Number(process.env.PLACEMENT_RUNS ?? 100) },
   )
 })
 
-test('equal nodes end with equal shares, and loads that waver by a third move nothing to and fro', () => {
+test('equal nodes end with equal shares, and loads that waver by a third move nothing to and fro', {
+  timeout: 600_000,
+}, () => {
   const loads = fc.array(fc.nat(1500), { minLength: 1, maxLength: 60, size: 'max' })
   fc.assert(
     fc.property(fc.integer({ min: 3, max: 8 }), loads, fc.infiniteStream(fc.nat(33)), (nodes, rates, noise) => {

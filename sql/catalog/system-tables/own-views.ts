@@ -5,6 +5,8 @@
  *     alopex_settings            which settings work, and which are accepted for the sake of clients
  *     alopex_nodes               the nodes of the cluster
  *     alopex_replication         what they have agreed on
+ *     alopex_sharding            whether a distributed cluster balances its ranges, and how they do
+ *     alopex_jobs                its moves, splits and merges
  *     alopex_lost                what this node had answered as the primary, and its successor never got
  *     pg_stat_statements         as PostgreSQL's extension of that name has it; CREATE EXTENSION finds it there
  *
@@ -84,6 +86,36 @@ const nodes = plainView(15_920, 'alopex_nodes', 'alopex_node_list', [
   ['last_contact_ms', 'int8'],
   ['lag_ms', 'int8'],
   ['first_pid', 'int8'],
+  ['region', 'text'],
+  ['draining', 'bool'],
+  ['ranges', 'int8'],
+  ['leads', 'int8'],
+  ['bytes', 'int8'],
+  ['load', 'float8'],
+  ['latency_ms', 'float8'],
+])
+
+const sharding = plainView(15_904, 'alopex_sharding', 'alopex_sharding_state', [
+  ['balancing', 'bool'],
+  ['balanced', 'bool'],
+  ['ranges', 'int8'],
+  ['under_replicated', 'int8'],
+  ['without_leader', 'int8'],
+  ['running_jobs', 'int8'],
+])
+
+const jobs = plainView(15_914, 'alopex_jobs', 'alopex_job_list', [
+  ['id', 'int8'],
+  ['kind', 'text'],
+  ['state', 'text'],
+  ['range', 'int8'],
+  ['relations', 'text'],
+  ['action', 'text'],
+  ['reason', 'text'],
+  ['bytes', 'int8'],
+  ['started_at', 'timestamptz'],
+  ['ended_at', 'timestamptz'],
+  ['error', 'text'],
 ])
 
 const replication = plainView(15_910, 'alopex_replication', 'alopex_replication_state', [
@@ -174,7 +206,17 @@ export const CLUSTER_FUNCTION_OIDS = {
   awaitCopies: 15_978,
 } as const
 
-export const RANGE_FUNCTION_OIDS = { split: 15_955, merge: 15_956, mergeAll: 15_957, list: 15_958 } as const
+export const RANGE_FUNCTION_OIDS = {
+  split: 15_955,
+  merge: 15_956,
+  mergeAll: 15_957,
+  list: 15_958,
+  listAll: 15_959,
+  move: 15_924,
+  moveAll: 15_925,
+  drain: 15_926,
+  undrain: 15_927,
+} as const
 const RANGE_COLUMNS: readonly ViewColumn[] = [
   ['range', 'int8'],
   ['start_key', 'text'],
@@ -338,7 +380,27 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     arguments: [['relation', 'regclass']],
     output: RANGE_COLUMNS,
   },
-  { oid: 15_959, name: 'alopex_ranges', output: RANGE_COLUMNS },
+  { oid: RANGE_FUNCTION_OIDS.listAll, name: 'alopex_ranges', output: RANGE_COLUMNS },
+  {
+    oid: RANGE_FUNCTION_OIDS.move,
+    name: 'alopex_move',
+    arguments: [
+      ['range', 'int8'],
+      ['node', 'text'],
+    ],
+    result: BOOL,
+  },
+  {
+    oid: RANGE_FUNCTION_OIDS.moveAll,
+    name: 'alopex_move',
+    arguments: [
+      ['range', 'int8'],
+      ['nodes', 'text[]'],
+    ],
+    result: BOOL,
+  },
+  { oid: RANGE_FUNCTION_OIDS.drain, name: 'alopex_drain', arguments: [['node', 'text']], result: BOOL },
+  { oid: RANGE_FUNCTION_OIDS.undrain, name: 'alopex_undrain', arguments: [['node', 'text']], result: BOOL },
   { oid: BACKUP_FUNCTION_OIDS.end, name: 'alopex_backup_end' },
   { oid: 15_935, name: 'alopex_follow', arguments: [['statement', 'text']] },
   { oid: 15_964, name: 'pg_stat_statements_reset', acl: '{postgres=X/postgres}' },
@@ -359,6 +421,8 @@ export const OWN_VIEWS: readonly FunctionView[] = [
   settings,
   nodes,
   replication,
+  sharding,
+  jobs,
   lost,
   statements,
   statementsInfo,

@@ -6,7 +6,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
-import { successor } from '../../../storage/keys/map.ts'
+import { between, successor } from '../../../storage/keys/map.ts'
 import { type Kv, PAGE_HEADER_BYTES, type Reader, type Span, type Txn } from '../../../storage/kv/kv.ts'
 import type { Counters } from '../counters.ts'
 
@@ -96,17 +96,6 @@ function halved(whole: Part, bytesMax: number, kv: Sizes): Part[] {
     parts.splice(at, 1, { from, to: cut, bytes: below }, { from: cut, to, bytes: bytes - below })
   }
   return parts
-}
-
-/** The key halfway between two, which are read as fractions of base 256. */
-function between(from: Key, to: Key): Key {
-  const length = Math.max(from.length, to.length) + 1
-  const number = (key: Key) => BigInt(`0x${Buffer.from(key.padEnd(length, '\0'), 'latin1').toString('hex')}`)
-  const middle = ((number(from) + number(to)) / 2n).toString(16).padStart(2 * length, '0')
-  const key = Buffer.from(middle, 'hex').toString('latin1')
-  let end = key.length
-  while (end > from.length && key[end - 1] === '\0') end--
-  return key.slice(0, end) as Key
 }
 
 function firstRows(rows: Span, reader: Reader): Part[] {

@@ -117,19 +117,31 @@ export const CLUSTER_FUNCTIONS: FunctionTable = {
       return [pid, word, at, at, at, at, null, null, null, isSync, syncState, heard]
     }),
   ),
-  ...rowsOfSession('alopex_node_list', (session) =>
-    (session.server.cluster?.nodes() ?? session.server.steering?.peers?.() ?? []).map((node) => [
-      node.name,
-      node.address,
-      node.role,
-      node.state,
-      node.votes,
-      node.lagBytes ?? null,
-      node.lastContactMs ?? null,
-      node.lagMs ?? null,
-      node.firstPid,
-    ]),
-  ),
+  ...rowsOfSession('alopex_node_list', ({ server: { cluster, steering } }) => {
+    const shares = cluster?.distribution?.sharding.overview()?.nodes
+    const rounded = (figure: number | undefined) => (figure === undefined ? null : Math.round(100 * figure) / 100)
+    return (cluster?.nodes() ?? steering?.peers?.() ?? []).map((node) => {
+      const share = shares?.find(({ name }) => name === node.name)
+      return [
+        node.name,
+        node.address,
+        node.role,
+        node.state,
+        node.votes,
+        node.lagBytes ?? null,
+        node.lastContactMs ?? null,
+        node.lagMs ?? null,
+        node.firstPid,
+        node.region ?? null,
+        node.isDraining ?? false,
+        share?.ranges ?? null,
+        share?.leads ?? null,
+        share?.bytes ?? null,
+        rounded(share?.load),
+        rounded(share?.latencyMs),
+      ]
+    })
+  }),
   ...rowsOfSession('alopex_lost_changes', function* (session) {
     const { isSuperuser, server } = session
     if (!isSuperuser) throw sqlError('42501', 'must be superuser to see what was lost: it is of all databases')

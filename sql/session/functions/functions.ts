@@ -13,6 +13,7 @@ import { ROUTE_FUNCTION } from './route-function.ts'
 import { SEQUENCE_FUNCTIONS } from './sequence-functions.ts'
 import { SERVER_FUNCTIONS } from './server-functions.ts'
 import { SETTING_FUNCTIONS } from './setting-functions.ts'
+import { SHARDING_FUNCTIONS } from './sharding-functions.ts'
 import { SPREAD_FUNCTIONS } from './spread-functions.ts'
 import { STATISTICS_FUNCTIONS } from './statistics-functions.ts'
 import { STORE_FUNCTIONS } from './store-functions.ts'
@@ -35,6 +36,7 @@ export function installSessionFunctions(): void {
     BACKUP_FUNCTIONS,
     CLUSTER_FUNCTIONS,
     RANGE_FUNCTIONS,
+    SHARDING_FUNCTIONS,
     ROUTE_FUNCTION,
     SPREAD_FUNCTIONS,
     TRANSACTION_FUNCTIONS,

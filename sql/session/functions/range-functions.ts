@@ -41,9 +41,9 @@ export const RANGE_FUNCTIONS: FunctionTable = {
     return session.suspend(() => session.server.kv.cuts.merge(span), 'IPC') as boolean
   }),
   ...rowsOfSession('alopex_ranges', (session, ...[relation]: number[]) => {
-    if (relation === undefined) return describeAll(session)
-    const span = rowSpan(session.databaseOid, ownTable(session, relation))
-    return session.suspend(() => describe(session, span), 'IPC') as readonly Value[][]
+    const table = relation === undefined ? undefined : ownTable(session, relation)
+    const described = () => (table === undefined ? describeAll(session) : describe(session, table))
+    return session.suspend(described, 'IPC') as readonly Value[][]
   }),
 }
 
@@ -111,44 +111,68 @@ export function cutAt(
   return { key, label: row.map((value, i) => columns[i]!.type.output(value, typeContext)).join(', ') }
 }
 
-async function describe({ server: { kv, cluster } }: Backend, span: KeySpan): Promise<readonly Value[][]> {
+async function describe(session: Backend, table: RelationRow): Promise<readonly Value[][]> {
+  const { kv, cluster } = session.server
+  const span = rowSpan(session.databaseOid, table)
   const ranges = kv.cuts.ranges().filter(({ from, to }) => from < span.to && to > span.from)
   const parts = ranges.map((range) => overlap(range, span))
-  const counts = await countRows(kv, parts)
+  // Before the wait: a range may be merged away meanwhile.
+  const nodes = ranges.map((range) => nodesOf(cluster, range))
+  const [counts, sizes] = await Promise.all([countRows(kv, parts), measure(session, ranges, span)])
   const startOf = (range: RangeState | undefined): string | null =>
     range === undefined || range.from <= span.from
       ? null
-      : (range.label ?? printColumns(range.from.slice(span.from.length)).join(', '))
+      : (range.label ?? labelOf(session, table, range.from.slice(span.from.length)))
   return ranges.map((range, i) => [
     range.id,
     startOf(range),
     startOf(ranges[i + 1]),
-    ...nodesOf(cluster, range),
+    ...nodes[i]!,
     counts[i]!,
-    kv.approximateBytes(parts[i]!),
+    sizes[i] ?? null,
     range.requests ?? null,
   ])
 }
 
-/** Of all databases, by the store's own keys. Rows are not counted. */
-function describeAll({ server: { kv, cluster }, isSuperuser }: Backend): readonly Value[][] {
-  if (!isSuperuser) throw sqlError('42501', 'must be superuser to see all ranges: they are of all databases')
-  return kv.cuts
-    .ranges()
-    .map((range) => [
-      range.id,
-      range.from === FIRST_KEY ? null : printKey(range.from),
-      range.to === LAST_KEY ? null : printKey(range.to),
-      ...nodesOf(cluster, range),
-      null,
-      kv.approximateBytes(range),
-      range.requests ?? null,
-    ])
+/** Of a cut that has none. Keys tell their values themselves, but for dates and times, which lie there as whole numbers. */
+function labelOf({ catalog, typeContext }: Backend, table: RelationRow, columns: string): string {
+  const keys = clusteredIndex(catalog, table)?.index?.keys
+  const shown = (printed: string, place: number): string => {
+    if (printed.startsWith("'")) return printed.slice(1, -1).replaceAll("''", "'")
+    const type = keys?.[place] && catalog.type(keys[place].type)
+    const isCounted = type !== undefined && ['date', 'timestamp', 'int64'].includes(type.storage.kind)
+    return isCounted && Number.isSafeInteger(Number(printed)) ? type.output(Number(printed), typeContext) : printed
+  }
+  return printColumns(columns).map(shown).join(', ')
 }
 
-export function nodesOf(cluster: Cluster | undefined, { id }: RangeState): readonly [leader: Value, members: Value] {
+/** What each range has of the span. */
+function measure({ server: { kv, cluster } }: Backend, ranges: readonly RangeState[], span: KeySpan) {
+  const parts = ranges.map((range) => [range, overlap(range, span)] as const)
+  return cluster?.distribution?.sharding.measure(parts) ?? parts.map(([, part]) => kv.approximateBytes(part))
+}
+
+/** Of all databases, by the store's own keys. Rows are not counted. */
+async function describeAll(session: Backend): Promise<readonly Value[][]> {
+  const { kv, cluster } = session.server
+  if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to see all ranges: they are of all databases')
+  const ranges = kv.cuts.ranges()
+  const nodes = ranges.map((range) => nodesOf(cluster, range))
+  const sizes = await measure(session, ranges, { from: FIRST_KEY, to: LAST_KEY })
+  return ranges.map((range, i) => [
+    range.id,
+    range.from === FIRST_KEY ? null : printKey(range.from),
+    range.to === LAST_KEY ? null : printKey(range.to),
+    ...nodes[i]!,
+    null,
+    sizes[i] ?? null,
+    range.requests ?? null,
+  ])
+}
+
+export function nodesOf(cluster: Cluster | undefined, range: RangeState): readonly [leader: Value, members: Value] {
   const nodes = cluster?.nodes().filter(({ role }) => role !== 'witness') ?? []
-  const { leader, members } = cluster?.distribution?.nodesOf(id) ?? {
+  const { leader, members } = cluster?.distribution?.nodesOf(range) ?? {
     leader: nodes.find(({ role }) => role === 'primary')?.name,
     members: nodes.map(({ name }) => name),
   }

@@ -5,8 +5,8 @@ import type { Backend } from '../backend.ts'
 import { alone, type Cluster, type ReplicationPolicy } from '../cluster.ts'
 import type { Configuration } from '../configuration.ts'
 import { listText, preventInBlock } from '../control.ts'
-import { checkSystemSetting } from '../settings.ts'
-import { AGREED_PARAMETER } from '../settings-cluster.ts'
+import { checkSystemSetting, SessionSettings } from '../settings.ts'
+import { AGREED_PARAMETER, SHARDING_NAMES } from '../settings-cluster.ts'
 import { define } from '../utility.ts'
 
 export function registerAlterSystem(): void {
@@ -19,6 +19,11 @@ export function registerAlterSystem(): void {
       const value = kind === 'VAR_SET_VALUE' ? listText(name, args) : undefined
       const setting = checkSystemSetting(name, value)
       if (setting === AGREED_PARAMETER) return agree(session.server.cluster, value)
+      const sharding = session.server.cluster?.distribution?.sharding
+      if (sharding !== undefined && SHARDING_NAMES.includes(setting))
+        return sharding
+          .agree(setting, value && new SessionSettings([[setting, value]]).get(setting))
+          .then(() => 'ALTER SYSTEM')
       configuration.alter(setting, value)
     }
     return 'ALTER SYSTEM'
