@@ -1,10 +1,10 @@
 /**
  * About how many rows tables have, for the planner. A small table's are counted, whatever old versions lie between them:
  *
- *     up to SAMPLE_ROWS rows       counted
- *     made or analyzed since start counted then, and what was inserted and deleted since
- *     analyzed before              counted then, times how the store has grown
- *     never analyzed               bytes ÷ the width of the first rows, or of its columns when the table is large
+ *     up to SAMPLE_ROWS rows              counted
+ *     made or analyzed by this process    counted then, and what was inserted and deleted since
+ *     analyzed before                     counted then, times how the store has grown
+ *     never analyzed                      bytes ÷ the width of the first rows, or of its columns when the table is large
  *
  * Of a table that has many rows and no statistics, the planner also gets a first look at each column it asks about (first-look.ts).
  * A figure stays until the table's bytes have changed by an eighth.
