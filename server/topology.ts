@@ -107,7 +107,7 @@ function databaseOpener(
     // For the project's tests alone: every table is cut as it is written.
     const rangeRows = Number(process.env.ALOPEX_TEST_RANGE_ROWS ?? 0)
     if (rangeRows > 0 && (cluster === undefined || (cluster.distribution !== undefined && !cluster.isReplica)))
-      (await import('../storage/kv/tiny-ranges.ts')).cutAsWritten(kv, rangeRows)
+      (await import('../storage/kv/tiny-ranges.ts')).cutAsWritten(kv, rangeRows, () => cluster?.nodes().length ?? 0)
     return await openDatabase(kv, {
       osUser: systemUser(),
       settings: cluster?.isReplica === true ? ofReplica(configuration, cluster) : configuration,
