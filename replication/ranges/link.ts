@@ -14,7 +14,7 @@ import type { Clock } from '../../storage/keys/clock.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
 import { KvError, rangeAway } from '../../storage/range/errors.ts'
 import type { FarLog, LogRole, RangeLog } from '../../storage/range/log.ts'
-import type { Whereabouts } from '../../storage/router/whereabouts.ts'
+import { NEVER, type Whereabouts } from '../../storage/router/whereabouts.ts'
 import { type Done, notLeader } from '../log/commits.ts'
 import type { Group } from '../log/group.ts'
 import type { Position } from '../raft/message.ts'
@@ -73,6 +73,8 @@ export class Link implements RangeLog, FarLog {
   readonly far: FarLog = this
   /** Of the last request that was answered. */
   position: Position = { index: 0, term: 0 }
+  /** The router has it. */
+  isOpen = false
   isClosed = false
   readonly #options: LinkOptions
   #stream: Stream
@@ -89,10 +91,12 @@ export class Link implements RangeLog, FarLog {
   /** Since something was last answered. */
   #looks = 0
   #upTo: Timestamp | undefined
+  #isHidden = false
 
   constructor(options: LinkOptions) {
     this.#options = options
     this.#stream = options.nextStream()
+    this.#tellReaders()
   }
 
   append(batch: Batch, done: Done): void {
@@ -156,14 +160,13 @@ export class Link implements RangeLog, FarLog {
 
   /** This node's copy has come further, or gone. */
   applied(mayWait = true): void {
-    const { range, whereabouts } = this.#options
     for (let first = this.#pending[0]; first?.position !== undefined; first = this.#pending[0]) {
       const applied = this.#options.near()?.applied ?? -1
       if (mayWait && applied >= this.position.index && applied < first.position.index) return
       this.#pending.shift()
       this.#hasBegun = true
       this.position = first.position
-      whereabouts.setNeeded(range, first.position.index, this.#upTo)
+      this.#tellReaders()
       first.done(undefined, logIndex(first.position.index))
     }
   }
@@ -217,7 +220,18 @@ export class Link implements RangeLog, FarLog {
 
   showUpTo(upTo: Timestamp | undefined): void {
     this.#upTo = upTo
-    this.#options.whereabouts.setNeeded(this.#options.range, this.position.index, upTo)
+    this.#tellReaders()
+  }
+
+  hide(isHidden: boolean): void {
+    this.#isHidden = isHidden
+    this.#tellReaders()
+  }
+
+  #tellReaders(): void {
+    const { index } = this.position
+    const { range, whereabouts } = this.#options
+    whereabouts.setNeeded(range, this.#isHidden || index === 0 ? NEVER : index, this.#upTo)
   }
 
   settledAt(number: number): number | undefined {

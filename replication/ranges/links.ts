@@ -3,7 +3,7 @@
  * It lasts while this node leads the system range in one term.
  */
 import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
-import { KvError } from '../../storage/range/errors.ts'
+import { isAway } from '../../storage/range/errors.ts'
 import type { RangeLog } from '../../storage/range/log.ts'
 import { notLeader } from '../log/commits.ts'
 import { everyone } from '../raft/members.ts'
@@ -98,7 +98,7 @@ export class Links {
 
   // ── For the router ─────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Resolves when the range's leader has taken this coordinator for the only one. */
+  /** Resolves when the range's leader has taken this coordinator for the only one, or has not answered for some time. */
   async open(range: RangeId): Promise<RangeLog> {
     const { engine, clock, system, whereabouts, send, resign, waitMs } = this.#host
     this.systemChanged()
@@ -127,24 +127,24 @@ export class Links {
     })
     await this.#links.get(range)?.close()
     this.#links.set(range, link)
-    for (let waitedMs = 0; link.position.index === 0; waitedMs += 2 * LOOK_MS)
-      await link.readBarrier().catch(async (error: unknown) => {
-        if (error instanceof KvError && error.reason.kind === 'range-away' && waitedMs < waitMs()) return
-        await link.close()
-        throw error
+    // Clients wait for a coordinator so long: they are to be served the other ranges before.
+    for (let waitedMs = 0; link.position.index === 0 && waitedMs < waitMs() / 2; waitedMs += 2 * LOOK_MS)
+      await link.readBarrier().catch((error: unknown) => {
+        if (!isAway(error)) throw error
       })
+    link.isOpen = true
     this.#publish()
     return link
   }
 
-  /** Routes are those of one directory, when all its ranges have answered. */
+  /** Routes are those of one directory, when the router has all its ranges. */
   #publish(): void {
     const { id: self, system, whereabouts, version } = this.#host
     const { ranges, lastId } = this.#replicas.directory
     const tables = ranges.slice(1)
     const isOpen = (range: RangeId): boolean => {
       const link = this.#links.get(range)
-      return link !== undefined && !link.isClosed && link.position.index > 0
+      return link !== undefined && !link.isClosed && link.isOpen
     }
     if (!tables.every(({ id }) => isOpen(id))) return
     const members = everyone(system.members)
@@ -169,7 +169,7 @@ export class Links {
   /** Nobody is to wait for a range without a leader any more. */
   stopWaiting(): void {
     this.#isStopping = true
-    for (const link of this.#links.values()) if (link.position.index === 0) void link.close()
+    for (const link of this.#links.values()) if (!link.isOpen) void link.close()
   }
 
   close(): void {

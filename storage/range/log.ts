@@ -54,12 +54,14 @@ export interface RangeLog {
 }
 
 export interface FarLog {
-  /** Of the last batch that was answered. */
+  /** Of the last batch that was answered; index 0 while the range has not answered this coordinator. */
   readonly position: { readonly index: number; readonly term: number }
   /** Keys of the column family `raft`, as those batches have left them; values may be cut to `valueBytes`. */
   peek(span: KeySpan, valueBytes?: number): Promise<readonly (readonly [Key, Buffer])[]>
   /** Readers of the range see no later version. Undefined: all. */
   showUpTo(at: Timestamp | undefined): void
+  /** Nobody can read it meanwhile. */
+  hide(isHidden: boolean): void
   /** The index at which its members were those of the placement with this number. */
   settledAt(number: number): number | undefined
 }

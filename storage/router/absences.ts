@@ -7,9 +7,9 @@
  */
 import { forEachOperation, splitStored, WriteBatch } from '../engine/batch.ts'
 import type { Engine } from '../engine/engine.ts'
-import { type RangeId, rangeId, type Timestamp, timestamp } from '../keys/brand.ts'
+import { type RangeId, type Timestamp, timestamp } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
-import { rangeKey, rangeSpan } from '../keys/map.ts'
+import { rangeKey } from '../keys/map.ts'
 import { isAway, rangeAway } from '../range/errors.ts'
 import { SYSTEM_RANGE } from './directory.ts'
 import type { Piece } from './pieces.ts'
@@ -38,13 +38,24 @@ export class Absences {
     return this.#away
   }
 
-  /** Before the first commit: what earlier coordinators have called off. */
-  async payDebts(engine: Engine): Promise<void> {
-    const { from, to } = rangeSpan('debt/')
-    const debts = Array.from(engine.scanRaw('state', from, to))
-    await all(
-      debts.map(([key, value]) => this.#pay(rangeId(Number(key.slice(from.length, -1))), WriteBatch.from(value))),
-    )
+  /** What earlier coordinators have called off. */
+  payDebts(engine: Engine, ranges: readonly RangeId[]): Promise<void> {
+    const pay = async (id: RangeId): Promise<void> => {
+      const debt = engine.getRaw('state', debtKeyOf(id))
+      if (debt !== undefined) await this.#pay(id, WriteBatch.from(debt))
+    }
+    return all(ranges.map(pay))
+  }
+
+  /** It is neither read nor written until it is released. */
+  hold(id: RangeId): void {
+    this.#away.add(id)
+    this.#services.get(id)!.log.far!.hide(true)
+  }
+  release(id: RangeId): void {
+    this.#services.get(id)!.log.far!.hide(false)
+    this.#away.delete(id)
+    this.#tellWaiters()
   }
 
   /** Whatever became of these pieces, none of their versions will be seen. Rejects when that could not be agreed. */

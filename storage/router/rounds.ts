@@ -7,15 +7,14 @@
  *     range 6    versions, note: round 17, next is 2  ┘
  *
  * Nobody reads those versions before the commit is answered. A round begins when the one before it is whole or taken back, so only
- * the newest can be neither. The next coordinator finds that out from the notes: they form a ring, or it has a gap. The gap stays, for
- * no log takes an entry from the leader before.
+ * the newest can be neither. The next coordinator finds that out from the notes: they form a ring, or it has a gap (takeover.ts). The gap
+ * stays, for no log takes an entry from the coordinator before. No range is merged away beside a round that is neither.
  */
 import { forEachOperation, splitStored, WriteBatch } from '../engine/batch.ts'
 import type { RangeId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
 import { isAway, KvError } from '../range/errors.ts'
 import type { Piece } from './pieces.ts'
-import type { RangeService } from './service.ts'
 import { all, isRefusal, isUnknown, type Services, untilThereIsRoom } from './two-phase.ts'
 
 export class Rounds {
@@ -45,31 +44,31 @@ export class Rounds {
     if (errors.length === 0) return
     const undecided = errors.find((error) => !isRefusal(error)) ?? errors.find(isUnknown) ?? errors.find(isAway)
     if (undecided !== undefined) throw undecided
-    await this.#takeBack(services.filter((_, place) => results[place]!.status === 'fulfilled')).catch(
-      (error: unknown) => {
-        throw isRefusal(error) ? new KvError({ kind: 'commit-unknown' }, (error as Error).message) : error
-      },
-    )
+    const written = pieces.filter((_, place) => results[place]!.status === 'fulfilled').map(({ range }) => range.id)
+    await this.takeBack(round, written).catch((error: unknown) => {
+      throw isRefusal(error) ? new KvError({ kind: 'commit-unknown' }, (error as Error).message) : error
+    })
     throw errors[0]
   }
 
-  /** Before the first round, with the logs of all ranges open: takes back what an earlier coordinator has written to some of them. */
-  async finishLeftovers(): Promise<void> {
-    const services = [...this.#services.values()]
-    const found = await Promise.all(services.map((service) => service.note()))
-    const notes = new Map(services.map(({ entry }, place) => [entry.id, found[place]]))
-    // Afterwards: the notes are of one moment, at which this node was the coordinator of all ranges.
+  /** The newest round that any of these ranges has written: who has, and whom their notes name as the next. */
+  async newestOf(ranges: readonly RangeId[]): Promise<{ round: number; written: RangeId[]; nexts: RangeId[] }> {
+    const services = ranges.map((id) => this.#services.get(id)!)
+    const notes = await Promise.all(services.map((service) => service.note()))
+    // Afterwards: the notes are of one moment, at which this node was the coordinator of them all.
     await all(services.map((service) => service.confirm()))
-    this.#last = services.reduce((last, { entry }) => Math.max(last, notes.get(entry.id)?.round ?? 0), 0)
-    const tookPart = (id: RangeId): boolean => notes.get(id)?.round === this.#last
-    // No range is merged away beside a round that is neither whole nor taken back.
-    const isGap = (id: RangeId): boolean => notes.has(id) && !tookPart(id)
-    const written = services.filter(({ entry }) => tookPart(entry.id))
-    if (written.some(({ entry }) => isGap(notes.get(entry.id)!.next))) await this.#takeBack(written)
+    const round = notes.reduce((last, note) => Math.max(last, note?.round ?? 0), 0)
+    const written = ranges.filter((_, place) => notes[place]?.round === round)
+    return { round, written, nexts: notes.flatMap((note) => (note?.round === round ? [note.next] : [])) }
   }
 
-  #takeBack(services: readonly RangeService[]): Promise<void> {
-    return all(services.map((service) => untilThereIsRoom(this.#clock, () => service.takeBack(this.#last))))
+  /** Before the first round. */
+  countFrom(last: number): void {
+    this.#last = last
+  }
+
+  takeBack(round: number, ranges: readonly RangeId[]): Promise<void> {
+    return all(ranges.map((id) => untilThereIsRoom(this.#clock, () => this.#services.get(id)!.takeBack(round))))
   }
 }
 

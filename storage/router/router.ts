@@ -43,12 +43,14 @@ import { PIECE_BYTES, type Piece, purgedSpans, type Sorted, sortByRange } from '
 import { givers, isMoving, lieTogether, place, settle, type Wish, writeReshaped } from './reshaping.ts'
 import { Rounds } from './rounds.ts'
 import { noteKeyOf, RangeService } from './service.ts'
+import { Takeover } from './takeover.ts'
 import { all, Coordinator, isRefusal, isUnknown, notCommitted } from './two-phase.ts'
 
 type Done = (error: Error | undefined, index: LogIndex) => void
 
 /** Ranges that move are looked at so often. */
 const SETTLE_MS = 50
+const TAKEOVER_MS = 200
 const TIDY_MS = 1000
 /** A split or merge waits so long for them. */
 const MOVE_MS = 120_000
@@ -101,8 +103,7 @@ export class Router implements RangeLog {
   /** Why nothing more is committed. */
   #ended: KvError | undefined
   #isClosing = false
-  #isSettling = false
-  #isTidying = false
+  readonly #repeating = new Set<number>()
 
   constructor(system: RangeLog, options: RouterOptions) {
     this.#options = options
@@ -116,10 +117,42 @@ export class Router implements RangeLog {
 
   async open(): Promise<void> {
     await this.#follow(this.#directory)
-    await this.#absences.payDebts(this.#options.engine)
-    await this.#rounds.finishLeftovers()
-    await this.#coordinator.finishLeftovers()
+    const takeover = new Takeover({
+      engine: this.#options.engine,
+      services: this.#services,
+      absences: this.#absences,
+      rounds: this.#rounds,
+      coordinator: this.#coordinator,
+    })
+    await takeover.begin()
+    this.#repeat(
+      TAKEOVER_MS,
+      () => !takeover.isDone,
+      async () => {
+        const work = await takeover.look()
+        if (work !== undefined) await this.#inTurn(work)
+      },
+    )
     this.#settleSoon()
+    this.#tidySoon()
+  }
+
+  /** In the background, for as long as it is needed, and once at a time for each pause. What a log refuses is tried again. */
+  #repeat(pauseMs: number, isNeeded: () => boolean, work: () => Promise<unknown>): void {
+    const goesOn = (): boolean => !this.#isClosing && this.#ended === undefined && isNeeded()
+    if (this.#repeating.has(pauseMs) || !goesOn()) return
+    this.#repeating.add(pauseMs)
+    const again = async (): Promise<void> => {
+      try {
+        if (goesOn()) await work()
+      } catch (error) {
+        if (!isRefusal(error)) throw error
+        if (isUnknown(error)) this.#end()
+      }
+      this.#repeating.delete(pauseMs)
+      this.#repeat(pauseMs, isNeeded, work)
+    }
+    this.#options.clock.after(pauseMs, () => void again())
   }
 
   get directory(): Directory {
@@ -288,20 +321,19 @@ export class Router implements RangeLog {
 
   /** What a range could not be told while it was away. */
   #tidySoon(): void {
-    const isOver = (): boolean => this.#isClosing || this.#ended !== undefined || !this.#coordinator.hasLeftovers
-    if (this.#isTidying || isOver() || this.#system.log.coordinating === undefined) return
-    this.#isTidying = true
     const tidy = async (): Promise<void> => {
-      try {
-        if (!isOver() && this.#absences.ranges.size === 0) await this.#coordinator.finishLeftovers()
-      } catch (error) {
-        if (!isRefusal(error)) throw error
-        if (isAway(error)) this.#absences.add(error.reason.range)
-      }
-      this.#isTidying = false
-      this.#tidySoon()
+      if (this.#absences.ranges.size > 0) return
+      await this.#coordinator.finishLeftovers().catch((error: unknown) => {
+        if (!isAway(error)) throw error
+        this.#absences.add(error.reason.range)
+      })
     }
-    this.#options.clock.after(TIDY_MS, () => void this.#inTurn(tidy).then(() => {}), 'background')
+    if (this.#system.log.coordinating !== undefined)
+      this.#repeat(
+        TIDY_MS,
+        () => this.#coordinator.hasLeftovers,
+        () => this.#inTurn(tidy),
+      )
   }
 
   async #writeStateAhead(makesRoom: boolean): Promise<void> {
@@ -368,27 +400,18 @@ export class Router implements RangeLog {
 
   /** Notes in the directory which ranges have arrived. */
   #settleSoon(): void {
-    if (this.#isSettling || this.#isClosing || this.#ended !== undefined || !this.#directory.ranges.some(isMoving))
-      return
-    this.#isSettling = true
     const settled = (): Directory =>
       settle(this.#directory, ({ id, placement }) => this.#services.get(id)!.log.far?.settledAt(placement!.number ?? 0))
-    const look = async (): Promise<void> => {
-      try {
-        if (!this.#isClosing && settled() !== this.#directory) await this.#inTurn(() => this.#reshape(settled()))
-      } catch (error) {
-        if (!isRefusal(error)) throw error
-      }
-      this.#isSettling = false
-      this.#settleSoon()
-    }
-    this.#options.clock.after(SETTLE_MS, () => void look())
+    const note = async () => settled() !== this.#directory && (await this.#inTurn(() => this.#reshape(settled())))
+    if (this.#system.log.coordinating !== undefined)
+      this.#repeat(SETTLE_MS, () => this.#directory.ranges.some(isMoving), note)
   }
 
   /** Cuts between ranges that lie apart stay, until placement takes them away. */
   readonly #mergeIfTogether = (directory: Directory, span: KeySpan): Directory => {
     const merged = merge(directory, span)
     const made = merged.ranges.find(({ id }) => id > directory.lastId)
+    if (this.#coordinator.hasLeftovers && this.#absences.ranges.size > 0) return directory
     return made !== undefined && this.#areReady(rangesIn(this.#directory, made)) ? merged : directory
   }
 
@@ -433,7 +456,11 @@ export class Router implements RangeLog {
     const before = this.#directory
     if (this.#ended !== undefined) throw this.#ended
     if (wanted === before) return false
-    if (this.#coordinator.hasLeftovers && wanted.lastId !== before.lastId) await this.#coordinator.finishLeftovers()
+    if (this.#coordinator.hasLeftovers && wanted.lastId !== before.lastId) {
+      const [away] = this.#absences.ranges
+      if (away !== undefined) throw rangeAway(away)
+      await this.#coordinator.finishLeftovers()
+    }
     const batch = new WriteBatch()
     const after = this.#written(batch, wanted)
     const staying = new Set(isWhole(after) ? [] : after.ranges.map(({ id }) => id))
@@ -446,6 +473,8 @@ export class Router implements RangeLog {
       this.#end()
       throw new KvError({ kind: 'commit-unknown' }, (error as Error).message)
     })
+    for (const { id } of after.ranges)
+      if (id > before.lastId && this.#services.get(id)!.log.far?.position.index === 0) this.#absences.add(id)
     if (isWhole(after)) this.#options.united()
     return true
   }

@@ -120,21 +120,32 @@ export class Coordinator {
     }
   }
 
-  /** Applies what any coordinator has committed and not resolved, and gives up what it has only prepared. */
-  async finishLeftovers(): Promise<void> {
-    const services = [...this.#services.values()]
+  /**
+   * Applies what any coordinator has committed and not resolved, and gives up what it has only prepared. Gives the ranges that keep a
+   * piece because its anchor is `away`.
+   */
+  async finishLeftovers(away: ReadonlySet<RangeId> = new Set()): Promise<ReadonlySet<RangeId>> {
+    const services = [...this.#services.values()].filter(({ entry }) => !away.has(entry.id))
+    const unfinished = new Set<RangeId>()
     // Records first: all pieces of those commits were prepared by then, and are found below unless they are resolved.
     const records = await Promise.all(services.map((service) => service.records()))
     const prepared = await Promise.all(services.map((service) => service.prepared()))
     const outcomes = new Map<CommitId, Outcome>()
     for (const [place, service] of services.entries())
       for (const { commit, piece, anchor } of prepared[place]!) {
+        if (away.has(anchor)) {
+          unfinished.add(service.entry.id)
+          continue
+        }
         const outcome = outcomes.get(commit) ?? (await this.#decide(commit, anchor))
         outcomes.set(commit, outcome)
         await service.resolve(commit, piece, outcome, true)
       }
+    // Those that are away may have pieces of these commits.
+    if (away.size > 0) return unfinished
     await all(services.flatMap((service, place) => records[place]!.map((commit) => service.forget(commit))))
     this.hasLeftovers = false
+    return unfinished
   }
 
   #decide(commit: CommitId, anchor: RangeId): Promise<Outcome> {

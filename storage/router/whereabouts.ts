@@ -36,6 +36,9 @@ export interface Route extends Listed {
   readonly upTo?: Timestamp | undefined
 }
 
+/** As a route's index: no copy will do. */
+export const NEVER = Number.MAX_SAFE_INTEGER
+
 /** Node has these since version 20. */
 type GrowingBuffer = SharedArrayBuffer & { grow?(bytes: number): void }
 const GrowingBuffer = SharedArrayBuffer as new (bytes: number, options: { maxByteLength: number }) => GrowingBuffer
@@ -168,7 +171,7 @@ export class Whereabouts {
     }
     for (const { id } of spans.listed) {
       // Of a range whose log is not known yet, no copy will do.
-      const { index = Number.MAX_SAFE_INTEGER, upTo = NO_LIMIT } = this.#needed.get(id) ?? {}
+      const { index = NEVER, upTo = NO_LIMIT } = this.#needed.get(id) ?? {}
       this.#needed.set(id, { index, upTo, place })
       this.#numbers[place++] = index
       this.#numbers[place++] = upTo
@@ -220,7 +223,7 @@ export class Whereabouts {
     for (;;) {
       const { holdings, purgedIn } = this.#spans
       const serves = ({ id }: Holding, place: number): boolean =>
-        id === route.id ? this.#numbers[place]! >= route.index : id > route.lastId
+        id === route.id ? this.#numbers[place]! >= route.index : id > route.lastId && route.index !== NEVER
       let from: Key | undefined = (route.term ?? 0) < purgedIn ? undefined : route.from
       while (from !== undefined && from < route.to) {
         const next: Key = from

@@ -143,7 +143,7 @@ export async function clusterStorm(seed: number): Promise<Course & { readonly mo
       send: (to, message) => isAlive() && send(id, to, message),
       awaited: () => new Set(),
       version: () => VERSION,
-      waitMs: () => 3000,
+      waitMs: () => (movesRanges ? 1500 : 3000),
       resign: reopen,
     })
     const life: NonNullable<Node['life']> = { system, ranges, whereabouts, opened: undefined }
@@ -166,7 +166,7 @@ export async function clusterStorm(seed: number): Promise<Course & { readonly mo
     world.after(0, losePower, 0)
     for (const other of nodes)
       world.after(1, () => [other.life?.system, other.life?.ranges].map((each) => each?.lost(node.id)), other.id)
-    world.after(1 + chance.below(1500), () => start(node), node.id)
+    world.after(1 + chance.below(movesRanges && chance.percent(30) ? 5000 : 1500), () => start(node), node.id)
   }
 
   const coordinating = (): readonly Node[] => nodes.filter(({ life }) => life?.opened !== undefined)

@@ -40,7 +40,7 @@ const ignore = (): void => {}
 
 const MISTAKES: Record<string, () => void> = {
   "a dead coordinator's pieces are left as they are": () =>
-    vi.spyOn(Coordinator.prototype, 'finishLeftovers').mockResolvedValue(),
+    vi.spyOn(Coordinator.prototype, 'finishLeftovers').mockResolvedValue(new Set()),
   'whatever is found prepared is given up': () =>
     vi.spyOn(RangeService.prototype, 'decide').mockResolvedValue('aborted'),
   'whatever is found prepared is applied': () =>
@@ -66,8 +66,8 @@ const MISTAKES_OF_ROUNDS: typeof MISTAKES = {
   'a round that some ranges lack is left as it is': () =>
     vi.spyOn(RangeService.prototype, 'takeBack').mockResolvedValue(),
   'the last round is taken back though it is whole': () =>
-    vi.spyOn(RangeService.prototype, 'note').mockImplementation(function (this: RangeService) {
-      const found = note.call(this)
+    vi.spyOn(RangeService.prototype, 'note').mockImplementation(async function (this: RangeService) {
+      const found = await note.call(this)
       return found && { ...found, next: SYSTEM_RANGE }
     }),
   'a round does not wait for all its ranges': () =>

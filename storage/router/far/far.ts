@@ -15,7 +15,7 @@ import type { Clock } from '../../keys/clock.ts'
 import { type KeySpan, TABLES } from '../../keys/map.ts'
 import { KvError } from '../../range/errors.ts'
 import { readDirectory, readStamp } from '../directory.ts'
-import type { Route, Whereabouts } from '../whereabouts.ts'
+import { NEVER, type Route, type Whereabouts } from '../whereabouts.ts'
 import { KeptRange } from './kept.ts'
 import {
   type Answer,
@@ -28,6 +28,7 @@ import {
   NEWEST,
   type Newest,
   type Read,
+  routesOf,
 } from './reads.ts'
 import { FarScan, type ScanHost } from './scan.ts'
 
@@ -46,6 +47,8 @@ const SIZE_MS = 1000
 /** A checkpoint waits so long for copies that lag: files are cheaper to back up than rows. */
 const COMING_MS = 200
 
+const UNDECIDED: Asked = { wait: () => 'it has no leader, or shares a commit with a range that has none', forget() {} }
+
 class FarEngine implements Engine, ScanHost {
   readonly local: Engine
   readonly whereabouts: Whereabouts
@@ -61,7 +64,7 @@ class FarEngine implements Engine, ScanHost {
   constructor(local: Engine, { whereabouts, ask, clock }: FarOptions) {
     this.local = local
     this.whereabouts = whereabouts
-    this.ask = ask
+    this.ask = (read) => (routesOf(read).some(({ index }) => index === NEVER) ? UNDECIDED : ask(read))
     this.#clock = clock
   }
 
