@@ -90,7 +90,7 @@ export interface GroupOptions {
   aloneMs?(): number
   /** It votes and keeps the log for the others, and has no rows: what is agreed is applied nowhere. */
   readonly isWitness?: boolean | undefined
-  /** One of many beside the group of range 1 (range-groups.ts): that one's lease speaks for it, and all share a turn's fsync. */
+  /** One of many beside the group of range 1 (replication/ranges): that one's lease speaks for it, and all share a turn's fsync. */
   readonly isBeside?: boolean
   /** The member that waits for each commit in its own copy. */
   reader?(): NodeId | undefined

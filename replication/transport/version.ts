@@ -5,7 +5,7 @@
  *     2   leases (../log/leases.ts); signs of life on connections (mesh.ts)
  *     3   leaders that run ahead (../log/group.ts)
  *     4   loads (storage/range/load.ts); questions about other nodes' sessions; packs in GIN indexes; foreign and text search objects
- *     5   a group for each range (../log/range-groups.ts); a quorum of all; changes of shape (server/cluster/shapes)
+ *     5   a group for each range (../ranges); a quorum of all; changes of shape (server/cluster/shapes)
  *     6   commits over several ranges in one step (storage/router/rounds.ts)
  *     7   ranges that only some nodes hold, or another node leads; reads and fragments on other nodes; a running cluster
  *         becomes a distributed one

@@ -5,16 +5,16 @@
  *     primary   ranges' commits ─▶ group ─▶ the others' disks
  *     replica   the primary's commits ─▶ store ─▶ catalogs, indexes, readers
  *
- * In a distributed cluster that group is the system range's, and the other ranges have groups beside it (range-groups.ts). The primary
- * leads them all, and a replica only keeps their logs and rows.
+ * In a distributed cluster that group is the system range's, and the other ranges have groups beside it (replication/ranges). The primary
+ * coordinates all commits; any node keeps and leads ranges.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import { Group } from '../../replication/log/group.ts'
-import type { RangeGroups } from '../../replication/log/range-groups.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
+import type { RangeGroups } from '../../replication/ranges/ranges.ts'
 import { type Credentials, memberCredentials } from '../../replication/transport/certificate.ts'
 import { Mesh } from '../../replication/transport/mesh.ts'
 import { OBJECTS_VERSION, QUORUM_VERSION, VERSION } from '../../replication/transport/version.ts'

@@ -7,7 +7,7 @@
  *     every message        whose history it belongs to
  */
 import type { GroupMessage } from '../../replication/log/group.ts'
-import type { RangeMessage } from '../../replication/log/range-groups.ts'
+import type { RangeMessage } from '../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { type Copies, type CopiesMessage, isAboutCopies } from './copies.ts'

@@ -2,10 +2,10 @@
 
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import type { Group } from '../../replication/log/group.ts'
-import type { RangeGroups } from '../../replication/log/range-groups.ts'
 import { everyone } from '../../replication/raft/members.ts'
 import type { Members } from '../../replication/raft/message.ts'
 import { countVotes } from '../../replication/raft/quorum.ts'
+import type { RangeGroups } from '../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { versionOf } from '../../replication/transport/version.ts'
 import { type ClusterNode, PIDS_PER_NODE } from '../../sql/session/cluster.ts'

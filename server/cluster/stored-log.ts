@@ -17,7 +17,7 @@ import { agreementBytes, FIRST_AGREEMENT } from './policy.ts'
 
 type Machine = ReturnType<typeof openMachine>
 
-export const loadRangeGroups = () => import('../../replication/log/range-groups.ts')
+export const loadRangeGroups = () => import('../../replication/ranges/ranges.ts')
 
 export const machineOf = (engine: Engine): Machine => openMachine(engine, 'range/1', () => {})
 

@@ -6,8 +6,8 @@
  */
 import { EntryStore } from '../../replication/log/entry-store.ts'
 import { Group, type GroupMessage } from '../../replication/log/group.ts'
-import { foundRanges, RangeGroups, type RangeMessage } from '../../replication/log/range-groups.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
+import { foundRanges, RangeGroups, type RangeMessage } from '../../replication/ranges/ranges.ts'
 import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import { VERSION } from '../../replication/transport/version.ts'
 import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory.ts'

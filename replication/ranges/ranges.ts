@@ -1,7 +1,7 @@
 /**
  * The ranges of a distributed cluster on one node, beside the system range. Each has a Raft group among the nodes that hold it; the
  * system range's leader coordinates all commits, and reaches each range through its leader. This puts the parts together
- * (../ranges), sorts their messages, and gives them their pace.
+ * of this folder, sorts their messages, and gives them their pace.
  *
  *     coordinator   router ─▶ links ───── request ─────▶ desk ─▶ group ─▶ the other holders
  *     every node    directory ─▶ replicas: founded, copied, dropped
@@ -22,14 +22,14 @@ import {
   split,
   writeChange,
 } from '../../storage/router/directory.ts'
+import type { Group } from '../log/group.ts'
 import { everyone, isJoint } from '../raft/members.ts'
-import { type Host, LOOK_MS } from '../ranges/host.ts'
-import { Links } from '../ranges/links.ts'
-import type { RangeMessage } from '../ranges/messages.ts'
-import { Replicas } from '../ranges/replicas.ts'
-import { wantedMembers } from '../ranges/steering.ts'
 import { PLACES_VERSION } from '../transport/version.ts'
-import type { Group } from './group.ts'
+import { type Host, LOOK_MS } from './host.ts'
+import { Links } from './links.ts'
+import type { RangeMessage } from './messages.ts'
+import { Replicas } from './replicas.ts'
+import { wantedMembers } from './steering.ts'
 
 export type { RangeMessage }
 
