@@ -131,7 +131,7 @@ export function systemKey(name: string): Key {
 }
 
 /** Comes with garbage collection: readers at an older snapshot would miss versions from there on. */
-export const GARBAGE_MARK = systemKey('garbage')
+export const GARBAGE_MARK: Key = systemKey('garbage')
 
 /** All system keys whose name begins so. */
 export function systemSpan(beginning: string): KeySpan {
