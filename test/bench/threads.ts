@@ -42,7 +42,7 @@ interface Work {
   readonly lines: readonly Line[]
   /** It takes long, and threads have no part in it: the server with one is left out. */
   readonly isLong?: boolean
-  /** A run before the rounds does not count: Alopex has much code to compile for it. */
+  /** Three runs before the rounds do not count: Alopex has much code to compile for it. */
   readonly warmsUp?: boolean
   run(server: TestServer): Promise<readonly number[]>
 }
@@ -187,7 +187,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
 /** By server, the figures of each round. */
 async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<(readonly number[])[][]> {
   const samples = servers.map((): (readonly number[])[] => [])
-  for (let round = work.warmsUp === true ? -1 : 0; round < rounds; round++) {
+  for (let round = work.warmsUp === true ? -3 : 0; round < rounds; round++) {
     for (const [i, server] of servers.entries()) {
       if ((i === 0 && round < 0) || (i === 1 && work.isLong === true)) continue
       const figures = await work.run(server)
