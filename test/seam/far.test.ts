@@ -98,6 +98,7 @@ describe('rows on other nodes', () => {
     await fill(whole, 0, ROWS)
     const manner = fc.oneof(
       fc.record({ reverse: fc.boolean(), tombstones: fc.boolean(), versions: fc.boolean() }),
+      fc.record({ reverse: fc.boolean(), ahead: fc.constant(true) }),
       fc.constant({ countOnly: true }),
       fc.constant({ valueBytes: 48 }),
     )

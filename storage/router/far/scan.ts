@@ -3,7 +3,7 @@
  * other range is fetched in growing pieces, the next one while this one is read.
  *
  * A copy may go in the middle of a leg. The page at hand is then dropped, and another leg begins behind the last row that was
- * given. Where rows come without keys they are counted instead: the snapshot has the same rows on every node.
+ * given. Local rows of a snapshot are only counted for that, as they may come without keys: it has the same rows on every node.
  */
 import type { Engine, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
 import { nextRow } from '../../engine/page.ts'
@@ -118,7 +118,8 @@ export class FarScan implements Scanner {
       else this.#passed(leg)
       return undefined
     }
-    if (this.#options.countOnly || this.#options.valueBytes !== undefined) leg.counted += page.count
+    const { ahead, countOnly, valueBytes, tombstones, versions } = this.#options
+    if ((ahead || countOnly || valueBytes !== undefined) && !tombstones && !versions) leg.counted += page.count
     else this.#reached(lastOf(page))
     return page
   }
