@@ -12,7 +12,6 @@
  * that commits all that is waiting with one fsync.
  */
 import type { Key, Timestamp } from '../keys/brand.ts'
-import type { KeySpan } from '../keys/map.ts'
 
 /** `data` holds rows and index entries; `raft` and `state` the log and hard state of replicas; `local` what is derived. */
 export const COLUMN_FAMILIES = ['data', 'raft', 'state', 'local'] as const
@@ -160,7 +159,7 @@ export interface Engine {
    * The same of an engine that reads from other nodes too. Gives the spans in which the copy may lack what was visible at the call;
    * undefined: it is as any other store's.
    */
-  checkpointOwn?(path: string): Promise<readonly KeySpan[] | undefined>
+  checkpointOwn?(path: string): Promise<readonly Pick<ScanOptions, 'from' | 'to'>[] | undefined>
   /** Bytes on disk and in memory between two keys, approximately. */
   approximateBytes(from: Key, to: Key): number
   /** Blocks that this thread has found in the cache, and those it has read. */

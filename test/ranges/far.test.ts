@@ -1,7 +1,7 @@
 /** Five nodes that speak TLS, whose coordinator holds no rows: SQL, holders that fail, backups, and what is left after a lost majority. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -129,7 +129,8 @@ test('a backup under transfers is whole, and so is what follows it; a killed hol
   expect(await ask(restored, ITEMS)).toEqual([[3000, 4_501_500]])
   await until(async () => {
     await sql('update accounts set balance = balance where id = 0')
-    return (await run('alopex-cli', 'restore', 'backups', 'later', '--at', moment)).includes('is in later')
+    await run('alopex-cli', 'restore', 'backups', 'later', '--at', moment)
+    return existsSync(join(folder, 'later'))
   })
   expect(await ask(await opened('later'), audit(acknowledged))).toEqual(BALANCED)
 })
