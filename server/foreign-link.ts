@@ -62,26 +62,14 @@ class DriverLink implements Link {
   async #connect(options: Options, needsPassword: boolean, mode: string): Promise<void> {
     const { Client } = (await import('pg')).default
     if (this.isClosed) return
-    const host = options.get('host') || options.get('hostaddr') || 'localhost'
-    const port = Number(options.get('port') || 5432)
-    if (!Number.isInteger(port) || port < 1 || port > 65_535)
-      throw new Error(`invalid port number: "${options.get('port')}"`)
     let wasAsked = false
     const client = new Client({
-      host,
-      port,
-      user: options.get('user'),
-      database: options.get('dbname') || options.get('user'),
-      // As a function, it also keeps the driver from looking for a password of this process.
+      ...clientConfig(options, mode),
       password() {
         wasAsked = true
         return options.get('password') ?? ''
       },
-      ssl: mode !== 'disable' && !host.startsWith('/') && tlsOf(mode, options),
-      options: options.get('options'),
       application_name: options.get('application_name') ?? 'postgres_fdw',
-      connectionTimeoutMillis: 1000 * Number(options.get('connect_timeout') ?? 0),
-      keepAlive: options.get('keepalives') !== '0',
       types: { getTypeParser: () => String },
     })
     this.#client = client
@@ -100,7 +88,7 @@ class DriverLink implements Link {
     try {
       await client.connect()
     } catch (error) {
-      if (!['allow', 'prefer'].includes(mode) || !/does not support SSL/.test((error as Error).message)) throw error
+      if (!lacksTls(error, mode)) throw error
       return this.#connect(options, needsPassword, 'disable')
     }
     if (needsPassword && !wasAsked)
@@ -193,6 +181,30 @@ function refusalOf(rowBytes: number): SqlError | undefined {
     hint: 'Ask for fewer rows at once: with FETCH from a cursor, or a smaller fetch_size.',
   })
 }
+
+/** libpq's options as the driver's, with this sslmode. */
+export function clientConfig(options: Options, mode: string): pg.ClientConfig {
+  const host = options.get('host') || options.get('hostaddr') || 'localhost'
+  const port = Number(options.get('port') || 5432)
+  if (!Number.isInteger(port) || port < 1 || port > 65_535)
+    throw new Error(`invalid port number: "${options.get('port')}"`)
+  return {
+    host,
+    port,
+    user: options.get('user'),
+    database: options.get('dbname') || options.get('user'),
+    // As a function, it keeps the driver from looking for a password of this process.
+    password: () => options.get('password') ?? '',
+    ssl: mode !== 'disable' && !host.startsWith('/') && tlsOf(mode, options),
+    options: options.get('options'),
+    connectionTimeoutMillis: 1000 * Number(options.get('connect_timeout') ?? 0),
+    keepAlive: options.get('keepalives') !== '0',
+  }
+}
+
+/** And this sslmode does without. */
+export const lacksTls = (error: unknown, mode: string): boolean =>
+  ['allow', 'prefer'].includes(mode) && /does not support SSL/.test((error as Error).message)
 
 /** By libpq's sslmode. As there, a root certificate that is given is checked. */
 export function tlsOf(mode: string, options: Options): ConnectionOptions {

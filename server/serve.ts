@@ -17,6 +17,7 @@ import { ServerConfiguration } from './configuration.ts'
 import { openDoors } from './doors/doors.ts'
 import { createListener, type ListenAddress, type Listener, type TlsFiles } from './listener.ts'
 import { beginLinesWith, createLog, type Log } from './log.ts'
+import { watchSubscriptions } from './transfer/changes/watch.ts'
 import { type Host, receiveVisitors } from './visitors.ts'
 import {
   clientsMax,
@@ -91,6 +92,7 @@ export async function serve(config: Config, version: string, open: OpenTopology)
     withTls(next, () => listener.reload(hba, tls ?? topology.tls))
   }
   runs({ listener, topology, visitors: receiveVisitors(resolve(config.data), topology.database, log) })
+  watchSubscriptions(topology.database, log)
   warn(config, topology.database, hba, around, log)
   process.stdout.on('error', (error) => log.warn(`could not write to standard output: ${error.message}`))
   process.stdout.write(`${readyLine(config, version, addresses, doors)}\n`)

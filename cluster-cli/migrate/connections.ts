@@ -1,37 +1,12 @@
 /** The two servers of a migration: how they are named, and sessions in which a value has the same text on both. */
 import pg from 'pg'
 import { tlsOf } from '../../server/foreign-link.ts'
+import { SETTINGS } from '../../server/transfer/changes/change.ts'
 import { connectionOptions } from '../../sql/foreign/connection-string.ts'
 import { MOVED_TO } from '../../sql/session/settings-cluster.ts'
 import { opened } from '../replication.ts'
 
 export const APPLICATION = 'alopex-cluster migrate'
-/** On both sides, the schema of what a migration keeps for itself. */
-export const OWN_SCHEMA = 'alopex_migration'
-
-const SETTINGS = Object.entries({
-  client_encoding: 'UTF8',
-  standard_conforming_strings: 'on',
-  DateStyle: 'ISO, YMD',
-  IntervalStyle: 'postgres',
-  TimeZone: 'UTC',
-  extra_float_digits: '3',
-  bytea_output: 'hex',
-  lc_monetary: 'C',
-  xmloption: 'content',
-  statement_timeout: '0',
-  lock_timeout: '0',
-  idle_session_timeout: '0',
-  idle_in_transaction_session_timeout: '0',
-  default_transaction_isolation: 'read committed',
-  default_transaction_read_only: 'off',
-  synchronous_commit: 'on',
-  check_function_bodies: 'off',
-  row_security: 'off',
-  'alopex.read_from': 'primary',
-})
-  .map(([name, value]) => `SET ${name} = '${value}'`)
-  .join('; ')
 
 /** `host:port`, `host:port/database`, or what psql takes: a URL, or `host=… dbname=…`. */
 export function readFrom(text: string, user: string): pg.ClientConfig {
@@ -84,7 +59,8 @@ export class Connections {
   async openSource(config: Parameters<Connections['open']>[0]): Promise<pg.Client> {
     const client = await this.open(config)
       .catch((error: unknown) => {
-        if (!(error instanceof pg.DatabaseError) || error.code !== '57P03' || !/ moved /.test(error.message)) throw error
+        if (!(error instanceof pg.DatabaseError) || error.code !== '57P03' || !/ moved /.test(error.message))
+          throw error
         return this.open({ ...config, options: `${config.options ?? ''} -c ${MOVED_TO}=` })
       })
       .catch((error: NodeJS.ErrnoException) => {

@@ -3,27 +3,11 @@
  * whose things are, who may use them, and policies. Read twice, the two readings also tell whether somebody has run DDL.
  */
 import type pg from 'pg'
+import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../server/transfer/changes/tables.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
-import { NOT_OF_EXTENSION, OWN, schemaOf } from '../../server/transfer/schema.ts'
-import { column, OWN_SCHEMA } from './connections.ts'
-
-export interface Table {
-  /** At the source. */
-  readonly oid: number
-  readonly schema: string
-  readonly name: string
-  /** Not the generated ones. */
-  readonly columns: readonly string[]
-  readonly types: readonly string[]
-  /** The columns that tell its rows apart; none: all together do. */
-  readonly key: readonly string[]
-  /** As pg_class.relreplident. */
-  readonly identity: 'd' | 'n' | 'f' | 'i'
-  readonly isLogged: boolean
-  readonly hasUniqueIndex: boolean
-  /** By a foreign key. */
-  readonly isReferenced: boolean
-}
+import { NOT_OF_EXTENSION, schemaOf } from '../../server/transfer/schema.ts'
+import { SUBSCRIPTION_SCHEMA } from '../../sql/ddl/subscription-schema.ts'
+import { column } from './connections.ts'
 
 export interface Definitions {
   /** Those that have rows of their own. */
@@ -31,23 +15,9 @@ export interface Definitions {
   readonly statements: readonly string[]
 }
 
-const USERS = `nspname ${OWN} AND nspname <> '${OWN_SCHEMA}'`
 const NAME = `format('%I.%I', nspname, relname)`
-const RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-  WHERE ${USERS} AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')}`
 const ROUTINES = `pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_proc', 'p.oid')}`
 const TYPES = `pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_type', 't.oid')}`
-const COLUMNS = `FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum`
-
-const TABLES = `SELECT c.oid, nspname AS schema, relname AS name,
-    ARRAY(SELECT attname::text ${COLUMNS}) AS columns, ARRAY(SELECT format_type(atttypid, atttypmod) ${COLUMNS}) AS types,
-    ARRAY(SELECT attname::text FROM pg_index, generate_series(0, indnkeyatts - 1) place, pg_attribute
-      WHERE indrelid = c.oid AND indimmediate AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
-        AND attrelid = c.oid AND attnum = indkey[place] ORDER BY place) AS key,
-    relreplident::text AS identity, relpersistence = 'p' AS "isLogged",
-    EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)) AS "hasUniqueIndex",
-    EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid) AS "isReferenced"
-  FROM ${RELATIONS} AND relkind = 'r' ORDER BY c.oid`
 
 /** What has an owner and rights. An owned sequence changes its owner with its table. */
 const OBJECTS = `(
@@ -83,12 +53,6 @@ const RIGHTS = [
      FROM pg_policy y, ${RELATIONS} AND polrelid = c.oid ORDER BY y.oid`,
 ]
 
-export async function readTables(client: pg.ClientBase): Promise<readonly Table[]> {
-  const { rows } = await client.query<Table>(TABLES)
-  // Changes do not tell generated columns.
-  return rows.map((table) => (table.key.every((name) => table.columns.includes(name)) ? table : { ...table, key: [] }))
-}
-
 export async function readDefinitions(client: pg.ClientBase): Promise<Definitions> {
   const { before, after } = await schemaOf(client, [], true)
   const statements = [...before, ...after].filter((text) => !text.startsWith('SELECT setval(') && !isOwn(text))
@@ -96,7 +60,8 @@ export async function readDefinitions(client: pg.ClientBase): Promise<Definition
   return { tables: await readTables(client), statements }
 }
 
-const isOwn = (statement: string): boolean => new RegExp(`\\b${OWN_SCHEMA}(\\.|$)`).test(statement)
+const isOwn = (statement: string): boolean =>
+  new RegExp(`\\b(${OWN_SCHEMA}|${SUBSCRIPTION_SCHEMA})(\\.|$)`).test(statement)
 
 /** For people: the first thing that is not as it was. undefined: there is none. */
 export function difference(then: Definitions, now: Definitions): string | undefined {
@@ -152,6 +117,8 @@ const NOT_CARRIED = {
   casts: made('pg_cast'),
   collations: made('pg_collation'),
   'text search configurations': made('pg_ts_config'),
+  subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
+    SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
   'event triggers': 'pg_event_trigger',
   'default privileges': 'pg_default_acl',
   'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'

@@ -1,20 +1,20 @@
 /** An Alopex server or cluster as the source. Its store's versions are the log (sql/session/row-changes.ts). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
-import { MOVED_TO, MOVING } from '../../sql/session/settings-cluster.ts'
-import { APPLICATION, column } from './connections.ts'
-import type { Definitions, Table } from './definitions.ts'
 import {
   BrokenOff,
   type Change,
   type Piece,
   type Position,
   type Row,
-  redefined,
-  type Source,
   type Stream,
-} from './source.ts'
+} from '../../server/transfer/changes/change.ts'
+import type { Table } from '../../server/transfer/changes/tables.ts'
+import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
+import { MOVED_TO, MOVING } from '../../sql/session/settings-cluster.ts'
+import { APPLICATION, column } from './connections.ts'
+import type { Definitions } from './definitions.ts'
+import { redefined, type Source } from './source.ts'
 
 const ENDING_MS = 30_000
 

@@ -6,12 +6,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
+import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
+import { Decoder, type Relation, readPosition, startCommand } from '../../server/transfer/changes/pgoutput.ts'
+import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
+import { WalStream } from '../../server/transfer/changes/wal-stream.ts'
 import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
-import { column, OWN_SCHEMA } from './connections.ts'
-import { type Definitions, readTables, type Table, tableNames } from './definitions.ts'
-import { Decoder, positionText, readPosition } from './pgoutput.ts'
-import { BrokenOff, type Position, redefined, type Source, type Stream } from './source.ts'
-import { WalStream } from './wal-stream.ts'
+import { column } from './connections.ts'
+import { type Definitions, tableNames } from './definitions.ts'
+import { redefined, type Source } from './source.ts'
 
 const REFUSAL = `${OWN_SCHEMA}.refuse()`
 const HAS_MOVED = 'has moved to'
@@ -23,6 +25,14 @@ function published({ isLogged, identity, key, hasUniqueIndex }: Table): 'all' | 
   if (identity === 'f' || (identity !== 'n' && key.length > 0)) return 'all'
   // A row that is inserted again after a delete would meet itself.
   return hasUniqueIndex ? 'nothing' : 'inserts'
+}
+
+function unchanged(relation: Relation, tables: readonly Table[]): Table {
+  const table = tables.find(({ oid }) => oid === relation.oid)
+  if (table?.columns.join('\0') !== relation.columns.join('\0'))
+    throw redefined(`${nameOf(relation)} has other columns`)
+  if (table.identity !== relation.identity) throw redefined(`${nameOf(table)} has another replica identity`)
+  return table
 }
 
 export class PostgresSource implements Source {
@@ -85,9 +95,9 @@ export class PostgresSource implements Source {
     const [confirmed] = await column(this.#client, text, [name])
     if (confirmed === undefined || readPosition(confirmed) > after)
       throw new BrokenOff(`the source's slot ${name} is gone, or no longer has the changes that the target lacks`)
-    const options = `proto_version '1', publication_names ${literal(`${name}_all,${name}_inserts`)}`
-    const command = `START_REPLICATION SLOT ${quoted(name)} LOGICAL ${positionText(after)} (${options})`
-    return new WalStream(await this.#openReplication(), command, new Decoder(tables), after)
+    const command = startCommand(name, [`${name}_all`, `${name}_inserts`], after)
+    const decoder = new Decoder((relation) => unchanged(relation, tables))
+    return new WalStream(await this.#openReplication(), command, decoder, after)
   }
 
   /** `stopWrites` ends with a commit that waits for the disk, and so for all before it. */

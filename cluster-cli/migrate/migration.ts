@@ -8,16 +8,18 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
+import { Applier } from '../../server/transfer/changes/applier.ts'
+import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
+import { copyTable, sumOf } from '../../server/transfer/changes/rows.ts'
+import { OWN_SCHEMA, type Table } from '../../server/transfer/changes/tables.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
-import { Applier } from './applier.ts'
-import { type Connections, column, isPassing, OWN_SCHEMA, withConnections } from './connections.ts'
+import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import { difference, isEmpty, lastStatements, leftBehind, readDefinitions, schemaNames } from './definitions.ts'
 import { AlopexSource } from './from-alopex.ts'
 import { PostgresSource } from './from-postgres.ts'
 import { advance, dropProgress, type Progress, readProgress, writeProgress } from './progress.ts'
-import { copyTable, sumOf } from './rows.ts'
-import { BrokenOff, type Position, redefined, type Source, type Stream } from './source.ts'
+import { redefined, type Source } from './source.ts'
 
 /** Advisory locks at the target: of whoever writes there, and of a switch that waits for it. */
 const [WRITING, WANTED] = ['1634496368, 1', '1634496368, 2']
@@ -234,7 +236,7 @@ export class Migration {
     this.#route.say(`${counted(tables.length, 'table')}, ${counted(rows, 'row')}: counts and checksums are equal`)
   }
 
-  async #copyAgain(table: Progress['definitions']['tables'][number]): Promise<void> {
+  async #copyAgain(table: Table): Promise<void> {
     await this.#applier.empty(table)
     this.#route.say(`copied ${nameOf(table)} again: ${counted(await copyTable(this.#from, this.#to, table), 'row')}`)
   }

@@ -6,9 +6,10 @@
  *      the target has: definitions, some rows   all up to the position   everything
  */
 import type pg from 'pg'
-import { column, OWN_SCHEMA } from './connections.ts'
+import type { Position } from '../../server/transfer/changes/change.ts'
+import { OWN_SCHEMA } from '../../server/transfer/changes/tables.ts'
+import { column } from './connections.ts'
 import type { Definitions } from './definitions.ts'
-import type { Position } from './source.ts'
 
 const TABLE = `${OWN_SCHEMA}.progress`
 

@@ -1,33 +1,7 @@
 /** A database that is being moved, whatever serves it: its rows at one moment, what changes after that, and the end of its writes. */
-import type { Definitions, Table } from './definitions.ts'
-
-/** A value for each column of its table, as text. */
-export type Row = readonly (string | null)[]
-/** undefined: a large value that has not changed, and was not sent. */
-export type PartialRow = readonly (string | null | undefined)[]
-
-export type Change =
-  /** One step of a transaction: an insert has no `old`, a delete no `row`. Of `old` only the key need be known. */
-  | { readonly kind: 'step'; readonly table: Table; readonly old?: PartialRow; readonly row?: PartialRow }
-  /** All that several transactions did to a row. The rows of such changes fit each other only when all have come. */
-  | { readonly kind: 'net'; readonly table: Table; readonly old?: Row; readonly row?: Row }
-  | { readonly kind: 'truncate'; readonly table: Table }
-
-/** A moment of the source; later ones are larger. */
-export type Position = bigint
-
-export interface Piece {
-  readonly changes: readonly Change[]
-  /** With it all transactions up to there have come, and nothing of a later one. undefined: more has to come first. */
-  readonly upTo: Position | undefined
-  /** Definitions may have changed. */
-  readonly isRedefined?: boolean
-}
-
-export interface Stream {
-  /** Asking says that the last `upTo` is safe at the target. Without a change for `waitMs`, the piece is empty. */
-  next(waitMs: number): Promise<Piece>
-}
+import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
+import type { Table } from '../../server/transfer/changes/tables.ts'
+import type { Definitions } from './definitions.ts'
 
 export interface Source {
   /** Says what keeps its changes from being read, before anything is made. */
@@ -51,8 +25,5 @@ export interface Source {
   resumeWrites(): Promise<void>
   state(): Promise<'open' | 'stopped' | 'moved'>
 }
-
-/** The migration cannot go on from where it is: it has to begin anew. */
-export class BrokenOff extends Error {}
 
 export const redefined = (what: string): BrokenOff => new BrokenOff(`definitions have changed at the source: ${what}`)

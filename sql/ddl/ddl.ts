@@ -31,6 +31,7 @@ import { registerRules } from './rules.ts'
 import { registerSchemas } from './schemas.ts'
 import { registerSequences } from './sequences.ts'
 import { registerStatistics } from './statistics.ts'
+import { registerSubscriptions } from './subscriptions.ts'
 import { registerTableAs } from './table-as.ts'
 import { registerCreateTable } from './table-create.ts'
 import { registerTextSearchStatements } from './text-search.ts'
@@ -73,6 +74,7 @@ export function registerDdl(): void {
   registerPolicies()
   registerStatistics()
   registerPublications()
+  registerSubscriptions()
   registerForeignServers()
   registerForeignTableStatements()
   registerDatabases()

@@ -135,9 +135,6 @@ export function registerDropAbsent(): void {
       throw sqlError('2BP01', `tablespace "${tablespacename}" is required by the database system`)
     return skip(session, missing(`tablespace "${tablespacename}"`), missing_ok, 'DROP TABLESPACE')
   })
-  define('DropSubscriptionStmt', (session, { subname, missing_ok }) =>
-    skip(session, missing(`subscription "${subname}"`), missing_ok, 'DROP SUBSCRIPTION'),
-  )
 }
 
 function skip(session: Ddl['session'], error: SqlError, ifExists: boolean | undefined, tag: string): string {

@@ -13,8 +13,6 @@ const NAMES = {
   CreateTransformStmt: 'CREATE TRANSFORM',
   CreatePLangStmt: 'CREATE LANGUAGE',
   CreateAmStmt: 'CREATE ACCESS METHOD',
-  CreateSubscriptionStmt: 'CREATE SUBSCRIPTION',
-  AlterSubscriptionStmt: 'ALTER SUBSCRIPTION',
   CreateTableSpaceStmt: 'CREATE TABLESPACE',
   AlterTableSpaceOptionsStmt: 'ALTER TABLESPACE',
   AlterObjectDependsStmt: 'ALTER ... DEPENDS ON EXTENSION',

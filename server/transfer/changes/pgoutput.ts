@@ -4,9 +4,9 @@
  *
  *     w Begin · w Relation · w Insert, Update, Delete, Truncate … · w Commit · k (nothing else up to here) · w Begin …
  */
-import { nameOf } from '../../server/transfer/formats.ts'
-import type { Table } from './definitions.ts'
-import { type Change, type PartialRow, type Position, redefined } from './source.ts'
+import { literal, quoted } from '../formats.ts'
+import type { Change, PartialRow, Position } from './change.ts'
+import type { Table } from './tables.ts'
 
 /** A letter, two positions and a time. */
 const DATA_HEAD_BYTES = 25
@@ -16,6 +16,12 @@ export const readPosition = (text: string): Position => {
   return (BigInt(`0x${high}`) << 32n) + BigInt(`0x${low}`)
 }
 export const positionText = (at: Position): string => `${(at >> 32n).toString(16)}/${(at & 0xffff_ffffn).toString(16)}`
+
+/** The command that begins all that, with the transactions that are committed after a position. */
+export function startCommand(slot: string, publications: readonly string[], after: Position): string {
+  const options = `proto_version '1', publication_names ${literal(publications.map(quoted).join(','))}`
+  return `START_REPLICATION SLOT ${quoted(slot)} LOGICAL ${positionText(after)} (${options})`
+}
 
 /** All up to `safe` may be forgotten. `asks`: the server is to say at once how far it has come. */
 export function statusUpdate(safe: Position, asks: boolean): Buffer {
@@ -27,14 +33,19 @@ export function statusUpdate(safe: Position, asks: boolean): Buffer {
   return message
 }
 
+/** A table as the source describes it, before its first change and after DDL. */
+export type Relation = Pick<Table, 'oid' | 'schema' | 'name' | 'columns' | 'key' | 'identity'>
+
 export class Decoder {
-  readonly #tables: ReadonlyMap<number, Table>
+  readonly #tableOf: (relation: Relation) => Table | undefined
+  readonly #tables = new Map<number, Table | undefined>()
   #isInTransaction = false
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
 
-  constructor(tables: readonly Table[]) {
-    this.#tables = new Map(tables.map((table) => [table.oid, table]))
+  /** `tableOf` gives undefined for one whose changes are left out. */
+  constructor(tableOf: (relation: Relation) => Table | undefined) {
+    this.#tableOf = tableOf
   }
 
   /** A position: all transactions before it have come. */
@@ -52,16 +63,19 @@ export class Decoder {
         // Behind its flags and where its record begins.
         return message.readBigUInt64BE(this.#at + 9)
       case 'R':
-        this.#checkRelation()
+        this.#describe()
         return []
       case 'I':
       case 'U':
-      case 'D':
-        return [this.#step(letter)]
+      case 'D': {
+        const table = this.#table()
+        return table === undefined ? [] : [this.#step(letter, table)]
+      }
       case 'T': {
         const count = this.#number(4)
         this.#at++
-        return Array.from({ length: count }, () => ({ kind: 'truncate', table: this.#table() }))
+        const tables = Array.from({ length: count }, () => this.#table() ?? []).flat()
+        return tables.map((table) => ({ kind: 'truncate', table }))
       }
       case 'Y': // a type's name
       case 'O': // where a transaction was first committed
@@ -71,25 +85,21 @@ export class Decoder {
     }
   }
 
-  #checkRelation(): void {
-    // A partition's root is described too.
-    const table = this.#tables.get(this.#number(4))
-    if (table === undefined) return
-    this.#name()
-    this.#name()
-    const identity = this.#letter()
+  #describe(): void {
+    const [oid, schema, name] = [this.#number(4), this.#name(), this.#name()]
+    const identity = this.#letter() as Table['identity']
+    const key: string[] = []
     const columns = Array.from({ length: this.#number(2) }, () => {
-      this.#at++
-      const name = this.#name()
+      const [flags, column] = [this.#number(1), this.#name()]
+      // Its type.
       this.#at += 8
-      return name
+      if (flags === 1 && identity !== 'f') key.push(column)
+      return column
     })
-    if (columns.join('\0') !== table.columns.join('\0')) throw redefined(`${nameOf(table)} has other columns`)
-    if (identity !== table.identity) throw redefined(`${nameOf(table)} has another replica identity`)
+    this.#tables.set(oid, this.#tableOf({ oid, schema, name, columns, key, identity }))
   }
 
-  #step(letter: 'I' | 'U' | 'D'): Change {
-    const table = this.#table()
+  #step(letter: 'I' | 'U' | 'D', table: Table): Change {
     const isNew = this.#letter() === 'N'
     const first = this.#row()
     if (letter === 'I') return { kind: 'step', table, row: first }
@@ -100,11 +110,8 @@ export class Decoder {
     return { kind: 'step', table, old: first, row: this.#row() }
   }
 
-  #table(): Table {
-    const oid = this.#number(4)
-    const table = this.#tables.get(oid)
-    if (table === undefined) throw redefined(`it tells of a new table, with the oid ${oid}`)
-    return table
+  #table(): Table | undefined {
+    return this.#tables.get(this.#number(4))
   }
 
   #row(): PartialRow {

@@ -1,7 +1,7 @@
 /** A replication slot of PostgreSQL's, read piece by piece. The server sends ahead until too much waits here. */
 import pg from 'pg'
+import type { Change, Piece, Position, Stream } from './change.ts'
 import { type Decoder, statusUpdate } from './pgoutput.ts'
-import type { Change, Piece, Position, Stream } from './source.ts'
 
 const WAITING_BYTES_MAX = 4 << 20
 /** The server ends a connection that is silent for wal_sender_timeout. */

@@ -1,9 +1,9 @@
 /** A whole table: copied from one server to the other, and compared on both. */
 import type pg from 'pg'
-import { copyIn, copyOut } from '../../server/transfer/copy-streams.ts'
-import { nameOf, quoted } from '../../server/transfer/formats.ts'
+import { copyIn, copyOut } from '../copy-streams.ts'
+import { nameOf, quoted } from '../formats.ts'
 import { copyFrom } from './applier.ts'
-import type { Table } from './definitions.ts'
+import type { Table } from './tables.ts'
 
 /** The target holds a transaction's rows in memory: a large table takes several. */
 const TRANSACTION_BYTES = 16 << 20

@@ -8,10 +8,10 @@
  * those did at the source is among the changes.
  */
 import type pg from 'pg'
-import { copyIn } from '../../server/transfer/copy-streams.ts'
-import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
-import type { Table } from './definitions.ts'
-import { BrokenOff, type Change, type PartialRow, type Row } from './source.ts'
+import { copyIn } from '../copy-streams.ts'
+import { literal, nameOf, quoted } from '../formats.ts'
+import { BrokenOff, type Change, type PartialRow, type Row } from './change.ts'
+import type { Table } from './tables.ts'
 
 /** Of one statement, or one message of a COPY. */
 const ROWS_MAX = 500
@@ -48,7 +48,7 @@ export class Applier {
 
   async empty(table: Table): Promise<void> {
     this.#gathered.delete(table)
-    await this.#client.query(`${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`)
+    await this.#client.query(emptying(table))
   }
 
   async #gather({ kind, table, old, row }: Exclude<Change, { kind: 'truncate' }>): Promise<void> {
@@ -90,11 +90,19 @@ const cellOf = (table: Table, row: PartialRow, name: string): string => row[tabl
 const keyOf = (table: Table, row: PartialRow): string =>
   JSON.stringify(table.key.length === 0 ? row : table.key.map((name) => cellOf(table, row, name)))
 
+/** TRUNCATE would want the tables that refer to it emptied too. */
+export const emptying = (table: Table): string =>
+  `${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`
+
+/** A condition for that row; without a key, for one of those that are like it. */
+export const isOneRow = (table: Table, row: PartialRow): string =>
+  table.key.length > 0
+    ? isRow(table, row)
+    : `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, row)} LIMIT 1)`
+
 function conditionsFor(table: Table, rows: readonly PartialRow[]): readonly string[] {
   const [first, second] = table.key
-  if (first === undefined)
-    return rows.map((row) => `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, row)} LIMIT 1)`)
-  if (second !== undefined) return rows.map((row) => isRow(table, row))
+  if (first === undefined || second !== undefined) return rows.map((row) => isOneRow(table, row))
   return [`${quoted(first)} IN (${rows.map((row) => literal(cellOf(table, row, first))).join(', ')})`]
 }
 

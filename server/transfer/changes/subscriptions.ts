@@ -1,0 +1,289 @@
+/**
+ * Runs the subscriptions that statements have noted (sql/ddl/subscriptions.ts). The node that takes writes looks every second which
+ * there are, and has a subscriber for each:
+ *
+ *     a temporary slot's snapshot ─▶ the tables' rows, and its position, in one commit
+ *     the subscription's slot     ─▶ transactions after that position, and the new one, in one commit each time
+ *
+ * Unlike a migration's target, the tables may have rows, columns and triggers of their own: each change is a statement of its own.
+ */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
+import { SUBSCRIPTIONS } from '../../../sql/ddl/subscription-schema.ts'
+import { connectionOptions } from '../../../sql/foreign/connection-string.ts'
+import type { Database } from '../../../sql/session/session.ts'
+import { clientConfig, lacksTls } from '../../foreign-link.ts'
+import { Client } from '../../library/client.ts'
+import { Config } from '../../library/config.ts'
+import type { Log } from '../../log.ts'
+import type { Topology } from '../../serve.ts'
+import { literal, nameOf, quoted } from '../formats.ts'
+import { emptying, isOneRow } from './applier.ts'
+import { type Change, type Position, SETTINGS } from './change.ts'
+import { Decoder, positionText, type Relation, readPosition, startCommand } from './pgoutput.ts'
+import { copyTable } from './rows.ts'
+import { readTables, type Table } from './tables.ts'
+import { WalStream } from './wal-stream.ts'
+
+const RETRY_MS = 3000
+const IDLE_MS = 1000
+/** Changes gather for so long at least. */
+const PACE_MS = 20
+const STATEMENTS_MAX = 200
+
+interface Place {
+  readonly database: string
+  readonly owner: string
+}
+
+interface Subscription {
+  readonly name: string
+  readonly connection: string
+  readonly publications: readonly string[]
+  readonly slot: string
+  readonly tables: readonly (readonly [schema: string, name: string])[]
+  readonly position: string | null
+}
+
+export class Subscriptions {
+  readonly #server: Database
+  readonly #log: Log
+  /** By database and revision. */
+  readonly #running = new Map<string, Subscriber>()
+  #isLooking = false
+
+  constructor(server: Database, log: Log) {
+    this.#server = server
+    this.#log = log
+  }
+
+  /** `places`: the databases that have subscriptions; none on a node that takes no writes. */
+  async look(places: readonly Place[]): Promise<void> {
+    if (this.#isLooking) return
+    this.#isLooking = true
+    try {
+      const unwanted = new Map(this.#running)
+      for (const place of places)
+        for (const revision of await this.#revisionsIn(place)) {
+          const key = `${revision} ${place.database}`
+          if (!unwanted.delete(key))
+            this.#running.set(key, new Subscriber(() => this.#open(place), revision, this.#log))
+        }
+      for (const [key, subscriber] of unwanted) {
+        subscriber.stop()
+        this.#running.delete(key)
+      }
+    } finally {
+      this.#isLooking = false
+    }
+  }
+
+  async #revisionsIn(place: Place): Promise<readonly string[]> {
+    const client = await this.#open(place)
+    try {
+      const { rows } = await client.query<{ revision: string }>(`SELECT revision FROM ${SUBSCRIPTIONS} WHERE enabled`)
+      return rows.map(({ revision }) => revision)
+    } catch (error) {
+      // The last one has just been dropped.
+      if ((error as pg.DatabaseError).code === '42P01') return []
+      throw error
+    } finally {
+      await client.end()
+    }
+  }
+
+  async #open({ database, owner: user }: Place): Promise<pg.Client> {
+    const store = { database: this.#server } as Topology
+    const client = new Client(
+      { find: () => Promise.resolve({ store }) },
+      { ...Config.default().options, user, database },
+    )
+    await client.connect()
+    await client.query(
+      `SET search_path = ''; ${SETTINGS}; SET session_replication_role = replica; SET application_name = 'alopex subscription'`,
+    )
+    return client
+  }
+}
+
+class Subscriber {
+  readonly #openHere: () => Promise<pg.Client>
+  readonly #revision: string
+  readonly #log: Log
+  readonly #clients = new Set<pg.Client>()
+  #isStopped = false
+  #name = ''
+
+  constructor(openHere: () => Promise<pg.Client>, revision: string, log: Log) {
+    this.#openHere = openHere
+    this.#revision = revision
+    this.#log = log
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#close()
+  }
+
+  async #run(): Promise<void> {
+    for (let told = ''; !this.#isStopped; await sleep(RETRY_MS, undefined, { ref: false })) {
+      try {
+        await this.#follow()
+      } catch (error) {
+        this.#close()
+        if (this.#isStopped) return
+        const { message, code } = error as NodeJS.ErrnoException
+        const why = message || `${code}`
+        // Without a session here the log is all that can tell.
+        const isKnown = await this.#noteError(why).catch((failure: pg.DatabaseError) => failure.code !== '42P01')
+        if (isKnown && why !== told) this.#log.warn(`subscription "${this.#name}" waits, and tries again: ${why}`)
+        told = why
+      } finally {
+        this.#close()
+      }
+    }
+  }
+
+  /** False: it has been altered or dropped meanwhile. */
+  async #noteError(why: string): Promise<boolean> {
+    const here = this.#kept(await this.#openHere())
+    const text = `UPDATE ${SUBSCRIPTIONS} SET last_error = $2 WHERE revision = $1`
+    return (await here.query(text, [this.#revision, why])).rowCount === 1
+  }
+
+  /** Until the subscription is altered or dropped. */
+  async #follow(): Promise<void> {
+    const here = this.#kept(await this.#openHere())
+    const text = `SELECT name, connection, publications, slot, tables, position::text FROM ${SUBSCRIPTIONS} WHERE revision = $1`
+    const [subscription] = (await here.query<Subscription>(text, [this.#revision])).rows
+    if (subscription === undefined) return
+    const { name, connection, publications, slot } = subscription
+    this.#name = name
+    const wanted = new Set(subscription.tables.map(([schema, table]) => nameOf({ schema, name: table })))
+    const own = new Map((await readTables(here)).map((table) => [nameOf(table), table]))
+    const tableOf = (there: Relation): Table | undefined =>
+      wanted.has(nameOf(there)) ? fitted(there, own.get(nameOf(there))) : undefined
+    let position = subscription.position === null ? undefined : readPosition(subscription.position)
+    position ??= await this.#copy(here, connection, tableOf)
+    if (position === undefined) return
+    const publisher = await this.#call(connection, true)
+    const confirmed = `SELECT FROM pg_replication_slots WHERE slot_name = ${literal(slot)} AND confirmed_flush_lsn > '${positionText(position)}'`
+    if ((await publisher.query(confirmed)).rowCount === 1)
+      throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
+    const stream = new WalStream(publisher, startCommand(slot, publications, position), new Decoder(tableOf), position)
+    for (let isFirst = true; ; await sleep(PACE_MS)) {
+      let piece = await stream.next(IDLE_MS)
+      if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
+      await here.query('BEGIN')
+      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS)) await apply(here, piece.changes)
+      await apply(here, piece.changes)
+      if (!(await this.#commit(here, position, piece.upTo))) return
+      position = piece.upTo
+      isFirst = false
+    }
+  }
+
+  async #copy(
+    here: pg.Client,
+    connection: string,
+    tableOf: (there: Relation) => Table | undefined,
+  ): Promise<Position | undefined> {
+    const [replication, reader] = [await this.#call(connection, true), await this.#call(connection, false)]
+    const { rows } = await replication.query<{ consistent_point: string; snapshot_name: string }>(
+      `CREATE_REPLICATION_SLOT alopex_copy_${randomBytes(8).toString('hex')} TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT`,
+    )
+    await reader.query(
+      `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(rows[0]!.snapshot_name)}`,
+    )
+    await here.query('BEGIN')
+    for (const table of (await readTables(reader)).flatMap((there) => tableOf(there) ?? []))
+      await copyTable(reader, here, table)
+    const position = readPosition(rows[0]!.consistent_point)
+    const isCommitted = await this.#commit(here, undefined, position)
+    await Promise.all([replication.end(), reader.end()])
+    return isCommitted ? position : undefined
+  }
+
+  /** False, and nothing is committed: the subscription is not as it was. */
+  async #commit(here: pg.Client, from: Position | undefined, to: Position): Promise<boolean> {
+    const { rowCount } = await here.query(
+      `UPDATE ${SUBSCRIPTIONS} SET position = $3, applied_at = now(), last_error = NULL
+        WHERE revision = $1 AND position IS NOT DISTINCT FROM $2`,
+      [this.#revision, from === undefined ? null : positionText(from), positionText(to)],
+    )
+    await here.query(rowCount === 1 ? 'COMMIT' : 'ROLLBACK')
+    return rowCount === 1
+  }
+
+  async #call(connection: string, isReplication: boolean, mode?: string): Promise<pg.Client> {
+    const options = new Map([['connect_timeout', '30'], ['user', 'postgres'], ...connectionOptions(connection)])
+    const sslMode = mode ?? options.get('sslmode') ?? 'prefer'
+    const config = {
+      ...clientConfig(options, sslMode),
+      application_name: options.get('application_name') ?? this.#name,
+    }
+    const client = this.#kept(new pg.Client({ ...config, ...(isReplication && { replication: 'database' }) }))
+    client.on('error', () => {}) // its query throws it too
+    try {
+      await client.connect()
+    } catch (error) {
+      if (!lacksTls(error, sslMode)) throw error
+      return await this.#call(connection, isReplication, 'disable')
+    }
+    await client.query(`SET search_path = ''; ${SETTINGS}`)
+    return client
+  }
+
+  #kept(client: pg.Client): pg.Client {
+    this.#clients.add(client)
+    if (this.#isStopped) throw new Error('the subscription has ended')
+    return client
+  }
+
+  #close(): void {
+    for (const client of this.#clients) client.connection.stream.destroy()
+    this.#clients.clear()
+  }
+}
+
+/** The publisher's columns, with the types that they have here. */
+function fitted(there: Relation, own: Table | undefined): Table {
+  if (own === undefined) throw new Error(`there is no table ${nameOf(there)} here`)
+  const lacking = there.columns.find((column) => !own.columns.includes(column))
+  if (lacking !== undefined) throw new Error(`${nameOf(own)} lacks the publisher's column ${quoted(lacking)}`)
+  const types = there.columns.map((column) => own.types[own.columns.indexOf(column)]!)
+  return { ...own, columns: there.columns, key: there.key, types }
+}
+
+async function apply(here: pg.Client, changes: readonly Change[]): Promise<void> {
+  for (let at = 0; at < changes.length; at += STATEMENTS_MAX)
+    await here.query(
+      changes
+        .slice(at, at + STATEMENTS_MAX)
+        .map(statementOf)
+        .join(';'),
+    )
+}
+
+/** As in PostgreSQL, a row that is not here is neither updated nor deleted, and that is no error. */
+function statementOf(change: Change): string {
+  const { table } = change
+  const name = nameOf(table)
+  if (change.kind === 'truncate') return emptying(table)
+  const { old, row } = change
+  const value = (cell: string | null | undefined): string => (typeof cell === 'string' ? literal(cell) : 'NULL')
+  if (old === undefined)
+    return table.columns.length === 0
+      ? `INSERT INTO ${name} DEFAULT VALUES`
+      : `INSERT INTO ${name} (${table.columns.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${row!.map(value).join(', ')})`
+  const where = isOneRow(table, old)
+  if (row === undefined) return `DELETE FROM ONLY ${name} WHERE ${where}`
+  const isSame = (column: string, place: number): boolean =>
+    row[place] === undefined || ((table.key.length === 0 || table.key.includes(column)) && row[place] === old[place])
+  const set = table.columns.flatMap((column, place) =>
+    isSame(column, place) ? [] : `${quoted(column)} = ${value(row[place])}`,
+  )
+  return set.length === 0 ? 'SELECT' : `UPDATE ONLY ${name} SET ${set.join(', ')} WHERE ${where}`
+}

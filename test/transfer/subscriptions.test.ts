@@ -1,0 +1,76 @@
+/** CREATE SUBSCRIPTION, with PostgreSQL as the publisher. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ask, LIMIT_MS, until, untilAnswer } from '../support/cluster.ts'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+
+describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_MS }, () => {
+  let publisher: TestServer
+  let here: TestServer
+  let create: string
+  const NOTES = 'select id, body, length(big), own from notes order by id'
+  const SLOTS = 'select slot_name from pg_replication_slots'
+
+  beforeAll(async () => {
+    ;[publisher, here] = await Promise.all([startPostgres({ args: ['-c', 'wal_level=logical'] }), startAlopex()])
+    create = `create subscription feed connection 'host=127.0.0.1 port=${publisher.port} dbname=postgres' publication`
+    await ask(
+      publisher,
+      `create table notes (id int primary key, body text, big text); create table log (n int); alter table log replica identity full;
+       insert into notes select 1, 'it''s', string_agg(md5(k::text), '') from generate_series(1, 500) k;
+       create publication "All" for all tables`,
+    )
+  }, LIMIT_MS)
+  afterAll(() => Promise.all([publisher.dispose(), here.dispose()]), LIMIT_MS)
+
+  test('is refused before anything is made', async () => {
+    const codeOf = (sql: string) => ask(here, sql).catch((error: { code: string }) => error.code)
+    expect(await codeOf(`${create} "All"`)).toBe('42P01')
+    expect(await codeOf(`${create} other`)).toBe('42704')
+    expect(await codeOf(`${create} "All" with (binary)`)).toBe('0A000')
+    expect(await codeOf(`begin; ${create} "All"`)).toBe('25001')
+    expect(await codeOf("create subscription feed connection 'port=-1' publication p")).toBe('08006')
+    expect(await ask(publisher, SLOTS)).toEqual([])
+    expect(await ask(here, "select to_regnamespace('alopex_subscription')")).toEqual([[null]])
+  })
+
+  test('copies the rows, and applies each change once, also after a kill', async () => {
+    await ask(
+      here,
+      "create table notes (own text default 'new', id int primary key, body text, big text); create table log (n int)",
+    )
+    await ask(here, `${create} "All"`)
+    await untilAnswer(here, NOTES, [[1, "it's", 16_000, 'new']])
+    await ask(here, "update notes set own = 'kept'")
+    await ask(
+      publisher,
+      "update notes set id = 2, body = null; insert into notes values (3, 'x'); insert into log values (1), (1)",
+    )
+    await here.kill()
+    await ask(
+      publisher,
+      'delete from notes where id = 3; update log set n = 5 where ctid = (select min(ctid) from log)',
+    )
+    await here.start()
+    await untilAnswer(here, 'select n from log order by n', [[1], [5]])
+    expect(await ask(here, NOTES)).toEqual([[2, null, 16_000, 'kept']])
+  })
+
+  test('waits while it is disabled, or a column is missing', async () => {
+    await ask(here, 'alter subscription feed disable')
+    await ask(publisher, 'truncate log; alter table log add note text; insert into log values (7, null)')
+    await untilAnswer(publisher, 'select active from pg_replication_slots', [[false]])
+    await ask(here, 'alter subscription feed enable')
+    const error = 'select last_error from alopex_subscription.subscriptions'
+    await until(async () => `${await ask(here, error)}`.includes(`lacks the publisher's column "note"`))
+    expect(await ask(here, 'select count(*)::int from log')).toEqual([[2]])
+    await ask(here, 'alter table log add note text')
+    await untilAnswer(here, 'select n from log', [[7]])
+    expect(await ask(here, error)).toEqual([[null]])
+  })
+
+  test('takes its slot along when it is dropped', async () => {
+    await ask(here, 'drop subscription feed')
+    expect(await ask(publisher, SLOTS)).toEqual([])
+    expect(await ask(here, "select to_regnamespace('alopex_subscription')")).toEqual([[null]])
+  })
+})
