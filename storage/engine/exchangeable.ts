@@ -12,7 +12,8 @@ export interface Exchangeable {
 
 export function exchangeable(first: Engine): Exchangeable {
   let inner = first
-  const engine: Engine = {
+  // What is left out here would be missing from the next one too.
+  const engine: Engine & Required<Omit<Engine, 'getNamed'>> = {
     ...(first.getNamed && { getNamed: (entries, at) => inner.getNamed!(entries, at) }),
     get: (key, at) => inner.get(key, at),
     newest: (key) => inner.newest(key),
