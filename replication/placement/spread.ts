@@ -42,24 +42,32 @@ export function cheapest(wish: Wish, choices: readonly Seat[], count: number): S
   return chosen
 }
 
-/** Rings are dear to make, and are kept for as long as the nodes stay the same. */
+/** Rings are dear to make and to walk: they and their answers are kept for as long as the nodes stay the same. */
 export class Rings {
   #nodes = ''
   #seats = new Map<string, Seat>()
   readonly #byRegions = new Map<string, HashRing>()
+  readonly #answers = new Map<string, readonly string[]>()
 
   /** Before each plan. */
   follow({ usable }: Board): void {
     this.#seats = new Map(usable.map((seat) => [seat.name, seat]))
-    const nodes = JSON.stringify(usable.map(({ name, region }) => [name, region]))
-    if (nodes !== this.#nodes) this.#byRegions.clear()
+    const nodes = JSON.stringify(usable.map(({ name, host, region }) => [name, host, region]))
+    if (nodes === this.#nodes) return
     this.#nodes = nodes
+    this.#byRegions.clear()
+    this.#answers.clear()
   }
 
   holdersOf(wish: Wish, count: number): Seat[] {
-    const names = this.#ringOf(wish.regions, count).getNodes(wish.ringKey!, RING_CHOICES)
-    const choices = names.map((name) => this.#seats.get(name)!)
-    return cheapest(wish, choices, count)
+    const seatsOf = (names: readonly string[]): Seat[] => names.map((name) => this.#seats.get(name)!)
+    const question = `${wish.ringKey} ${count} ${wish.regions.join()}`
+    if (!this.#answers.has(question)) {
+      const choices = seatsOf(this.#ringOf(wish.regions, count).getNodes(wish.ringKey!, RING_CHOICES))
+      const names = cheapest(wish, choices, count).map(({ name }) => name)
+      this.#answers.set(question, names)
+    }
+    return seatsOf(this.#answers.get(question)!)
   }
 
   /** Of all nodes where those regions have too few. */

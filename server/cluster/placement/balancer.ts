@@ -212,8 +212,8 @@ export class Balancer {
     if (at === 'border') return range.border
     if (at === 'writes') return partingKey(await sampleWrites(kv, range))
     const holder = this.census.holderOf(range.state)
-    // Old versions go by themselves.
-    return holder && (await survey.middle(holder, range, settings().limits.rangeBytes / 2))
+    // The estimate counts old versions too, which go by themselves.
+    return holder && (await survey.middle(holder, range, settings().limits.rangeBytes))
   }
 
   /** Where they lie apart, the smaller one goes to the other. */

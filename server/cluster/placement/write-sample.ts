@@ -8,8 +8,8 @@ import { type KeySpan, TABLES } from '../../../storage/keys/map.ts'
 import type { Kv } from '../../../storage/kv/kv.ts'
 import { CUT_BYTES_MAX } from './survey.ts'
 
-const SAMPLE_MS = 1000
-const COMMITS = { min: 40, max: 4000 }
+const SAMPLE_MS = { step: 1000, max: 5000 }
+const COMMITS = { min: 40, enough: 400, max: 4000 }
 /** A larger commit is a load, and is not looked at. */
 const KEYS_MAX = 256
 /** Each part gets at least this share of the commits to itself. */
@@ -25,7 +25,8 @@ export async function sampleWrites(kv: Kv, { from, to }: KeySpan): Promise<reado
     changes.each((key) => void (key >= from && key < to && keys.push(key)))
     if (keys.length > 0) commits.push([keys[0]!, keys.at(-1)!])
   })
-  await sleep(SAMPLE_MS, undefined, { ref: false })
+  for (let ms = 0; ms < SAMPLE_MS.max && commits.length < COMMITS.enough; ms += SAMPLE_MS.step)
+    await sleep(SAMPLE_MS.step, undefined, { ref: false })
   stop()
   return commits
 }
