@@ -14,8 +14,8 @@ const FULL_MEGABYTES = 3000
 const ARGS = ['--threads', '1', '--log-level', 'error']
 const ROWS_A_MEGABYTE = 1000
 const ROWS_A_LOAD = 20_000
-/** A row is a kilobyte out of so many random bytes: too far apart to be found again by compression. */
-const POOL_BYTES = 1 << 20
+/** Rows repeat after so many: too far apart for compression to notice. */
+const VALUES = 1000
 
 export async function benchGrowth(words: readonly string[]): Promise<void> {
   const megabytes = Number(words.find((word) => /^[1-9]\d*$/.test(word)) ?? FULL_MEGABYTES)
@@ -35,6 +35,7 @@ export async function benchGrowth(words: readonly string[]): Promise<void> {
     )
     await fill(first, rows)
     await untilBalanced(3)
+    console.log('three nodes are loaded, and at rest')
     const script = join(folder, 'script')
     writeFileSync(script, `\\set id random(1, ${rows})\nupdate blobs set uses = uses + 1 where id = :id;\n`)
     const load = (): Promise<number> => tps({ seconds: 2 }, first, ['-M', 'prepared', '-c', '2', '-f', script])
@@ -77,12 +78,14 @@ export async function benchGrowth(words: readonly string[]): Promise<void> {
 
 async function fill(server: TestServer, rows: number): Promise<void> {
   await sql(server, 'create table blobs (id int primary key, uses int not null, data bytea not null)')
-  const pool = `select string_agg(sha256(i::text::bytea), '') as bytes from generate_series(1, ${POOL_BYTES / 32}) i`
+  const values = `select n, string_agg(sha256((n || ' ' || i)::bytea), '') as data
+    from generate_series(0, ${VALUES - 1}) n, generate_series(1, 31) i group by n`
+  await sql(server, `create table kilobytes as ${values}`, 'analyze kilobytes')
   for (let from = 1; from <= rows; from += ROWS_A_LOAD)
     await sql(
       server,
-      `with pool as materialized (${pool}) insert into blobs select id, 0, substr(bytes, 1 + id % 1000 * 1000, 1000)
-         from pool, generate_series(${from}, ${Math.min(rows, from + ROWS_A_LOAD - 1)}) id`,
+      `insert into blobs select id, 0, data
+         from generate_series(${from}, ${Math.min(rows, from + ROWS_A_LOAD - 1)}) id join kilobytes on n = id % ${VALUES}`,
     )
 }
 
