@@ -6,7 +6,7 @@ import type { Invitation } from '../cluster/shapes/divide.ts'
 import type { Helm, Switched } from '../cluster/shapes/helm.ts'
 import type { Link } from '../doors/link.ts'
 import { HttpError } from './errors.ts'
-import { type Call, inSession, objectOf, type Route } from './route.ts'
+import { type Call, inOwnSession, inSession, objectOf, type Route } from './route.ts'
 
 export interface ClusterNode {
   readonly agent_id: string
@@ -16,6 +16,7 @@ export interface ClusterNode {
   readonly endpoint: string | null
   readonly added_at_ms: number | null
   readonly role: string
+  readonly region: string | null
   /** When it was last heard from. */
   readonly last_sync_ms: number | null
   readonly reachable: boolean
@@ -41,16 +42,18 @@ export function nodesOf({ house }: Call): readonly ClusterNode[] {
   const now = Date.now()
   if (nodes === undefined) {
     const alone = { address: null, endpoint: steering?.endpoint ?? null, role: 'primary', added_at_ms: null }
-    return [{ agent_id: house.nodeName, ...alone, last_sync_ms: now, reachable: true }]
+    const region = house.options.config.region ?? null
+    return [{ agent_id: house.nodeName, ...alone, region, last_sync_ms: now, reachable: true }]
   }
   const cards = steering!.cards()
   return nodes
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ name, address, role, state, lastContactMs }) => ({
+    .map(({ name, address, role, region, state, lastContactMs }) => ({
       agent_id: name,
       address,
       endpoint: cards.get(name)?.endpoint ?? null,
       role,
+      region: region ?? null,
       added_at_ms: cards.get(name)?.addedAt ?? null,
       last_sync_ms:
         state === 'unreachable' || lastContactMs === undefined
@@ -60,13 +63,36 @@ export function nodesOf({ house }: Call): readonly ClusterNode[] {
     }))
 }
 
-/** null: no primary says which commit is the newest. */
-async function tipOf(link: Link, call: Call): Promise<string | null> {
+/** What only the primary knows. null: there is none that says so. */
+async function ofPrimary(link: Link, call: Call, sql: string): Promise<string | null> {
   if (!nodesOf(call).some(({ role, reachable }) => role === 'primary' && reachable)) return null
-  return link.value('select pg_catalog.alopex_log_tip()').catch((error: unknown) => {
+  return link.value(sql).catch((error: unknown) => {
     if (error instanceof SqlError && /^(?:57P|08)/.test(error.code)) return null
     throw error
   })
+}
+
+interface Spread {
+  readonly ranges: object | null
+  /** By node. */
+  readonly shares: Readonly<Record<string, object>>
+}
+const SPREAD = `select json_build_object(
+  'ranges', (select json_build_object('count', ranges, 'under_replicated', under_replicated, 'without_leader', without_leader)
+    from alopex_sharding),
+  'shares', (select json_object_agg(name, json_build_object('ranges', ranges, 'leads', leads)) from alopex_nodes))`
+
+/** In a distributed cluster, with what each node holds and leads. */
+async function nodesAndRanges(
+  link: Link,
+  call: Call,
+): Promise<{ nodes: readonly ClusterNode[]; ranges?: object | null }> {
+  const { house } = call
+  if (house.options.steering?.shape.node?.distribution === undefined) return { nodes: nodesOf(call) }
+  const said = house.hasOlderNodes ? null : await ofPrimary(link, call, SPREAD)
+  const { ranges, shares } = (said === null ? { ranges: null, shares: {} } : JSON.parse(said)) as Spread
+  const nodes = nodesOf(call).map((node) => ({ ...node, ranges: null, leads: null, ...shares[node.agent_id] }))
+  return { nodes, ranges }
 }
 
 /** Not in a session: a change of the node's shape ends all of them. The one that is opened shows that the role may come in. */
@@ -83,19 +109,19 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/v1/cluster/nodes',
     summary: 'The nodes of the cluster.',
-    answer: inSession(async (_, call) => JSON.stringify({ nodes: nodesOf(call) })),
+    answer: inOwnSession(async (link, call) => JSON.stringify({ nodes: (await nodesAndRanges(link, call)).nodes })),
   },
   {
     method: 'GET',
     path: '/v1/cluster/status',
     summary: 'The nodes, whether one of them is out of reach, and a hash that names the newest commit.',
-    answer: inSession(async (link, call) => {
-      const tip = await tipOf(link, call)
-      const nodes = nodesOf(call)
+    answer: inOwnSession(async (link, call) => {
+      const tip = await ofPrimary(link, call, 'select alopex_log_tip()')
+      const { nodes, ranges } = await nodesAndRanges(link, call)
       const { consistency = 'cp', shape } = call.house.options.steering ?? {}
       const quorum = consistency === 'ap' ? undefined : shape?.node?.agreement.needsAll === true ? 'all' : 'majority'
       const partitioned = nodes.some(({ reachable }) => !reachable)
-      return JSON.stringify({ agent_id: call.house.nodeName, nodes, partitioned, consistency, quorum, tip })
+      return JSON.stringify({ agent_id: call.house.nodeName, nodes, ranges, partitioned, consistency, quorum, tip })
     }),
   },
   {

@@ -47,7 +47,7 @@ test('every node takes writes, before a failover and after it', { timeout: LIMIT
   await expect.poll(async () => (await query(third, 'select 1', { authorization })).status).toBe(200)
 
   const status = async (server: TestServer) => {
-    const { nodes, tip: _, ...rest } = (await http(server, 'GET /v1/cluster/status')).json
+    const { nodes, tip: _, agent_id: _name, ...rest } = (await http(server, 'GET /v1/cluster/status')).json
     return [...(nodes ?? []).map((node: ClusterNode) => `${node.agent_id} ${node.reachable}`), rest]
   }
   for (const server of [first, third])
@@ -66,6 +66,7 @@ test('every node takes writes, before a failover and after it', { timeout: LIMIT
       address: `127.0.0.1:${first.port}`,
       endpoint: urlOf(first),
       role: 'primary',
+      region: null,
       added_at_ms: expect.any(Number),
       last_sync_ms: expect.any(Number),
       reachable: true,

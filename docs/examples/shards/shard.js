@@ -1,11 +1,11 @@
 // One shard of a key-value store on this machine: an Alopex server, whose SQL port lies 1000 above its HTTP port (or ALOPEX_PORT).
-//   node shard.js [--port 4101] [--data ./data] [--id shard-PORT] [--replicas URL,URL] [--quorum 1]
+//   node shard.js [--port 4101] [--data ./data] [--id shard-PORT] [--replicas URL,URL] [--quorum 1] [--region NAME]
 // Replicas are shards that were started with an empty folder.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 
 const text = { type: 'string' }
-const { values } = parseArgs({ options: { port: text, data: text, id: text, replicas: text, quorum: text } })
+const { values } = parseArgs({ options: { port: text, data: text, id: text, replicas: text, quorum: text, region: text } })
 const { port = '4101', data = './data', id = `shard-${port}` } = values
 const replicas = values.replicas?.split(',') ?? []
 const quorum = Number(values.quorum ?? 1)
@@ -36,6 +36,7 @@ async function steer(path, body) {
 if (!Number.isInteger(quorum) || quorum < 1 || quorum > nodes) fail(`--quorum must be from 1 to ${nodes}`)
 process.env.ALOPEX_PORT ??= String(Number(port) + 1000)
 process.argv.splice(2, Infinity, '--http-port', port, '--grpc-port', 'off', '--data', data, '--name', id)
+if (values.region) process.argv.push('--region', values.region)
 if (nodes > 1) process.argv.push('--replication', quorum === 1 ? 'async' : 'semi-sync')
 await import(new URL('server/bin/alopex-server.js', import.meta.resolve('alopex/package.json')))
 if (process.exitCode) process.exit()
