@@ -440,7 +440,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** After what may have set alopex.read_from. */
   #readyToGoOn(): Promise<void> | undefined {
     const { passage } = this.#session!
-    const hasChosen = passage?.isOfPrimary === true && passage.isOpen
+    const hasChosen = passage !== undefined && (passage.passesAll || (passage.isOfPrimary && passage.isOpen))
     const calling = hasChosen ? (this.#relay ??= this.#newRelay(passage)).callAhead() : undefined
     if (calling !== undefined) return calling.then(() => this.#ready())
     this.#ready()

@@ -165,6 +165,9 @@ export class Relay {
       return false
     }
     this.#body.decode = decode
+    // Nothing of these is kept, and where they go is decided.
+    if (this.#isPassing && !this.#passage.isOfPrimary && type !== QUERY && type !== PARSE && type !== CLOSE)
+      return this.#send({ type, bytes: buffer.subarray(start - HEADER, end) })
     this.#body.open(buffer, start, end)
     if (this.#isPassing) {
       const frame = { type, bytes: Buffer.from(buffer.subarray(start - HEADER, end)) }
@@ -232,7 +235,7 @@ export class Relay {
   #pass(frame: Frame): MaybePromise<boolean> {
     // A session that answers nothing itself has no new settings to tell of.
     if (this.#passage.passesAll && this.#line !== undefined && this.#settings !== '' && !this.#isInBatch) {
-      this.#isPassing = true
+      this.#isPassing = this.#hasPassedOn = true
       this.#passage.leave(false)
       return this.#send(frame)
     }
@@ -242,9 +245,9 @@ export class Relay {
   #answerHere(frame: Frame): MaybePromise<boolean> {
     this.#isInBatch = !endsBatch(frame.type)
     // DEALLOCATE wants to find what the client has prepared, wherever that is.
-    for (const [name, { isHere }] of this.#takeDeallocated(frame))
-      if (!isHere) void this.#host.session.parse(name, '', [])
     const name = this.#statementOf(frame)
+    for (const [gone, { isHere }] of this.#takeDeallocated(frame, this.#prepared.get(name!)))
+      if (!isHere) void this.#host.session.parse(gone, '', [])
     const known = name === undefined ? undefined : this.#prepared.get(name)
     if (frame.type === PARSE) known!.isHere = true
     if (frame.type === PARSE || known === undefined || known.isHere) return false
@@ -257,14 +260,14 @@ export class Relay {
 
   /** The prepared statement that a message is about. */
   #statementOf({ type, bytes }: Frame): string | undefined {
+    if (type !== BIND && type !== PARSE && type !== DESCRIBE && type !== CLOSE) return undefined
     const body = this.#body.open(bytes, HEADER, bytes.length)
     if (type === PARSE) return body.name()
     if (type === BIND) {
       body.name()
       return body.name()
     }
-    if (type === DESCRIBE || type === CLOSE) return body.byte() === char('S') ? body.name() : undefined
-    return undefined
+    return body.byte() === char('S') ? body.name() : undefined
   }
 
   /** The others belong to a statement or portal that was sent before them. */
@@ -273,9 +276,8 @@ export class Relay {
   }
 
   /** Forgets the statements that a message deallocates, and gives them. The other node drops its own before its next statement. */
-  #takeDeallocated(frame: Frame): readonly (readonly [string, Prepared])[] {
-    const bound = frame.type === BIND ? this.#prepared.get(this.#statementOf(frame)!) : undefined
-    const names = frame.type === QUERY ? this.#deallocates : bound?.deallocates
+  #takeDeallocated(frame: Frame, known: Prepared | undefined): readonly (readonly [string, Prepared])[] {
+    const names = frame.type === QUERY ? this.#deallocates : frame.type === BIND ? known?.deallocates : undefined
     if (names === undefined) return []
     const gone = [...this.#prepared].filter(([name]) => name !== '' && (names === 'all' || names.includes(name)))
     for (const [name, { isThere }] of gone) {
@@ -338,6 +340,7 @@ export class Relay {
       const name = this.#statementOf(frame)
       const known = name === undefined ? undefined : this.#prepared.get(name)
       if (known === undefined) return false
+      if (this.#passage.passesAll) return mayLeave
       const reach = this.#passage.reach(known.sql)
       return reach instanceof Promise ? reach.then(leaves) : leaves(reach)
     }
@@ -351,10 +354,14 @@ export class Relay {
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Once, when a session of the primary has chosen replicas: then its first query takes no longer than the others. */
+  /**
+   * Once, when a session of the primary has chosen replicas, or one that passes all on begins: then its first query takes no longer than
+   * the others. What goes wrong now is told then, when it is tried again.
+   */
   callAhead(): Promise<unknown> | undefined {
     if (this.#hasCalled || this.#host.session.transactionStatus !== 'I') return undefined
-    return this.#call(() => ifPrompt(this.#passage.connect()))
+    const called = this.#call(() => ifPrompt(this.#passage.connect()))
+    return this.#passage.passesAll ? called.catch(() => false) : called
   }
 
   /** False: nobody is there, and this node answers. `isBegun`: a bare BEGIN was answered here. */
@@ -441,7 +448,7 @@ export class Relay {
       known.isThere = true
       this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
     }
-    for (const [gone, { isHere, isThere }] of this.#takeDeallocated(frame)) {
+    for (const [gone, { isHere, isThere }] of this.#takeDeallocated(frame, known)) {
       if (isHere) this.#host.session.closeStatement(gone)
       if (isThere) continue
       this.#closeThere(gone)
@@ -504,7 +511,7 @@ export class Relay {
       }
       at = end
     }
-    this.#deliver(bytes.subarray(from, at))
+    this.#deliver(from === 0 && at === bytes.length ? bytes : bytes.subarray(from, at))
     this.#parts = at === bytes.length ? [] : [bytes.subarray(at)]
     this.#partsBytes = bytes.length - at
     const { output } = this.#host
@@ -635,7 +642,11 @@ export class Relay {
 
 async function ifPrompt(calling: Promise<Line | undefined>): Promise<Line | undefined> {
   const line = await Promise.race([calling, sleep(PROMPT_MS, undefined, { ref: false })])
-  if (line === undefined) void calling.then((late) => late?.socket.destroy())
+  if (line === undefined)
+    void calling.then(
+      (late) => late?.socket.destroy(),
+      () => {},
+    )
   return line
 }
 

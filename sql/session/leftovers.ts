@@ -17,6 +17,8 @@ interface Watched {
 export class Leftovers {
   readonly #session: Watched
   #known = ''
+  /** As of the last look, if that found no cursors. */
+  #seen: { readonly changes: number; readonly tempNamespace: number } | undefined
 
   constructor(session: Watched) {
     this.#session = session
@@ -25,6 +27,10 @@ export class Leftovers {
   /** Between transactions. */
   tell(sink: Sink | undefined): void {
     const { settings, tempNamespace, portals } = this.#session
+    const { changes } = settings
+    const hasCursors = portals.named.size > 0
+    if (this.#seen?.changes === changes && this.#seen.tempNamespace === tempNamespace && !hasCursors) return
+    this.#seen = hasCursors ? undefined : { changes, tempNamespace }
     // SET LOCAL of a custom setting leaves an empty one.
     const lasting = [...settings.ofSession()].filter(([name, value]) => value !== '' || !name.includes('.'))
     const state = JSON.stringify([lasting, tempNamespace, [...portals.named.keys()]])

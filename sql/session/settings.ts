@@ -589,6 +589,8 @@ export class SessionSettings {
   epoch = 0
   /** Equal where plans are chosen alike. */
   planning = ''
+  /** Grows whenever a value may have changed. */
+  changes = 0
   readonly #base = new Map<string, Base>()
   readonly #values = new Map<string, string>()
   readonly #custom = new Map<string, string>()
@@ -713,6 +715,7 @@ export class SessionSettings {
     if (definition === undefined) {
       const lower = name.toLowerCase()
       checkCustom(name)
+      this.changes++
       this.#remember(lower, this.#custom.get(lower), local)
       if (value === undefined) {
         this.#custom.set(lower, this.#base.get(lower)?.value ?? '')
@@ -813,6 +816,7 @@ export class SessionSettings {
   #restore(undo: Undo): void {
     const definition = settingDefinition(undo.name)
     if (definition === undefined) {
+      this.changes++
       // A name of one's own stays known once it was set.
       if (undo.before === undefined) this.#custom.set(undo.name, '')
       else this.#custom.set(undo.name, undo.before)
@@ -825,6 +829,7 @@ export class SessionSettings {
   }
 
   #changed(definition: SettingDefinition, before: string): void {
+    this.changes++
     const now = this.get(definition.name)
     // Set to the value it had is set all the same.
     this.#vectorChanged(definition.name)
