@@ -15,6 +15,7 @@ import { Claims, type JobOrder, type Report } from '../../sql/executor/exchange/
 import type { NodeTask } from '../../sql/executor/exchange/nodes.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { readerAt } from '../../storage/kv/reader.ts'
+import { withCopies } from './copied-tables.ts'
 import { BEAT_MS, BUILD, catalogName, type FragmentOrder, type JobEvent } from './fragments.ts'
 import type { NodeState } from './options.ts'
 import type { Roster } from './roster.ts'
@@ -70,7 +71,8 @@ class Service {
   readonly #jobs = new Map<number, Job>()
   /** By catalog and question. */
   readonly #answers = new LRUCache<string, Map<string, string>>({ max: CATALOGS_MAX })
-  #asked: { readonly job: Job | undefined; readonly question: Question } | undefined
+  #inTurn: Job | undefined
+  #asked: Question | undefined
   #beats: NodeJS.Timeout | undefined
 
   constructor(parts: RunnerParts, coordinator: NodeId, term: number) {
@@ -78,7 +80,8 @@ class Service {
     this.coordinator = coordinator
     this.term = term
     this.#mirrors = new Mirrors({
-      readerAt: (snapshot, ahead) => readerAt(parts.state.engine, snapshot, ahead),
+      readerAt: (snapshot, ahead) =>
+        withCopies(readerAt(parts.state.engine, snapshot, ahead), this.#inTurn!.task!.copies),
       report: (report) => this.#heard(report),
       answer: () => this.#answer(),
     })
@@ -126,7 +129,7 @@ class Service {
 
   /** What holds now holds for the whole turn: rows are removed only after the holdings have changed, on this thread. */
   #check(id: number): void {
-    const job = this.#jobs.get(id)
+    const job = (this.#inTurn = this.#jobs.get(id))
     const hindrance = job && this.#hindrance(job)
     if (hindrance !== undefined) this.#refuse(job!, hindrance)
   }
@@ -142,7 +145,7 @@ class Service {
 
   #heard(report: Report): void {
     if (report.kind === 'question') {
-      this.#asked = { job: this.#jobs.get(report.asker), question: report.question as Question }
+      this.#asked = report.question as Question
       return
     }
     const job = 'piece' in report ? this.#jobs.get(report.job) : undefined
@@ -152,10 +155,10 @@ class Service {
   }
 
   #answer(): string {
-    const { job, question } = this.#asked!
-    const answer = job && this.#answers.get(catalogName(job.task!))?.get(JSON.stringify(question))
+    const [job, question] = [this.#inTurn!, this.#asked!]
+    const answer = this.#answers.get(catalogName(job.task!))?.get(JSON.stringify(question))
     if (answer !== undefined) return answer
-    if (job !== undefined) {
+    if (this.#jobs.has(job.id)) {
       this.#tell(job, { kind: 'question', question })
       this.#end(job)
     }

@@ -101,9 +101,6 @@ export class Fragments implements Nodes {
   routesIn(span: KeySpan): readonly Route[] {
     return this.#roster.whereabouts.routesIn(span)
   }
-  has(route: Route): boolean {
-    return route.upTo === undefined && this.#roster.whereabouts.has(route)
-  }
 
   start(node: NodeId, task: NodeTask, listener: NodeListener): NodeJob {
     const counts = { id: 0, reports: 0, questions: 0, silentBeats: 0, taken: 0, told: 0 }

@@ -57,7 +57,8 @@ export function withGathers(
     splitCost += costOf(part)
     return gather(part, options.workers, split)
   })
-  if (options.workers === 0) return { plan: inPieces, isSplit: inPieces !== plan }
+  if (options.workers === 0 || (options.away.length > 0 && inPieces !== plan))
+    return { plan: inPieces, isSplit: inPieces !== plan }
   if (inPieces !== plan && splitCost >= costOf(plan) / 2) return { plan: inPieces, isSplit: true }
   const whole = (part: Plan): Plan | undefined => {
     const isWorth = costOf(part) > options.setupCost + options.rowCost * part.estimate.rows
@@ -139,9 +140,10 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const threads = options.workers + nodes + 1
   const rows = rowsOfEach > 0 ? rowsOfEach * threads : estimate.rows
   // Rows that lie elsewhere have to travel anyway.
-  const pays = isAway
-    ? shared > Math.max(repeated, options.setupCost * PIECE_SHARE)
-    : shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
+  const pays =
+    isAway && nodes > 0
+      ? shared > Math.max(repeated, options.setupCost * PIECE_SHARE)
+      : shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
   const isFree = options.setupCost === 0 && options.rowCost === 0
   // A scan that is not split has its blocks read ahead on a second core: two threads gain only where the rest is most of the work.
   const isBetter = threads > 2 || nodes > 0 || shared > 2 * scanCost

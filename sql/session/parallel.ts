@@ -4,8 +4,7 @@
  * (SERIALIZABLE). The session keeps all the rest: its locks, its client, cancels and timeouts.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { Route } from '../../storage/kv/kv.ts'
-import { relationSpan, rowSpan } from '../access/keys.ts'
+import { rowSpan } from '../access/keys.ts'
 import { compileGather, EXCHANGE } from '../executor/exchange/gather.ts'
 import type { Exchange } from '../executor/exchange/gathering.ts'
 import type { SessionFacts } from '../executor/exchange/messages.ts'
@@ -41,7 +40,7 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
       const isShort = gathering.lastMs < SHORT_MS && !session.settings.quick.forcesGather
       const staysHere = x.instruments === undefined ? isShort : !gathering.isShown
       const began = performance.now()
-      x.kept.set(EXCHANGE, exchangeOf(session, prepared, gathering))
+      x.kept.set(EXCHANGE, exchangeOf(session, gathering))
       yield* (staysHere ? prepared.operator : operator).run(x)
       gathering.lastMs = performance.now() - began
     },
@@ -107,22 +106,20 @@ function readsCommitted(session: Backend, { planned, suspends }: PreparedQuery):
 export const workersOf = (settings: Backend['settings']): number =>
   Math.min(settings.number('max_parallel_workers_per_gather'), settings.number('max_parallel_workers'))
 
-/** Where a table's rows and its indexes' entries lie. */
-function routesOfTable({ catalog }: Backend, oid: Oid, nodes: Nodes): readonly Route[] {
-  const table = catalog.relation(oid)
-  const stored = table === undefined ? [] : [table, ...table.indexes.flatMap((index) => catalog.relation(index) ?? [])]
-  return stored
-    .filter(({ storageId, index }) => storageId > 0 && index?.clustered !== true)
-    .flatMap((each) => nodes.routesIn(relationSpan(catalog.databaseOid, each)))
+/** Those with rows that this node does not hold. */
+function tablesAway({ catalog }: Backend, { planned }: PreparedQuery, nodes: Nodes): readonly Oid[] {
+  return planned.reads.filter((oid) => {
+    const table = catalog.relation(oid)
+    const routes =
+      table === undefined || table.storageId === 0 ? [] : nodes.routesIn(rowSpan(catalog.databaseOid, table))
+    return routes.some((route) => !route.nodes.includes(nodes.self))
+  })
 }
-
-const tablesAway = (session: Backend, { planned }: PreparedQuery, nodes: Nodes): readonly Oid[] =>
-  planned.reads.filter((oid) => routesOfTable(session, oid, nodes).some((route) => !route.nodes.includes(nodes.self)))
 
 function optionsOf({ settings, server }: Backend, away: readonly Oid[]): GatherOptions {
   const workers = workersOf(settings)
   return {
-    workers: away.length > 0 ? 0 : Math.min(server.threads?.count ?? 0, workers),
+    workers: Math.min(server.threads?.count ?? 0, workers),
     nodes: workers === 0 ? 0 : (server.cluster?.fragments?.ready().length ?? 0),
     away,
     setupCost: settings.quick.gatherCost,
@@ -132,16 +129,13 @@ function optionsOf({ settings, server }: Backend, away: readonly Oid[]): GatherO
   }
 }
 
-function exchangeOf(session: Backend, { planned }: PreparedQuery, { plan, lastMs }: Gathering): Exchange {
+function exchangeOf(session: Backend, { plan, lastMs }: Gathering): Exchange {
   const { settings } = session
   const { threads, cluster } = session.server
-  const nodes = cluster?.fragments
-  const routes = nodes && threads && planned.reads.flatMap((oid) => routesOfTable(session, oid, nodes))
   const isLong = costOf(plan) >= LONG_SETUPS * settings.quick.gatherCost
   return {
     threads,
-    nodes,
-    isHeld: () => routes?.every((route) => nodes!.has(route)) ?? true,
+    nodes: cluster?.fragments,
     kv: session.kv,
     pid: session.pid,
     catalog: session.transaction.catalog,

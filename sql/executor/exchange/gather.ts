@@ -35,7 +35,7 @@ export function compileGather(plan: Plan, env: CompileEnv): Operator {
     *run(x) {
       const exchange = x.kept.get(EXCHANGE) as Exchange
       const mayStart = exchange.isLong || isPressed(exchange)
-      const threads = exchange.isHeld() ? exchange.threads : undefined
+      const { threads } = exchange
       const idle = threads?.idle(x.workMemBytes, mayStart).slice(0, plan.workers) ?? []
       const launched = (count: number): void => {
         if (x.instruments !== undefined && plan.workers > 0)
@@ -122,7 +122,9 @@ function compileCutting(
     const count = sharing * Math.max(1, Math.min(most, Math.floor(split.piecesMax / Math.max(1, sharing))))
     const spans = spansOf.flatMap((of) => of(x))
     const placed =
-      nodes && common && spread({ nodes, kv, spans, common, aligned, ownThreads: sharing, ownPieces: count })
+      nodes &&
+      common &&
+      spread({ nodes, kv, reader: x.txn, spans, common, aligned, ownThreads: sharing, ownPieces: count })
     if (placed !== undefined || !isForThreads) return placed
     const pieces = piecesOf(spans, Math.max(2, count), kv, x.txn)
     return pieces.length < 2 ? undefined : { pieces: pieces.map(aligned) }

@@ -38,7 +38,7 @@ import {
   type SessionFacts,
   type Task,
 } from './messages.ts'
-import type { NodeJob, Nodes, Place } from './nodes.ts'
+import { bytesOf, type NodeJob, type Nodes, type Place } from './nodes.ts'
 import { packPlan, packRows, unpackRows } from './packing.ts'
 import { addCounts, countsOf, type Piece, readerOf } from './pieces.ts'
 import type { Job, Leader, Thread, Threads } from './threads.ts'
@@ -47,8 +47,6 @@ import type { Job, Leader, Thread, Threads } from './threads.ts'
 export interface Exchange {
   readonly threads: Threads | undefined
   readonly nodes: Nodes | undefined
-  /** This node's store shows all that the statement reads: other threads see nothing else. */
-  isHeld(): boolean
   readonly kv: Kv
   readonly pid: number
   readonly catalog: CatalogView
@@ -128,7 +126,7 @@ export class Fragment {
 
 /** What is known of a piece and has not had its turn. */
 type Arrival =
-  | (PieceEvent & { readonly job?: Pick<Job, 'taken'>; readonly node?: NodeId })
+  | (PieceEvent & { readonly job: Pick<Job, 'taken'>; readonly node?: NodeId })
   | { readonly kind: 'batch'; readonly rows: RowBatch }
   | { readonly kind: 'thrown'; readonly error: unknown }
   | { readonly kind: 'end' }
@@ -159,8 +157,6 @@ export class Gathering implements Leader {
   /** By piece; and the first piece that has not been looked at for other nodes. */
   readonly #nodeJobs = new Map<number, NodeJob>()
   #unsent = 0
-  /** Rows have left this node's store: the threads are stopped. */
-  #isAlone = false
 
   constructor(x: Execution, exchange: Exchange, fragment: Fragment, work: Work) {
     this.pid = exchange.pid
@@ -254,10 +250,10 @@ export class Gathering implements Leader {
   }
 
   #send(piece: number, attempt: number): void {
-    const { nodes, routes } = this.#work.places![piece]!
+    const { nodes, routes, copies } = this.#work.places![piece]!
     const node = nodes[attempt]!
     let [hasBegun, questions] = [false, 0]
-    const task = { ...this.#task(), pieces: [this.#work.pieces[piece]!], routes, readsAhead: true }
+    const task = { ...this.#task(), pieces: [this.#work.pieces[piece]!], routes, copies, readsAhead: true }
     const job: NodeJob = this.#exchange.nodes!.start(node, task, {
       answers: (question) => this.#fragment.answers(question, this.#catalog, questions++ === 0),
       heard: (event) => {
@@ -279,24 +275,10 @@ export class Gathering implements Leader {
   }
 
   heard(job: Job, piece: number, event: PieceEvent): void {
-    if (!this.#isAlone && !this.#exchange.isHeld()) this.#doWithoutThreads()
-    if (this.#isAlone) return
     if (event.kind === 'refused' && event.trouble !== undefined)
       this.#exchange.threads!.warn(`thread ${job.thread.number} gave a query back: ${event.trouble}`)
     else if (event.kind === 'refused') this.#fragment.needsSession = true
     this.#arrivals[piece]!.push({ ...event, job })
-    this.#wake?.()
-  }
-
-  #doWithoutThreads(): void {
-    this.#isAlone = true
-    this.#claims.stop()
-    for (const job of this.#jobs) job.stop()
-    this.#arrivals.forEach((arrivals, piece) => {
-      if (this.#claims.ownerOf(piece) < 0) return
-      this.#claims.give(piece, LEADER)
-      arrivals.push({ kind: 'refused', trouble: undefined })
-    })
     this.#wake?.()
   }
 
@@ -329,7 +311,7 @@ export class Gathering implements Leader {
       switch (arrival.kind) {
         case 'rows': {
           const rows = unpackRows(arrival.rows)
-          arrival.job!.taken(arrival.rows.length)
+          arrival.job.taken(arrival.rows.length)
           moved.rows += rows.length
           moved.bytes += arrival.rows.length
           if (arrival.node !== undefined) (digest ??= createHash('sha256')).update(arrival.rows)
@@ -422,7 +404,7 @@ export class Gathering implements Leader {
     kept.set(instrument, shares.set(node, share))
     for (const range of places[piece]!.ranges) share.ranges.add(range)
     share.rows += moved.rows
-    share.bytes += moved.bytes
+    share.bytes += moved.bytes + (node === undefined ? 0 : bytesOf(places[piece]!.copies))
     const sent = node === undefined ? 'coordinator' : `rows=${share.rows} bytes=${share.bytes}`
     instrument.extra[`Node ${nodes.nameOf(node ?? nodes.self)}`] = `ranges=${[...share.ranges].join(',')} ${sent}`
   }

@@ -1,14 +1,16 @@
 /**
  * The other nodes of a distributed cluster, as a Gather sees them, and which of them gets which piece. A scan is cut at the borders
  * of its ranges, and by size where this node can tell it. A part goes to its range's leader until that has its share of the work,
- * then to another node that has all that the part reads. Neighbours that go to the same node are one piece.
+ * then to another node that has all that the part reads. Neighbours that go to the same node are one piece. Small tables are
+ * sent along where that lets a piece run beside rows that this node lacks.
  *
  *     ranges, their leaders     [──── a ────|──── a ────|──── b ────|──── a ────]
  *     pieces, their nodes       [────── a ──────|── c ──|──── b ────|─ b ─|─ c ─]
  */
 import type { NodeId, RangeId } from '../../../storage/keys/brand.ts'
-import type { Kv, Route, Span } from '../../../storage/kv/kv.ts'
+import type { Kv, Reader, Route, Span } from '../../../storage/kv/kv.ts'
 import type { Question } from '../../catalog/mirror.ts'
+import { BATCH_ROWS } from '../operator.ts'
 import type { PieceEvent, Task } from './messages.ts'
 import { measuredParts, type Piece } from './pieces.ts'
 
@@ -18,16 +20,19 @@ export interface Nodes {
   ready(): readonly NodeId[]
   nameOf(node: NodeId): string
   routesIn(span: Span): readonly Route[]
-  /** This node's own store shows it. */
-  has(route: Route): boolean
   /** The last event is `done`, `failed` or `refused`: also when the node dies or falls silent. None comes during this call. */
   start(node: NodeId, task: NodeTask, listener: NodeListener): NodeJob
 }
 
 /** Of one piece. */
 export interface NodeTask extends Omit<Task, 'claims'> {
-  /** All that it reads. */
+  /** Together, all that it reads. */
   readonly routes: readonly Route[]
+  readonly copies: readonly Copy[]
+}
+/** A small table or index, at the task's snapshot. */
+export interface Copy extends Span {
+  readonly pages: readonly Uint8Array[]
 }
 export interface NodeListener {
   heard(event: PieceEvent): void
@@ -40,17 +45,17 @@ export interface NodeJob {
 }
 
 /** Where a piece runs. */
-export interface Place {
+export interface Place extends Pick<NodeTask, 'routes' | 'copies'> {
   /** To be tried in this order, before this node; none for a piece of its own. */
   readonly nodes: readonly NodeId[]
   /** Of the scans that are split. */
   readonly ranges: readonly RangeId[]
-  readonly routes: readonly Route[]
 }
 
 export interface Spreading {
   readonly nodes: Nodes
   readonly kv: Pick<Kv, 'approximateBytes'>
+  readonly reader: Reader
   /** Of the scans that are split. */
   readonly spans: readonly Span[]
   /** What each piece reads whole. */
@@ -64,6 +69,8 @@ export interface Spreading {
 
 /** Parts that a table is cut into, about: they make the nodes' shares even. */
 const PARTS = 48
+/** Of all that is sent along with one piece. */
+const COPIED_BYTES_MAX = 4 << 20
 /** Of its share: a node that has so much begins no further piece. */
 const NEARLY = 0.85
 
@@ -77,9 +84,12 @@ interface Part extends Span {
 
 /** undefined: no other node would get anything. */
 export function spread(work: Spreading): { readonly pieces: Piece[]; readonly places: Place[] } | undefined {
-  const { nodes, spans, common } = work
-  const parts = partsOf(work)
-  if (parts === undefined) return undefined
+  const { nodes, spans } = work
+  const [others, read] = [nodes.ready(), routesOf(nodes, spans)]
+  if (others.length === 0 || read === undefined) return undefined
+  const copies = copiesFor(read, work)
+  const common = work.common.filter(({ from }) => !copies.some((copy) => copy.from === from))
+  const parts = partsOf(work, holding(others, routesOf(nodes, common)))
   const chosen = nodesFor(parts, nodes.self, work.ownThreads)
   if (chosen.every((node) => node === nodes.self)) return undefined
 
@@ -93,17 +103,17 @@ export function spread(work: Spreading): { readonly pieces: Piece[]; readonly pl
   const pieces = groups.map((group) => work.aligned(pieceOf(spans, group.parts)))
   const places = groups.map(({ node, parts: own }, i): Place => {
     const ranges = [...new Set(own.map(({ range }) => range))]
-    if (node === nodes.self) return { nodes: [], ranges, routes: [] }
-    const others = own[0]!.able.filter(
+    if (node === nodes.self) return { nodes: [], ranges, routes: [], copies: [] }
+    const next = own[0]!.able.filter(
       (other) => other !== node && other !== nodes.self && own.every(({ able }) => able.includes(other)),
     )
-    return { nodes: [node, ...others], ranges, routes: routesOf(nodes, [...seenIn(pieces[i]!), ...common])! }
+    return { nodes: [node, ...next], ranges, copies, routes: routesOf(nodes, [...seenIn(pieces[i]!), ...common])! }
   })
   return { pieces, places }
 }
 
 /** undefined: it is not known where some of it lies. */
-export function routesOf(nodes: Nodes, spans: readonly Span[]): readonly Route[] | undefined {
+function routesOf(nodes: Nodes, spans: readonly Span[]): readonly Route[] | undefined {
   const all = spans.map((span) => nodes.routesIn(span))
   const isWhole = (routes: readonly Route[], i: number): boolean =>
     routes.at(-1)?.to === spans[i]!.to &&
@@ -111,24 +121,51 @@ export function routesOf(nodes: Nodes, spans: readonly Span[]): readonly Route[]
   return all.every(isWhole) ? all.flat() : undefined
 }
 
-function partsOf({ nodes, kv, spans, common, aligned }: Spreading): readonly Part[] | undefined {
-  const holding = (among: readonly NodeId[], routes: readonly Route[] | undefined): readonly NodeId[] =>
-    among.filter((node) => routes?.every((route) => route.upTo === undefined && route.nodes.includes(node)))
-  const ready = holding(nodes.ready(), routesOf(nodes, common))
-  if (ready.length === 0 || routesOf(nodes, spans) === undefined) return undefined
+const holding = (among: readonly NodeId[], routes: readonly Route[] | undefined): readonly NodeId[] =>
+  among.filter((node) => routes?.every((route) => route.upTo === undefined && route.nodes.includes(node)))
+
+function copiesFor(read: readonly Route[], { nodes, kv, reader, common }: Spreading): readonly Copy[] {
+  const leaders = read.filter((route) => !route.nodes.includes(nodes.self)).flatMap((route) => route.nodes.slice(0, 1))
+  if (leaders.length === 0) return []
+  const lacking = common.filter((span) => holding(leaders, routesOf(nodes, [span])).length < leaders.length)
+  if (lacking.reduce((bytes, span) => bytes + kv.approximateBytes(span), 0) > COPIED_BYTES_MAX) return []
+  let left = COPIED_BYTES_MAX
+  const copies = lacking.map(({ from, to }) => {
+    const pages: Uint8Array[] = []
+    const scanner = reader.scan({ from, to }, { ahead: false })
+    try {
+      for (let page = scanner.next(BATCH_ROWS); page !== undefined && left >= 0; page = scanner.next(BATCH_ROWS)) {
+        pages.push(new Uint8Array(page.buffer.subarray(0, page.bytes)))
+        left -= page.bytes
+      }
+    } finally {
+      scanner.close()
+    }
+    return { from, to, pages }
+  })
+  return left < 0 ? [] : copies
+}
+
+export const bytesOf = (copies: readonly Copy[]): number =>
+  copies.flatMap(({ pages }) => pages).reduce((bytes, { length }) => bytes + length, 0)
+
+/** `ready`: the other nodes that have what each piece reads whole. */
+function partsOf({ nodes, kv, spans, aligned }: Spreading, ready: readonly NodeId[]): readonly Part[] {
   const routes = spans.flatMap((span, scan) => nodes.routesIn(span).map((route) => ({ route, scan })))
-  const sizes = routes.map(({ route }) => (route.nodes.includes(nodes.self) ? kv.approximateBytes(route) + 1 : 0))
-  const known = sizes.filter((bytes) => bytes > 0)
+  const wanted = Math.ceil(PARTS / routes.length)
+  const measured = routes.map(({ route: { from, to, nodes: holders } }) =>
+    holders.includes(nodes.self) ? measuredParts({ from, to }, wanted, kv) : undefined,
+  )
+  const known = measured.flatMap((parts) => (parts === undefined ? [] : [sum(parts)]))
   // A range that lies elsewhere is taken to be like the others.
-  const usual = known.length === 0 ? 1 : known.reduce((a, b) => a + b) / known.length
+  const usual = known.reduce((a, b) => a + b, 0) / Math.max(1, known.length)
   return routes.flatMap(({ route, scan }, i) => {
-    const { from, to } = route
-    const parts =
-      sizes[i] === 0 ? [{ from, to, bytes: usual }] : measuredParts({ from, to }, Math.ceil(PARTS / routes.length), kv)
-    return parts.map((part): Part => {
-      const others = holding(ready, routesOf(nodes, seenIn(aligned(pieceOf(spans, [{ ...part, scan }])))))
+    const holders = holding(ready, [route])
+    return (measured[i] ?? [{ ...route, bytes: usual }]).map(({ from, to, bytes }): Part => {
+      const beside = seenIn(aligned([{ rows: spans[scan]!, seen: { from, to } }]).slice(1))
+      const others = beside.length === 0 ? holders : holding(holders, routesOf(nodes, beside))
       const able = route.nodes.filter((node) => node === nodes.self || others.includes(node))
-      return { ...part, bytes: part.bytes + 1, scan, range: route.id, able }
+      return { from, to, bytes: bytes + 1, scan, range: route.id, able }
     })
   })
 }
@@ -161,4 +198,4 @@ function pieceOf(spans: readonly Span[], parts: readonly (Span & { readonly scan
 }
 
 const seenIn = (piece: Piece): Span[] => piece.map(({ seen }) => seen).filter(({ from, to }) => from < to)
-const sum = (parts: readonly Part[]): number => parts.reduce((total, { bytes }) => total + bytes, 0)
+const sum = (parts: readonly Pick<Part, 'bytes'>[]): number => parts.reduce((total, { bytes }) => total + bytes, 0)
