@@ -7,6 +7,7 @@
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { createSecureContext, TLSSocket } from 'node:tls'
 import type { ConnectOptions, Database, LoggedSession, Role, Session } from '../sql/session/session.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
@@ -15,9 +16,11 @@ import { authenticate } from './auth/authenticate.ts'
 import { certifiedName, endPointHash, readAuthorities } from './auth/certificate.ts'
 import { type HbaRule, matchHba, plainAddress } from './auth/hba.ts'
 import type { Log } from './log.ts'
+import { BUNDLE, Bundle } from './pgwire/bundle.ts'
 import { Connection, type Wire } from './pgwire/connection.ts'
 import { ClientGone, Handshake, type Keys } from './pgwire/handshake.ts'
 import * as messages from './pgwire/messages.ts'
+import { FrameReader } from './pgwire/reader.ts'
 import { PROTOCOL_VERSION, readStartupPacket, type StartupPacket } from './pgwire/startup-packet.ts'
 import { Output } from './pgwire/writer.ts'
 import { pumpIsBuilt } from './socket-pump.ts'
@@ -285,6 +288,10 @@ class PgListener implements Listener {
     messages.authentication(output.to, { kind: 'ok' })
     const { user, database, parameters } = start
     const { socket } = handshake
+    if (role?.mustProve === true && parameters.has(BUNDLE)) {
+      this.#serveBundle(client, user)
+      return
+    }
     const where = { clientAddress: client.address, clientPort: socket.remotePort, ...encryptionOf(socket) }
     const { connection, session } = await this.#connect(
       handshake,
@@ -302,6 +309,35 @@ class PgListener implements Listener {
     this.#running.add(connection)
     connection.start(session, handshake.gone, this.#pump)
     if (this.#closing) connection.terminate(sqlError('57P03', 'the database system is shutting down'))
+  }
+
+  /** Another node sends all its sessions through this socket. They count, and it does not. */
+  #serveBundle(client: Client, user: string): void {
+    const { socket, output } = client.handshake
+    client.stopTimer()
+    client.handshake.release()
+    if (client.slot && !socket.destroyed) this.#slots--
+    client.slot &&= socket.destroyed
+    messages.readyForQuery(output.to, 'I')
+    output.flush()
+    const where = { user, clientAddress: client.address, clientPort: socket.remotePort, ...encryptionOf(socket) }
+    new Bundle(socket, this.#pump, async (strand, { database, parameters }) => {
+      const own = strand as Duplex as Socket
+      const wire = { socket: own, reader: new FrameReader(this.#messageBytesMax), output: new Output(own) }
+      try {
+        const connection = await this.attach(wire, { ...where, database, parameters: new Map(parameters) })
+        const session = connection.session!
+        for (const [name, value] of session.reportedParameters)
+          if (name === 'client_encoding') connection.encodingChanged(value)
+        await session.confirm?.()
+        if (session.confirm !== undefined) return { pid: session.pid, secret: session.secret }
+        strand.destroy()
+        return {}
+      } catch (error) {
+        strand.destroy()
+        return { refusal: (error as Error).message }
+      }
+    })
   }
 
   async #connect(

@@ -71,6 +71,12 @@ const READS_AT = 8
 const OUT_AT = READS_AT + 3 * 256
 const CONTROL_WORDS = OUT_AT + 3 * 256
 
+/** The quick way to and from a connection's socket, or what stands in for one. */
+export interface Pumping extends Pick<PumpedSocket, 'pause' | 'resume' | 'send' | 'hurry' | 'detach'> {
+  /** undefined: no other thread can take it over. */
+  readonly descriptor: number | undefined
+}
+
 /** A socket that the pump reads and writes. */
 export class PumpedSocket {
   readonly socket: Outlet

@@ -16,6 +16,8 @@ import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import type { Caller, Line } from '../../sql/session/cluster.ts'
 import { ConfigError } from '../config.ts'
 import type { TlsFiles } from '../listener.ts'
+import { BUNDLE, Bundle } from '../pgwire/bundle.ts'
+import { pumpIsBuilt } from '../socket-pump.ts'
 import { addressOf } from './contact.ts'
 import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
@@ -91,16 +93,11 @@ export async function callFor(
   { host, port }: Address,
   secret: Buffer,
   isEncrypted: boolean,
-  { user, database, pid, role, settings }: Call,
+  call: Call,
 ): Promise<Line | undefined> {
-  // The client has no say in who it is there.
-  const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex\.client_/i.test(name))
-  const options = [
-    ...own,
-    [CLIENT_USER, encodeURIComponent(user)],
-    ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`]]),
-  ]
-    .map(([name, value]) => `-c ${name}=${value!.replace(/[\s\\]/g, '\\$&')}`)
+  const { database, role } = call
+  const options = parametersOf(call)
+    .map(([name, value]) => `-c ${name}=${value.replace(/[\s\\]/g, '\\$&')}`)
     .join(' ')
   const way = { login: memberLogin(secret), isEncrypted, database, options, timeoutMs: CONNECT_MS }
   const client = await connect({ host, port }, way)
@@ -114,17 +111,47 @@ export async function callFor(
   const { stream } = connectionOf(client)
   stream.removeAllListeners('data')
   const { processID, secretKey } = client as unknown as { readonly processID: number; readonly secretKey: number }
-  return {
-    socket: stream,
-    cancel() {
-      const request = Buffer.alloc(16)
-      for (const [at, value] of [16, CANCEL_REQUEST, processID, secretKey].entries())
-        request.writeInt32BE(value, at * 4)
-      const socket = openSocket({ host, port }, () => socket.end(request))
-      socket.on('error', () => {}) // what is to be cancelled ends with its node
-    },
-  }
+  return { socket: stream, cancel: () => sendCancel({ host, port }, processID, secretKey) }
 }
+
+/** A connection for many such sessions. */
+export async function callForBundle(node: Address, secret: Buffer, isEncrypted: boolean): Promise<Bundle> {
+  const way = { login: memberLogin(secret), isEncrypted, options: `-c ${BUNDLE}=on`, timeoutMs: CONNECT_MS }
+  const { stream } = connectionOf(await connect(node, way))
+  stream.removeAllListeners('data')
+  return new Bundle(stream as Socket, pumpIsBuilt())
+}
+
+/** As `callFor`, of the node that coordinates. */
+export async function callThrough(bundle: Bundle, node: Address, call: Call): Promise<Line | undefined> {
+  const parameters = [...parametersOf(call), ['application_name', APPLICATION] as const]
+  const { strand, opened } = await bundle.open({ database: call.database, parameters }, CONNECT_MS)
+  if ('pid' in opened) {
+    strand.allowHalfOpen = false
+    return { socket: strand, cancel: () => sendCancel(node, opened.pid, opened.secret) }
+  }
+  strand.destroy()
+  if (opened.refusal === undefined) return undefined
+  throw new Error(opened.refusal)
+}
+
+function parametersOf({ user, pid, settings }: Call): readonly (readonly [string, string])[] {
+  // The client has no say in who it is there.
+  const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex\.client_/i.test(name))
+  return [
+    ...own,
+    [CLIENT_USER, encodeURIComponent(user)],
+    ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`] as const]),
+  ]
+}
+
+function sendCancel({ host, port }: Address, pid: number, secret: number): void {
+  const request = Buffer.alloc(16)
+  for (const [at, value] of [16, CANCEL_REQUEST, pid, secret].entries()) request.writeInt32BE(value, at * 4)
+  const socket = openSocket({ host, port }, () => socket.end(request))
+  socket.on('error', () => {}) // what is to be cancelled ends with its node
+}
+const APPLICATION = 'alopex replica'
 const CANCEL_REQUEST = 80_877_102
 
 async function roleOf(client: pg.Client): Promise<Call['role']> {
@@ -161,7 +188,7 @@ async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
     port,
     ...(login ?? { user: process.env.PGUSER ?? 'postgres' }),
     database,
-    application_name: 'alopex replica',
+    application_name: APPLICATION,
     connectionTimeoutMillis: CONNECT_MS,
     query_timeout: timeoutMs,
     keepAlive: true,

@@ -1,12 +1,13 @@
 /** Sessions on other nodes, for clients of this one: what only the primary can do, and queries that a replica answers. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { SESSIONS_VERSION } from '../../replication/transport/version.ts'
+import { PLACES_VERSION, SESSIONS_VERSION } from '../../replication/transport/version.ts'
 import type { Caller, Line } from '../../sql/session/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
-import { addressOf } from './contact.ts'
-import { type Call, callFor } from './copy.ts'
+import type { Bundle } from '../pgwire/bundle.ts'
+import { addressOf, type Contact } from './contact.ts'
+import { type Call, callFor, callForBundle, callThrough } from './copy.ts'
 import { type Roster, SILENCE_MS } from './roster.ts'
 
 export interface LinesOptions {
@@ -20,25 +21,24 @@ export interface LinesOptions {
 export class Lines {
   readonly #options: LinesOptions
   readonly #open = new Map<Line, { readonly node: NodeId; readonly role: 'primary' | 'replica' }>()
+  readonly #bundles = new Map<NodeId, Promise<Bundle>>()
 
   constructor(options: LinesOptions) {
     this.#options = options
   }
 
   async toPrimary(caller: Caller): Promise<Line> {
-    const { roster, secret } = this.#options
+    const { roster } = this.#options
     let why: string | undefined
     for (const began = performance.now(); ; ) {
       const { leader } = roster.group
       const primary = leader && roster.contacts().get(leader)
       if (leader !== undefined && primary !== undefined) {
         const way = this.#wayOf(caller, 'primary')
-        const calling = callFor(addressOf(primary.address), secret, primary.host !== undefined, way).catch(
-          (error: Error) => {
-            why = error.message
-            return undefined
-          },
-        )
+        const calling = this.#callPrimary(leader, primary, way).catch((error: Error) => {
+          why = error.message
+          return undefined
+        })
         const line = await this.#whileItLeads(leader, calling)
         if (line !== undefined) return this.#watched(line, leader, 'primary')
       }
@@ -56,6 +56,27 @@ export class Lines {
         })
       await sleep(100)
     }
+  }
+
+  /** In a distributed cluster every statement of every session goes there: they share one connection. */
+  async #callPrimary(node: NodeId, { address, host }: Contact, way: Call): Promise<Line | undefined> {
+    const { roster, secret } = this.#options
+    const [to, isEncrypted] = [addressOf(address), host !== undefined]
+    if (roster.ranges === undefined || roster.version < PLACES_VERSION) return callFor(to, secret, isEncrypted, way)
+    if (!this.#bundles.has(node)) {
+      const forget = () => this.#bundles.delete(node)
+      const calling = callForBundle(to, secret, isEncrypted)
+      this.#bundles.set(node, calling)
+      calling.then(
+        ({ socket }) => this.#watched({ socket, cancel() {} }, node, 'primary').socket.on('close', forget),
+        forget,
+      )
+    }
+    return callThrough(await this.#bundles.get(node)!, to, way)
+  }
+
+  close(): void {
+    for (const { socket } of this.#open.keys()) socket.destroy()
   }
 
   /** A frozen primary says nothing, and its successor need not wait for that to time out. */

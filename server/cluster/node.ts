@@ -614,6 +614,7 @@ export class Node implements Cluster {
     await this.#serving.settled
     await this.#recovery.reported
     await this.database.close(graceMs)
+    this.#lines.close()
     await this.#serving.close()
     this.#roster.closeGroups()
     await this.#mesh.close()

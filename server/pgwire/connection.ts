@@ -16,7 +16,7 @@ import { type Format, type Lendable, type MaybePromise, type Session, wrongCount
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
-import { type Pumped, type PumpedSocket, pumpSocket } from '../socket-pump.ts'
+import { type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
 import { clientEncoding } from './client-encoding.ts'
 import { CopySource } from './copy-source.ts'
 import {
@@ -46,6 +46,7 @@ import { readInto } from './read-buffer.ts'
 import { Body, type FrameReader, MessageError } from './reader.ts'
 import { Relay } from './relay.ts'
 import { type CopyHost, IdleSink, WireSink } from './sink.ts'
+import { Strand } from './strand.ts'
 import type { Output } from './writer.ts'
 
 /** Bytes that may wait unread while a statement runs; then the socket is paused. */
@@ -75,7 +76,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   readonly sink: WireSink
   readonly idleSink: IdleSink
   #session: Session | undefined
-  #pumped: PumpedSocket | undefined
+  #pumped: Pumping | undefined
 
   /** A session call has not finished, or the rest waits for the next turn. */
   #busy = false
@@ -129,7 +130,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#socket.on('end', () => this.#inputEnded())
     this.#socket.on('close', () => this.#socketClosed())
     this.#socket.pause()
-    if (kept && pumped && !ended) this.#pumped = this.#output.pumped = pumpSocket(this.#socket, this)
+    if (this.#socket instanceof Strand) this.#pumped = this.#output.pumped = this.#socket.pump(this)
+    else if (kept && pumped && !ended) this.#pumped = this.#output.pumped = pumpSocket(this.#socket, this)
     if (this.#pumped === undefined) this.#socket.resume()
     else this.#untilOffer = 1
     const calling = this.#readyToGoOn()
@@ -473,7 +475,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
   leave(recall: () => void): number | undefined {
     const isBetween = !this.#busy && !this.#skipping && this.#reader.backlog === 0 && this.#state === 'open'
     const isAnswered = (this.#message === SYNC || this.#message === QUERY) && this.#socket.writableLength === 0
-    if (this.#pumped === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined) return undefined
+    if (this.#pumped?.descriptor === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined)
+      return undefined
     if (this.#relay?.isUnused === false) return undefined
     this.#output.flush()
     this.#pumped.hurry()

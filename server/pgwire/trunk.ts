@@ -1,18 +1,19 @@
 /**
- * The socket of a session on another node, read and written as a client's is: what a turn has for it leaves in one write, and the
+ * The socket of a session on another node, or of a bundle of them, read and written as a client's is: what a turn has for it leaves in one write, and the
  * pump does both where it can.
  */
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { type Pumped, type PumpedSocket, pumpSocket } from '../socket-pump.ts'
+import { type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
 import { readInto } from './read-buffer.ts'
+import { Strand } from './strand.ts'
 import { Output } from './writer.ts'
 
 export class Trunk implements Pumped {
   readonly received: Pumped['received']
   readonly #socket: Socket
   readonly #output: Output
-  #pumped: PumpedSocket | undefined
+  #pumped: Pumping | undefined
 
   constructor(socket: Socket, isPumped: boolean, received: Pumped['received']) {
     this.received = received
@@ -21,16 +22,18 @@ export class Trunk implements Pumped {
     const whole = (chunk: Buffer): void => received(chunk, 0, chunk.length)
     const isKept = isPumped && !(socket instanceof TLSSocket) && readInto(socket, whole)
     socket.on('close', () => this.#unpump())
-    if (!isKept) {
-      socket.on('data', whole)
-      return
-    }
+    if (!isKept) socket.on('data', whole)
     socket.pause()
-    this.#pumped = this.#output.pumped = pumpSocket(socket, this)
+    if (socket instanceof Strand) this.#pumped = socket.pump(this)
+    else if (isKept) this.#pumped = pumpSocket(socket, this)
+    this.#output.pumped = this.#pumped
     if (this.#pumped === undefined) socket.resume()
   }
 
-  /** Kept until `flush`. */
+  /** What is written is kept until `flush`. */
+  get to(): Output['to'] {
+    return this.#output.to
+  }
   write(bytes: Buffer): void {
     this.#output.to.bytes(bytes)
   }

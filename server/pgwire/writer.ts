@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net'
 import { createByteWriter, type ResettableByteWriter } from '../../sql/types/bytes.ts'
 import { sqlError } from '../../sql/types/error.ts'
-import type { PumpedSocket } from '../socket-pump.ts'
+import type { Pumping } from '../socket-pump.ts'
 
 /** A buffer that has grown to this is written out in the middle of a result. */
 const FLUSH_BYTES = 64 * 1024
@@ -30,7 +30,7 @@ export class Output {
   #due = false
   #encode: ResettableByteWriter['encode']
   /** While the pump has the socket. */
-  pumped: PumpedSocket | undefined
+  pumped: Pumping | undefined
 
   constructor(socket: Socket) {
     this.#socket = socket
