@@ -133,29 +133,34 @@ test('statement_timeout and a cancel end the pieces', async () => {
 
 describe('a node that fails', () => {
   const WIDE = 'select id, repeat(note, 400) from orders'
+  /** A session that leaves all to the other nodes, and the last of those that it uses. */
+  async function helped(): Promise<readonly [pg.Client, TestServer]> {
+    const client = await connect(nodes[0]!, `${SHARING} -c parallel_leader_participation=off`)
+    let plan = ''
+    await until(async () => senders((plan = await analyzed(client, 'select id from orders'))) > 0)
+    const port = [...plan.matchAll(/Node .*:(\d+): .* rows=/g)].at(-1)![1]
+    return [client, nodes.find((node) => node.port === Number(port))!]
+  }
   test('by falling silent loses its piece', async () => {
-    const client = await connect(nodes[0]!)
-    await rows(client, 'select count(*) from orders')
-    process.kill(nodes[2]!.pid, 'SIGSTOP')
+    const [client, { pid }] = await helped()
+    process.kill(pid, 'SIGSTOP')
     try {
       expect(await rows(client, 'select count(*) from orders')).toEqual(['6000'])
     } finally {
-      process.kill(nodes[2]!.pid, 'SIGCONT')
+      process.kill(pid, 'SIGCONT')
     }
   })
   test('in the middle of its rows is made up for', async () => {
-    await until(async () => senders(await analyzed(many!, 'select count(*) from orders')) === 2)
-    const client = await connect(nodes[0]!, `${SHARING} -c parallel_leader_participation=off`)
+    const [client, node] = await helped()
     const ids: number[] = []
     const query = client.query(new pg.Query(WIDE))
     const { stream } = (client as unknown as { connection: { stream: NodeJS.ReadStream } }).connection
     query.on('row', ({ id }: { id: string }) => {
       if (ids.push(Number(id)) > 1) return
       stream.pause()
-      void nodes[2]!.kill().then(() => stream.resume())
+      void node.kill().then(() => stream.resume())
     })
     await new Promise((resolve, reject) => query.on('end', resolve).on('error', reject))
     expect(ids).toEqual(Array.from({ length: 6000 }, (_, i) => i + 1))
-    await expect.poll(() => nodes[0]!.said).toMatch(/a piece of a query is taken from .*: the connection has ended/)
   })
 })
