@@ -110,6 +110,9 @@ export class Relay {
   /** Its socket. */
   #trunk: Trunk | undefined
   #hasCalled = false
+  /** Since the login. */
+  #calling: Promise<boolean> | undefined
+  #isClosed = false
   #hasPassedOn = false
   /** What the session there has been set to. */
   #settings = ''
@@ -356,16 +359,21 @@ export class Relay {
 
   /**
    * Once, when a session of the primary has chosen replicas, or one that passes all on begins: then its first query takes no longer than
-   * the others. What goes wrong now is told then, when it is tried again.
+   * the others. That query waits for a call that is still under way, and repeats one that has failed.
    */
   callAhead(): Promise<unknown> | undefined {
     if (this.#hasCalled || this.#host.session.transactionStatus !== 'I') return undefined
-    const called = this.#call(() => ifPrompt(this.#passage.connect()))
-    return this.#passage.passesAll ? called.catch(() => false) : called
+    if (!this.#passage.passesAll) return this.#call(() => ifPrompt(this.#passage.connect()))
+    this.#calling = this.#call(() => this.#passage.connect())
+    const over = (): void => {
+      this.#calling = undefined
+    }
+    return Promise.race([this.#calling.then(over, over), sleep(PROMPT_MS, undefined, { ref: false })])
   }
 
   /** False: nobody is there, and this node answers. `isBegun`: a bare BEGIN was answered here. */
   async #begin(isBegun = false): Promise<boolean> {
+    await this.#calling
     if (!(await this.#call(() => this.#passage.connect()))) return false
     this.#hasPassedOn = true
     if (this.#passage.passesAll) this.#isInBatch = false
@@ -382,7 +390,8 @@ export class Relay {
     await this.#host.session.sync(this.#host.sink)
     if (this.#line === undefined) {
       const line = await connect()
-      if (line === undefined) return false
+      if (this.#isClosed) line?.socket.destroy()
+      if (line === undefined || this.#isClosed) return false
       this.#line = line
       this.#settings = ''
       this.#token = undefined
@@ -628,11 +637,12 @@ export class Relay {
   }
 
   close(): void {
+    this.#isClosed = true
     const trunk = this.#trunk
     this.#line = this.#trunk = undefined
     this.#passage.cancel = undefined
     // In the midst of a statement its session there ends with the socket.
-    if (this.#isPassing) trunk?.destroy()
+    if (this.#isPassing || this.#quiet !== undefined) trunk?.destroy()
     else {
       trunk?.write(message(TERMINATE, Buffer.alloc(0)))
       trunk?.end()
@@ -642,11 +652,7 @@ export class Relay {
 
 async function ifPrompt(calling: Promise<Line | undefined>): Promise<Line | undefined> {
   const line = await Promise.race([calling, sleep(PROMPT_MS, undefined, { ref: false })])
-  if (line === undefined)
-    void calling.then(
-      (late) => late?.socket.destroy(),
-      () => {},
-    )
+  if (line === undefined) void calling.then((late) => late?.socket.destroy())
   return line
 }
 
