@@ -73,7 +73,10 @@ export class Board {
   /** Without those that were removed. */
   seatsOf(nodes: readonly NodeId[]): Seat[] {
     const seats: Seat[] = []
-    for (const node of nodes) if (this.#byId.has(node)) seats.push(this.#byId.get(node)!)
+    for (const node of nodes) {
+      const seat = this.#byId.get(node)
+      if (seat !== undefined) seats.push(seat)
+    }
     return seats
   }
 

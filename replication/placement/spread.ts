@@ -11,6 +11,8 @@ export const OUTSIDE = 10_000
 export const SAME_HOST = 100
 const SAME_REGION = 1
 
+const NOBODY: readonly Seat[] = []
+
 const PLACES_ON_RING = 100
 /** So many nodes behind a partition's place are looked at. */
 const RING_CHOICES = 32
@@ -27,9 +29,9 @@ export function costOf({ regions }: Wish, seat: Seat, others: readonly Seat[], l
 }
 
 export function costOfAll(wish: Wish, seats: readonly Seat[]): number {
-  let cost = 0
-  for (let count = 0; count < seats.length; count++) cost += costOf(wish, seats[count]!, seats.slice(0, count))
-  return cost
+  let twice = 0
+  for (const seat of seats) twice += costOf(wish, seat, seats) + costOf(wish, seat, NOBODY)
+  return twice / 2
 }
 
 /** One after the other the cheapest, and of equals the first. */

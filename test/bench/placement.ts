@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- placement [quick]`: the planner on paper, with 1,000 nodes in five regions and 100,000 ranges, a tenth of them hash
+ * `npm run bench -- placement [quick]`: the planner on paper, with 1,000 nodes in five regions and 100,000 ranges, a hundredth of them hash
  * partitions. For each event, the plans and steps until it rests, and how long one plan takes.
  */
 import { USUAL_WISH } from '../../replication/placement/picture.ts'
@@ -28,7 +28,7 @@ export function benchPlacement(words: readonly string[]): void {
       cluster.add(1, {
         holders: [0, 1, 2].map((next) => nodeId(1 + ((number + next) % nodes))),
         writes: 2000 / (1 + ((number * 7919) % ranges)),
-        wish: number % 10 === 0 ? { ...USUAL_WISH, ringKey: `${ranges / 10}/${number / 10}` } : USUAL_WISH,
+        wish: number % 101 === 0 ? { ...USUAL_WISH, ringKey: `${ranges}/${number}` } : USUAL_WISH,
       })
   }
   const each = (facts: Parameters<PaperCluster['change']>[1], first: number) => (): void => {
