@@ -7,6 +7,8 @@
  *     npm run bench -- vector …       vector indexes beside pgvector (vector.ts says what may follow); docs/performance-vectors.md
  *     npm run bench -- replicated     three nodes beside PostgreSQL with two standbys and three of etcd (replicated.ts)
  *     npm run bench -- distributed    three nodes with a Raft group for each range, beside one node and etcd (distributed.ts)
+ *     npm run bench -- failover       how long a range, and the others, wait when its leader is killed (failover.ts)
+ *     npm run bench -- scale          each operation on 1, 3 and 5 nodes, with one and ten million rows (scale.ts)
  *     npm run bench -- growth [MB]    how soon a fourth node has its share (growth.ts)
  *     npm run bench -- placement      the planner of a distributed cluster, with 1,000 nodes on paper (placement.ts)
  *     npm run bench -- embedded       the library, Parquet and the viewer beside their peers (embedded/)
@@ -26,11 +28,13 @@ import { contest, type Result } from './contest.ts'
 import { benchDistributed } from './distributed.ts'
 import { benchDoors } from './doors.ts'
 import { benchEmbedded } from './embedded/embedded.ts'
+import { benchFailover } from './failover.ts'
 import { benchGrowth } from './growth.ts'
 import { benchPlacement } from './placement.ts'
 import { benchReplicated } from './replicated.ts'
 import { report } from './report.ts'
 import { writeResults } from './results.ts'
+import { benchScale } from './scale.ts'
 import { benchShop } from './shop/shop.ts'
 import { type Plan, postgresVersion, steps, vectorSteps } from './steps.ts'
 import { benchThreads } from './threads.ts'
@@ -72,6 +76,8 @@ const words = process.argv.slice(2)
 if (words.some((word) => word.startsWith('before='))) await benchBefore(words)
 else if (words.includes('replicated')) await benchReplicated(words)
 else if (words.includes('distributed')) await benchDistributed(words)
+else if (words.includes('failover')) await benchFailover(words)
+else if (words.includes('scale')) await benchScale(words)
 else if (words.includes('growth')) await benchGrowth(words)
 else if (words.includes('placement')) benchPlacement(words)
 else if (words.includes('threads')) await benchThreads(words)

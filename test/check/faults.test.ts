@@ -1,5 +1,5 @@
 /** What clients of three nodes see while one of them is killed, stopped, cut off or full. More: `npx tsx test/check/cycles.ts 1000`. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Level } from '../../cluster-cli/check/list-append.ts'
 import { chance } from '../concurrency/random.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
@@ -10,28 +10,33 @@ const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializ
 
 const CYCLES = 30
 
-let nodes: Nodes
-beforeAll(async () => {
-  nodes = await Nodes.start(2000)
-}, LIMIT_MS)
-afterAll(() => nodes?.dispose(), LIMIT_MS)
+describe.each([
+  { name: 'a primary with replicas', isDistributed: false },
+  { name: 'a distributed cluster whose ranges split, merge and move', isDistributed: true },
+])('$name', ({ isDistributed }) => {
+  let nodes: Nodes
+  beforeAll(async () => {
+    nodes = await Nodes.start(isDistributed ? 1000 : 2000, undefined, isDistributed)
+  }, LIMIT_MS)
+  afterAll(() => nodes?.dispose(), LIMIT_MS)
 
-test.each(Array.from({ length: CYCLES }, (_, number) => ({ ...FAULTS[number % FAULTS.length]!, number })))(
-  '$number: $name',
-  async (fault) => {
-    if (fault.isPossible?.(nodes) === false) {
-      console.log(`the fault "${fault.name}" is left out: it wants root, or libfaketime`)
-      return
-    }
-    const { number } = fault
-    const { found } = await runCycle(nodes, {
-      number,
-      fault,
-      level: LEVELS[number % 3]!,
-      policy: number < FAULTS.length ? 'sync' : 'semi-sync',
-      chance: chance(number),
-    })
-    expect(found).toEqual([])
-  },
-  LIMIT_MS,
-)
+  test.each(Array.from({ length: CYCLES }, (_, number) => ({ ...FAULTS[number % FAULTS.length]!, number })))(
+    '$number: $name',
+    async (fault) => {
+      if (fault.isPossible?.(nodes) === false) {
+        console.log(`the fault "${fault.name}" is left out: it wants root, or libfaketime`)
+        return
+      }
+      const { number } = fault
+      const { found } = await runCycle(nodes, {
+        number,
+        fault,
+        level: LEVELS[number % 3]!,
+        policy: number < FAULTS.length && !isDistributed ? 'sync' : 'semi-sync',
+        chance: chance(number),
+      })
+      expect(found).toEqual([])
+    },
+    LIMIT_MS,
+  )
+})
