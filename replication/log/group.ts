@@ -308,6 +308,16 @@ export class Group {
     this.#schedule()
   }
 
+  /** Calls back when the store has exactly what the snapshot says. Not for a leader that runs ahead. */
+  whenStill(then: (snapshot: Snapshot) => void): void {
+    const run = (): void => {
+      const index = this.#store.applied
+      if (!this.#isClosed) then({ ...this.snapshot, index, term: this.#store.termAt(index)! })
+    }
+    if (this.#isApplying) this.#afterApplying.push(run)
+    else run()
+  }
+
   has(position: Position): boolean {
     return this.#raft.log.has(position)
   }

@@ -31,6 +31,8 @@ export interface Host {
   resign(): void
   /** This node lacks entries that are not kept anywhere, and some member is too old to copy a single range. */
   copyNeeded(): void
+  /** All groups are to be closed, and opened again after `write`. */
+  beginAnew(write: () => Promise<void>): void
   /** The disk failed. */
   failed(error: Error): void
 }

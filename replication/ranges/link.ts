@@ -40,6 +40,7 @@ export interface LinkOptions {
   leader(): NodeId | undefined
   /** This node's member, while it has the range's rows. */
   near(): Group | undefined
+  whole(): readonly NodeId[]
   settledAt(number: number): number | undefined
   send(to: NodeId, message: Request | Peek): void
   /** Another coordinator has begun. */
@@ -232,6 +233,10 @@ export class Link implements RangeLog, FarLog {
     const { index } = this.position
     const { range, whereabouts } = this.#options
     whereabouts.setNeeded(range, this.#isHidden || index === 0 ? NEVER : index, this.#upTo)
+  }
+
+  whole(): readonly NodeId[] {
+    return this.#options.whole()
   }
 
   settledAt(number: number): number | undefined {

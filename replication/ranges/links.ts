@@ -45,7 +45,7 @@ export class Links {
 
   leaderOf(range: RangeId): NodeId | undefined {
     const group = this.#replicas.get(range)?.group
-    if (group?.role === 'leader') return this.#host.id
+    if (group?.logRole.kind === 'leader') return this.#host.id
     const told = this.#told.get(range)
     const teller = told && this.#tellers.get(told.leader)
     return teller !== undefined && teller.looks < SILENT_LOOKS && teller.leads.has(range) ? told!.leader : undefined
@@ -115,6 +115,7 @@ export class Links {
       nextStream: () => [term, ++this.#openings],
       leader: () => this.leaderOf(range),
       near: () => this.#replicas.get(range)?.whole,
+      whole: () => this.knownOf(range)?.whole ?? [],
       settledAt: (number) => {
         const settled = this.knownOf(range)?.settled
         return settled?.[0] === number ? settled[1] : undefined

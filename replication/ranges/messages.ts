@@ -64,12 +64,21 @@ export interface CopiedPage {
   readonly next: Cursor | undefined
 }
 
+/** All of the system range, as it is at the snapshot. */
+export interface SystemCopy {
+  readonly kind: 'system'
+  readonly snapshot: Snapshot
+  readonly data: Uint8Array
+}
+
 /** What only its leader knows of a range. */
 export interface Led {
   readonly range: RangeId
   readonly term: number
   readonly voters: readonly NodeId[]
   readonly learners: readonly NodeId[]
+  /** Those that have its rows, and nearly all of its log. */
+  readonly whole: readonly NodeId[]
   /** Its members are those of the placement with this number, at this index. */
   readonly settled?: readonly [number: number, index: number] | undefined
   /** Of the members that lack some of its log. */
@@ -89,5 +98,7 @@ export type RangeBody =
   | Peeked
   | PageWanted
   | CopiedPage
+  | { readonly kind: 'system-wanted' }
+  | SystemCopy
 
 export type RangeMessage = { readonly range: RangeId } & RangeBody

@@ -37,7 +37,7 @@ function readUnversioned(engine: Engine, entry: RangeEntry, from: Key | undefine
 }
 
 /** All versions of a key lie in one page. */
-function readRows(engine: Engine, { from, to }: KeySpan, batch: Batch): Cursor {
+export function readRows(engine: Engine, { from, to }: KeySpan, batch: Batch, bytesMax = PAGE_BYTES): Cursor {
   const scanner = engine.scan({ from, to, at: NEWEST, versions: true })
   let last: Key | undefined
   try {
@@ -52,7 +52,7 @@ function readRows(engine: Engine, { from, to }: KeySpan, batch: Batch): Cursor {
           valueBytes(buffer, at),
           rowTimestamp(buffer, at),
         )
-        if (batch.bytes >= PAGE_BYTES) last ??= rowKey(buffer, at)
+        if (batch.bytes >= bytesMax) last ??= rowKey(buffer, at)
       }
     }
     return { isRow: true, key: to }

@@ -27,14 +27,17 @@ import { everyone, isJoint } from '../raft/members.ts'
 import { PLACES_VERSION } from '../transport/version.ts'
 import { type Host, LOOK_MS } from './host.ts'
 import { Links } from './links.ts'
-import type { RangeMessage } from './messages.ts'
+import type { RangeMessage, SystemCopy } from './messages.ts'
 import { Replicas } from './replicas.ts'
 import { wantedMembers } from './steering.ts'
+import { readSystem, writeSystem } from './system-copy.ts'
 
 export type { RangeMessage }
 
 /** On one node. Each group ticks and sends heartbeats, also when it is idle. */
 export const GROUPS_MAX = 128
+
+const SYSTEM_LOOKS = 15
 
 export interface RangeState {
   /** Undefined: none is known. */
@@ -65,6 +68,8 @@ export class RangeGroups {
   readonly #due: (() => void)[] = []
   /** Of ranges that have ended: who needs no more of them. */
   readonly #complete = new Map<RangeId, Set<NodeId>>()
+  /** Until the system range is asked for again. */
+  #systemLooks = 0
   #isTelling = false
   #isClosed = false
   #cancelLook: () => void = () => {}
@@ -179,6 +184,12 @@ export class RangeGroups {
       case 'led':
         this.#links.told(message.ranges, from)
         return
+      case 'system-wanted':
+        this.#giveSystem(from)
+        return
+      case 'system':
+        this.#takeSystem(message)
+        return
       case 'ended':
         this.#complete.get(range)?.add(from)
         return
@@ -197,6 +208,29 @@ export class RangeGroups {
 
   heardOf(node: NodeId): void {
     for (const { group } of this.#replicas.all()) group?.heardOf(node)
+  }
+
+  /** This node lacks entries of the system range that are not kept anywhere. False: some member is too old to copy that alone. */
+  fetchSystem(from: NodeId): boolean {
+    if (this.#host.version() < PLACES_VERSION) return false
+    if (this.#systemLooks > 0) return true
+    this.#systemLooks = SYSTEM_LOOKS
+    this.#host.send(from, { kind: 'system-wanted', range: SYSTEM_RANGE })
+    return true
+  }
+
+  #giveSystem(to: NodeId): void {
+    const { engine, system, send } = this.#host
+    system.keepFor(to)
+    system.whenStill((snapshot) =>
+      send(to, { kind: 'system', range: SYSTEM_RANGE, snapshot, data: readSystem(engine) }),
+    )
+  }
+
+  /** A late one must not take the place of entries that this node has acknowledged. */
+  #takeSystem(copy: SystemCopy): void {
+    const { engine, system, beginAnew } = this.#host
+    if (copy.snapshot.index > system.commit && !system.has(copy.snapshot)) beginAnew(() => writeSystem(engine, copy))
   }
 
   /** That node will take a copy of the whole store. */
@@ -229,6 +263,7 @@ export class RangeGroups {
   #lookSoon(): void {
     this.#cancelLook = this.#host.clock.after(LOOK_MS, () => {
       this.#lookSoon()
+      this.#systemLooks--
       const ended = [...this.#replicas.entries.values()].filter(({ endedAt }) => endedAt !== undefined)
       for (const id of this.#complete.keys()) if (!this.#replicas.entries.has(id)) this.#complete.delete(id)
       if (ended.length > 0) this.#replicas.follow()
@@ -259,6 +294,7 @@ export class RangeGroups {
     const replica = this.#replicas.get(id)
     const complete = this.#complete.get(id) ?? this.#complete.set(id, new Set()).get(id)!
     if (replica !== undefined && replica.rows !== 'lacking' && (replica.whole?.applied ?? 0) < endedAt!) return
+    if (this.#replicas.isWaitedFor(id)) return
     if (!complete.has(self))
       engine.write(engine.createBatch(), 'synced').then(
         () => complete.add(self),

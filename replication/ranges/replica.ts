@@ -6,7 +6,7 @@
  *     whole     its rows are what its log says
  *     lacking   it needs a copy (copy.ts): it is new here, too far behind, or those that had its keys lacked rows themselves
  *
- * In the column family `raft`, beside its log: `rows`, absent for one that has never needed a copy.
+ * In the column family `raft`, beside its log: `rows`, absent while it waits.
  */
 import { asWriteBatch } from '../../storage/engine/batch.ts'
 import type { Batch } from '../../storage/engine/engine.ts'
@@ -160,6 +160,12 @@ export class Replica {
     this.#mayApply = undefined
   }
 
+  /** It has waited long enough: that holds also when those that had its keys have gone. */
+  begin(batch: Batch): void {
+    this.#putRows(batch, { copiedAt: 0 })
+    this.becomeWhole()
+  }
+
   /** Holds from the moment of the call; `batch` makes it last. */
   becomeLacking(batch: Batch): void {
     this.rows = 'lacking'
@@ -254,12 +260,19 @@ export class Replica {
       term,
       voters: [...members.voters],
       learners: everyone(members).filter((node) => !members.voters.has(node)),
+      whole: [...members.voters].filter((node) => node === this.#host.id || this.#isReady(node)),
       settled: isSettled ? [entry.placement.number ?? 0, group.last.index] : undefined,
       lags: lags.filter(([, bytes]) => bytes > 0),
     }
   }
 
   // ── Members and leaders ────────────────────────────────────────────────────────────────────────────────────────
+
+  /** To vote, or to lead. */
+  readonly #isReady = (node: NodeId): boolean =>
+    (this.#heard.get(node) ?? SILENT_LOOKS) < SILENT_LOOKS &&
+    (this.group!.progress().get(node)?.match ?? 0) > 0 &&
+    this.group!.lagBytes(node) < CAUGHT_UP_BYTES
 
   steer(): void {
     const { id: self, system, awaited } = this.#host
@@ -269,18 +282,14 @@ export class Replica {
     if (group.logRole.kind !== 'leader' || system.leader === undefined) return
     if (group.isChangingMembers || isJoint(group.members)) return
     const wanted = wantedMembers(entry, system.members)
-    const isReady = (node: NodeId): boolean =>
-      (this.#heard.get(node) ?? SILENT_LOOKS) < SILENT_LOOKS &&
-      (group.progress().get(node)?.match ?? 0) > 0 &&
-      group.lagBytes(node) < CAUGHT_UP_BYTES
     const first = wantedLeader(entry, wanted, system.leader)
     const others = wanted.voters.has(self) ? [] : [...wanted.voters]
     const next = [first, ...others].find(
-      (node) => node !== undefined && node !== self && group.members.voters.has(node) && isReady(node),
+      (node) => node !== undefined && node !== self && group.members.voters.has(node) && this.#isReady(node),
     )
     if (next !== undefined) group.transfer(next)
     else if (!isJoint(system.members)) {
-      const steps = stepsTo(wanted, group.members, self, isReady)
+      const steps = stepsTo(wanted, group.members, self, this.#isReady)
       if (steps.length > 0) group.changeMembers({ steps, transition: 'auto' }, NO_DATA)
     }
   }

@@ -9,7 +9,7 @@
  * applied all that they did with them, and no copy is written where an earlier range still writes. Otherwise garbage could be
  * collected before it was written, and stay.
  */
-import type { Batch } from '../../storage/engine/engine.ts'
+import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import { type NodeId, type RangeId, rangeId } from '../../storage/keys/brand.ts'
 import { type KeySpan, systemSpan } from '../../storage/keys/map.ts'
 import { appliedKeyOf, putApplied } from '../../storage/range/machine.ts'
@@ -42,6 +42,9 @@ const DISCARDED_BYTES = 4 << 20
 /** The last id of the directory for which this node has decided whether it founds the range. */
 export const FOUNDED = groupKey(rangeId(0), 'founded')
 
+/** Spans whose rows are being removed. That goes on while a node closes its groups and opens them again. */
+const CLEARING = new WeakMap<Engine, Set<KeySpan>>()
+
 type Source = Origin['after'][number]
 
 const overlaps = (a: KeySpan, b: KeySpan): boolean => a.from < b.to && b.from < a.to
@@ -54,9 +57,8 @@ export class Replicas {
   readonly #events: ReplicaEvents
   readonly #replicas = new Map<RangeId, Replica>()
   readonly #waiting = new Set<Replica>()
-  /** Spans whose rows are being removed. */
-  readonly #clearing = new Set<KeySpan>()
-  /** Ranges whose logs are. */
+  readonly #clearing: Set<KeySpan>
+  /** Ranges whose logs are being removed. */
   readonly #forgetting = new Set<RangeId>()
   #stamp = ''
   #founded: number
@@ -66,6 +68,7 @@ export class Replicas {
 
   constructor(host: Host, events: Omit<ReplicaEvents, 'tooFarBehind'>) {
     this.#host = host
+    this.#clearing = CLEARING.get(host.engine) ?? CLEARING.set(host.engine, new Set()).get(host.engine)!
     this.#events = {
       ...events,
       applied: (replica) => {
@@ -121,10 +124,11 @@ export class Replicas {
     for (const replica of [...this.all()]) {
       const entry = this.entries.get(replica.id)
       if (entry?.epoch !== replica.entry.epoch || entry.endedAt !== undefined) replica.copy?.cancel()
-      if (entry === undefined) this.#drop(replica)
-      else replica.entry = entry
+      if (entry !== undefined) replica.entry = entry
     }
     this.#found(entries.filter(({ id }) => id > this.#founded && !this.#replicas.has(id)))
+    this.#reviewWaiting()
+    for (const replica of [...this.all()]) if (!this.entries.has(replica.id)) this.#drop(replica)
     this.#reviewWaiting()
     this.#publish()
     for (const replica of this.all()) replica.steer()
@@ -182,8 +186,6 @@ export class Replicas {
 
   #baseOf({ entry }: Replica): 'there' | 'coming' | 'lost' {
     const stateOf = ([id, index, term]: Source) => {
-      // It is listed until all who held it have all of it, or know that they never will.
-      if (!this.entries.has(id)) return 'there'
       const source = this.#replicas.get(id)
       if (source === undefined || source.rows === 'lacking' || source.copiedAt >= entry.id) return 'lost'
       if (term !== undefined) source.group?.learn({ index, term })
@@ -199,10 +201,16 @@ export class Replicas {
       if (base === 'coming' || !this.#waiting.delete(replica)) continue
       if (base === 'lost') this.#lose(replica)
       else {
-        replica.becomeWhole()
+        const batch = this.#host.engine.createBatch()
+        replica.begin(batch)
+        this.#write(batch, 'buffered')
         this.#publish()
       }
     }
+  }
+
+  isWaitedFor(range: RangeId): boolean {
+    return [...this.#waiting].some(({ entry }) => entry.origin!.after.some(([source]) => source === range))
   }
 
   /** Its log has what a range that waits here needs of it: this may be the last node on which that one can begin. */

@@ -271,6 +271,7 @@ export class Node implements Cluster {
       this.#roster.ranges = new ranges.RangeGroups(this.#rangeOptions)
       return true
     }
+    await this.#state.courier?.close()
     this.#roster.ranges = this.#state.courier = undefined
     this.#recovery.failure = undefined
     this.#roster.group = new Group(
@@ -324,6 +325,7 @@ export class Node implements Cluster {
       version: () => this.#roster.version,
       waitMs: () => this.#options.clusterTimeoutMs(),
       resign: () => this.#serving.resign(),
+      beginAnew: (write) => this.#recovery.beginAnew(write),
       copyNeeded: () => this.#group.leader !== this.#self && this.#recovery.copyAnew(this.#group.leader),
       failed: (error) => this.#recovery.failure === undefined && this.#recovery.failed(error),
     }

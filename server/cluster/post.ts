@@ -9,6 +9,7 @@
 import type { GroupMessage } from '../../replication/log/group.ts'
 import type { RangeMessage } from '../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
+import { PLACES_VERSION } from '../../replication/transport/version.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { type Copies, type CopiesMessage, isAboutCopies } from './copies.ts'
 import type { FragmentRunner } from './fragment-runner.ts'
@@ -97,7 +98,7 @@ export class Post {
 
   send(message: GroupMessage): void {
     const { state, mesh, roster, membership, promotions, serving } = this.#parts
-    if (message.kind === 'snapshot') roster.ranges?.keepFor(message.to)
+    if (message.kind === 'snapshot' && roster.version < PLACES_VERSION) roster.ranges?.keepFor(message.to)
     const tells = message.kind === 'heartbeat-answer' && state.identity.isWitness !== true
     // A database that is still being opened may come to read at any snapshot.
     const kv = tells && serving.role !== 'primary' ? serving.kv : undefined

@@ -2,7 +2,7 @@
  * A node that cannot go on with the group that it has closes it, mends the store, and opens the group again:
  *
  *     its disk was full                         ─▶ waits for room
- *     it lacks what nobody keeps any more       ─▶ takes a new copy; a witness begins its log anew
+ *     it lacks what nobody keeps any more       ─▶ takes a new copy, in a distributed cluster of range 1; a witness begins its log anew
  *     it has answered what the others have not  ─▶ sets its store aside, takes a new copy, tells what is lost (lost.ts)
  *     a person makes it the primary by force    ─▶ its log becomes the one that counts (promotion.ts)
  */
@@ -119,7 +119,7 @@ export class Recovery {
     }
     const { contacts, members } = roster.group
     const data = contactsBytes(new Map([...contacts, [CLUSTER, agreementBytes({ ...roster.agreement, promotion })]]))
-    this.#beginAnew({ index: 0, term: 0, members, data })
+    this.#beginWitnessAnew({ index: 0, term: 0, members, data })
   }
 
   /** Another node has become the primary, by force or with async. This one may have answered what the others have never heard of. */
@@ -154,9 +154,9 @@ export class Recovery {
   /** The leader does not keep what this node lacks. */
   copyNeeded(from: NodeId, snapshot: Snapshot): void {
     const { state, roster } = this.#parts
-    if (state.identity.isWitness === true) this.#beginAnew(snapshot)
+    if (state.identity.isWitness === true) this.#beginWitnessAnew(snapshot)
     else if (roster.group.isAhead) this.setAside(from)
-    else this.copyAnew(from)
+    else if (roster.ranges?.fetchSystem(from) !== true) this.copyAnew(from)
   }
 
   copyAnew(from: NodeId | undefined, why = 'it lacks too much of the log', asideIn?: string): void {
@@ -174,6 +174,7 @@ export class Recovery {
       await serving.close()
       roster.closeGroups()
       await state.courier?.close()
+      state.courier = undefined
       await state.engine.close()
       await this.#copyFrom(primary, asideIn)
       state.engine = openEngine()
@@ -182,6 +183,22 @@ export class Recovery {
       state.isCopying = false
     })
     void serving.reopen().then(() => this.tellLost())
+  }
+
+  /** A node of a distributed cluster has got a copy of the system range, and keeps all else. */
+  beginAnew(write: () => Promise<void>): void {
+    const { state, roster, serving, openGroup } = this.#parts
+    if (state.isCopying || state.isClosing) return
+    state.isCopying = true
+    this.#options.log.warn('this node takes a new copy of range 1: it lacks too much of the log')
+    roster.closeGroups()
+    this.#orExit('this node could not follow: start it again', async () => {
+      await serving.close()
+      await write()
+      await openGroup()
+      state.isCopying = false
+    })
+    void serving.reopen()
   }
 
   /** It may be opening its database in a new role, or be replaced meanwhile. */
@@ -208,7 +225,7 @@ export class Recovery {
   }
 
   /** What a witness does in place of a copy. */
-  #beginAnew(snapshot: Snapshot): void {
+  #beginWitnessAnew(snapshot: Snapshot): void {
     const { state, roster, openGroup } = this.#parts
     if (state.isCopying || state.isClosing) return
     state.isCopying = true

@@ -62,6 +62,8 @@ export interface FarLog {
   showUpTo(at: Timestamp | undefined): void
   /** Nobody can read it meanwhile. */
   hide(isHidden: boolean): void
+  /** The members that have its rows, as its leader has last told. */
+  whole(): readonly NodeId[]
   /** The index at which its members were those of the placement with this number. */
   settledAt(number: number): number | undefined
 }

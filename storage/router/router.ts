@@ -244,11 +244,14 @@ export class Router implements RangeLog {
     if (this.#ended !== undefined) throw this.#ended
     const { makesRoom } = parts[0]!
     const away = this.#awayFor(parts)
-    const refusal = earlier ?? (away === undefined ? undefined : rangeAway(away))
+    let refusal = earlier ?? (away === undefined ? undefined : rangeAway(away))
     const purged = refusal === undefined ? parts.flatMap(purgedSpans) : []
     const first = parts.shift()!
     // The cuts of a dropped table go first: after a crash its removal is found again, and they would not be.
-    if (purged.length > 0) await this.#reshape(purged.reduce(this.#mergeIfTogether, this.#directory))
+    if (purged.length > 0)
+      await this.#reshape(purged.reduce(this.#mergeIfTogether, this.#directory)).catch((error: Error) => {
+        refusal = error
+      })
     const sorted = sortByRange(first, this.#directory)
     this.#state.append(sorted.state)
     if (refusal !== undefined) throw refusal
@@ -416,7 +419,10 @@ export class Router implements RangeLog {
   }
 
   #areReady(ranges: readonly RangeEntry[]): boolean {
-    return lieTogether(ranges) && !ranges.some(({ id }) => this.#absences.ranges.has(id))
+    if (!lieTogether(ranges) || ranges.some(({ id }) => this.#absences.ranges.has(id))) return false
+    // Some node has to have the rows of them all: what is merged can be copied from there only.
+    const [first, ...others] = ranges.flatMap(({ id }) => this.#services.get(id)!.log.far ?? [])
+    return others.length === 0 || first!.whole().some((node) => others.every((far) => far.whole().includes(node)))
   }
 
   /** Commits go on while the ranges come together. */

@@ -76,6 +76,8 @@ export class Takeover {
     // A range in doubt has taken no round since it came to be so: one that it shares with others was whole before.
     const isWhole =
       !isBroken && (!nexts.some((id) => silent.includes(id)) || nexts.some((id) => this.#doubted.includes(id)))
+    // Before the doubt is written, which would make the round look whole to the next coordinator.
+    if (isBroken) await rounds.takeBack(round, written)
     if (silent.length > 0) {
       const ranges = [...silent, ...(isBroken || isWhole ? [] : written.filter((id) => id !== SYSTEM_RANGE))]
       const others = present.filter((id) => !ranges.includes(id))
@@ -88,7 +90,6 @@ export class Takeover {
       const lastRound = Math.max(round, this.#doubts.lastRound) + UNSEEN_ROUNDS
       await this.#write({ open: [...this.#doubts.open, doubt], lastRound })
     }
-    if (isBroken) await rounds.takeBack(round, written)
     rounds.countFrom(Math.max(round, this.#doubts.lastRound))
     await this.#finishPieces([...services.keys()])
   }

@@ -94,13 +94,14 @@ export class Coordinator {
   /** `work` looks at what the range has before it writes. */
   async #untilItIsBack<T>(work: () => Promise<T>): Promise<T> {
     const began = this.#clock.now()
-    for (;;) {
+    for (let wasAway = false; ; wasAway = true) {
       try {
         return await work()
       } catch (error) {
-        if (!isAway(error)) throw error
-        if (Math.abs(this.#clock.now() - began) >= this.#waitMs())
-          throw new KvError({ kind: 'commit-unknown' }, error.message)
+        if (!isAway(error) && !(wasAway && isRefusal(error))) throw error
+        // Whatever is refused now, the first attempt may be in the log.
+        if (!isAway(error) || Math.abs(this.#clock.now() - began) >= this.#waitMs())
+          throw new KvError({ kind: 'commit-unknown' }, (error as Error).message)
       }
     }
   }

@@ -117,9 +117,11 @@ export async function clusterStorm(seed: number): Promise<Course & { readonly mo
         else if (isAlive()) fail(error)
       })
     }
-    const unexpected = (): void => fail(new Error('no log is cut short here'))
+    const unexpected = (): void => fail(new Error('no store is copied whole here'))
     const machine = openMachine(engine, 'range/1', () => {})
     const common = { id, engine, clock, timing: TIMING, copyNeeded: unexpected, failed: fail }
+    const store = EntryStore.open(engine, machine.appliedIndex())!
+    if (seed % 4 === 0) store.keptBytes = 2000
     const system: Group = new Group(
       {
         ...common,
@@ -131,9 +133,10 @@ export async function clusterStorm(seed: number): Promise<Course & { readonly mo
           reopen()
         },
         applied: () => life.ranges.systemApplied(),
+        copyNeeded: (from) => void life.ranges.fetchSystem(from),
         replaced: unexpected,
       },
-      EntryStore.open(engine, machine.appliedIndex())!,
+      store,
     )
     const ranges = new RangeGroups({
       ...common,
@@ -145,6 +148,12 @@ export async function clusterStorm(seed: number): Promise<Course & { readonly mo
       version: () => VERSION,
       waitMs: () => (movesRanges ? 1500 : 3000),
       resign: reopen,
+      beginAnew(write) {
+        node.life = undefined
+        system.close()
+        life.ranges.close()
+        write().then(() => world.after(0, () => start(node), id), fail)
+      },
     })
     const life: NonNullable<Node['life']> = { system, ranges, whereabouts, opened: undefined }
     node.life = life
