@@ -160,6 +160,17 @@ describe('rows on other nodes', () => {
     }
   })
 
+  test('so is one short span after another', async () => {
+    const { far, holders, reads } = await cluster([], [0, 1, 2])
+    const same = (n: number, options: Partial<ScanOptions>): void => {
+      const span = { from: rowKey(n), to: rowKey(n + (n % 4)), ...options }
+      expect(scanned(far, span)).toEqual(scanned(holders[1]!.engine, span))
+    }
+    for (let n = 0; n < 400; n++) same(n, { at: timestamp(35) })
+    expect(reads.length).toBeLessThan(25)
+    for (let n = 0; n < 400; n += 3) same(n, { tombstones: n % 2 === 0 })
+  })
+
   test.each([
     ['here', [0]],
     ['elsewhere', []],

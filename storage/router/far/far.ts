@@ -29,6 +29,7 @@ import {
   type Newest,
   type Read,
   routesOf,
+  type ScanRead,
 } from './reads.ts'
 import { FarScan, type ScanHost } from './scan.ts'
 
@@ -111,24 +112,42 @@ class FarEngine implements Engine, ScanHost {
     const known = kept.find(key, at)
     if (known !== undefined) return known
     const rows = kept.wantedRows(key)
-    const before = kept.bytes
-    let answer: Answers['key'] | undefined
-    if (rows === undefined) {
-      answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
-      if (answer !== undefined) kept.addSingle(key, at, answer)
-    } else {
-      const rest = { ...route, from: key }
-      const read: Read = { kind: 'scan', route: rest, manner: { at: NEWEST, tombstones: true }, after: undefined, rows }
-      const stretch = this.#wait(route, this.#begin(read)) as Answers['scan'] | undefined
-      if (stretch !== undefined) kept.addStretch(rest, rows, stretch)
-      answer = kept.find(key, at)
+    if (rows !== undefined) {
+      this.#fetchStretch(kept, { ...route, from: key }, rows)
+      return kept.find(key, at)
     }
-    this.#keptBytes += kept.bytes - before
-    if (this.#keptBytes > KEPT_BYTES_MAX) {
-      this.#kept.clear()
-      this.#keptBytes = 0
-    }
+    const answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
+    if (answer !== undefined) this.#keep(kept, () => kept.addSingle(key, at, answer))
     return answer
+  }
+
+  fetchScan(read: ScanRead): Answer | string {
+    const { route, manner, after } = read
+    if (after !== undefined || manner.versions || manner.reverse) return this.ask(read).wait()
+    const kept = this.#keptOf(route)
+    const rows = kept.wantedRowsFor(route)
+    const whole = rows === undefined ? undefined : this.whereabouts.routeOf(route.from)
+    if (whole?.id === route.id && kept.isOf(whole)) this.#fetchStretch(kept, { ...whole, from: route.from }, rows!)
+    const known = kept.findSpan(route, manner)
+    if (known !== undefined) return known
+    const answer = this.ask(read).wait()
+    if (typeof answer !== 'string') kept.scanned(answer as Answers['scan'])
+    return answer
+  }
+
+  #fetchStretch(kept: KeptRange, route: Route, rows: number): void {
+    const read: Read = { kind: 'scan', route, manner: { at: NEWEST, tombstones: true }, after: undefined, rows }
+    const stretch = this.#wait(route, this.#begin(read)) as Answers['scan'] | undefined
+    if (stretch !== undefined) this.#keep(kept, () => kept.addStretch(route, rows, stretch))
+  }
+
+  #keep(kept: KeptRange, add: () => void): void {
+    const before = kept.bytes
+    add()
+    this.#keptBytes += kept.bytes - before
+    if (this.#keptBytes <= KEPT_BYTES_MAX) return
+    this.#kept.clear()
+    this.#keptBytes = 0
   }
 
   #keptOf(route: Route): KeptRange {

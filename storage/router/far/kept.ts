@@ -2,19 +2,20 @@
  * What was read of one range on another node, for as long as its route's index stays: until then no commit of the range has become
  * visible. A key's newest version then answers every snapshot that sees it, and an answer holds for its own snapshot anyway.
  *
- * A statement that asks for key after key (a nested loop, the checks of a large INSERT) gets whole stretches, with the gaps between
- * their rows. They grow while that pays.
+ * A statement that asks for key after key, or one short span after another (a nested loop, the checks of a large INSERT), gets
+ * whole stretches, with the gaps between their rows. They grow while that pays.
  */
-import { nextRow, rowKey, rowTimestamp, rowValue } from '../../engine/page.ts'
+import { nextRow, rowKey, rowTimestamp, rowValue, valueBytes } from '../../engine/page.ts'
 import type { Key, Timestamp } from '../../keys/brand.ts'
 import type { KeySpan } from '../../keys/map.ts'
 import type { Route } from '../whereabouts.ts'
-import { type Answers, asBuffer, keyBehind } from './reads.ts'
+import { type Answers, asBuffer, keyBehind, type ScanManner } from './reads.ts'
 
 type Answer = Answers['key']
 
-/** So many keys are fetched one by one before the first stretch. */
+/** So many keys, or short spans, are fetched one by one before the first stretch. */
 const SINGLES = 4
+const SHORT_ROWS = 8
 const STRETCH_ROWS = { least: 8, first: 64, most: 2048 }
 /** To fetch so many rows more takes about as long as to ask once more. */
 const ROWS_FOR_A_READ = 128
@@ -38,6 +39,8 @@ export class KeptRange {
   #stretchRows = STRETCH_ROWS.first
   /** Since the last stretch was fetched. */
   #hits = 0
+  /** In a row. */
+  #shortScans = 0
 
   constructor(route: Route) {
     this.#route = route
@@ -60,7 +63,36 @@ export class KeptRange {
 
   /** For a key that `find` has no answer to: of how many rows from there on to fetch the newest versions. Undefined: none. */
   wantedRows(key: Key): number | undefined {
-    if (this.#singles.size < SINGLES || this.#stretchOf(key) !== undefined) return undefined
+    return this.#singles.size < SINGLES || this.#stretchOf(key) !== undefined ? undefined : this.#nextRows
+  }
+
+  /** The whole of a forward scan that wants no old versions. */
+  findSpan({ from, to }: KeySpan, { at, tombstones }: ScanManner): Answers['scan'] | undefined {
+    const stretch = this.#stretches.find((each) => each.from <= from && to <= each.to)
+    if (stretch === undefined) return undefined
+    const { rows, places } = stretch
+    const within = places.slice(firstFrom(stretch, from), firstFrom(stretch, to))
+    if (within.some((place) => rowTimestamp(rows, place) > at)) return undefined
+    const shown = within.filter((place) => tombstones || valueBytes(rows, place) > 0)
+    this.#hits++
+    return {
+      rows: Buffer.concat(shown.map((place) => rows.subarray(place, nextRow(rows, place)))),
+      count: shown.length,
+    }
+  }
+
+  /** As `wantedRows`, for a span that `findSpan` has no answer to. */
+  wantedRowsFor({ from, to }: KeySpan): number | undefined {
+    const isThere = this.#stretches.some((each) => each.from <= from && to <= each.to)
+    return this.#shortScans < SINGLES || isThere ? undefined : this.#nextRows
+  }
+
+  /** What a scan has begun with that was not answered from here. */
+  scanned({ count, last }: Answers['scan']): void {
+    this.#shortScans = last === undefined && count < SHORT_ROWS ? this.#shortScans + 1 : 0
+  }
+
+  get #nextRows(): number {
     if (this.#stretches.length === 0) return this.#stretchRows
     // The key that it was fetched for is no gain.
     const pays = (this.#hits - 1) * ROWS_FOR_A_READ >= this.#stretchRows
@@ -90,14 +122,20 @@ export class KeptRange {
   }
 }
 
-function newestIn({ rows, places }: Stretch, key: Key): Answer {
+/** The number of its first row that is not before the key. */
+function firstFrom({ rows, places }: Stretch, key: Key): number {
   let low = 0
   for (let high = places.length; low < high; ) {
     const middle = (low + high) >> 1
     if (rowKey(rows, places[middle]!) < key) low = middle + 1
     else high = middle
   }
-  const place = places[low]
+  return low
+}
+
+function newestIn(stretch: Stretch, key: Key): Answer {
+  const { rows, places } = stretch
+  const place = places[firstFrom(stretch, key)]
   if (place === undefined || rowKey(rows, place) !== key) return { newest: undefined }
   const [value, at] = [rowValue(rows, place), rowTimestamp(rows, place)]
   const newest = { timestamp: at, deleted: value.length === 0 }

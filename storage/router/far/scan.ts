@@ -11,6 +11,7 @@ import type { Key } from '../../keys/brand.ts'
 import type { KeySpan } from '../../keys/map.ts'
 import type { Route, Whereabouts } from '../whereabouts.ts'
 import {
+  type Answer,
   type Answers,
   type Ask,
   type Asked,
@@ -28,6 +29,8 @@ export interface ScanHost {
   readonly local: Engine
   readonly whereabouts: Whereabouts
   readonly ask: Ask
+  /** As `ask`, and waits; a short scan may be answered from what was read before. */
+  fetchScan(read: ScanRead): Answer | string
   /** Throws where the routes are not known. */
   checkRouted(span: KeySpan): void
   /** Returns where it is worth trying again. */
@@ -82,7 +85,7 @@ export class FarScan implements Scanner {
   }
 
   #beginLeg(rows: number): void {
-    const { whereabouts, local, ask } = this.#host
+    const { whereabouts, local } = this.#host
     const { reverse, at } = this.#options
     const { losses } = whereabouts
     const rest = { from: this.#from, to: this.#to }
@@ -101,7 +104,7 @@ export class FarScan implements Scanner {
     else {
       this.#pieceRows = Math.max(this.#pieceRows, rows * Math.ceil(FIRST_ROWS_MIN / rows))
       const read = this.#readOf(apart)
-      const answer = ask(read).wait()
+      const answer = this.#host.fetchScan(read)
       if (typeof answer === 'string') this.#host.failed(apart, answer)
       else this.#take(read, answer as Answers['scan'])
     }
