@@ -14,6 +14,7 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
+import { isOutOfReach } from '../../storage/range/errors.ts'
 import { relationSpan, rowSpan } from '../access/keys.ts'
 import type { Catalog, ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import type { Counters } from '../executor/counters.ts'
@@ -96,8 +97,8 @@ export function tableSizes(
   }
 
   return {
-    rows: rowsOf,
-    firstLook: lookAt,
+    rows: (oid) => ifInReach(() => rowsOf(oid)) ?? Math.max(UNKNOWN_ROWS, catalogOf().statistics(oid)?.rows ?? 0),
+    firstLook: (table, number) => ifInReach(() => lookAt(table, number)),
     live: (oid) => {
       const counted = counters.relation(oid)
       const catalog = catalogOf()
@@ -110,6 +111,16 @@ export function tableSizes(
       counted.rows = rows
       return rows
     },
+  }
+}
+
+/** A guess does without a range that cannot be read: the statement may need none of its rows. */
+function ifInReach<T>(look: () => T): T | undefined {
+  try {
+    return look()
+  } catch (error) {
+    if (isOutOfReach(error)) return undefined
+    throw error
   }
 }
 
