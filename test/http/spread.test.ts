@@ -54,7 +54,15 @@ test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS },
     [null, true],
   ])
 
+  // A wide level, among whose nodes lie others.
+  await sql(
+    a,
+    `insert into alopex.edges select 'wide', 'x' || i from generate_series(1, 2200, 2) i
+     union all select 'x' || i, 'zz' from generate_series(1, 2200) i`,
+  )
   await c.kill()
+  const wide = `select count(*)::int from alopex_graph_traverse('alopex.edges', 'wide', 2) where depth = 2`
+  expect(await sql(a, wide)).toEqual([[1100]])
   await expect.poll(() => get('/v1/cluster/status')).toMatchObject({ partitioned: true, ranges: { without_leader: 2 } })
   const gapped = await get(TRAVERSE)
   expect([idsOf(gapped), gapped.complete]).toEqual(['amxz', false])

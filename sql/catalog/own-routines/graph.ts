@@ -18,6 +18,9 @@ CREATE TABLE IF NOT EXISTS alopex.edges (
 );
 CREATE INDEX IF NOT EXISTS edges_target ON alopex.edges (target);`
 
+/** Another node is asked for each node's edges by itself. For more than so many, it is quicker to read all that lies between them. */
+const LOOK_UPS_MAX = 1000
+
 const ARGUMENTS = [
   ['edges', 'regclass'],
   ['start', 'text'],
@@ -68,6 +71,8 @@ DECLARE
   near text;
   far text;
   step text;
+  chosen text;
+  ends text[];
   part record;
   frontier text[];
   reached text[];
@@ -111,14 +116,25 @@ BEGIN
       -- In both directions, the edges of these nodes have been told from their side.
       told := CASE WHEN direction <> 'both' THEN '{}' WHEN way = 'outbound' THEN behind ELSE pg_catalog.array_cat(behind, frontier) END;
       step := pg_catalog.format('SELECT e.%2$I::text, e.%5$I::text, e.%6$I::text, pg_catalog.to_json(e.*) FROM %3$s e
-        WHERE e.%1$I = ANY ($1::%4$s[]) AND e.%2$I IS NOT NULL AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) LIMIT $3',
+        WHERE e.%2$I IS NOT NULL AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) AND ',
         near, far, edges, node_type, source_column, target_column);
       FOR part IN SELECT s.*, pg_catalog.concat(s.ranges) AS name FROM pg_catalog.alopex_spread(edges, near, frontier) s LOOP
         reason := reasons[pg_catalog.array_position(failed, part.name)];
         IF reason IS NULL THEN
           kind := 'edge';
+          chosen := 'e.%1$I = ANY ($1::%2$s[]) LIMIT $3';
+          IF pg_catalog.cardinality(part.keys) > ${LOOK_UPS_MAX} AND pg_catalog.cardinality(part.ranges) = 1 AND pg_catalog.alopex_is_distributed() THEN
+            IF (SELECT c.relkind FROM pg_catalog.pg_class c WHERE c.oid = edges) = 'r'
+              AND NOT EXISTS (SELECT FROM pg_catalog.alopex_nodes n WHERE n.role = 'primary' AND n.name = ANY (part.holders)) THEN
+              -- In the order of the column's collation.
+              EXECUTE pg_catalog.format('SELECT ARRAY(SELECT v::text FROM (SELECT e.%I FROM %s e WHERE false
+                UNION ALL SELECT pg_catalog.unnest($1::%s[])) u (v) ORDER BY u.v)', near, edges, node_type) INTO ends USING part.keys;
+              chosen := 'e.%1$I BETWEEN $4::%2$s AND $5::%2$s AND (e.%1$I IN (SELECT pg_catalog.unnest($1::%2$s[]))) IS TRUE LIMIT $3';
+            END IF;
+          END IF;
           BEGIN
-            FOR node, source, target, detail IN EXECUTE step USING part.keys, told, max_edges - taken + 1 LOOP
+            FOR node, source, target, detail IN EXECUTE step || pg_catalog.format(chosen, near, node_type)
+              USING part.keys, told, max_edges - taken + 1, ends[1], ends[pg_catalog.cardinality(ends)] LOOP
               taken := taken + 1;
               IF taken > max_edges THEN
                 RAISE program_limit_exceeded USING MESSAGE = pg_catalog.format('the traversal has more than %s edges', max_edges),
