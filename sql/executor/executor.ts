@@ -14,6 +14,7 @@ import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
 import { compileAggregate } from './aggregate/aggregate.ts'
 import { compileWindow } from './aggregate/window.ts'
+import { cursorOf, Stepping } from './cursor.ts'
 import type { CompileEnv } from './env.ts'
 import { closeSubplans } from './expression/subplan.ts'
 import { compileForeign } from './foreign.ts'
@@ -128,6 +129,9 @@ function watched(plan: Plan, operator: Operator): Operator {
   return {
     run(x) {
       return x.instruments === undefined ? operator.run(x) : count(plan, operator, x, x.instruments)
+    },
+    open(x) {
+      return x.instruments === undefined ? cursorOf(operator, x) : new Stepping(count(plan, operator, x, x.instruments))
     },
   }
 }

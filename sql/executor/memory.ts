@@ -21,7 +21,7 @@ export function valueBytes(value: Value): number {
 }
 export function rowBytes(row: Row): number {
   let bytes = ROW_BYTES
-  for (const value of row) bytes += valueBytes(value)
+  for (let i = 0; i < row.length; i++) bytes += valueBytes(row[i]!)
   return bytes
 }
 /** Rows looked at in each batch; the others are taken to be alike. */

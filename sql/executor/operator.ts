@@ -53,6 +53,15 @@ export type Steps = Generator<Step, void, undefined>
 /** A plan compiled for running: made once a plan, run many times. */
 export interface Operator {
   run(execution: Execution): Steps
+  /** The same run without a generator (cursor.ts). */
+  open?(execution: Execution): Cursor
+}
+
+/** It has to be closed, also at its end and after an error. */
+export interface Cursor {
+  /** Undefined: the end. */
+  next(): Step | undefined
+  close(): void
 }
 
 /** One run of one statement. */

@@ -148,12 +148,25 @@ export function compileProject(plan: Of<'project'>, env: CompileEnv): Operator {
   const targets = compileRow(plan.targets, env)
   const isUnobserved = env.gathered === plan && !hasEffects(plan.input, env.catalog)
   const isRowByRow = !isUnobserved && plan.targets.some((target) => goesRowByRow(target, env))
-  const project = isRowByRow ? projectedRowByRow : projected
+  const isPicking = plan.targets.every(({ kind }) => kind === 'column' || kind === 'const')
+  const project = isPicking ? picked : isRowByRow ? projectedRowByRow : projected
   return {
     run(x) {
       return project(input, targets, x)
     },
   }
+}
+/** Where nothing is computed, nothing can fail or take long. */
+function* picked(input: Operator, targets: Compiled<MutableRow>, x: Execution): Steps {
+  const project = targets.bind(x)
+  for (const step of input.run(x)) {
+    yield step instanceof Pause ? step : replaceAll(step, project)
+    if (x.sliceOver()) yield SLICE_OVER
+  }
+}
+function replaceAll(rows: RowBatch, project: (row: MutableRow) => MutableRow): RowBatch {
+  for (let i = 0; i < rows.length; i++) rows[i] = project(rows[i]!)
+  return rows
 }
 function* projectedRowByRow(input: Operator, targets: Compiled<MutableRow>, x: Execution): Steps {
   const project = targets.bind(x)

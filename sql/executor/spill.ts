@@ -226,6 +226,12 @@ export class Encoder {
   }
 }
 
+/** A literal is made at once; an array that is filled is copied whenever a value of another kind than those before goes into it. */
+const listReader = (count: number) =>
+  new Function('from', `return [${'from.value(), '.repeat(count)}]`) as (from: Decoder) => Value[]
+const listReaders: ReturnType<typeof listReader>[] = []
+const WRITTEN_OUT_MAX = 32
+
 export class Decoder {
   readonly #from: Buffer
   readonly #view: DataView
@@ -254,8 +260,10 @@ export class Decoder {
     return new Uint8Array(this.#from.subarray(this.at - length, this.at))
   }
   list(): Value[] {
-    const values = new Array<Value>(this.uint32())
-    for (let i = 0; i < values.length; i++) values[i] = this.value() as Value
+    const count = this.uint32()
+    if (count <= WRITTEN_OUT_MAX) return (listReaders[count] ??= listReader(count))(this)
+    const values = new Array<Value>(count).fill(null)
+    for (let i = 0; i < count; i++) values[i] = this.value() as Value
     return values
   }
   value(): Node {

@@ -31,8 +31,8 @@ export function compileAggregate(plan: AggregatePlan, env: CompileEnv): Operator
     try {
       for (const pause of feed(all)) if (pause !== undefined) yield pause
       for (const groups of all) {
-        if (groups.positions.length === 0 && groups.keys.length === 0) groups.open([])
-        const count = groups.keys.length
+        if (groups.positions.length === 0 && groups.count === 0) groups.open([])
+        const { count } = groups
         for (let from = 0; from < count; from += BATCH_ROWS) {
           yield groups.rows(from, Math.min(count, from + BATCH_ROWS))
           if (x.sliceOver()) yield SLICE_OVER
@@ -69,7 +69,7 @@ function* plain(x: Execution, feeder: Feeder, groups: Groups): Steps {
 /** All groups but the last are whole after each stretch of rows. */
 function* sorted(x: Execution, feeder: Feeder, groups: Groups): Steps {
   for (const pause of feeder.all(x, [groups])) {
-    const last = groups.keys.length - 1
+    const last = groups.count - 1
     if (pause !== undefined) yield pause
     else if (last > 0) {
       const rows = groups.rows(0, last)
@@ -77,5 +77,5 @@ function* sorted(x: Execution, feeder: Feeder, groups: Groups): Steps {
       yield rows
     }
   }
-  if (groups.keys.length > 0) yield groups.rows(0, groups.keys.length)
+  if (groups.count > 0) yield groups.rows(0, groups.count)
 }

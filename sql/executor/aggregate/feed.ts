@@ -84,9 +84,9 @@ function walked(plan: AggregatePlan, strategy: Strategy, sites: readonly Aggrega
       const values = groups.positions.map((position) => full[position]!)
       const key: GroupKey = values.length === 1 ? values[0]! : values
       if (same !== undefined) {
-        const last = groups.keys.at(-1)
-        const isSame = last !== undefined && same(values.length === 1 ? [last as Value] : (last as Row), values)
-        return isSame ? groups.keys.length - 1 : groups.open(key, carriedOf?.(row))
+        const last = groups.count - 1
+        const lastKey = () => groups.keys.map((column) => column[last]!)
+        return last >= 0 && same(lastKey(), values) ? last : groups.open(key, carriedOf?.(row))
       }
       const hashed = groups as HashedGroups
       const found = hashed.table.find(values)
@@ -155,9 +155,9 @@ function writeGrouped(
     before.push(...sites.map((_, k) => `const states${i}_${k} = ${groups}.states[${k}]`))
     w.block(`${label}:`, () => {
       if (strategy === 'sorted') {
-        const last = (at: number): string => `keys${i}[group]${values.length === 1 ? '' : `[${at}]`}`
+        const last = (at: number): string => `keys${i}[${at}][group]`
         const differs = values.map((value, at) => `!${w.bind(sameValue(env, plan.keys[at]!))}(${last(at)}, ${value})`)
-        w.lines.push(`let group = keys${i}.length - 1`)
+        w.lines.push(`let group = ${groups}.count - 1`)
         w.block(`if (${['group < 0', ...differs].join(' || ')})`, open)
       } else {
         w.lines.push(`let group = ${findSource(`hashed${i}`, values)}`)

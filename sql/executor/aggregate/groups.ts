@@ -29,7 +29,9 @@ export class Groups {
   /** Positions of its keys among all keys. */
   readonly positions: readonly number[]
   readonly bodies: readonly Accumulator[]
-  keys: GroupKey[] = []
+  count = 0
+  /** Column by column: an array for each group would have to be moved by every collection of garbage. */
+  keys: Value[][]
   /** What is carried of each group's first row. */
   firsts: Row[] = []
   states: unknown[][]
@@ -40,6 +42,7 @@ export class Groups {
     this.set = set
     this.positions = positionsOf(plan, set)
     this.bodies = bodies
+    this.keys = this.positions.map(() => [])
     this.states = bodies.map(() => [])
   }
 
@@ -47,25 +50,22 @@ export class Groups {
   open(key: GroupKey, first?: Row): number {
     if (first !== undefined) this.firsts.push(first)
     for (let k = 0; k < this.bodies.length; k++) this.states[k]!.push(this.bodies[k]!.init())
-    return this.keys.push(key) - 1
+    const { keys } = this
+    if (keys.length === 1) keys[0]!.push(key as Value)
+    else for (let at = 0; at < keys.length; at++) keys[at]!.push((key as Row)[at]!)
+    return this.count++
   }
 
   /** The output rows of these groups. */
   rows(from: number, to: number): RowBatch {
     const { plan, positions, bodies } = this
     const count = to - from
-    const column = (of: (group: number) => Value): Value[] => {
-      const values = nulls(count)
-      for (let i = 0; i < count; i++) values[i] = of(from + i)
-      return values
-    }
     const keys = plan.keys.map((_, position) => {
       const at = positions.indexOf(position)
-      if (at < 0) return nulls(count)
-      return column((group) => (positions.length === 1 ? (this.keys[group] as Value) : (this.keys[group] as Row)[at]!))
+      return at < 0 ? nulls(count) : this.keys[at]!.slice(from, to)
     })
-    const carried = (plan.carried ?? []).map((_, at) => column((group) => this.firsts[group]![at]!))
-    const results = withInterludes(() => bodies.map((body, k) => column((group) => body.final(this.states[k]![group]))))
+    const carried = (plan.carried ?? []).map((_, at) => columnOf(this.firsts, at, from, to))
+    const results = withInterludes(() => bodies.map((body, k) => resultsOf(body, this.states[k]!, from, to)))
     const groupings = plan.groupings.map((asked) => nulls(count).fill(groupingBits(asked, positions)))
     const columns = [...keys, ...carried, ...results, ...groupings]
     const rowAt = rowWidener(0, columns.length)
@@ -76,7 +76,8 @@ export class Groups {
 
   /** Forgets the groups before this one. */
   dropBefore(group: number): void {
-    this.keys = this.keys.slice(group)
+    this.count -= group
+    this.keys = this.keys.map((column) => column.slice(group))
     this.firsts = this.firsts.slice(group)
     this.states = this.states.map((column) => column.slice(group))
   }
@@ -124,6 +125,18 @@ export class HashedGroups extends Groups {
   spill(key: GroupKey, row: Row): void {
     this.parts![this.#partOf(key)]!.write(row)
   }
+}
+
+function columnOf(rows: readonly Row[], at: number, from: number, to: number): Value[] {
+  const values = nulls(to - from)
+  for (let i = from; i < to; i++) values[i - from] = rows[i]![at]!
+  return values
+}
+
+function resultsOf(body: Accumulator, states: readonly unknown[], from: number, to: number): Value[] {
+  const values = nulls(to - from)
+  for (let i = from; i < to; i++) values[i - from] = body.final(states[i])
+  return values
 }
 
 export const positionsOf = (plan: AggregatePlan, set: number): readonly number[] =>

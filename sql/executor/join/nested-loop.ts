@@ -1,12 +1,13 @@
 /**
- * Joins without keys. For each outer row the inner plan runs again with that row's values in its outer slots; an inner
- * plan without such parameters is read once and kept. RIGHT and FULL need the kept form: they remember which inner rows
- * found a partner.
+ * Joins without keys. For each outer row the inner plan runs again with that row's values in its outer slots
+ * (slot-loop.ts); an inner plan without such parameters is read once and kept. RIGHT and FULL need the kept form: they
+ * remember which inner rows found a partner.
  */
 
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
+import { opening } from '../cursor.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
 import {
@@ -20,14 +21,13 @@ import {
   SLICE_OVER,
   type Step,
   type Steps,
-  upToFirst,
 } from '../operator.ts'
-import { repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
 import { RowStore } from '../row-store.ts'
 import { eachRow } from '../spill.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'
+import { type SlotJoin, SlotLoop } from './slot-loop.ts'
 
 type NestedLoop = Extract<Plan, { kind: 'nested-loop' }>
 
@@ -35,8 +35,29 @@ export const nulls = (count: number): Value[] => new Array<Value>(count).fill(nu
 
 export function compileNestedLoop(plan: NestedLoop, env: CompileEnv): Operator {
   const outer = env.compilePlan(plan.outer, env)
-  const { withParams, kept } = loops(plan, env)
-  return { run: plan.params.length > 0 ? (x) => withParams(x, outer.run(x)) : (x) => kept(x, outer.run(x)) }
+  if (plan.params.length > 0) return compileSlotLoop(plan, outer, env)
+  const { kept } = loops(plan, env)
+  return { run: (x) => kept(x, outer.run(x)) }
+}
+
+function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Operator {
+  const { join, params } = plan
+  invariant(join !== 'right' && join !== 'full', 'a right or full join cannot take its inner rows from its outer row')
+  const [outerWidth, innerWidth] = [plan.outer.columns.length, plan.inner.columns.length]
+  const values = params.map((param) => param.expression)
+  const of: SlotJoin = {
+    join,
+    params,
+    outer,
+    inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined }),
+    values: compileRow(values, env),
+    asksSubquery: values.some((value) => mayStop(value, env.catalog)),
+    on: plan.on && compileJoinPredicate(plan.on, outerWidth, env),
+    joined: rowJoiner(outerWidth, innerWidth, plan.estimate.rows),
+    innerNulls: nulls(innerWidth),
+    firstRows: env.firstRows,
+  }
+  return opening((x) => new SlotLoop(of, x))
 }
 
 /** For a loop without parameters. */
@@ -52,74 +73,15 @@ export function keepAll(plan: NestedLoop, env: CompileEnv): KeepInner {
 }
 
 function loops(plan: NestedLoop, env: CompileEnv) {
-  // Runs once an outer row: worth its code.
   const inner = env.compilePlan(plan.inner, { ...env, firstRows: undefined })
   const outerWidth = plan.outer.columns.length
   const joined = rowJoiner(outerWidth, plan.inner.columns.length, plan.estimate.rows)
   const on = compileJoinPredicate(plan.on, outerWidth, env)
-  const values = compileRow(
-    plan.params.map((param) => param.expression),
-    env,
-  )
-  const { join, params } = plan
-  const asksSubquery = params.some((param) => mayStop(param.expression, env.catalog))
-  invariant(
-    params.length === 0 || (join !== 'right' && join !== 'full'),
-    'a right or full join cannot take its inner rows from its outer row',
-  )
+  const { join } = plan
   const outerOnly = join === 'semi' || join === 'anti'
   const keepsOuter = join === 'left' || join === 'full' || join === 'anti'
   const innerNulls = nulls(plan.inner.columns.length)
   const outerNulls = nulls(outerWidth)
-
-  function* withParams(x: Execution, outerSteps: Iterable<Step>): Steps {
-    const matches = on.bind(x)
-    const valuesOf = values.bind(x)
-    let out: RowBatch = []
-    let [full, grown, given] = [1, 1, 0]
-    const handedOn = (): RowBatch => {
-      const batch = out
-      out = []
-      given += batch.length
-      grown = grownBatch(grown)
-      full = upToFirst(grown, given, env.firstRows)
-      return batch
-    }
-    for (const step of outerSteps) {
-      if (step instanceof Pause) {
-        yield step
-        continue
-      }
-      for (const row of step) {
-        let set = asksSubquery ? repeatable(x, valuesOf, row) : valuesOf(row)
-        for (; set === undefined; set = repeatable(x, valuesOf, row)) yield stopOf(x)
-        for (let i = 0; i < params.length; i++) x.outer[params[i]!.slot] = set[i]!
-        let found = false
-        for (const innerStep of inner.run(x)) {
-          if (innerStep instanceof Pause) {
-            yield innerStep
-            continue
-          }
-          for (const innerRow of innerStep) {
-            if (!matches(row, innerRow)) continue
-            found = true
-            if (outerOnly) break
-            out.push(joined(row, innerRow))
-          }
-          if (outerOnly && found) break
-          if (out.length >= full) {
-            yield handedOn()
-            // Another operator above may have used the slots meanwhile.
-            for (let i = 0; i < params.length; i++) x.outer[params[i]!.slot] = set[i]!
-          }
-        }
-        if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
-        if (out.length >= full) yield handedOn()
-        if (x.sliceOver()) yield SLICE_OVER
-      }
-    }
-    if (out.length > 0) yield out
-  }
 
   function* readInner(x: Execution): Generator<Pause, RowStore, undefined> {
     const rows = new RowStore(x)
@@ -179,7 +141,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     } else if (out.length > 0) yield out
     store?.close()
   }
-  return { withParams, readInner, kept }
+  return { readInner, kept }
 }
 
 /** Inner rows without a partner, for RIGHT and FULL, after what is already in `out`. */

@@ -13,7 +13,8 @@ import { some } from '../../plan/walk.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, Pause, type Steps } from '../operator.ts'
 import { fitsLoop } from '../row-loop.ts'
-import { compilePages, rowsOfKeys } from './scan.ts'
+import { rowsOfKeys } from './index-pages.ts'
+import { compilePages } from './scan.ts'
 
 export interface LateColumns {
   /** The columns that decide stand where they stood; the others hold anything, and the key's come behind them. */

@@ -20,7 +20,8 @@ import { BATCH_ROWS, type Execution, type MutableRow, type Operator, Pause, type
 import { inBatches } from '../simple.ts'
 import { proposedRows } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
-import { compilePages, rowsOfKeys, type ScanPlan } from './scan.ts'
+import { rowsOfKeys } from './index-pages.ts'
+import { compilePages, type ScanPlan } from './scan.ts'
 
 type NearestScan = Extract<Plan, { kind: 'nearest-scan' }>
 

@@ -3,31 +3,19 @@
  *
  *     for each record: decode the filter's columns → test → decode the others → push [a, b, c]
  *
- * A look-up of one row by a unique key is a get without a scanner. An index that does not hold the rows gives their keys,
- * and the rows come by batches of gets. Plans that are not repeated begin with a kept reader and a walked filter, and get
- * code of their own once they have seen some hundred rows.
+ * A look-up of one row by a unique key is a get without a scanner. The pages of an index's range come from
+ * index-pages.ts. Plans that are not repeated begin with a kept reader and a walked filter, and get code of their own once
+ * they have seen some hundred rows.
  */
 
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
-import {
-  type Found,
-  isOwnRow,
-  PAGE_HEADER_BYTES,
-  type Page,
-  type Scanner,
-  type Span,
-  type SpanOptions,
-  type Txn,
-} from '../../../storage/kv/kv.ts'
+import { type Found, PAGE_HEADER_BYTES, type Page, type Scanner } from '../../../storage/kv/kv.ts'
 import {
   type BoundValues,
   clusteredIndex,
   entryPrefix,
   equalPrefixes,
-  equalPrefixSteps,
-  hasList,
-  type KeySpace,
   keyColumn,
   pointWriter,
   rangeSpan,
@@ -56,20 +44,22 @@ import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import type { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
+import { Given, opening, Stepping } from '../cursor.ts'
 import { filtersRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { CodeWriter } from '../expression/generate.ts'
 import {
   BATCH_ROWS,
+  type Cursor,
   type Execution,
   type MutableRow,
   type Operator,
   Pause,
   type RowBatch,
   SLICE_OVER,
+  type Step,
   type Steps,
-  upToFirst,
 } from '../operator.ts'
 import { nextRows, repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
@@ -77,6 +67,7 @@ import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
+import { IndexPages, type IndexSource, type IndexWay, indexWay, keysIn, rowsOfKeys } from './index-pages.ts'
 import { withSmallTable } from './small-table.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
@@ -85,8 +76,6 @@ type BitmapScan = Extract<Plan, { kind: 'bitmap-scan' }>
 
 /** Rows of the first page: a LIMIT above may want no more. */
 const FIRST_ROWS = 128
-/** Keys of the first batch of gets. */
-const FIRST_KEYS = 32
 /** Rows a walked scan reads before it has code made. */
 const WALKED_ROWS = 256
 /** A loop of more lines takes long to write and to compile: others are served in between, and it begins with one row. */
@@ -137,23 +126,21 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
   const point = pointKey(plan, source.index!, env)
   if (point !== undefined) {
     const read = source.single(env)
-    const operator: Operator = {
-      *run(x) {
-        if (x.txn.hasBeneath) {
-          const key = point(x)
-          if (key !== undefined) yield* source.paged(x, rowsOfKeys(x, x.txn.allAt([key]), !source.index!.clustered))
-          return
-        }
-        const row = read(x, point)
-        if (row !== undefined) yield [row]
-        else countRemoved(x, plan, 0)
-      },
-    }
+    const operator = opening((x) => {
+      if (x.txn.hasBeneath) {
+        const key = point(x)
+        const keys = key === undefined ? [] : x.txn.allAt([key])
+        return new Stepping(source.paged(x, rowsOfKeys(x, keys, !source.index!.clustered)))
+      }
+      const row = read(x, point)
+      if (row === undefined) countRemoved(x, plan, 0)
+      return new Given(row && [row])
+    })
     if (!source.index!.clustered) return operator
     const decoder = (whole: IndexScan) => compilePages(whole, env)
     return withSmallTable(plan, { operator, counted: (x) => source.counted(x), decoder }, env)
   }
-  return compileRange(plan, source, env)
+  return opening((x) => new RangeCursor(source, x))
 }
 
 /** The rows with the listed ctids: by their keys, where these follow from them. */
@@ -227,48 +214,71 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
   if (plan.kind !== 'seq-scan' && plan.kind !== 'index-scan') return undefined
   if (plan.filter !== undefined && mayStop(plan.filter, env.catalog)) return undefined
   const source = new ScanSource(plan, env)
-  let made: PageLoop<S> | undefined
-  return {
-    *run(x, state) {
-      for (const pause of this.pages(x, state)) if (pause !== undefined) yield pause
-    },
-    *pages(x, state) {
-      if (made === undefined) {
-        made = source.loop<S>(body)
-        if (made.isLong) yield SLICE_OVER
+  const site: LoopSite<S> = { source, body, made: undefined }
+  return { run: (x, state) => looped(site, x, state, false), pages: (x, state) => looped(site, x, state, true) }
+}
+
+interface LoopSite<S> {
+  readonly source: ScanSource
+  readonly body: LoopBody
+  made: PageLoop<S> | undefined
+}
+
+function looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: false): Generator<Pause, void, undefined>
+function looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: true): ReturnType<ScanLoop<S>['pages']>
+function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boolean): ReturnType<ScanLoop<S>['pages']> {
+  const { source } = site
+  if (site.made === undefined) {
+    site.made = source.loop<S>(site.body)
+    if (site.made.isLong) yield SLICE_OVER
+  }
+  const { bind, countOnly, isLong } = site.made
+  const feed = bind(x)
+  const pages = source.index === undefined ? new TablePages(source, x, countOnly) : source.indexPages(x, countOnly)
+  try {
+    for (let want = isLong ? 1 : FIRST_ROWS; ; ) {
+      const page = pages.next(want)
+      if (page === undefined) return
+      if (page instanceof Pause) {
+        yield page
+        continue
       }
-      const { bind, countOnly, isLong } = made
-      const feed = bind(x)
-      let want = isLong ? 1 : FIRST_ROWS
-      const fed = (page: Page): void => {
-        const began = performance.now()
-        feed(page, state)
-        want = nextRows(want, performance.now() - began)
-      }
-      if (plan.kind === 'seq-scan') {
-        const scanner = x.txn.scan(rowSpan(x.catalog.databaseOid, source.table), {
-          countOnly,
-          valueBytes: countOnly ? 0 : source.valueBytes,
-        })
-        const counted = source.counted(x)
-        counted.scans++
-        try {
-          for (let page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
-            counted.rowsRead += page.count
-            fed(page)
-            yield undefined
-            if (x.sliceOver()) yield SLICE_OVER
-          }
-        } finally {
-          scanner.close()
-        }
-        return
-      }
-      for (const page of indexPages(plan, source, env, x, () => want, countOnly)) {
-        if (!(page instanceof Pause)) fed(page)
-        yield page instanceof Pause ? page : undefined
-      }
-    },
+      const began = performance.now()
+      feed(page, state)
+      want = nextRows(want, performance.now() - began)
+      if (tellsPages) yield undefined
+    }
+  } finally {
+    pages.close()
+  }
+}
+
+/** As IndexPages, of a whole table. */
+class TablePages {
+  readonly #x: Execution
+  readonly #counted: RelationCounters
+  readonly #scanner: Scanner
+  #isAfterPage = false
+
+  constructor(source: ScanSource, x: Execution, countOnly: boolean) {
+    this.#x = x
+    this.#counted = source.counted(x)
+    this.#counted.scans++
+    const valueBytes = countOnly ? 0 : source.valueBytes
+    this.#scanner = x.txn.scan(rowSpan(x.catalog.databaseOid, source.table), { countOnly, valueBytes })
+  }
+
+  next(rows: number): Page | Pause | undefined {
+    const isOver = this.#isAfterPage && this.#x.sliceOver()
+    this.#isAfterPage = !isOver
+    if (isOver) return SLICE_OVER
+    const page = this.#scanner.next(rows)
+    this.#counted.rowsRead += page?.count ?? 0
+    return page
+  }
+
+  close(): void {
+    this.#scanner.close()
   }
 }
 
@@ -322,7 +332,8 @@ class ScanSource {
   /** Where the start of each row is all that is read of it. */
   readonly valueBytes: number | undefined
   /** Of an index scan, from its first run on. */
-  bounds: ((x: Execution) => BoundValues) | undefined
+  #bounds: ((x: Execution) => BoundValues) | undefined
+  #way: IndexWay | undefined
   readonly #env: CompileEnv
   readonly #often: CompileEnv
   #code: ((x: Execution) => PageReader) | undefined
@@ -353,15 +364,23 @@ class ScanSource {
     return this.#counted!
   }
 
+  /** Of an index scan. `countOnly` is the same for all runs. */
+  indexPages(x: Execution, countOnly: boolean): IndexPages {
+    const plan = this.plan as IndexScan
+    this.#way ??= indexWay(plan, this.index!, this.#env, this.valueBytes, countOnly)
+    this.#bounds ??= boundsOf(plan, this.#env)
+    return new IndexPages(this.#way, x, this.counted(x), this.#bounds(x))
+  }
+
   /** How this execution reads pages; asked before each, since a walked scan changes to code. */
   reading(x: Execution, expected = 0): Reading {
     return this.#env.mode === 'often' || expected > WALKED_ROWS
-      ? { left: 0, read: this.#generated()(x) }
-      : { left: WALKED_ROWS, read: this.#walked(x) }
+      ? { left: 0, read: this.#generated()(x), failed: undefined }
+      : { left: WALKED_ROWS, read: this.#walked(x), failed: undefined }
   }
 
   /** Reads a page, and has code made when the walk has lasted long enough. */
-  #page(x: Execution, reading: Reading, page: Page): RowBatch {
+  rowsOf(x: Execution, reading: Reading, page: Page): RowBatch {
     const out: RowBatch = []
     try {
       reading.read(page, out)
@@ -383,7 +402,7 @@ class ScanSource {
       for (let want = FIRST_ROWS, page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
         const began = performance.now()
         counted.rowsRead += page.count
-        const out = this.#page(x, reading, page)
+        const out = this.rowsOf(x, reading, page)
         want = nextRows(want, performance.now() - began)
         if (out.length > 0) yield out
         if (reading.failed !== undefined) throw reading.failed.error
@@ -401,7 +420,7 @@ class ScanSource {
         yield page
         continue
       }
-      const out = this.#page(x, reading, page)
+      const out = this.rowsOf(x, reading, page)
       if (out.length > 0) yield out
       if (reading.failed !== undefined) throw reading.failed.error
     }
@@ -554,7 +573,7 @@ interface Reading {
   /** Rows until code is made. */
   left: number
   /** Thrown once the rows before it are handed on: whoever wants no more than those never hears of it. */
-  failed?: { readonly error: unknown }
+  failed: { readonly error: unknown } | undefined
 }
 
 /** The writer's lines for each record of `page`: `o` where it begins, `at` its value, in buffer `b`, DataView `v`. */
@@ -587,13 +606,6 @@ function countRemoved(x: Execution, plan: Plan, removed: number): void {
 }
 
 // ---- indexes
-
-export interface IndexSource extends KeySpace {
-  /** The rows lie in it. */
-  readonly clustered: boolean
-  /** A whole key is one entry at most. */
-  readonly unique: boolean
-}
 
 /** The index a scan reads. */
 export function indexOf(plan: IndexScan, env: CompileEnv): IndexSource {
@@ -685,107 +697,35 @@ function compileBitmapScan(plan: BitmapScan, source: ScanSource, env: CompileEnv
   }
 }
 
-function compileRange(plan: IndexScan, source: ScanSource, env: CompileEnv): Operator {
-  return {
-    *run(x) {
-      yield* source.paged(
-        x,
-        indexPages(plan, source, env, x, (pages) => (pages === 0 ? FIRST_ROWS : BATCH_ROWS)),
-      )
-    },
-  }
-}
+/** The rows between an index scan's bounds. */
+class RangeCursor implements Cursor {
+  readonly #source: ScanSource
+  readonly #x: Execution
+  readonly #reading: Reading
+  readonly #pages: IndexPages
+  #rows = FIRST_ROWS
 
-/**
- * Pages of the table's rows that the bounds name, in the index's order. Where nothing of the rows is asked for, the index's
- * entries stand for them: each was written with its row, and is seen when the row is.
- */
-function* indexPages(
-  plan: IndexScan,
-  source: ScanSource,
-  env: CompileEnv,
-  x: Execution,
-  rowsAfter: (pages: number) => number,
-  countOnly = false,
-): Generator<Page | Pause, void, undefined> {
-  const { bounds, reverse } = plan
-  const entriesDo = plan.wanted.length === 0 && !plan.withKey && plan.filter === undefined
-  const index = source.index!
-  const counted = source.counted(x)
-  counted.scans++
-  const values = (source.bounds ??= boundsOf(plan, env))(x)
-  const prefixes = hasList(bounds)
-    ? yield* pausing(x, equalPrefixSteps(index, bounds, values))
-    : equalPrefixes(index, bounds, values)
-  const ordered = reverse ? [...prefixes].reverse() : prefixes
-  if (
-    index.unique &&
-    bounds.equal.length === index.columns.length &&
-    bounds.equal.every((each) => each.kind !== 'null')
-  ) {
-    for (const page of rowsOfKeys(x, x.txn.allAt(ordered), !index.clustered && !entriesDo)) {
-      if (!(page instanceof Pause)) count(counted, page.count)
-      yield page
+  constructor(source: ScanSource, x: Execution) {
+    this.#source = source
+    this.#x = x
+    this.#reading = source.reading(x)
+    this.#pages = source.indexPages(x, false)
+  }
+
+  next(): Step | undefined {
+    const reading = this.#reading
+    while (reading.failed === undefined) {
+      const page = this.#pages.next(this.#rows)
+      if (page === undefined || page instanceof Pause) return page
+      this.#rows = BATCH_ROWS
+      const out = this.#source.rowsOf(this.#x, reading, page)
+      if (out.length > 0) return out
     }
-    return
+    throw reading.failed.error
   }
-  // Where rows are fetched, that is the work for a second core.
-  const options: SpanOptions =
-    index.clustered || entriesDo
-      ? { reverse, countOnly: countOnly && entriesDo, valueBytes: source.valueBytes }
-      : { reverse, ahead: false }
-  let pages = 0
-  let keys = FIRST_KEYS
-  let fetched = 0
-  const firstRows = plan.filter === undefined && env.isDrained !== true ? env.firstRows : undefined
-  for (const prefix of ordered) {
-    const span: Span | undefined = rangeSpan(index, prefix, bounds, values)
-    if (span === undefined) continue
-    const scanner = x.txn.scan(span, options)
-    try {
-      if (index.clustered || entriesDo) {
-        for (let page = scanner.next(rowsAfter(pages)); page !== undefined; page = scanner.next(rowsAfter(++pages))) {
-          count(counted, page.count)
-          yield page
-          if (x.sliceOver()) yield SLICE_OVER
-        }
-      } else {
-        const next = () => scanner.next(upToFirst(keys, fetched, firstRows))
-        for (let page = next(); page !== undefined; page = next()) {
-          count(counted, page.count)
-          fetched += page.count
-          yield x.txn.getNamed(page) ?? x.txn.getMany(keysIn(page, x.txn))
-          keys = Math.min(BATCH_ROWS, keys * 4)
-          if (x.sliceOver()) yield SLICE_OVER
-        }
-      }
-    } finally {
-      scanner.close()
-    }
-  }
-}
 
-function* pausing<T>(x: Execution, steps: Generator<undefined, T, undefined>): Generator<Pause, T, undefined> {
-  let step = steps.next()
-  for (; !step.done; step = steps.next()) if (x.sliceOver()) yield SLICE_OVER
-  return step.value
-}
-
-function count(counted: RelationCounters, rows: number): void {
-  counted.rowsRead += rows
-  counted.rowsFetched += rows
-}
-
-/** Rows by their keys, or by those of their entries. */
-export function* rowsOfKeys(
-  x: Execution,
-  keys: readonly Key[],
-  areEntries: boolean,
-): Generator<Page | Pause, void, undefined> {
-  for (let from = 0; from < keys.length; from += BATCH_ROWS) {
-    const some = keys.length <= BATCH_ROWS ? keys : keys.slice(from, from + BATCH_ROWS)
-    yield x.txn.getMany(areEntries ? keysIn(x.txn.getMany(some), x.txn) : some)
-    if (x.sliceOver()) yield SLICE_OVER
+  close(): void {
+    this.#pages.close()
   }
 }
 
@@ -807,22 +747,4 @@ function addKeysIn({ buffer, bytes }: Page, rows: RowList): void {
     o = at + view.getUint32(o + 4, true)
     rows.add(buffer, at, o)
   }
-}
-
-/** The row keys that index entries have as their values. */
-function keysIn(page: Page, txn: Txn): Key[] {
-  const keys: Key[] = []
-  const { buffer, bytes } = page
-  const view = viewOf(buffer)
-  const { hasBeneath } = txn
-  // Cutting one string costs a fraction of making each.
-  const whole = buffer.latin1Slice(0, bytes)
-  for (let o = 0; o < bytes; ) {
-    const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
-    const mayBeBeneath = hasBeneath && !isOwnRow(buffer, o)
-    o = at + view.getUint32(o + 4, true)
-    const key = whole.slice(at, o) as Key
-    keys.push(mayBeBeneath ? txn.seenAs(key) : key)
-  }
-  return keys
 }

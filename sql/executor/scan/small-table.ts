@@ -12,11 +12,12 @@ import { some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import type { RelationCounters } from '../counters.ts'
+import { cursorOf, Given, opening, Stepping } from '../cursor.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import { type KeyTable, keyTable } from '../hashing.ts'
 import { batchBytes } from '../memory.ts'
-import { BATCH_ROWS, type Execution, type Operator, Pause, SLICE_OVER, type Steps } from '../operator.ts'
+import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from '../operator.ts'
 import { boundValue } from './bound-value.ts'
 
 type IndexScan = Extract<Plan, { kind: 'index-scan' }>
@@ -104,25 +105,23 @@ export function withSmallTable(plan: IndexScan, lookUp: LookUp, env: CompileEnv)
     yield* lookUp.operator.run(x)
   }
 
-  function* found(x: Execution, { keys, rows, holds }: Kept): Steps {
+  function found(x: Execution, { keys, rows, holds }: Kept): RowBatch | undefined {
     const counted = lookUp.counted(x)
     counted.scans++
     const at = keys.findOne(keyOf(x))
-    if (at < 0) return
+    if (at < 0) return undefined
     counted.rowsRead++
     counted.rowsFetched++
-    if (holds(rows[at]!)) yield [rows[at]!.slice(0, wanted.length)]
+    return holds(rows[at]!) ? [rows[at]!.slice(0, wanted.length)] : undefined
   }
 
-  return {
-    run(x) {
-      if (x.instruments !== undefined || !x.txn.isPlain) return lookUp.operator.run(x)
-      let state = x.kept.get(lookUp) as State | undefined
-      if (state === undefined) x.kept.set(lookUp, (state = { left: lookUps, kept: undefined }))
-      if (state.kept?.snapshot === x.txn.snapshot) return found(x, state.kept)
-      return --state.left === 0 ? keepFirst(x, state) : lookUp.operator.run(x)
-    },
-  }
+  return opening((x) => {
+    if (x.instruments !== undefined || !x.txn.isPlain) return cursorOf(lookUp.operator, x)
+    let state = x.kept.get(lookUp) as State | undefined
+    if (state === undefined) x.kept.set(lookUp, (state = { left: lookUps, kept: undefined }))
+    if (state.kept?.snapshot === x.txn.snapshot) return new Given(found(x, state.kept))
+    return --state.left === 0 ? new Stepping(keepFirst(x, state)) : cursorOf(lookUp.operator, x)
+  })
 }
 
 /** Outside of the generator, which V8 would else compile with all that it calls. */

@@ -1,0 +1,210 @@
+/**
+ * Pages of a table's rows that an index's bounds name, in the index's order. An index that does not hold the rows gives their keys,
+ * and the rows come by batches of gets. Where nothing of the rows is asked for, the index's entries stand for them: each was
+ * written with its row, and is seen when the row is.
+ */
+import type { Key } from '../../../storage/keys/brand.ts'
+import {
+  isOwnRow,
+  PAGE_HEADER_BYTES,
+  type Page,
+  type Scanner,
+  type SpanOptions,
+  type Txn,
+} from '../../../storage/kv/kv.ts'
+import {
+  type BoundValues,
+  equalPrefixes,
+  equalPrefixSteps,
+  hasList,
+  type KeySpace,
+  rangeSpan,
+} from '../../access/keys.ts'
+import { viewOf } from '../../access/row.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { RelationCounters } from '../counters.ts'
+import type { CompileEnv } from '../env.ts'
+import { BATCH_ROWS, type Execution, Pause, SLICE_OVER, upToFirst } from '../operator.ts'
+
+type IndexScan = Extract<Plan, { kind: 'index-scan' }>
+
+export interface IndexSource extends KeySpace {
+  /** The rows lie in it. */
+  readonly clustered: boolean
+  /** A whole key is one entry at most. */
+  readonly unique: boolean
+}
+
+/** What all runs of a scan have in common. */
+export interface IndexWay {
+  readonly index: IndexSource
+  readonly bounds: IndexScan['bounds']
+  readonly reverse: boolean
+  readonly hasList: boolean
+  /** Each prefix is one row at most. */
+  readonly isWhole: boolean
+  /** What the index gives are the keys of the rows. */
+  readonly fetches: boolean
+  readonly options: SpanOptions
+  readonly firstRows: number | undefined
+}
+
+/** Keys of the first batch of gets. */
+const FIRST_KEYS = 32
+const NO_PREFIXES: readonly Key[] = []
+
+export function indexWay(
+  plan: IndexScan,
+  index: IndexSource,
+  env: CompileEnv,
+  valueBytes: number | undefined,
+  countOnly: boolean,
+): IndexWay {
+  const { bounds, reverse } = plan
+  const entriesDo = plan.wanted.length === 0 && !plan.withKey && plan.filter === undefined
+  const fetches = !index.clustered && !entriesDo
+  return {
+    index,
+    bounds,
+    reverse,
+    hasList: hasList(bounds),
+    isWhole:
+      index.unique && bounds.equal.length === index.columns.length && bounds.equal.every(({ kind }) => kind !== 'null'),
+    fetches,
+    // Where rows are fetched, that is the work for a second core.
+    options: {
+      reverse,
+      ahead: !fetches,
+      countOnly: countOnly && entriesDo,
+      valueBytes: fetches ? undefined : valueBytes,
+    },
+    firstRows: plan.filter === undefined && env.isDrained !== true ? env.firstRows : undefined,
+  }
+}
+
+/** One run. It has to be closed. */
+export class IndexPages {
+  readonly #way: IndexWay
+  readonly #x: Execution
+  readonly #values: BoundValues
+  readonly #counted: RelationCounters
+  /** While a list's prefixes are being made. */
+  #listing: Generator<undefined, readonly Key[], undefined> | undefined
+  /** Where they are whole keys. */
+  #named: Generator<Page | Pause, void, undefined> | undefined
+  #prefixes = NO_PREFIXES
+  #begun = 0
+  #scanner: Scanner | undefined
+  #keys = FIRST_KEYS
+  #fetched = 0
+  #isAfterPage = false
+
+  constructor(way: IndexWay, x: Execution, counted: RelationCounters, values: BoundValues) {
+    this.#way = way
+    this.#x = x
+    this.#values = values
+    this.#counted = counted
+    counted.scans++
+    if (way.hasList) this.#listing = equalPrefixSteps(way.index, way.bounds, values)
+    else this.#take(equalPrefixes(way.index, way.bounds, values))
+  }
+
+  /** `rows`: of a page that needs no gets. Undefined: the end. */
+  next(rows: number): Page | Pause | undefined {
+    if (this.#listing !== undefined && !this.#listed(this.#listing)) return SLICE_OVER
+    if (this.#named !== undefined) return this.#nextNamed(this.#named)
+    if (this.#isAfterPage) {
+      this.#isAfterPage = false
+      if (this.#x.sliceOver()) return SLICE_OVER
+    }
+    const { fetches, firstRows } = this.#way
+    while (this.#scanner !== undefined || this.#begun < this.#prefixes.length) {
+      this.#scanner ??= this.#nextSpan()
+      const page = this.#scanner?.next(fetches ? upToFirst(this.#keys, this.#fetched, firstRows) : rows)
+      if (page === undefined) {
+        this.close()
+        continue
+      }
+      this.#count(page)
+      this.#isAfterPage = true
+      return fetches ? this.#rowsOf(page) : page
+    }
+    return undefined
+  }
+
+  close(): void {
+    this.#scanner?.close()
+    this.#scanner = undefined
+  }
+
+  /** False: the slice is over first. */
+  #listed(listing: Generator<undefined, readonly Key[], undefined>): boolean {
+    let step = listing.next()
+    for (; !step.done; step = listing.next()) if (this.#x.sliceOver()) return false
+    this.#listing = undefined
+    this.#take(step.value)
+    return true
+  }
+
+  #take(prefixes: readonly Key[]): void {
+    const { reverse, isWhole, fetches } = this.#way
+    this.#prefixes = reverse && prefixes.length > 1 ? prefixes.toReversed() : prefixes
+    if (isWhole) this.#named = rowsOfKeys(this.#x, this.#x.txn.allAt(this.#prefixes), fetches)
+  }
+
+  #nextNamed(named: Generator<Page | Pause, void, undefined>): Page | Pause | undefined {
+    const page = named.next().value as Page | Pause | undefined
+    if (page !== undefined && !(page instanceof Pause)) this.#count(page)
+    return page
+  }
+
+  /** Undefined: nothing can lie between the bounds. */
+  #nextSpan(): Scanner | undefined {
+    const { index, bounds, options } = this.#way
+    const span = rangeSpan(index, this.#prefixes[this.#begun++]!, bounds, this.#values)
+    return span === undefined ? undefined : this.#x.txn.scan(span, options)
+  }
+
+  #rowsOf(entries: Page): Page {
+    const { txn } = this.#x
+    this.#fetched += entries.count
+    this.#keys = Math.min(BATCH_ROWS, this.#keys * 4)
+    return txn.getNamed(entries) ?? txn.getMany(keysIn(entries, txn))
+  }
+
+  #count({ count }: Page): void {
+    this.#counted.rowsRead += count
+    this.#counted.rowsFetched += count
+  }
+}
+
+/** Rows by their keys, or by those of their entries. */
+export function* rowsOfKeys(
+  x: Execution,
+  keys: readonly Key[],
+  areEntries: boolean,
+): Generator<Page | Pause, void, undefined> {
+  for (let from = 0; from < keys.length; from += BATCH_ROWS) {
+    const some = keys.length <= BATCH_ROWS ? keys : keys.slice(from, from + BATCH_ROWS)
+    yield x.txn.getMany(areEntries ? keysIn(x.txn.getMany(some), x.txn) : some)
+    if (x.sliceOver()) yield SLICE_OVER
+  }
+}
+
+/** The row keys that index entries have as their values. */
+export function keysIn(page: Page, txn: Txn): Key[] {
+  const keys: Key[] = []
+  const { buffer, bytes } = page
+  const view = viewOf(buffer)
+  const { hasBeneath } = txn
+  // Cutting one string costs a fraction of making each.
+  const whole = buffer.latin1Slice(0, bytes)
+  for (let o = 0; o < bytes; ) {
+    const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
+    const mayBeBeneath = hasBeneath && !isOwnRow(buffer, o)
+    o = at + view.getUint32(o + 4, true)
+    const key = whole.slice(at, o) as Key
+    keys.push(mayBeBeneath ? txn.seenAs(key) : key)
+  }
+  return keys
+}
