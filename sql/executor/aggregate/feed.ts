@@ -5,7 +5,7 @@
  *
  * For many rows that is generated code inside the loop of the scan and joins below (row-loop.ts); for few, closures over batches.
  */
-import type { Row, Value } from '../../types/value.ts'
+import type { Row } from '../../types/value.ts'
 import { goesRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow } from '../expression/compile.ts'
