@@ -24,6 +24,7 @@ import {
 } from '../../storage/router/directory.ts'
 import type { Group } from '../log/group.ts'
 import { everyone, isJoint } from '../raft/members.ts'
+import type { Members } from '../raft/message.ts'
 import { PLACES_VERSION } from '../transport/version.ts'
 import { type Host, LOOK_MS } from './host.ts'
 import { Links } from './links.ts'
@@ -49,12 +50,13 @@ export interface RangeState {
 }
 
 /** A store becomes the first of a distributed cluster: the tables get a range of their own, and whatever cuts there are stay. */
-export function foundRanges(batch: Batch, engine: Engine, self: NodeId): void {
+export function foundRanges(batch: Batch, engine: Engine, members: Members): void {
   const before = readDirectory(engine)
   const { ranges, lastId } = split(before, TABLES.from)
   // A backup of another cluster knows of that one's logs and nodes.
   for (const { id, endedAt } of readEntries(engine)) if (endedAt !== undefined) deleteEntry(batch, id)
-  const origin = { voters: [self], learners: [], after: [] }
+  const learners = everyone(members).filter((node) => !members.voters.has(node))
+  const origin = { voters: [...members.voters], learners, after: [] }
   const founded = ranges.slice(1).map((range) => ({ ...range, origin, placement: undefined, narrowedAt: undefined }))
   writeChange(batch, before, { ranges: [ranges[0]!, ...founded], lastId })
   for (const range of founded) putEntry(batch, range)

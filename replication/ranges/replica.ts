@@ -36,6 +36,9 @@ const CAMPAIGN_MS = { first: 5, last: 160 }
 /** Of another member's standing where nobody leads, at each look: two at once would split the votes. */
 const STAND_CHANCE = 0.3
 
+/** A member without rows asks for votes only after so long without a leader: its log may be the only one that can win. */
+const LAST_RESORT_LOOKS = 50
+
 export type Rows = 'waiting' | 'whole' | 'lacking'
 
 /** Stored as JSON. `copiedAt`: the directory's last id then. Rows that were copied are no base for ranges up to that one. */
@@ -122,8 +125,11 @@ export class Replica {
         soon: events.soon,
         version: () => VERSION,
         reader: () => system.leader,
-        send: (message) =>
-          send(message.to, { ...message, range: id, ...(this.rows === 'lacking' && { isLacking: true }) }),
+        send: (message) => {
+          if (this.rows !== 'lacking') send(message.to, { ...message, range: id })
+          else if (message.kind !== 'vote' || this.leaderLooks >= LAST_RESORT_LOOKS)
+            send(message.to, { ...message, range: id, isLacking: true })
+        },
         roleChanged: () => {
           this.steer()
           events.roleChanged(this)
@@ -254,7 +260,8 @@ export class Replica {
       areSame(wantedMembers(entry, this.#host.system.members), members)
     const lags = everyone(members)
       .filter((node) => node !== this.#host.id)
-      .map((node) => [node, group.lagBytes(node), group.lagMs(node)] as const)
+      // One that takes a copy lacks the log, but not since its first entry.
+      .map((node) => [node, group.lagBytes(node), group.progress().get(node)?.match ? group.lagMs(node) : 0] as const)
     return {
       range: entry.id,
       term,

@@ -273,7 +273,7 @@ export class Replicas {
       const { rows, copy, entry, group, lastLeader } = replica
       if (this.#isClosed || replicas.filter((each) => each.copy !== undefined).length >= COPIES_MAX) return
       if (rows !== 'lacking' || copy !== undefined || entry.endedAt !== undefined || isStillWritten(entry)) continue
-      if (group === undefined && lastLeader === undefined) continue
+      if ((group === undefined && lastLeader === undefined) || this.#isForsaken(replica)) continue
       // Where a member without rows has come to lead, any other may have them.
       const others = everyone(group?.members ?? NO_MEMBERS).filter((node) => node !== self)
       const leader = replica.leaderLooks < FRESH_LOOKS ? lastLeader : undefined
@@ -322,6 +322,10 @@ export class Replicas {
       return replica.rows === 'lacking' && (!this.#isWanted(entry) || entry.endedAt !== undefined)
     if (settledAt === undefined || this.#isWanted(entry) || this.#isAboutToHandOn(replica)) return false
     return group.commit <= settledAt || (leaderLooks >= FORSAKEN_LOOKS && !group.progress().has(this.#host.id))
+  }
+
+  #isForsaken({ entry, group, leaderLooks }: Replica): boolean {
+    return !this.#isWanted(entry) && leaderLooks >= FORSAKEN_LOOKS && group?.role !== 'leader'
   }
 
   #drop(replica: Replica): void {
@@ -395,6 +399,9 @@ export class Replicas {
     for (const replica of [...this.all()]) {
       replica.look()
       if (this.#isLeftOver(replica)) this.#drop(replica)
+      // It will get no further, and would keep copies of other ranges from being written.
+      else if (this.#isForsaken(replica) && this.#writesBeyond(replica) && !this.#isAboutToHandOn(replica))
+        this.#lose(replica)
     }
     this.#reviewWaiting()
     this.#copyWhatLacks()

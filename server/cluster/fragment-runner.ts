@@ -56,6 +56,8 @@ interface Job {
   readonly id: number
   readonly claims: Claims
   task: NodeTask | undefined
+  /** Of this node's copies, when its reading began. */
+  losses?: number
   reports: number
   taken: number
   silentBeats: number
@@ -130,7 +132,9 @@ class Service {
   /** What holds now holds for the whole turn: rows are removed only after the holdings have changed, on this thread. */
   #check(id: number): void {
     const job = (this.#inTurn = this.#jobs.get(id))
-    const hindrance = job && this.#hindrance(job)
+    const { losses } = this.#parts.roster.whereabouts
+    const hasLost = job !== undefined && (job.losses ??= losses) !== losses
+    const hindrance = hasLost ? 'a copy has gone meanwhile' : job && this.#hindrance(job)
     if (hindrance !== undefined) this.#refuse(job!, hindrance)
   }
 

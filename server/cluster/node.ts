@@ -95,6 +95,7 @@ export class Node implements Cluster {
   readonly #fragments: Fragments
   readonly #sharding: NodeSharding
   readonly confirm: Cluster['confirm']
+  #distribution: Distribution | undefined
   #hasMetLeader = false
   /** As of the last change of the members. */
   #agreement = FIRST_AGREEMENT
@@ -482,19 +483,18 @@ export class Node implements Cluster {
     return this.#roster.nodes()
   }
   get distribution(): Distribution | undefined {
-    const ranges = this.#ranges
-    return (
-      ranges && {
-        isFull: ranges.isFull,
-        untilCopied: (spans, copies, timeoutMs) => this.#copies.until(spans, copies, timeoutMs),
-        nodesOf: (range) => {
-          const { leader, members } = this.#roster.placeOf(range)
-          const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
-          return { leader: leader && nameOf(leader), members: members.map(nameOf) }
-        },
-        sharding: this.#sharding,
-      }
-    )
+    if (this.#ranges === undefined) return undefined
+    // Every message of a session asks for it.
+    return (this.#distribution ??= {
+      isFull: () => this.#ranges?.isFull === true,
+      untilCopied: (spans, copies, timeoutMs) => this.#copies.until(spans, copies, timeoutMs),
+      nodesOf: (range) => {
+        const { leader, members } = this.#roster.placeOf(range)
+        const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
+        return { leader: leader && nameOf(leader), members: members.map(nameOf) }
+      },
+      sharding: this.#sharding,
+    })
   }
   get fragments(): Cluster['fragments'] {
     return this.#ranges === undefined || this.isReplica ? undefined : this.#fragments

@@ -131,7 +131,7 @@ export class Serving {
     const role = group.logRole.kind === 'leader' ? 'primary' : 'replica'
     this.#openedIn = group.term
     this.#isShared = role === 'replica' || this.#hasOthers
-    if (state.courier !== undefined && role === 'primary') await foundRangesOf(group, state.engine, this.#roster.self)
+    if (state.courier !== undefined && role === 'primary') await foundRangesOf(group, state.engine)
     const { courier } = state
     // What reads here all the same is refused where the store may lack rows.
     if (courier !== undefined && role === 'replica') this.#roster.whereabouts.setRoutes([], 0)
@@ -238,9 +238,9 @@ export class Serving {
   /** Commits wait from before the tables have a range of their own until its log takes them. */
   async #coordinate(store: Exchangeable, kv: Kv, database: EmbeddedDatabase): Promise<void> {
     const { engine, courier } = this.#state
-    const { group, ranges, self } = this.#roster
+    const { group, ranges } = this.#roster
     const openLog: OpenLog = async (id, machine) => {
-      await foundRangesOf(group, engine, self)
+      await foundRangesOf(group, engine)
       return await ranges!.openLog(id, machine)
     }
     store.exchange(courier!.engineOver(engine))

@@ -1,15 +1,13 @@
 /** The log of a node's group, in its store: found there, begun with what the store holds, or begun behind what a witness is told. */
 import { CLUSTER, EntryStore } from '../../replication/log/entry-store.ts'
 import type { Group } from '../../replication/log/group.ts'
-import { everyone, NO_MEMBERS } from '../../replication/raft/members.ts'
+import { NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Snapshot } from '../../replication/raft/message.ts'
 import { SHARDING } from '../../sql/session/settings-cluster.ts'
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import { logIndex, type NodeId } from '../../storage/keys/brand.ts'
-import { TABLES } from '../../storage/keys/map.ts'
 import { hasDirectory } from '../../storage/kv/cuts.ts'
 import { openMachine } from '../../storage/range/machine.ts'
-import { putEntry, readDirectory, split } from '../../storage/router/directory.ts'
 import { ConfigError } from '../config.ts'
 import { type Contact, contactBytes } from './contact.ts'
 import type { NodeOptions } from './options.ts'
@@ -46,8 +44,9 @@ export async function foundLog(
   ])
   const batch = engine.createBatch()
   EntryStore.forget(batch, engine)
-  if (isDistributed) (await loadRangeGroups()).foundRanges(batch, engine, self)
-  EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set([self]) }, contacts)
+  const members = { ...NO_MEMBERS, voters: new Set([self]) }
+  if (isDistributed) (await loadRangeGroups()).foundRanges(batch, engine, members)
+  EntryStore.found(batch, members, contacts)
   await apply(machine, 1, batch)
   await syncStore(engine)
 }
@@ -56,13 +55,11 @@ export async function foundLog(
  * For the leader of a cluster that has agreed to be distributed: one entry of its log gives the tables a range of their own, unless an
  * earlier leader's has. Every member holds it from the start: each has all its rows.
  */
-export async function foundRangesOf(system: Group, engine: Engine, self: NodeId): Promise<void> {
+export async function foundRangesOf(system: Group, engine: Engine): Promise<void> {
   if (hasDirectory(engine)) return
   const batch = engine.createBatch()
-  ;(await loadRangeGroups()).foundRanges(batch, engine, self)
-  const voters = [...system.members.voters]
-  const origin = { voters, learners: everyone(system.members).filter((node) => !voters.includes(node)), after: [] }
-  for (const range of split(readDirectory(engine), TABLES.from).ranges.slice(1)) putEntry(batch, { ...range, origin })
+  const { foundRanges } = await loadRangeGroups()
+  foundRanges(batch, engine, system.members)
   await new Promise<void>((resolve, reject) => {
     system.append(batch, (error) => (error === undefined ? resolve() : reject(error)))
   })

@@ -140,7 +140,7 @@ export interface LostChange {
 /** The ranges of a distributed cluster, each with a Raft group of its own. */
 export interface Distribution {
   /** There is no room for another one. */
-  readonly isFull: boolean
+  isFull(): boolean
   /** By their names. */
   /** So many nodes have all that is committed there by now. False: fewer have said so in time. */
   untilCopied(spans: readonly KeySpan[], copies: number, timeoutMs: number): Promise<boolean>

@@ -235,7 +235,7 @@ export async function clusterStorm(seed: number): Promise<Course & { readonly mo
   let founded = 0
   for (const { engine } of nodes) {
     const batch = engine.createBatch()
-    foundRanges(batch, engine, ids[0]!)
+    foundRanges(batch, engine, { ...NO_MEMBERS, voters: new Set([ids[0]!]) })
     EntryStore.found(batch, { ...NO_MEMBERS, voters: new Set(ids) }, new Map())
     openMachine(engine, 'range/1', () => {}).apply(logIndex(1), [batch], () => {
       void engine.write(engine.createBatch(), 'synced').then(() => founded++)

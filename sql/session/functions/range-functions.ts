@@ -57,7 +57,7 @@ function split({ server, databaseOid }: Backend, table: RelationRow, key: Key, l
       hint: 'Commit first.',
     })
   const ranges = server.kv.cuts.ranges()
-  if ((distribution?.isFull ?? ranges.length >= RANGES_MAX) && !ranges.some(({ from }) => from === key))
+  if ((distribution?.isFull() ?? ranges.length >= RANGES_MAX) && !ranges.some(({ from }) => from === key))
     throw sqlError('54000', `there is no room for more than ${ranges.length} ranges`, {
       ...(distribution && {
         detail: 'Those that were merged while a node was away count until it is back, or removed.',
