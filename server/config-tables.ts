@@ -2,14 +2,14 @@
  * Tables of the configuration file that speak of clusters:
  *
  *     [replication]  consistency_level     one, quorum, all: --replication async, semi-sync, sync
- *                    replication_factor    nodes that hold each row; here all do
+ *                    replication_factor    alopex.replication_factor: the nodes of a distributed cluster that hold each row
  *     [raft]         election_timeout_min, election_timeout_max, heartbeat_interval: milliseconds
  *     [sharding]     strategy, shard_count  how a distributed cluster lays out alopex.kv
  *                    auto_rebalance         alopex.balance: whether a new distributed cluster balances itself
  */
 import { SERVER_TIMING, type Timing, ticksOf } from '../replication/raft/timing.ts'
 import type { ReplicationPolicy } from '../sql/session/cluster.ts'
-import { KV_SHARDS_MAX } from '../sql/session/settings-cluster.ts'
+import { KV_SHARDS, KV_SHARDS_MAX, SHARDING } from '../sql/session/settings-cluster.ts'
 
 export const POLICY_OF_LEVEL: Readonly<Record<string, ReplicationPolicy>> = {
   one: 'async',
@@ -37,11 +37,22 @@ export function errorOf(domain: Domain, value: unknown): string | undefined {
   return (domain as readonly unknown[]).includes(value) ? undefined : `must be one of ${domain.join(', ')}`
 }
 
-/** undefined: nothing right is said of it. */
-export function shardsOf({ strategy, shard_count }: { strategy?: unknown; shard_count?: unknown }): number | undefined {
-  if (strategy === 'range') return 1
-  const isRight = errorOf(TABLES.sharding!.shard_count!, shard_count) === undefined
-  return isRight ? Math.min(shard_count as number, KV_SHARDS_MAX) : undefined
+/** The settings that a table stands for, as far as it says something right of them. */
+export function settingsOf(table: string, said: Readonly<Record<string, unknown>>): readonly [string, string][] {
+  const right = (key: string): unknown => {
+    const domain = TABLES[table]![key]
+    return domain !== undefined && errorOf(domain, said[key]) === undefined ? said[key] : undefined
+  }
+  const values = {
+    [KV_SHARDS]: shardsOf(right('strategy'), right('shard_count') as number | undefined),
+    [SHARDING.balance]: right('auto_rebalance'),
+    [SHARDING.replicas]: right('replication_factor'),
+  }
+  return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]))
+}
+
+function shardsOf(strategy: unknown, count: number | undefined): number | undefined {
+  return strategy === 'range' ? 1 : count && Math.min(count, KV_SHARDS_MAX)
 }
 
 /** Throws RangeError where they do not fit each other. */

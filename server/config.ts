@@ -15,8 +15,8 @@ import type { Timing } from '../replication/raft/timing.ts'
 import { isRegionName, REGION_NAMES } from '../sql/catalog/placement-options.ts'
 import type { ReplicationPolicy } from '../sql/session/cluster.ts'
 import type { Place } from '../sql/session/settings.ts'
-import { AGREED_PARAMETER, KV_SHARDS, SHARDING } from '../sql/session/settings-cluster.ts'
-import { errorOf, POLICY_OF_LEVEL, shardsOf, TABLES, timingOf } from './config-tables.ts'
+import { AGREED_PARAMETER } from '../sql/session/settings-cluster.ts'
+import { errorOf, POLICY_OF_LEVEL, settingsOf, TABLES, timingOf } from './config-tables.ts'
 import { LOG_LEVELS, type LogLevel } from './log.ts'
 import { AUTO_THREADS_MAX, autoThreads, THREADS_MAX } from './threads/cores.ts'
 
@@ -445,12 +445,9 @@ function readFile(name: string, mayLack: boolean, attempt: Attempt): Source {
         }
       } else if (key in TABLES && typeof value === 'object' && value !== null) {
         for (const [option, said] of readTable(text, name, key, value, placeOf, attempt)) options.set(option, said)
-        const shards = key === 'sharding' && !settings.has(KV_SHARDS) ? shardsOf(value) : undefined
-        if (shards !== undefined)
-          settings.set(KV_SHARDS, { value: String(shards), origin: where, place: placeOf(lineOf(text, key)) })
-        const balances = key === 'sharding' && 'auto_rebalance' in value ? value.auto_rebalance : undefined
-        if (typeof balances === 'boolean' && !settings.has(SHARDING.balance))
-          settings.set(SHARDING.balance, { value: String(balances), origin: where, place: placeOf(lineOf(text, key)) })
+        for (const [setting, said] of settingsOf(key, value as Record<string, unknown>))
+          if (!settings.has(setting))
+            settings.set(setting, { value: said, origin: where, place: placeOf(lineOf(text, key)) })
       } else if (OPTIONS.some((row) => row.name === key)) {
         const origin = `${where}: ${key}`
         options.set(key, { value: scalar(value, origin), origin, place: placeOf(lineOf(text, key)) })

@@ -152,7 +152,7 @@ export interface EmbeddedDatabase extends Database {
   /** No database, table, function or large object was made. */
   isEmpty(): boolean
   /** Of all databases, in the order of their keys. */
-  extents(): readonly TableExtent[]
+  extents(replicas: number): readonly TableExtent[]
   /** A database on its own has become a primary. */
   enterCluster(cluster: Cluster): void
   /** The cluster has become distributed. On a replica: transactions that are still open here after so long are ended. */
@@ -246,7 +246,7 @@ class Node implements EmbeddedDatabase, Server {
   #nextPid = FIRST_PID
   #closing = false
   #catalogAt = 0
-  #extents: { readonly version: number; readonly all: readonly TableExtent[] } | undefined
+  #extents: { readonly version: number; readonly replicas: number; readonly all: readonly TableExtent[] } | undefined
 
   constructor(kv: Kv, catalogs: CatalogStore, settings: SessionSettings, options: DatabaseOptions) {
     this.kv = kv
@@ -303,10 +303,14 @@ class Node implements EmbeddedDatabase, Server {
     return { nodes: cluster.nodes(), overview: cluster.distribution?.sharding.overview() }
   }
 
-  extents(): readonly TableExtent[] {
+  extents(replicas: number): readonly TableExtent[] {
     const { version } = this.catalogs
-    if (this.#extents?.version !== version)
-      this.#extents = { version, all: extentsOf(this.catalogs, (database) => this.counters(database)) }
+    if (this.#extents?.version !== version || this.#extents.replicas !== replicas)
+      this.#extents = {
+        version,
+        replicas,
+        all: extentsOf(this.catalogs, (database) => this.counters(database), replicas),
+      }
     return this.#extents.all
   }
 

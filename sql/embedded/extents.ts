@@ -8,7 +8,7 @@ import { relationSpan } from '../access/keys.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
-import { REGIONS, REPLICAS, REPLICAS_USUAL, regionsIn } from '../catalog/placement-options.ts'
+import { REGIONS, REPLICAS, regionsIn } from '../catalog/placement-options.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import type { CatalogView } from '../catalog/view.ts'
 import type { Counters } from '../executor/counters.ts'
@@ -27,16 +27,20 @@ export interface TableExtent extends KeySpan {
   scans(): number
 }
 
-/** In the order of their keys. */
-export function extentsOf(catalogs: CatalogStore, countersOf: (database: Oid) => Counters): readonly TableExtent[] {
+/** In the order of their keys. `replicas`: of a table that does not say. */
+export function extentsOf(
+  catalogs: CatalogStore,
+  countersOf: (database: Oid) => Counters,
+  replicas: number,
+): readonly TableExtent[] {
   const extents = [...catalogs.catalog(POSTGRES_DATABASE).databases()].flatMap(({ oid }) => [
-    { ...objectsSpan(oid), name: undefined, wish: wishOf([], false), scans: () => 0 },
-    ...extentsIn(catalogs.catalog(oid), countersOf(oid)),
+    { ...objectsSpan(oid), name: undefined, wish: wishOf([], false, replicas), scans: () => 0 },
+    ...extentsIn(catalogs.catalog(oid), countersOf(oid), replicas),
   ])
   return extents.sort((a, b) => (a.from < b.from ? -1 : 1))
 }
 
-function extentsIn(catalog: CatalogView, counters: Counters): readonly TableExtent[] {
+function extentsIn(catalog: CatalogView, counters: Counters, replicas: number): readonly TableExtent[] {
   const stored = [...catalog.ownAll('relation')].flatMap((relation) => {
     const table = relation.index === undefined ? relation : catalog.relation(relation.index.table)
     const isStored = (table?.kind === 'r' || table?.kind === 'm') && (table.partitioning ?? table.foreign) === undefined
@@ -52,7 +56,7 @@ function extentsIn(catalog: CatalogView, counters: Counters): readonly TableExte
       return {
         ...relationSpan(catalog.databaseOid, relation),
         name: relation.name,
-        wish: wishOf(lineOf(catalog, table), before !== undefined),
+        wish: wishOf(lineOf(catalog, table), before !== undefined, replicas),
         scans: () => counted.reduce((sum, oid) => sum + (counters.known(oid)?.scans ?? 0), 0),
       }
     })
@@ -64,13 +68,13 @@ function lineOf(catalog: Catalog, table: RelationRow): readonly RelationRow[] {
   return parent === undefined ? [table] : [table, ...lineOf(catalog, parent)]
 }
 
-function wishOf(line: readonly RelationRow[], isOnRing: boolean): TableExtent['wish'] {
+function wishOf(line: readonly RelationRow[], isOnRing: boolean, replicas: number): TableExtent['wish'] {
   const options = line.flatMap(({ options = [] }) => options)
   const option = (name: string) => options.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1)
   const regions = option(REGIONS)
   const hashes = line.flatMap(({ bound }) => (bound?.kind === 'hash' ? [`${bound.modulus}/${bound.remainder}`] : []))
   return {
-    replicas: roundHalfEven(Number(option(REPLICAS) ?? REPLICAS_USUAL)),
+    replicas: roundHalfEven(Number(option(REPLICAS) ?? replicas)),
     regions: regions === undefined ? [] : regionsIn(regions).toSorted(),
     ringKey: isOnRing && hashes.length > 0 ? hashes.join(' ') : undefined,
   }

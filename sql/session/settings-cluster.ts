@@ -1,4 +1,5 @@
 /** The parameters of a server that has others around it. */
+import { REPLICAS_MAX, REPLICAS_USUAL } from '../catalog/placement-options.ts'
 import { ownParameter } from './own-parameter.ts'
 import type { SettingDefinition } from './settings.ts'
 
@@ -24,6 +25,7 @@ export const SHARDING = {
   deadTimeout: 'alopex.dead_timeout',
   rangeSize: 'alopex.range_size',
   rangeWrites: 'alopex.range_writes',
+  replicas: 'alopex.replication_factor',
 } as const
 export const SHARDING_NAMES: readonly string[] = Object.values(SHARDING)
 
@@ -103,6 +105,17 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
   ownParameter('alopex.read_from', 'enum', 'nearest', 'Sets which node answers queries.', {
     values: ['primary', 'replica', 'nearest'],
   }),
+  ownParameter(
+    SHARDING.replicas,
+    'integer',
+    `${REPLICAS_USUAL}`,
+    'Sets how many nodes of a distributed cluster hold a range.',
+    {
+      min: 1,
+      max: REPLICAS_MAX,
+      context: 'sighup',
+    },
+  ),
   ownParameter(
     'alopex.sync_timeout',
     'integer',

@@ -76,6 +76,14 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
     await sql('drop table four, far')
   })
 
+  test('keeps as many copies of other tables as a setting says', async () => {
+    const copies = (count: number) => `(select bool_and(cardinality(members) = ${count}) from alopex_ranges('days'))`
+    await sql('alter system set alopex.replication_factor = 4')
+    await untilTrue(copies(4))
+    await sql('alter system reset alopex.replication_factor')
+    await untilTrue(`${AT_REST} and ${copies(3)}`)
+  })
+
   test('moves a range where a person wants it, and refuses what cannot be', async () => {
     const [[range]] = (await sql("select range from alopex_ranges('days') offset 1 limit 1")) as [[string]]
     expect(await run('alopex-cluster', node('b'), 'move', range, '--to', 'd,b,c')).toEqual({

@@ -154,6 +154,7 @@ auto_rebalance = true
     expect(read(['--config', file(text), '--replication', 'async']).replication).toBe('async')
     expect(read(['--config', file('replication = "async"')]).replication).toBe('async')
     expect(read([]).timing).toBeUndefined()
+    expect(read(['--config', file(text)]).settings.get('alopex.replication_factor')).toBe('3')
     const shards = (table: string) => read(['--config', file(`[sharding]\n${table}`)]).settings.get('alopex.kv_shards')
     const tables = ['shard_count = 8', 'shard_count = 1000', 'strategy = "range"', 'strategy = "hash"']
     expect(tables.map(shards)).toEqual(['8', '64', '1', undefined])

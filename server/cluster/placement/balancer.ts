@@ -15,7 +15,7 @@ import { printKey } from '../../../storage/keys/print.ts'
 import { SYSTEM_RANGE } from '../../../storage/router/directory.ts'
 import type { Log } from '../../log.ts'
 import type { Membership } from '../membership.ts'
-import { Census, type CensusOptions, type Counted, type CountedRange, type InHand, type Settings } from './census.ts'
+import { Census, type CensusOptions, type Counted, type CountedRange, type InHand } from './census.ts'
 import type { Jobs, NewJob } from './jobs.ts'
 import { partingKey, sampleWrites } from './write-sample.ts'
 
@@ -29,7 +29,6 @@ export interface BalancerOptions extends CensusOptions {
   readonly membership: Membership
   readonly jobs: Jobs
   readonly log: Log
-  settings(): Settings
   /** False once the database is being closed. */
   isOpen(): boolean
 }

@@ -27,6 +27,8 @@ export interface Settings {
   readonly limits: Limits
   readonly deadMs: number
   readonly youngMs: number
+  /** Of a table that does not say. */
+  readonly replicas: number
 }
 
 export interface CountedRange extends RangeFacts, KeySpan {
@@ -77,6 +79,7 @@ export interface CensusOptions {
   readonly survey: Survey
   readonly kv: Kv
   readonly database: EmbeddedDatabase
+  settings(): Settings
   /** Called with what the ranges that a node leads have taken since the last count. */
   written(leader: NodeId, writes: number, waitedMs: number): void
 }
@@ -117,7 +120,7 @@ export class Census {
     const ms = Math.max(1, performance.now() - this.#countedAt)
     this.#countedAt += ms
     const ranges = this.#ranges
-    const extents = database.extents()
+    const extents = database.extents(this.#options.settings().replicas)
     const rates = new Map(extents.map(({ from }) => [from, this.#scans.get(from) ?? new Rate()]))
     this.#scans = rates
     for (const extent of extents) rates.get(extent.from)!.read(extent.scans(), ms)
@@ -224,7 +227,7 @@ export class Census {
   /** A table that is cut at the empty text, as alopex.kv_place() does it, begins there: no row lies before that. */
   #extents(ranges: readonly RangeState[]): readonly TableExtent[] {
     const starts = ranges.filter(({ label }) => label === '').map(({ from }) => from)
-    return this.#options.database.extents().map((extent) => {
+    return this.#options.database.extents(this.#options.settings().replicas).map((extent) => {
       const from = starts.find((key) => key > extent.from && key < extent.to)
       return from === undefined ? extent : { ...extent, from }
     })

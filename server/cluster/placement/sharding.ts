@@ -102,6 +102,7 @@ export class NodeSharding implements Sharding {
         ranges: this.#roster.ranges!.room,
       },
       deadMs: this.deadMs,
+      replicas: number(SHARDING.replicas),
       youngMs: number(SHARDING.delay),
     }
   }
