@@ -104,7 +104,8 @@ export class Balancer {
     const picture = this.picture()
     const successor = this.#successor(picture)
     if (successor !== undefined && !this.#steps.has(SYSTEM_RANGE)) this.#goOn(this.#handOver(successor), [SYSTEM_RANGE])
-    if (this.#steps.has(SYSTEM_RANGE)) return
+    // In the pause after a hand-over that has failed, repairs go on.
+    if (this.#steps.get(SYSTEM_RANGE)?.kind === 'lead') return
     for (const step of this.#plan(picture))
       this.#goOn(this.#take(step, picture), step.kind === 'merge' ? [step.range, step.next] : [step.range])
   }
@@ -220,7 +221,9 @@ export class Balancer {
     const { kv, jobs } = this.#options
     const both = { ...range, tables: [...new Set([...range.tables, ...next.tables])] }
     const goesLeft = next.wish === undefined || (range.wish !== undefined && next.bytes <= range.bytes)
-    const [going, { placement }] = goesLeft ? [next, range.state] : [range, next.state]
+    const [going, staying] = goesLeft ? [next, range] : [range, next]
+    // Left to itself, the router would take a range that all nodes hold to where the other one lies, on one node maybe.
+    const placement = staying.state.placement ?? (going.isPlaced ? { holders: staying.holders } : undefined)
     const merge = async (): Promise<boolean> => {
       if (placement !== undefined) await kv.cuts.place(going.id, placement)
       return await kv.cuts.merge({ from: next.from, to: `${next.from}\0` as Key })
