@@ -23,6 +23,8 @@ import type { Serving } from './serving.ts'
 
 /** Raft and the clients of this node wait so long for a piece. */
 const SLICE_MS = 1
+/** And so long for one that cannot pause, as over one long value: after a second the other nodes call elections. */
+const TURN_MS_MAX = 500
 /** A copy that is behind is looked at so often, and waited for so many times. */
 const BEHIND = { ms: 2, times: 150 }
 const SILENT_BEATS_MAX = 20
@@ -87,7 +89,11 @@ class Service {
       report: (report) => this.#heard(report),
       answer: () => this.#answer(),
     })
-    this.#order = serveFragments(this.#mirrors, { sliceMs: SLICE_MS, beforeTurn: (id) => this.#check(id) })
+    this.#order = serveFragments(this.#mirrors, {
+      sliceMs: SLICE_MS,
+      turnMsMax: TURN_MS_MAX,
+      beforeTurn: (id) => this.#check(id),
+    })
   }
 
   obey(order: FragmentOrder): void {

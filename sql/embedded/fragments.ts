@@ -9,7 +9,7 @@ import { countsOf, NeedsSession, readerOf } from '../executor/exchange/pieces.ts
 import { runPlan } from '../executor/executor.ts'
 import { type Execution, Instruments, Pause, SLICE_OVER } from '../executor/operator.ts'
 import { SessionContext } from '../session/call-context.ts'
-import { setDeadline } from '../types/deadline.ts'
+import { isTimeout, setDeadline } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import { checkHeap } from '../types/heap.ts'
 import { quoteAs } from '../types/text/quote.ts'
@@ -26,6 +26,8 @@ import {
 export interface Turns {
   /** A job keeps the thread so long before orders are heard and the next has its turn. */
   readonly sliceMs: number
+  /** A job that cannot pause within so long is given back: no order reaches it meanwhile, not even a cancel. */
+  readonly turnMsMax?: number
   /** May stop the job. */
   beforeTurn?(job: number): void
 }
@@ -94,12 +96,14 @@ class Worker {
     this.#jobs.delete(job.id)
     this.#mirrors.asker = job
     this.#sliceEnds = performance.now() + this.#turns.sliceMs
-    setDeadline(job.deadline, () => checkStopped(job))
+    const { turnMsMax = Number.POSITIVE_INFINITY } = this.#turns
+    setDeadline(Math.min(job.deadline, performance.now() + turnMsMax), () => checkStopped(job))
     quoteAs(job.task.session)
     job.turns ??= this.#work(job)
     if ((job.claims.isStopped ? job.turns.return() : job.turns.next()).done === true)
       this.#host.report({ kind: 'ended', job: job.id })
     else this.#jobs.set(job.id, job)
+    setDeadline(Number.POSITIVE_INFINITY, () => {})
     this.#arm()
   }
 
@@ -110,7 +114,7 @@ class Worker {
       try {
         yield* this.#runPiece(job, piece, tell)
       } catch (error) {
-        tell(eventOf(error))
+        tell(eventOf(error, job))
         return
       }
       if (performance.now() > this.#sliceEnds) yield
@@ -181,9 +185,11 @@ function checkStopped({ claims }: Job): void {
 }
 
 /** The sessions' thread has more memory; and what is no error of SQL it may not meet, or knows how to put. */
-function eventOf(error: unknown): PieceEvent {
+function eventOf(error: unknown, { deadline }: Job): PieceEvent {
   if (error instanceof NeedsSession) return { kind: 'refused', trouble: undefined }
   if (!(error instanceof SqlError)) return { kind: 'refused', trouble: (error as Error).stack ?? String(error) }
+  if (isTimeout(error) && performance.now() < deadline)
+    return { kind: 'refused', trouble: 'it went on without a pause' }
   const { code, message, fields } = error
   return code === '53200' ? { kind: 'refused', trouble: message } : { kind: 'failed', code, message, fields }
 }
