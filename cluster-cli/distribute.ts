@@ -32,7 +32,8 @@ export async function distribute(at: pg.ClientConfig, shards: number, say: (line
   say(`the cluster is distributed: alopex-cluster status -h ${at.host} -p ${at.port}`)
   for (const database of at.database === undefined ? databases : [at.database])
     await connected({ ...at, database }, async (client) => {
-      await client.query('set statement_timeout = 0')
+      // A user's function in public could be taken for a built-in one, and run as the superuser.
+      await client.query("set statement_timeout = 0; set search_path = ''")
       for (const { name, key } of (await client.query<{ name: string; key: string[] }>(TABLES)).rows) {
         const done = await cut(client, name, key, shards)
         if (done !== undefined) say(`${database}: ${name} ${done}`)

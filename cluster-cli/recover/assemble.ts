@@ -4,7 +4,7 @@
  * taken back, as any new coordinator does it.
  */
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { putWhole } from '../../server/cluster/whole.ts'
 import { systemFileOf } from '../../server/config.ts'
@@ -54,6 +54,7 @@ export async function assemble(
     await close()
     if (existsSync(systemFileOf(base.folder))) await copyFile(systemFileOf(base.folder), systemFileOf(base.path))
     await finish(base.path, ranges)
+    await chmod(base.path, 0o700)
     await rename(base.path, target)
     await syncFolder(dirname(target))
   } finally {

@@ -13,7 +13,7 @@ import { explained, printTable } from '../printing.ts'
 import type { Recovered } from './assemble.ts'
 
 const UNHINDERED = 'set default_transaction_read_only = off; set statement_timeout = 0'
-const TABLES = `select c.relfilenode as storage, format('%I.%I', n.nspname, c.relname) as name, c.relhasindex as "isIndexed"
+const TABLES = `select c.relfilenode as storage, pg_catalog.format('%I.%I', n.nspname, c.relname) as name, c.relhasindex as "isIndexed"
   from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'm') and c.oid >= 16384 and c.relpersistence <> 't' order by 2`
 
