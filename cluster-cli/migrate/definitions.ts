@@ -55,10 +55,16 @@ const RIGHTS = [
 
 export async function readDefinitions(client: pg.ClientBase): Promise<Definitions> {
   const { before, after } = await schemaOf(client, [], true)
-  const statements = [...before, ...after].filter((text) => !text.startsWith('SELECT setval(') && !isOwn(text))
+  const statements = [...before, ...after]
+    .filter((text) => !text.startsWith('SELECT setval(') && !isOwn(text))
+    .map(unfilled)
   for (const text of RIGHTS) statements.push(...(await column(client, text)))
   return { tables: await readTables(client), statements }
 }
+
+/** Its query may fail while the tables are empty. `lastStatements` fills it. */
+const unfilled = (statement: string): string =>
+  statement.startsWith('CREATE MATERIALIZED VIEW ') ? statement.replace(/;?$/, ' WITH NO DATA') : statement
 
 const isOwn = (statement: string): boolean =>
   new RegExp(`\\b(${OWN_SCHEMA}|${SUBSCRIPTION_SCHEMA})(\\.|$)`).test(statement)
@@ -80,6 +86,15 @@ export function difference(then: Definitions, now: Definitions): string | undefi
 export async function isEmpty(client: pg.ClientBase): Promise<boolean> {
   const text = `SELECT FROM ${RELATIONS} UNION ALL SELECT FROM ${ROUTINES} UNION ALL SELECT FROM ${TYPES} LIMIT 1`
   return (await client.query(text)).rowCount === 0
+}
+
+/** Who may connect to the source's database `name`, and do what there: for one that is called `newName`. */
+export function databaseRights(client: pg.ClientBase, name: string, newName: string): Promise<string[]> {
+  const text = `SELECT format('REVOKE ALL ON DATABASE %I FROM PUBLIC', $2::text), 1 AS turn
+      FROM pg_database WHERE datname = $1 AND datacl IS NOT NULL
+    UNION ALL SELECT format('GRANT %s ON DATABASE %I TO %s', privilege_type, $2::text, ${GRANTEE}), 2
+      FROM pg_database, aclexplode(datacl) WHERE datname = $1 AND grantee <> datdba ORDER BY turn`
+  return column(client, text, [name, newName])
 }
 
 /** Partitioned ones too. */

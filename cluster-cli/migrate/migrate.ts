@@ -11,7 +11,7 @@ import type pg from 'pg'
 import { quoted } from '../../server/transfer/formats.ts'
 import { explained } from '../printing.ts'
 import { addressText, Connections, column, isPassing, withConnections } from './connections.ts'
-import { isEmpty } from './definitions.ts'
+import { databaseRights, isEmpty } from './definitions.ts'
 import { Migration, openSource, type Route } from './migration.ts'
 import { copyRoles } from './roles.ts'
 
@@ -103,8 +103,11 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
   const there = await column(target, 'SELECT datname FROM pg_database')
   for (const name of names.filter((each) => !there.includes(each))) {
     const text = 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = $1'
-    const [owner] = await column(client, text, [plan.from.database ?? name])
+    const oldName = plan.from.database ?? name
+    const [owner] = await column(client, text, [oldName])
+    const rights = await databaseRights(client, oldName, name)
     await target.query(`CREATE DATABASE ${quoted(name)} OWNER ${quoted(owner!)}`)
+    if (rights.length > 0) await target.query(rights.join(';'))
   }
   return { routes, empty }
 }

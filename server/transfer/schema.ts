@@ -63,7 +63,8 @@ const SEQUENCES = `pg_sequence JOIN pg_class s ON s.oid = seqrelid JOIN pg_names
 const BEFORE = [
   `SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace n WHERE nspname ${OWN} AND nspname <> 'public'
      AND ($1::oid[] IS NULL OR EXISTS (SELECT FROM pg_class c WHERE relnamespace = n.oid AND ${ASKED})) ORDER BY oid`,
-  `SELECT format('CREATE EXTENSION IF NOT EXISTS %I', extname) FROM pg_extension WHERE extname <> 'plpgsql' AND ($1::oid[] IS NULL OR true) ORDER BY oid`,
+  `SELECT format('CREATE EXTENSION IF NOT EXISTS %I', extname) || CASE WHEN $1::oid[] IS NULL THEN format(' SCHEMA %I', nspname) ELSE '' END
+     FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace WHERE extname <> 'plpgsql' ORDER BY x.oid`,
   `SELECT format('CREATE TYPE %s AS ENUM (%s)', ${TYPE_NAME}, (SELECT string_agg(quote_literal(enumlabel), ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
      ${FROM_TYPES} AND typtype = 'e' ORDER BY t.oid`,
   `SELECT format('CREATE TYPE %s AS (%s)', ${TYPE_NAME}, (

@@ -3,6 +3,7 @@
  * (subscription-schema.ts); the server sees the row, and does the rest (server/transfer/changes/subscriptions.ts).
  */
 import type { AlterSubscriptionStmt, CreateSubscriptionStmt, DefElem, DropSubscriptionStmt, Node } from '@pgsql/types'
+import { defaultAcl } from '../catalog/acl.ts'
 import { quoteQualified } from '../catalog/names.ts'
 import { connectionOptions } from '../foreign/connection-string.ts'
 import { type Link, openLink } from '../foreign/remote.ts'
@@ -16,7 +17,12 @@ import type { Row } from '../types/value.ts'
 import { truthOf } from './attributes.ts'
 import { type Ddl, defineDdl, lockName } from './context.ts'
 import { textOf } from './options.ts'
-import { SUBSCRIPTION_DEFINITIONS, SUBSCRIPTION_SCHEMA, SUBSCRIPTIONS } from './subscription-schema.ts'
+import {
+  SUBSCRIPTION_DEFINITIONS,
+  SUBSCRIPTION_SCHEMA,
+  SUBSCRIPTION_TABLE,
+  SUBSCRIPTIONS,
+} from './subscription-schema.ts'
 
 /** PostgreSQL's options that are taken only as they are by default. */
 const FIXED: Readonly<Record<string, boolean>> = {
@@ -44,7 +50,7 @@ async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
   if (!ddl.session.isSuperuser) throw sqlError('42501', 'must be superuser to create subscriptions')
   if (slot === null) throw notSupported('a new subscription without a slot')
   if ((await find(ddl, name)) !== undefined) throw sqlError('42710', `subscription "${name}" already exists`)
-  if (ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA) === undefined) await run(ddl, SUBSCRIPTION_DEFINITIONS)
+  if (ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA) === undefined) await makeTable(ddl)
   const publications = node.publication!.map(textOf)
   await atPublisher(connection, async (link) => {
     const tables = await publishedTables(ddl, link, publications)
@@ -57,6 +63,16 @@ async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
   })
   notice(ddl, `created replication slot "${slot}" on publisher`)
   return 'CREATE SUBSCRIPTION'
+}
+
+/** Without default privileges: it has passwords, and a trigger on it would run as a superuser. */
+async function makeTable(ddl: Ddl): Promise<void> {
+  await run(ddl, SUBSCRIPTION_DEFINITIONS)
+  const { editor } = ddl
+  const schema = editor.namespaceByName(SUBSCRIPTION_SCHEMA)!
+  const table = editor.relationByName(schema.oid, SUBSCRIPTION_TABLE)!
+  editor.put('namespace', { ...schema, acl: defaultAcl('namespace', schema.owner) })
+  editor.put('relation', { ...table, acl: defaultAcl('relation', table.owner) })
 }
 
 interface Options {
@@ -80,7 +96,7 @@ function optionsOf(nodes: readonly Node[] = []): Options {
   return options
 }
 
-/** As [schema, name]. Each is a table here too. */
+/** As [schema, name, the publisher's oid]. Each is a table here too. */
 async function publishedTables(ddl: Ddl, link: Link, publications: readonly string[]): Promise<readonly unknown[]> {
   const list = publications.map(quoteLiteral).join(', ')
   const { rows: kinds } = await link.query("SELECT to_regproc('pg_catalog.alopex_node_list') IS NOT NULL")
@@ -90,9 +106,9 @@ async function publishedTables(ddl: Ddl, link: Link, publications: readonly stri
   const unknown = publications.find((name) => !known.some(([there]) => there === name))
   if (unknown !== undefined) throw sqlError('42704', `publication "${unknown}" does not exist on the publisher`)
   const { rows } = await link.query(`SELECT DISTINCT schemaname, tablename, relkind = 'r' AND rowfilter IS NULL
-      AND cardinality(attnames) = (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)
+      AND cardinality(attnames) = (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped), c.oid
     FROM pg_publication_tables JOIN pg_class c ON c.oid = format('%I.%I', schemaname, tablename)::regclass WHERE pubname IN (${list})`)
-  return rows.map(([schema, name, isWhole]) => {
+  return rows.map(([schema, name, isWhole, oid]) => {
     const namespace = ddl.editor.namespaceByName(schema!)
     const table = namespace && ddl.editor.relationByName(namespace.oid, name!)
     const full = quoteQualified(schema!, name!)
@@ -101,7 +117,7 @@ async function publishedTables(ddl: Ddl, link: Link, publications: readonly stri
       throw notSupported(`subscribing to ${full} by a row filter, a column list or a partition's root`)
     if (table.kind !== 'r' || table.partitioning !== undefined)
       throw notSupported(`a subscription into ${full}, which has no rows of its own,`)
-    return [schema, name]
+    return [schema, name, Number(oid)]
   })
 }
 

@@ -42,7 +42,7 @@ interface Subscription {
   readonly connection: string
   readonly publications: readonly string[]
   readonly slot: string
-  readonly tables: readonly (readonly [schema: string, name: string])[]
+  readonly tables: readonly (readonly [schema: string, name: string, oid: number])[]
   readonly position: string | null
 }
 
@@ -51,6 +51,8 @@ export class Subscriptions {
   readonly #log: Log
   /** By database and revision. */
   readonly #running = new Map<string, Subscriber>()
+  /** By database: why it could not be looked into the last time. */
+  readonly #troubles = new Map<string, string>()
   #isLooking = false
 
   constructor(server: Database, log: Log) {
@@ -65,7 +67,7 @@ export class Subscriptions {
     try {
       const unwanted = new Map(this.#running)
       for (const place of places)
-        for (const revision of await this.#revisionsIn(place)) {
+        for (const revision of await this.#revisionsIn(place).catch((error: Error) => this.#asBefore(place, error))) {
           const key = `${revision} ${place.database}`
           if (!unwanted.delete(key))
             this.#running.set(key, new Subscriber(() => this.#open(place), revision, this.#log))
@@ -83,6 +85,7 @@ export class Subscriptions {
     const client = await this.#open(place)
     try {
       const { rows } = await client.query<{ revision: string }>(`SELECT revision FROM ${SUBSCRIPTIONS} WHERE enabled`)
+      this.#troubles.delete(place.database)
       return rows.map(({ revision }) => revision)
     } catch (error) {
       // The last one has just been dropped.
@@ -93,6 +96,15 @@ export class Subscriptions {
     }
   }
 
+  /** One database's trouble is not the others'. Gives the revisions that run there. */
+  #asBefore({ database }: Place, { message }: Error): readonly string[] {
+    if (this.#troubles.get(database) !== message)
+      this.#log.warn(`could not look for subscriptions in "${database}": ${message}`)
+    this.#troubles.set(database, message)
+    const keys = [...this.#running.keys()].map((key) => key.split(' '))
+    return keys.flatMap(([revision, ...name]) => (name.join(' ') === database ? [revision!] : []))
+  }
+
   async #open({ database, owner: user }: Place): Promise<pg.Client> {
     const store = { database: this.#server } as Topology
     const client = new Client(
@@ -100,9 +112,14 @@ export class Subscriptions {
       { ...Config.default().options, user, database },
     )
     await client.connect()
-    await client.query(
-      `SET search_path = ''; ${SETTINGS}; SET session_replication_role = replica; SET application_name = 'alopex subscription'`,
-    )
+    try {
+      // The database's owner may have given its sessions another role.
+      await client.query(`SET ROLE NONE; SET search_path = ''; ${SETTINGS};
+        SET session_replication_role = replica; SET application_name = 'alopex subscription'`)
+    } catch (error) {
+      await client.end()
+      throw error
+    }
     return client
   }
 }
@@ -162,9 +179,11 @@ class Subscriber {
     const { name, connection, publications, slot } = subscription
     this.#name = name
     const wanted = new Set(subscription.tables.map(([schema, table]) => nameOf({ schema, name: table })))
+    // One that is renamed there is waited for here by its new name: left out, its changes would be lost.
+    const oids = new Set(subscription.tables.map(([, , oid]) => oid))
     const own = new Map((await readTables(here)).map((table) => [nameOf(table), table]))
     const tableOf = (there: Relation): Table | undefined =>
-      wanted.has(nameOf(there)) ? fitted(there, own.get(nameOf(there))) : undefined
+      wanted.has(nameOf(there)) || oids.has(there.oid) ? fitted(there, own.get(nameOf(there))) : undefined
     let position = subscription.position === null ? undefined : readPosition(subscription.position)
     position ??= await this.#copy(here, connection, tableOf)
     if (position === undefined) return
