@@ -32,7 +32,7 @@ import type { VectorIndexes } from '../vector/vector-index.ts'
 import type { Backups } from './backups.ts'
 import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-context.ts'
 import type { Cluster, Steering } from './cluster.ts'
-import { checkCommit } from './commit-gate.ts'
+import { checkCommit, checkSetval } from './commit-gate.ts'
 import type { Configuration } from './configuration.ts'
 import type { DdlEvent } from './ddl-event.ts'
 import { FunctionCalls } from './function-calls.ts'
@@ -620,6 +620,13 @@ export abstract class Backend implements ContextHost {
     if (this.#isServers) return
     cluster?.checkCommit()
     if (steering !== undefined) checkCommit(steering, this.transaction)
+  }
+
+  /** Of a sequence that is not temporary. */
+  requireSettable(): void {
+    this.requireWritable('setval()')
+    const { steering } = this.server
+    if (steering !== undefined && !this.#isServers) checkSetval(steering)
   }
 
   /** Runs the deferred constraint checks that are due. */

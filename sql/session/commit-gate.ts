@@ -18,8 +18,6 @@ export function checkCommit({ writes }: Steering, transaction: Transaction): voi
   if (writes === 'none') throw changingShape()
   if (writes === 'all') return
   const { catalog, txn } = transaction
-  const refused = (what: string, detail: string) =>
-    sqlError('55000', `${what} while the consistency is "ap"`, { detail, hint: HINT })
   if (transaction.hasCatalogChanges && !transaction.edit().changes.every((change) => isTemporary(catalog, change)))
     throw refused('definitions cannot be changed', 'Only rows reach the other nodes; TRUNCATE is no change of rows.')
   if (txn!.countOwn(objectsSpan(catalog.databaseOid)) > 0)
@@ -31,6 +29,19 @@ export function checkCommit({ writes }: Steering, transaction: Transaction): voi
       'It does not sync. That takes a primary key, and a superuser who owns it or has set alopex.sync.',
     )
 }
+
+/** No commit covers a sequence, so this is asked beforehand. Throws 57P03, 55000. */
+export function checkSetval({ writes }: Steering): void {
+  if (writes === 'none') throw changingShape()
+  if (writes !== 'all')
+    throw refused(
+      'sequences cannot be set',
+      'Each node has values of its own; this one would give out those of another.',
+    )
+}
+
+const refused = (what: string, detail: string) =>
+  sqlError('55000', `${what} while the consistency is "ap"`, { detail, hint: HINT })
 
 const hasWritten = (txn: Txn, catalog: Catalog, table: RelationRow): boolean =>
   txn.countOwn(relationSpan(catalog.databaseOid, table)) > 0

@@ -128,10 +128,12 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
     'truncate events',
     'create role r',
     'select lo_create(0)',
+    "select setval(pg_get_serial_sequence('events', 'id'), 1000)",
   ])
     await expect(sql(b, text)).rejects.toMatchObject({ code: '55000' })
   const tickets = await Promise.all([a, b, c, c].map(ticket))
   await sql(b, 'create temp table mine (id serial primary key); insert into mine default values')
+  await sql(b, "create temp sequence own; select setval('own', 5)")
   expect((await divide(a, urlOf(b))).status).toBe(409)
   expect((await http(b, 'PUT /kv?key=k&quorum=2', '')).status).toBe(501)
   expect((await http(b, 'GET /route?key=k')).json).toMatchObject({ shard: 'b', nodes: ['a', 'b', 'c'] })

@@ -60,7 +60,7 @@ function used(session: Backend, relation: number, rights: string): RelationRow {
 
 function setval(session: Backend, relation: number, value: Int64, called: boolean): Int64 {
   const row = used(session, relation, 'w')
-  if (row.persistence !== 't') session.requireWritable('setval()')
+  if (row.persistence !== 't') session.requireSettable()
   return session.sequences.setval(row, value, called)
 }
 
