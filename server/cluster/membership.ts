@@ -145,7 +145,9 @@ export class Membership {
     const changed = () => (typeof change === 'function' ? change(this.#roster.agreement) : change)
     const { replication = 'semi-sync', needsAll = false } = changed()
     if (this.#roster.agreement.isDistributed && (replication !== 'semi-sync' || needsAll))
-      throw notSupported('a distributed cluster whose commits wait for anything but a majority')
+      throw notSupported('a distributed cluster whose commits wait for anything but a majority', {
+        hint: needsAll ? 'It is "cp" already, with the quorum "majority"; naming no quorum asks for "all".' : undefined,
+      })
     const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...changed() })
     await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>
       wanted().equals(agreementBytes(this.#roster.agreement)),

@@ -26,6 +26,7 @@ export interface Column {
   readonly type: TypeName
 }
 export interface TypeName {
+  /** Of a domain, here and in `element`: the type beneath it, which says how its values are written. */
   readonly oid: number
   /** pg_type.typname. */
   readonly name: string
@@ -304,8 +305,11 @@ export class Link {
   #type(number: number): TypeName {
     const { typeContext } = this.#connection.session!
     try {
+      const beneath = (type: Type): Type => (type.baseOid === undefined ? type : typeContext.type(type.baseOid))
       const type = typeContext.type(oid(number))
-      return type.elementOid === 0 ? type : { oid: number, name: type.name, element: typeContext.type(type.elementOid) }
+      const base = beneath(type)
+      const told = { oid: base.oid, name: type.name }
+      return base.elementOid === 0 ? told : { ...told, element: beneath(typeContext.type(base.elementOid)) }
     } catch {
       // Made on the primary, and not here yet.
       return { oid: number, name: 'unknown' }

@@ -103,6 +103,8 @@ const answering = (write: typeof select): Route['answer'] =>
       if (write === insert) call.reply.code(201)
       return await answerRows(link, call, sql, [...typed, ...values.texts])
     } catch (error) {
+      // The client has never seen the statement.
+      if (error instanceof SqlError) error.fields = { ...error.fields, position: undefined }
       throw notFound(error)
     }
   })

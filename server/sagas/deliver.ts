@@ -80,6 +80,7 @@ function deliveryOf(status: number, text: string): Delivery {
   const message = /^\{"error":\{"code":"\w{5}","message":"((?:[^"\\\0]|\\.){0,500})/
     .exec(text)?.[1]
     ?.replace(/\\(["\\])/g, '$1')
-  const error = `the target answered ${status}${message === undefined ? '' : `: ${message}`}`
+  const why = message ?? (status < 300 ? 'it gave no record_hash, as a ledger would' : undefined)
+  const error = `the target answered ${status}${why === undefined ? '' : `: ${why}`}`
   return { kind: status >= 300 && status < 500 ? 'refused' : 'unknown', error }
 }

@@ -298,6 +298,21 @@ test('tables without SQL', async () => {
   })
 })
 
+test('a domain is read and written as the type beneath it', async () => {
+  await sql(
+    server,
+    `create domain document as jsonb; create domain amount as int; create domain list as amount[];
+     create table domains (d document, ds document[], l list, amounts amount[])`,
+  )
+  const row = { d: '12', ds: [[1], 'x'], l: [1, 2], amounts: [3] }
+  expect((await http(server, 'POST /v1/tables/domains?select=*', row)).json.rows).toEqual([row])
+  expect(await sql(server, 'select to_json(domains) from domains')).toEqual([[row]])
+  expect((await http(server, 'GET /v1/tables/domains?select=none')).json.error).toEqual({
+    code: '42703',
+    message: 'column "none" does not exist',
+  })
+})
+
 test('health, figures and the description', async () => {
   expect((await http(server, 'GET /health')).json).toEqual({ status: 'ok' })
   expect((await http(server, 'GET /ready')).json).toEqual({ status: 'ready' })
