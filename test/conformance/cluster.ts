@@ -35,7 +35,8 @@ const OF_THE_NODE = ['scripts/session/functions.txt', 'scripts/session/notify.tx
 const TESTS = new URL('..', import.meta.url).pathname
 
 function golden(part: Part): Suite {
-  const scripts = ['ddl/cases', 'routines/cases', 'scripts/session', 'scripts/explain'].flatMap((folder) =>
+  // Not those of EXPLAIN: a cluster's plans have pieces for its other nodes.
+  const scripts = ['ddl/cases', 'routines/cases', 'scripts/session'].flatMap((folder) =>
     readdirSync(join(TESTS, folder))
       .filter((file) => /\.(sql|txt)$/.test(file) && !OF_THE_NODE.includes(`${folder}/${file}`))
       .map((file) => {
