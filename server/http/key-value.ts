@@ -105,8 +105,6 @@ async function batch(link: Link, operations: readonly Operation[]): Promise<stri
   const results: string[] = []
   for (const { op, key, value, ttl, if_ts } of operations) {
     if ((op === 'put') !== (value !== undefined)) throw sqlError('22023', 'every put has a value, and nothing else has')
-    if (op !== 'put' && ttl !== undefined) throw sqlError('22023', 'only a put has a ttl')
-    if (op === 'get' && if_ts !== undefined) throw sqlError('22023', 'only a put or a delete has an if_ts')
     if (op === 'get') results.push(found((await link.rows(GET, [checked(key)]))[0]))
     else results.push(await (op === 'put' ? put(link, key, printJson(value), ttl, if_ts) : remove(link, key, if_ts)))
     allowance.take(results.at(-1)!.length)

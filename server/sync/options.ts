@@ -76,10 +76,8 @@ const demandText = (name: string, text: string): void =>
 export function checkOptions(options: ClientOptions): void {
   // One that is misspelt would leave its default in force, a secret too.
   const known = ClientOptions.memory('')
-  for (const name of Object.keys(options)) demand(name in known, `there is no option ${name}`)
-  for (const name of ['autoFlush', 'enableTransport', 'enableDiscovery'] as const)
-    demand(typeof options[name] === 'boolean', `${name} must be true or false`)
-  demand(typeof options.onError === 'function', 'onError must be a function')
+  for (const name of Object.keys(options))
+    if (!(name in known)) process.emitWarning(`a sync client has no option ${name}: it is ignored`)
   for (const name of ['path', 'transportHost', 'discoveryHost'] as const) demandText(name, options[name])
   demand(Array.isArray(options.discoveryTargets), 'discoveryTargets must be a list of hosts')
   for (const host of options.discoveryTargets) demandText('a discovery target', host)

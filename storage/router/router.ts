@@ -436,7 +436,12 @@ export class Router implements RangeLog {
       )
       if (isChanged !== undefined) return isChanged
       if (waitedMs >= MOVE_MS || this.#isClosing) throw new KvError({ kind: 'range-moved' })
-      const { placement } = giving().find((range) => range.placement !== undefined) ?? {}
+      // Where there are the most copies: no table is to lose some.
+      const placements = giving().flatMap(({ placement }) => placement ?? [])
+      const [most] = placements.toSorted((a, b) => b.holders.length - a.holders.length)
+      const { voters = [] } = this.#system.log.members?.() ?? {}
+      const isEverywhere = placements.length < giving().length && most !== undefined && most.holders.length < 3
+      const placement = isEverywhere ? { holders: voters } : most
       if (placement !== undefined) for (const { id } of giving()) await this.place(id, placement)
       await new Promise<void>((resolve) => this.#options.clock.after(SETTLE_MS, resolve))
     }

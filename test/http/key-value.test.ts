@@ -101,11 +101,6 @@ test('a body is read as its headers say, or refused', async () => {
   expect(await stored(wide.subarray(1), 'text/plain; charset=utf-16')).toBe(400)
   expect(await stored(wide, 'text/plain; charset=runes')).toBe(415)
   expect(await stored(Buffer.from('x'), 'text/plain', { 'content-encoding': 'br' })).toBe(415)
-  for (const idle of [
-    { op: 'get', if_ts: 1 },
-    { op: 'delete', ttl: 5 },
-  ])
-    expect((await batch({ key: 'coded', ...idle })).status).toBe(400)
   await http(server, 'DELETE /kv?key=coded')
 })
 

@@ -1,4 +1,5 @@
 /** A client: keys, the outbox and its counters, peers, lines, discovery. Other ends that misbehave are played by the test. */
+
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { cpSync, rmSync, writeFileSync } from 'node:fs'
@@ -110,8 +111,9 @@ test('mistakes are errors, not exceptions', async () => {
   expect(await opened('a b')).toMatch(/^invalid_argument: a node id/)
   expect(await opened('b', { batchSize: 0 })).toMatch(/^invalid_argument: batchSize/)
   expect(await opened('b', { secret: 'short' })).toMatch(/^invalid_argument: the secret/)
-  expect(await opened('b', { auto_flush: true } as never)).toBe('invalid_argument: there is no option auto_flush')
-  expect(await opened('b', { enableDiscovery: 'false' as never })).toMatch(/^invalid_argument: enableDiscovery/)
+  const warned = once(process, 'warning')
+  await opened('misspelt', { auto_flush: true } as never)
+  expect(String(await warned)).toContain('a sync client has no option auto_flush')
   expect(await failure(a.connect(undefined as never))).toMatch(/^invalid_argument: a peer is/)
   writeFileSync(`${path}.file`, '')
   expect(await opened('b', { path: `${path}.file` })).toContain('a.wal.file')

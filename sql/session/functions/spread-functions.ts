@@ -53,7 +53,10 @@ export const SPREAD_FUNCTIONS: FunctionTable = {
     for (const range of ranges) {
       const { length } = cluster!.distribution!.nodesOf(range).members.filter((name) => there.includes(name))
       if (length < copies)
-        throw sqlError('AX002', `the quorum is ${copies} nodes, and ${length} that hold range ${range.id} can be reached`)
+        throw sqlError(
+          'AX002',
+          `the quorum is ${copies} nodes, and ${length} that hold range ${range.id} can be reached`,
+        )
     }
   }),
   alopex_await_copies: ofCopies((session, ranges, copies) => {
