@@ -379,7 +379,7 @@ async function copyStore(client: pg.Client, folder: string): Promise<number> {
     return await giveStore(client, new FolderTaker(folder))
   } catch (error) {
     throw new ConfigError(
-      `the copy of the primary was broken off, and goes on at the next start: ${(error as Error).message}`,
+      `the copy of the primary was broken off, and what has arrived is kept: ${(error as Error).message}`,
     )
   }
 }

@@ -2,14 +2,18 @@
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
-import { clientsAddress, copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
+import { type Address, clientsAddress, copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
 import { type Identity, readIdentity } from './identity.ts'
 import { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
 import type { Running } from './serving.ts'
+
+const COPY_TRIES = 5
+const COPY_AGAIN_MS = 1000
 
 export function isClusterFolder(folder: string): boolean {
   const identity = readIdentity(folder)
@@ -47,7 +51,7 @@ export async function foundAround(options: NodeOptions, engine: Engine, running:
 }
 
 export async function openClusterNode(options: NodeOptions): Promise<Node> {
-  const { folder, network, token } = options
+  const { folder, token } = options
   const known = readIdentity(folder)
   const name = known?.name ?? options.name
   // The last node of a cluster begins a new one, whatever it once joined as.
@@ -59,7 +63,14 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
     if (existsSync(folder) && readdirSync(folder).length > 0)
       throw new ConfigError(`${folder} holds something else: a new replica wants an empty folder`)
     const newcomer = newcomerOf(options, name)
-    ;({ identity, snapshot } = await joinCluster(primary, newcomer, folder, token ?? options.keys))
+    try {
+      ;({ identity, snapshot } = await joinCluster(primary, newcomer, folder, token ?? options.keys))
+    } catch (error) {
+      // It is a member already, and only its copy was broken off.
+      identity = isUnfinished(folder) ? readIdentity(folder) : undefined
+      if (identity === undefined) throw error
+      options.log.warn(`${(error as Error).message}; trying again`)
+    }
   }
   let isCopy = isNew && primary !== undefined
   if (isUnfinished(folder) && identity !== undefined) {
@@ -67,7 +78,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
       throw new ConfigError(
         `the copy of the primary in ${folder} is not whole: start this node with --mode replica --primary`,
       )
-    await copyAnew(await clientsAddress(primary), folder, Buffer.from(identity.secret, 'hex'), network !== undefined)
+    await finishCopy(options, primary, Buffer.from(identity.secret, 'hex'))
     isCopy = true
   }
   const engine = options.openEngine()
@@ -75,4 +86,18 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   const node = new Node(options, identity, engine)
   await node.start(isNew, isCopy, snapshot === undefined ? undefined : readSnapshot(snapshot))
   return node
+}
+
+/** A change of the primary breaks a copy off: the next one gives the rest. */
+async function finishCopy({ folder, network, log }: NodeOptions, named: Address, secret: Buffer): Promise<void> {
+  for (let tries = 1; ; tries++) {
+    const primary = await clientsAddress(named)
+    try {
+      return await copyAnew(primary, folder, secret, network !== undefined)
+    } catch (error) {
+      if (!(error instanceof ConfigError) || tries === COPY_TRIES) throw error
+      log.warn(`${error.message}; trying again`)
+      await sleep(COPY_AGAIN_MS)
+    }
+  }
 }
