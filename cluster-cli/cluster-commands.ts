@@ -11,6 +11,7 @@ import { addressText, readFrom } from './migrate/connections.ts'
 import { migrate, undo } from './migrate/migrate.ts'
 import { explained } from './printing.ts'
 import { clusterStatus, printClusterStatus, printRanges, readRanges, splitTable } from './ranges.ts'
+import { firstAnswering, overFailovers } from './reach.ts'
 import { addNode, connected, readStatus } from './replication.ts'
 import { addShapeCommands } from './shapes.ts'
 import { decommission, drain, moveRange, undrain } from './sharding.ts'
@@ -78,7 +79,9 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
     .description('Starts those of its nodes that do not run.')
     .action(async ({ data }: { readonly data: string }) => {
       const cluster = new LocalCluster(data)
-      sayStarted(cluster, await cluster.start())
+      const { started, removed } = await cluster.start()
+      for (const { name } of removed) say(`${name} is a member no longer, and does not run; its folder can be deleted`)
+      sayStarted(cluster, started)
     })
   local('stop')
     .description('Stops the nodes that init or start have started.')
@@ -132,7 +135,7 @@ function addQuestions(program: Command): void {
     .action(async (options: Place & { readonly watch?: true; readonly join?: true }) => {
       if (options.join) return say(await ofAnyNode(options, 'postgres', joinCommand))
       const look = async (): Promise<string> => {
-        const status = await ofAnyNode(options, 'postgres', clusterStatus)
+        const status = await insisting(options, 'postgres', clusterStatus)
         if (options.watch !== true && status.under_replicated + status.without_leader > 0) process.exitCode = DEGRADED
         return options.json ? JSON.stringify(status) : printClusterStatus(status)
       }
@@ -146,7 +149,7 @@ function addQuestions(program: Command): void {
     .argument('[table]')
     .option('--json', 'for programs')
     .action(async (table: string | undefined, options: Place) => {
-      const ranges = await ofAnyNode(options, 'alopex', (at) => connected(at, (client) => readRanges(client, table)))
+      const ranges = await insisting(options, 'alopex', (at) => connected(at, (client) => readRanges(client, table)))
       say(options.json ? JSON.stringify(ranges) : printRanges(ranges))
     })
   asking('split', 'alopex')
@@ -175,7 +178,7 @@ function addTasks(program: Command): void {
     .requiredOption('--to <node>', 'the node that is to lead it; or all its nodes, with commas, the leader first')
     .action(async (range: number, options: Place & { readonly to: string }) => {
       const nodes = options.to.split(',')
-      say(await ofAnyNode(options, 'postgres', (at) => connected(at, (client) => moveRange(client, range, nodes))))
+      say(await insisting(options, 'postgres', (at) => connected(at, (client) => moveRange(client, range, nodes))))
     })
   asking('drain', 'postgres')
     .description('Moves all ranges off a node, and waits for that. It stays a member, and takes none.')
@@ -184,7 +187,7 @@ function addTasks(program: Command): void {
     .action(async (name: string, options: Place & { readonly undo?: true }) => {
       if (options.undo)
         return say(await ofAnyNode(options, 'postgres', (at) => connected(at, (client) => undrain(client, name))))
-      const kept = await ofAnyNode(options, 'postgres', (at) => drain(at, name, say))
+      const kept = await insisting(options, 'postgres', (at) => drain(at, name, say))
       const rest = `${name} keeps ${kept} that no other node can take now: they move when one is there`
       say(kept === 0 ? `${name} has handed over all its ranges` : rest)
     })
@@ -270,25 +273,22 @@ function localClusterOf({ data, host, port }: Place): LocalCluster | undefined {
   return isElsewhere || !LocalCluster.isIn(FOLDER) ? undefined : new LocalCluster(FOLDER)
 }
 
-/** Of a folder's nodes, the first that is there is asked. */
+/** Of a folder's nodes, the first that answers is asked. */
 async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientConfig) => Promise<T>): Promise<T> {
   const { PGHOST, PGUSER = 'postgres', PGDATABASE = database } = process.env
   const as = { user: place.username ?? PGUSER, database: place.dbname ?? PGDATABASE }
   const cluster = localClusterOf(place)
-  if (cluster === undefined)
-    return await ask({ ...as, host: place.host ?? PGHOST ?? 'localhost', ...(place.port && { port: place.port }) })
-  let failure: unknown = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)
-  for (const node of cluster.nodes) {
-    try {
-      return await ask({ ...as, ...cluster.addressOf(node) })
-    } catch (error) {
-      const { code } = error as { code?: string }
-      if (code === '57P03') failure = error
-      else if (code !== 'ECONNREFUSED') throw error
-    }
+  if (cluster === undefined) {
+    const named = { ...as, host: place.host ?? PGHOST ?? 'localhost', ...(place.port && { port: place.port }) }
+    return await ask(await firstAnswering([named]))
   }
-  throw failure
+  const noneRuns = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)
+  const nodes = cluster.nodes.map((node) => ({ ...as, ...cluster.addressOf(node) }))
+  return await ask(await firstAnswering(nodes, noneRuns))
 }
+
+/** The same for what may be asked twice: it outlasts a change of the coordinator. */
+const insisting: typeof ofAnyNode = (...args) => overFailovers(() => ofAnyNode(...args))
 
 export function sayStarted(cluster: LocalCluster, started: readonly LocalNode[]): void {
   if (started.length === 0) say('all nodes run already')

@@ -23,6 +23,7 @@ import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { VOTERS_MAX } from '../replication/raft/members.ts'
 import { freePortFrom } from './free-port.ts'
+import { firstAnswering } from './reach.ts'
 import { connected, replicationStatus } from './replication.ts'
 
 const SERVER = fileURLToPath(new URL('../server/bin/alopex-server.js', import.meta.url))
@@ -40,7 +41,7 @@ export interface LocalNode {
 
 export class LocalCluster {
   readonly folder: string
-  readonly nodes: readonly LocalNode[]
+  nodes: readonly LocalNode[]
 
   static isIn(folder: string): boolean {
     return existsSync(join(folder, 'cluster.json'))
@@ -96,9 +97,9 @@ export class LocalCluster {
     return { host: HOST, port }
   }
 
-  /** Starts the nodes that do not run, and gives them. Resolves when all serve. */
-  async start(): Promise<readonly LocalNode[]> {
-    if (this.nodes.length === 0) return []
+  /** Starts the nodes that do not run, and resolves when all serve. Those that the cluster has `removed` meanwhile are forgotten. */
+  async start(): Promise<{ readonly started: readonly LocalNode[]; readonly removed: readonly LocalNode[] }> {
+    if (this.nodes.length === 0) return { started: [], removed: [] }
     const stopped = this.nodes.filter((node) => this.pidOf(node) === undefined)
     const members = this.nodes.filter(({ name }) => existsSync(join(this.folder, name, 'node.json')))
     // Together: each waits for a majority.
@@ -110,8 +111,9 @@ export class LocalCluster {
       await this.#launch(node, members)
       members.push(node)
     }
-    await this.#untilServing()
-    return stopped
+    const removed = await this.#untilServing()
+    for (const node of removed) await this.forget(node)
+    return { started: stopped.filter((node) => !removed.includes(node)), removed }
   }
 
   /** A folder remembers its cluster; whom to ask matters only where it is new, or its copy was broken off. */
@@ -143,15 +145,19 @@ export class LocalCluster {
     child.unref()
   }
 
-  /** Every node answers, has caught up, and votes if it is to. */
-  async #untilServing(): Promise<void> {
+  /** Every member answers, has caught up, and votes if it is to. Gives the nodes that are no members. */
+  async #untilServing(): Promise<readonly LocalNode[]> {
     const at = (node: LocalNode): pg.ClientConfig => ({
       ...this.addressOf(node),
       user: process.env.PGUSER ?? 'postgres',
       database: 'postgres',
     })
+    let removed: readonly LocalNode[] = []
     const whatLacks = async (): Promise<string | undefined> => {
-      const { nodes } = await replicationStatus(at(this.nodes[0]!))
+      const { nodes } = await replicationStatus(await firstAnswering(this.nodes.map(at)))
+      // Only a leader's list is sure to be the newest.
+      if (!nodes.some(({ state }) => state === 'leading')) return 'no node leads'
+      removed = this.nodes.filter((own) => !nodes.some(({ name }) => name === own.name))
       const behind = nodes.find(
         ({ name, state }) =>
           state !== 'leading' && state !== 'streaming' && this.nodes.some((own) => own.name === name),
@@ -159,7 +165,8 @@ export class LocalCluster {
       if (behind !== undefined) return `${behind.name} is ${behind.state}`
       const voters = Math.min(VOTERS_MAX, nodes.length - 1 + (nodes.length % 2))
       if (nodes.filter(({ votes }) => votes).length < voters) return 'not all vote yet'
-      for (const node of this.nodes) await connected(at(node), (client) => client.query('select'))
+      for (const node of this.nodes)
+        if (!removed.includes(node)) await connected(at(node), (client) => client.query('select'))
       return undefined
     }
     const passing = (error: Error & { readonly code?: string }): string => {
@@ -168,7 +175,7 @@ export class LocalCluster {
     }
     for (const end = performance.now() + PATIENCE_MS; ; await sleep(4 * LOOK_MS)) {
       const lack = await whatLacks().catch(passing)
-      if (lack === undefined) return
+      if (lack === undefined) return removed
       if (performance.now() > end)
         throw new Error(`the nodes do not all serve: ${lack}. Their logs are in ${this.folder}`)
     }
@@ -191,10 +198,8 @@ export class LocalCluster {
 
   /** Stops a node that is a member no longer, for good. Its store stays. */
   async forget(node: LocalNode): Promise<void> {
-    writeNodes(
-      this.folder,
-      this.nodes.filter((each) => each !== node),
-    )
+    this.nodes = this.nodes.filter((each) => each !== node)
+    writeNodes(this.folder, this.nodes)
     await this.stop([node])
   }
 

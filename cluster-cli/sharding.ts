@@ -72,7 +72,7 @@ export async function undrain(client: pg.Client, name: string): Promise<string> 
 /** Resolves when the node has handed over all that others can take, with the number of ranges that it keeps. */
 export async function drain(connection: pg.ClientConfig, name: string, tell: (line: string) => void): Promise<number> {
   await connected(connection, (client) => client.query('select pg_catalog.alopex_drain($1)', [name]))
-  let told: number | undefined
+  let told: string | undefined
   for (let answeredAt = performance.now(); ; await sleep(LOOK_MS)) {
     const status = await clusterStatus(connection).catch((error: unknown) => {
       // A coordinator that drains hands over, and sessions end with that.
@@ -85,8 +85,11 @@ export async function drain(connection: pg.ClientConfig, name: string, tell: (li
     if (node?.draining !== true) throw new Error(`${name} does not drain any more`)
     const isStuck = status.balanced === true || (node.leads === 0 && takersIn(status, name) < COPIES_MIN)
     if (node.ranges === 0 || (isStuck && status.moves.length === 0)) return node.ranges
-    if (node.ranges !== told) tell(`${name} has ${node.ranges} to hand over`)
-    told = node.ranges
+    const away = status.nodes.filter(({ state }) => state === 'unreachable').map((each) => each.name)
+    const hindrance = away.length === 0 ? '' : `; steps that need ${away.join(' or ')} wait: out of reach`
+    const line = `${name} has ${node.ranges} to hand over${hindrance}`
+    if (line !== told) tell(line)
+    told = line
   }
 }
 

@@ -178,6 +178,8 @@ export class Node implements Cluster {
       })
       return
     }
+    // Only a coordinator answers there, and none will talk to it.
+    if (this.#isRemoved && this.#roster.agreement.isDistributed) return this.#retire()
     // It may hold the last copy of the data, so it still opens.
     if (this.#isRemoved) log.warn(`${REMOVED}: it answers with what it had then`)
     if (this.#roster.isOnlyVoter) {

@@ -119,6 +119,20 @@ test('transfers go on through all nodes while the leader and another are killed,
   for (const node of nodes) expect(await ask(node, audit(tellers.acknowledged))).toEqual(BALANCED)
 })
 
+test('status passes over a coordinator that is frozen', { timeout: LIMIT_MS }, async () => {
+  if ((await status()).nodes[0]!.state !== 'leading') {
+    await psql(nodes[0]!, ['-c', "select alopex_switchover('node1')"])
+    await until(async () => (await status()).nodes[0]!.state === 'leading')
+  }
+  process.kill(pidOf('node1'), 'SIGSTOP')
+  try {
+    expect((await status()).nodes[0]).toMatchObject({ name: 'node1', state: 'unreachable' })
+  } finally {
+    process.kill(pidOf('node1'), 'SIGCONT')
+  }
+  expect((await cluster('start')).text).toBe('all nodes run already\n')
+})
+
 test('a fourth node joins, the leader is decommissioned, and a check beside that finds nothing', {
   timeout: LIMIT_MS,
 }, async () => {
@@ -134,6 +148,8 @@ test('a fourth node joins, the leader is decommissioned, and a check beside that
     return all.length === 4 && balanced === true
   })
   const leader = (await status()).nodes.find(({ state }) => state === 'leading')!.name
+  const list = join(folder, 'cluster', 'cluster.json')
+  const listed = readFileSync(list)
   const checking = cluster('check', '--time', '3')
   const schemas = "select count(*)::int from pg_namespace where nspname like 'alopex_check%'"
   const hasSchema = async (node: TestServer) => (await psql(node, ['-Atc', schemas])).out === '1\n'
@@ -146,4 +162,8 @@ test('a fourth node joins, the leader is decommissioned, and a check beside that
   await until(async () => (await status()).nodes.filter(({ votes }) => votes).length === 3)
   expect((await status()).nodes.map(({ name }) => name)).not.toContain(leader)
   expect((await cluster('start')).text).toBe('all nodes run already\n')
+  // As when it was removed from another machine: the folder still lists it.
+  writeFileSync(list, listed)
+  expect((await cluster('start')).text).toMatch(new RegExp(`^${leader} is a member no longer, and does not run`))
+  expect(readFileSync(list, 'utf8')).not.toContain(leader)
 })
