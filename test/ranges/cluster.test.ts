@@ -50,7 +50,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 }, LIMIT_MS)
 
-test('the commands show ranges and cut them', async () => {
+test('the commands show ranges and cut them', { timeout: LIMIT_MS }, async () => {
   expect((await cluster('split', 'accounts', '90', '-d', 'postgres')).text).toBe('a range begins there now\n')
   await until(async () => (await status()).balanced === true)
   expect(JSON.parse((await cluster('ranges', 'accounts', '-d', 'postgres', '--json')).text)).toMatchObject(
