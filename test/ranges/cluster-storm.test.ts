@@ -1,6 +1,5 @@
 /** Storms over three and five nodes with a Raft group for each range. More: `RANGE_SEEDS=2000 npm test -- test/ranges/cluster-storm`. */
 import { afterEach, expect, test, vi } from 'vitest'
-import { Link } from '../../replication/ranges/link.ts'
 import { Replica } from '../../replication/ranges/replica.ts'
 import { Absences } from '../../storage/router/absences.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
@@ -56,9 +55,6 @@ const PLANTED: Record<string, () => void> = {
     vi.spyOn(Whereabouts.prototype, 'setNeeded').mockImplementation(function (this: Whereabouts, id, _index, upTo) {
       setNeeded.call(this, id, 1, upTo)
     })
-  },
-  'versions that were called off can be read'() {
-    vi.spyOn(Link.prototype, 'showUpTo').mockReturnValue()
   },
 }
 

@@ -8,8 +8,11 @@ import { int32Key } from '../../storage/keys/encode.ts'
 import { rowKeyPrefix, tableSpan } from '../../storage/keys/map.ts'
 import { printKey, printSpan } from '../../storage/keys/print.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
+import { rangeAway } from '../../storage/range/errors.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
+import type { RangeLog } from '../../storage/range/log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
+import { Absences } from '../../storage/router/absences.ts'
 import { type Directory, merge, readDirectory, split, unite, writeChange } from '../../storage/router/directory.ts'
 import { RangeService } from '../../storage/router/service.ts'
 
@@ -142,4 +145,28 @@ test('half of a round is taken back once: what a restore writes afterwards stays
   await engine.write(replayed, 'synced')
   await finishCommits(engine, systemClock)
   expect(isThere()).toBe(true)
+})
+
+test('a version that was called off is hidden from readers until its range is back and has removed it', async () => {
+  const { engine, service, batch, isThere } = await prepared()
+  await service.append(batch, false)
+  const shown: unknown[] = []
+  let isBack = false
+  const away = {
+    far: { showUpTo: (at: unknown) => shown.push([at, isThere()]) },
+    append: (written, done) =>
+      isBack ? service.log.append(written, done) : void setTimeout(done, 1, rangeAway(service.entry.id), 0),
+  } as RangeLog
+  const services = new Map([
+    [rangeId(1), new RangeService(service.entry, service.log, engine)],
+    [service.entry.id, new RangeService(service.entry, away, engine)],
+  ])
+  const absences = new Absences(services, systemClock, () => expect.fail('the debt was not paid'))
+  const awaited = () => [...absences.ranges][0]
+  await absences.callOff([{ range: service.entry, batch: batch as WriteBatch, bytes: batch.bytes }])
+  await expect(absences.until(awaited, 10)).rejects.toMatchObject({ reason: { kind: 'range-away' } })
+  expect(shown).toEqual([[6, true]])
+  isBack = true
+  await absences.until(awaited, 60_000)
+  expect(shown.at(-1)).toEqual([undefined, false])
 })
