@@ -100,7 +100,8 @@ test('a holder that is paused is passed over; without any, the statement names t
   process.kill(paused[0]!.pid, 'SIGSTOP')
   await expect(ask(nodes[0]!, 'select sum(id) from items where id < 99')).rejects.toMatchObject({
     code: '57P03',
-    message: expect.stringMatching(/^range \d+ cannot be read: node2 (does not answer|cannot be reached)/),
+    // Its former holders may still be asked, for a moment.
+    message: expect.stringMatching(/^range \d+ cannot be read: .*node2 (does not answer|cannot be reached)/),
   })
   expect(await sql('select count(*)::int from items where id >= 1500')).toEqual([[1501]])
   process.kill(paused[0]!.pid, 'SIGCONT')
