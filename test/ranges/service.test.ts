@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
-import { rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { logIndex, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { int32Key } from '../../storage/keys/encode.ts'
 import { rowKeyPrefix, tableSpan } from '../../storage/keys/map.ts'
@@ -154,9 +154,11 @@ test('a version that was called off is hidden from readers until its range is ba
   let isBack = false
   const away = {
     far: { showUpTo: (at: unknown) => shown.push([at, isThere()]) },
-    append: (written, done) =>
-      isBack ? service.log.append(written, done) : void setTimeout(done, 1, rangeAway(service.entry.id), 0),
-  } as RangeLog
+    append: (written: WriteBatch, done: Parameters<RangeLog['append']>[1]) =>
+      isBack
+        ? service.log.append(written, done)
+        : void setTimeout(() => done(rangeAway(service.entry.id), logIndex(0)), 1),
+  } as unknown as RangeLog
   const services = new Map([
     [rangeId(1), new RangeService(service.entry, service.log, engine)],
     [service.entry.id, new RangeService(service.entry, away, engine)],
