@@ -901,6 +901,26 @@ describe('on disk', () => {
     await engine.close()
   })
 
+  test('a span of a large store gives its room back, though no file is all its own', async () => {
+    const path = freshPath()
+    const engine = openRocksEngine({ path, ...small })
+    for (const letters of ['abcd', 'efgh', 'ijkl', 'mnop', 'qrst']) {
+      const page = new PageBuilder()
+      for (const letter of letters) page.add(k(letter), Buffer.alloc(1 << 20))
+      await engine.ingest([page], t(1))
+    }
+    await write(engine, (b) => {
+      for (const letter of 'at') b.put(k(letter), t(2), bytes('new'))
+    })
+    await engine.discard(k('g'), k('k'))
+    const megabytes = readdirSync(path)
+      .filter((name) => name.endsWith('.sst'))
+      .reduce((sum, name) => sum + statSync(join(path, name)).size / 2 ** 20, 0)
+    expect(Math.round(megabytes)).toBe(16)
+    expect([...'abcdefklmnopqrst'].filter((letter) => engine.get(k(letter), t(1)) === undefined)).toEqual([])
+    await engine.close()
+  })
+
   test('files are not written anew for a span that is a small part of them', async () => {
     const engine = openRocksEngine({ path: freshPath(), ...small })
     const page = new PageBuilder()

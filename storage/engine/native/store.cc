@@ -726,6 +726,32 @@ Status Store::Rewrite(const std::string& from, const std::string& to, uint64_t o
   return status;
 }
 
+// Where the span's files are tied to many others by those above them: each file that it has a fair part of is written anew in its
+// place. What lies under it in other files comes to light, which nobody reads either.
+Status Store::CutOut(Garbage* garbage) {
+  rocksdb::ColumnFamilyMetaData data;
+  db_->GetColumnFamilyMetaData(families_[kData], &data);
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;  // as the family has it
+  options.max_subcompactions = 1;
+  for (const auto& level : data.levels) {
+    for (const auto& file : level.files) {
+      const Slice smallest = UserKey(file.smallestkey), largest = UserKey(file.largestkey);
+      const Slice first = smallest.compare(garbage->from) > 0 ? smallest : garbage->from;
+      const Slice last = largest.compare(garbage->to) < 0 ? largest : garbage->to;
+      if (level.level == 0 || must_end_ || first.compare(last) > 0) continue;
+      if (BytesOf(first, last, false) < BytesOf(smallest, largest, false) / 8 || FreeBytes() < 2 * file.size) continue;
+      GarbageFilterFactory::Current() = garbage;
+      const Status status = db_->CompactFiles(options, families_[kData], {file.name}, level.level);
+      GarbageFilterFactory::Current() = nullptr;
+      // A compaction has the file in hand, or has replaced it.
+      const bool is_taken = status.IsAborted() || status.IsInvalidArgument();
+      if (!status.ok() && !is_taken && !status.IsManualCompactionPaused()) return status;
+    }
+  }
+  return Status::OK();
+}
+
 Status Store::Discard(const std::string& from, const std::string& to) {
   Rewriting rewriting(this);
   std::string first, last;
@@ -737,8 +763,9 @@ Status Store::Discard(const std::string& from, const std::string& to) {
   if (status.ok() && BytesOf(from, to, true) >= kDiscardedMin) {
     status = Flush();
     Garbage garbage{from, to, kNewest, true};
-    bool is_done;
+    bool is_done = false;
     if (status.ok() && IsWorthWriting(from, to, 0)) status = WriteAnew(&garbage, 0, &is_done);
+    if (status.ok() && !is_done) status = CutOut(&garbage);
   }
   LetOldFilesGo();
   std::lock_guard<std::mutex> lock(gate_);

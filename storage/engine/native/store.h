@@ -110,6 +110,7 @@ class Store {
   uint64_t FreeBytes() const;
   bool IsWorthWriting(const Slice& from, const Slice& to, uint64_t few_bytes);
   Status WriteAnew(Garbage* garbage, double share, bool* is_done);
+  Status CutOut(Garbage* garbage);
   void LetOldFilesGo();
 
   OpenOptions options_;
