@@ -33,7 +33,8 @@ import { Replicas } from './replicas.ts'
 import { wantedMembers } from './steering.ts'
 import { readSystem, writeSystem } from './system-copy.ts'
 
-export type { RangeMessage }
+export { beginWithSystem } from './system-copy.ts'
+export type { RangeMessage, SystemCopy }
 
 /** On one node. Each group ticks and sends heartbeats, also when it is idle. */
 export const GROUPS_MAX = 128
@@ -187,7 +188,7 @@ export class RangeGroups {
         this.#links.told(message.ranges, from)
         return
       case 'system-wanted':
-        this.#giveSystem(from)
+        this.copySystem(from, (copy) => this.#host.send(from, { ...copy, range }))
         return
       case 'system':
         this.#takeSystem(message)
@@ -221,12 +222,17 @@ export class RangeGroups {
     return true
   }
 
-  #giveSystem(to: NodeId): void {
-    const { engine, system, send } = this.#host
+  /** Never called back when this node closes its groups first. */
+  copySystem(to: NodeId, then: (copy: SystemCopy) => void): void {
+    const { engine, system } = this.#host
     system.keepFor(to)
-    system.whenStill((snapshot) =>
-      send(to, { kind: 'system', range: SYSTEM_RANGE, snapshot, data: readSystem(engine) }),
-    )
+    system.whenStill((snapshot) => then({ kind: 'system', snapshot, data: readSystem(engine) }))
+  }
+
+  /** A new node would have to give up most of what a copy of the whole store brings. */
+  get areMostPlaced(): boolean {
+    const tables = this.#replicas.directory.ranges.slice(1)
+    return 2 * tables.filter(({ placement }) => placement !== undefined).length > tables.length
   }
 
   /** A late one must not take the place of entries that this node has acknowledged. */

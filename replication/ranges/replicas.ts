@@ -42,6 +42,8 @@ const DISCARDED_BYTES = 4 << 20
 /** The last id of the directory for which this node has decided whether it founds the range. */
 export const FOUNDED = groupKey(rangeId(0), 'founded')
 
+export const putFounded = (batch: Batch, id: number): void => batch.putRaw('raft', FOUNDED, Buffer.from(String(id)))
+
 /** Spans whose rows are being removed. That goes on while a node closes its groups and opens them again. */
 const CLEARING = new WeakMap<Engine, Set<KeySpan>>()
 
@@ -64,6 +66,8 @@ export class Replicas {
   #founded: number
   /** There may be rows here of ranges without a member. */
   #hasStrays = true
+  /** Not of these, by their epochs. To look again would take long: the store reads what was purged until it has compacted it. */
+  readonly #cleared = new Map<RangeId, number>()
   #isClosed = false
 
   constructor(host: Host, events: Omit<ReplicaEvents, 'tooFarBehind'>) {
@@ -105,6 +109,7 @@ export class Replicas {
 
   #add(replica: Replica): void {
     this.#replicas.set(replica.id, replica)
+    this.#cleared.delete(replica.id)
     if (replica.rows === 'waiting') this.#waiting.add(replica)
   }
 
@@ -140,7 +145,7 @@ export class Replicas {
     this.#founded = this.directory.lastId
     this.#hasStrays = true
     const batch = engine.createBatch()
-    batch.putRaw('raft', FOUNDED, Buffer.from(String(this.#founded)))
+    putFounded(batch, this.#founded)
     const replicas = entries
       .filter(
         ({ placement, origin }) => placement === undefined || [...origin!.voters, ...origin!.learners].includes(self),
@@ -306,6 +311,8 @@ export class Replicas {
       this.#events.applied(replica)
       this.#publish()
     } finally {
+      // What it has left may lie in any part that the range has been cut into.
+      if (replica.rows !== 'whole') this.#cleared.clear()
       replica.copy = undefined
       this.#hasStrays = true
     }
@@ -380,15 +387,22 @@ export class Replicas {
   #clearStrays(): void {
     const { engine, failed } = this.#host
     if (!this.#hasStrays || this.#clearing.size + this.#forgetting.size > 0) return
-    const stray = this.directory.ranges.find(
-      (entry) => entry.placement !== undefined && !this.#replicas.has(entry.id) && hasRows(engine, entry),
+    for (const id of this.#cleared.keys()) if (!this.entries.has(id)) this.#cleared.delete(id)
+    const mayBeWritten = [...this.all()].some((each) => this.#writesBeyond(each))
+    const others = this.directory.ranges.filter(
+      ({ id, epoch, placement }) =>
+        placement !== undefined && !this.#replicas.has(id) && this.#cleared.get(id) !== epoch,
     )
-    this.#hasStrays = stray !== undefined || [...this.all()].some((each) => this.#writesBeyond(each))
-    if (stray === undefined) return
-    this.#clear(stray).then(
-      () => this.#isClosed || this.#clearStrays(),
-      (error: Error) => this.#isClosed || failed(error),
-    )
+    for (const entry of others) {
+      if (!mayBeWritten) this.#cleared.set(entry.id, entry.epoch)
+      if (!hasRows(engine, entry)) continue
+      this.#clear(entry).then(
+        () => this.#isClosed || this.#clearStrays(),
+        (error: Error) => this.#isClosed || failed(error),
+      )
+      return
+    }
+    this.#hasStrays = mayBeWritten
   }
 
   #writesBeyond({ rows, entry, group }: Replica): boolean {

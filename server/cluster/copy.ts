@@ -1,6 +1,7 @@
 /**
  * How a folder becomes a replica: the primary takes it in, and gives it a copy of its store through an ordinary connection, as
- * `alopex-cli backup` reads one (pieces.ts). What is written meanwhile comes by the log.
+ * `alopex-cli backup` reads one (pieces.ts). What is written meanwhile comes by the log. Where a distributed cluster has
+ * spread its ranges, the newcomer is given range 1 alone, with its welcome.
  */
 
 import { existsSync } from 'node:fs'
@@ -11,6 +12,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import type { Snapshot } from '../../replication/raft/message.ts'
+import type { SystemCopy } from '../../replication/ranges/ranges.ts'
 import { NODE_SUBJECT } from '../../replication/transport/certificate.ts'
 import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import type { Caller, Line } from '../../sql/session/cluster.ts'
@@ -21,7 +23,7 @@ import { pumpIsBuilt } from '../socket-pump.ts'
 import { addressOf } from './contact.ts'
 import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from './entrance.ts'
 import { type Identity, writeIdentity } from './identity.ts'
-import { FolderTaker, giveStore, isOfStore, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
+import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
 
 export interface Address {
@@ -53,14 +55,28 @@ export interface Newcomer {
   readonly user?: string
   /** What it understands (replication/transport/version.ts). */
   readonly version?: number
+  /** It can begin with range 1 alone. */
+  readonly takesSystem?: true
 }
 export type Welcome = Pick<Identity, 'cluster' | 'id' | 'secret'> & {
   /** For a witness: what its log begins behind, as a frame in base64. */
   readonly snapshot?: string
+  /** In place of the store: range 1 in the same form, and what ALTER SYSTEM has written. */
+  readonly system?: string
+  readonly settings?: string
 }
 
-export const snapshotText = (snapshot: Snapshot): string => Buffer.concat(encodeFrame(snapshot)).toString('base64')
-export const readSnapshot = (text: string): Snapshot => decodeFrame(Buffer.from(text, 'base64').subarray(4)) as Snapshot
+export const frameText = (value: Snapshot | SystemCopy): string => Buffer.concat(encodeFrame(value)).toString('base64')
+const readFrame = (text: string): unknown => decodeFrame(Buffer.from(text, 'base64').subarray(4))
+
+export interface Joined {
+  readonly identity: Identity
+  readonly snapshot?: Snapshot
+  /** The folder is unfinished until this is in its store. */
+  readonly system?: SystemCopy
+  /** The pieces that were fetched. */
+  readonly blocks?: number
+}
 
 interface Way {
   /** undefined: as psql does it, by PGUSER, PGPASSWORD, ~/.pgpass. */
@@ -268,14 +284,14 @@ const connectionOf = (client: pg.Client) =>
     on(event: 'authenticationSASL', told: (message: { readonly mechanisms: readonly string[] }) => void): void
   }
 
-/** `isPushed`: the store lies in the folder already, under INCOMING. `blocks`: the pieces that were fetched. */
+/** `isPushed`: the store lies in the folder already, under INCOMING. */
 export async function joinCluster(
   named: Address,
   newcomer: Omit<Newcomer, 'port' | 'user'> & { readonly port: number | undefined },
   folder: string,
   proof: string | TlsFiles | undefined,
   isPushed = false,
-): Promise<{ readonly identity: Identity; readonly snapshot?: string; readonly blocks?: number }> {
+): Promise<Joined> {
   const { host } = newcomer
   const keys = typeof proof === 'object' && host !== undefined ? proof : undefined
   const login = typeof proof === 'string' ? tokenLogin(proof) : keys && { user: NODE_SUBJECT }
@@ -296,7 +312,7 @@ export async function joinCluster(
     const { rows } = await client.query<{ welcome: string }>('select alopex_node_join($1) as welcome', [
       JSON.stringify(asked),
     ])
-    const { cluster, id, secret, snapshot } = JSON.parse(rows[0]!.welcome) as Welcome
+    const { cluster, id, secret, snapshot, system, settings } = JSON.parse(rows[0]!.welcome) as Welcome
     const { name, isForReads, isWitness } = newcomer
     const identity: Identity = {
       cluster,
@@ -309,10 +325,12 @@ export async function joinCluster(
       ...(isWitness && { isWitness }),
     }
     await mkdir(folder, { recursive: true, mode: 0o700 })
-    if (snapshot !== undefined) return { identity, snapshot }
+    if (snapshot !== undefined) return { identity, snapshot: readFrame(snapshot) as Snapshot }
     // A copy that is broken off goes on at the next start.
     await writeFile(join(folder, UNFINISHED), '', { flush: true })
     writeIdentity(folder, identity)
+    if (settings !== undefined) await writeFile(join(folder, SETTINGS), settings, { mode: 0o600, flush: true })
+    if (system !== undefined) return { identity, system: readFrame(system) as SystemCopy }
     const blocks = isPushed ? await moveIn(folder).then(() => 0) : await copyStore(client, folder)
     await rm(join(folder, UNFINISHED))
     return { identity, blocks }

@@ -2,11 +2,14 @@
  * Who comes, goes, votes and leads. Nodes are taken in and out when a person asks for it; what follows from that the primary sees
  * to by itself: who has caught up gets a vote, and who does not answer is waited for no more.
  */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER } from '../../replication/log/entry-store.ts'
 import { everyone, VOTERS_MAX } from '../../replication/raft/members.ts'
 import { type MembersStep, NO_DATA } from '../../replication/raft/message.ts'
+import type { SystemCopy } from '../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { DISTRIBUTING_VERSION, versionOf } from '../../replication/transport/version.ts'
 import { changingShape } from '../../sql/session/cluster.ts'
@@ -14,9 +17,10 @@ import { notSupported, sqlError } from '../../sql/types/error.ts'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'
 import { type Contact, contactBytes } from './contact.ts'
-import { type Newcomer, snapshotText, type Welcome } from './copy.ts'
+import { frameText, type Newcomer, type Welcome } from './copy.ts'
 import type { Entrance } from './entrance.ts'
 import type { Identity } from './identity.ts'
+import { SETTINGS } from './pieces.ts'
 import { type Agreement, agreementBytes, awaitedBy, replicasOf, runsAhead } from './policy.ts'
 import type { Roster } from './roster.ts'
 
@@ -28,6 +32,7 @@ export interface MembershipOptions {
   readonly mesh: Mesh
   readonly entrance: Entrance
   readonly identity: Pick<Identity, 'cluster' | 'secret'>
+  readonly folder: string
   readonly log: Log
   /** The open database takes no writes. */
   isReplica(): boolean
@@ -219,6 +224,7 @@ export class Membership {
     version,
     isForReads,
     isWitness,
+    takesSystem,
   }: Newcomer): Promise<Welcome> {
     const contacts = this.#roster.contacts()
     if (versionOf({ version }) < this.#roster.version)
@@ -263,7 +269,20 @@ export class Membership {
       () => this.#roster.group.members.learners.has(id),
     )
     const { cluster, secret } = this.#options.identity
-    return { cluster, id, secret, ...(isWitness && { snapshot: snapshotText(this.#roster.group.snapshot) }) }
+    if (isWitness) return { cluster, id, secret, snapshot: frameText(this.#roster.group.snapshot) }
+    return { cluster, id, secret, ...(takesSystem && (await this.#systemFor(id))) }
+  }
+
+  /** Undefined: it is to copy the store. */
+  async #systemFor(node: NodeId): Promise<Pick<Welcome, 'system' | 'settings'> | undefined> {
+    const { ranges } = this.#roster
+    if (ranges?.areMostPlaced !== true) return undefined
+    const copy = await Promise.race([
+      new Promise<SystemCopy>((resolve) => ranges.copySystem(node, resolve)),
+      sleep(this.#options.clusterTimeoutMs(), undefined, { ref: false }),
+    ])
+    const file = join(this.#options.folder, SETTINGS)
+    return copy && { system: frameText(copy), ...(existsSync(file) && { settings: readFileSync(file, 'utf8') }) }
   }
 
   async remove(name: string): Promise<void> {

@@ -136,6 +136,7 @@ export class Node implements Cluster {
       mesh,
       entrance,
       identity,
+      folder: options.folder,
       log,
       isReplica,
       syncTimeoutMs,

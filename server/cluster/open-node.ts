@@ -2,15 +2,19 @@
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
-import { type Address, clientsAddress, copyAnew, isUnfinished, joinCluster, readSnapshot } from './copy.ts'
+import { type Address, clientsAddress, copyAnew, isUnfinished, type Joined, joinCluster } from './copy.ts'
 import { type Identity, readIdentity } from './identity.ts'
 import { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
+import { syncFolder, UNFINISHED } from './pieces.ts'
 import type { Running } from './serving.ts'
+import { loadRangeGroups } from './stored-log.ts'
 
 const COPY_TRIES = 5
 const COPY_AGAIN_MS = 1000
@@ -58,13 +62,14 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   const primary = known?.isAlone === true ? undefined : options.primary
   let identity = isClusterFolder(folder) ? readIdentity(folder) : undefined
   const isNew = identity === undefined
-  let snapshot: string | undefined
+  let joined: Joined | undefined
   if (identity === undefined && primary !== undefined) {
     if (existsSync(folder) && readdirSync(folder).length > 0)
       throw new ConfigError(`${folder} holds something else: a new replica wants an empty folder`)
-    const newcomer = newcomerOf(options, name)
+    const newcomer = { ...newcomerOf(options, name), takesSystem: true as const }
     try {
-      ;({ identity, snapshot } = await joinCluster(primary, newcomer, folder, token ?? options.keys))
+      joined = await joinCluster(primary, newcomer, folder, token ?? options.keys)
+      identity = joined.identity
     } catch (error) {
       // It is a member already, and only its copy was broken off.
       identity = isUnfinished(folder) ? readIdentity(folder) : undefined
@@ -73,7 +78,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
     }
   }
   let isCopy = isNew && primary !== undefined
-  if (isUnfinished(folder) && identity !== undefined) {
+  if (isUnfinished(folder) && identity !== undefined && joined?.system === undefined) {
     if (primary === undefined)
       throw new ConfigError(
         `the copy of the primary in ${folder} is not whole: start this node with --mode replica --primary`,
@@ -82,9 +87,15 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
     isCopy = true
   }
   const engine = options.openEngine()
+  if (joined?.system !== undefined) {
+    await (await loadRangeGroups()).beginWithSystem(engine, joined.system)
+    await rm(join(folder, UNFINISHED))
+    await syncFolder(folder)
+    options.log.info('this node begins with range 1, and copies the others as it is given them')
+  }
   identity ??= firstIdentity(name)
   const node = new Node(options, identity, engine)
-  await node.start(isNew, isCopy, snapshot === undefined ? undefined : readSnapshot(snapshot))
+  await node.start(isNew, isCopy, joined?.snapshot)
   return node
 }
 

@@ -1,6 +1,6 @@
 /** A distributed cluster that balances itself, as real processes: one story, from three nodes to four and back. */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -65,7 +65,11 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
   test('gives a new node its share, and a table the copies that it asks for', async () => {
     await sql('create table four (id int primary key) with (alopex.replicas = 4); insert into four values (1)')
     await sql("create table far (id int) with (alopex.replicas = 1, alopex.regions = 'us'); insert into far values (1)")
+    await untilTrue(AT_REST)
+    await sql("alter system set work_mem = '5MB'")
     await start('d', 'eu')
+    expect(node('d').said).toContain('this node begins with range 1')
+    expect(readFileSync(join(folder, 'd', 'alopex.auto.toml'), 'utf8')).toContain('5MB')
     await untilTrue(`${AT_REST} and (select count(*) = 4 and min(leads) > 0 from alopex_nodes)`)
     const members = (table: string) => sql(`select distinct members from alopex_ranges('${table}')`)
     expect([await members('four'), await members('far')]).toEqual([[[['a', 'b', 'c', 'd']]], [[['c']]]])
