@@ -11,6 +11,7 @@ import type pg from 'pg'
 import { type Anomaly, anomalies, type Level } from '../../cluster-cli/check/list-append.ts'
 import { FORMS, Lists, settings, TABLES } from '../../cluster-cli/check/lists.ts'
 import type { Chance } from '../concurrency/random.ts'
+import { brokenRules, Classics, EAST, WEST } from './classics.ts'
 import type { Node, Nodes } from './nodes.ts'
 
 type Heal = () => unknown
@@ -98,6 +99,9 @@ export interface Outcome {
   readonly wasPrimary: boolean
   readonly committed: number
   readonly unknown: number
+  /** Snapshots of the bank and the counters, and calls of the register. */
+  readonly looks: number
+  readonly calls: number
   /** How long each part took: for a look at what is slow, never for a verdict. */
   readonly seconds: Readonly<Record<string, number>>
   /** Why something had to be tried again. */
@@ -106,6 +110,7 @@ export interface Outcome {
 }
 
 const SESSIONS = 6
+const CLASSIC_SESSIONS = 2
 /** Transactions between two events. */
 const STRETCH = 40
 
@@ -125,7 +130,7 @@ export async function runCycle(nodes: Nodes, { number, fault, level, policy, cha
     await nodes.ask(primary, `alter system set alopex.replication = '${policy}'`)
     await nodes.ask(
       primary,
-      `drop schema if exists cycle_${Math.abs(number - 1)}, ${schema} cascade; create schema ${schema}; set search_path = ${schema}; ${TABLES}`,
+      `drop schema if exists cycle_${Math.abs(number - 1)}, ${schema} cascade; create schema ${schema}; set search_path = ${schema}; ${WEST}; ${TABLES}; ${EAST}`,
     )
   })
   took('tables')
@@ -148,6 +153,7 @@ export async function runCycle(nodes: Nodes, { number, fault, level, policy, cha
     return undefined
   }
   const lists = new Lists({ forms: FORMS, chance, connect })
+  const classics = new Classics({ chance, connect })
   const committed = () => lists.history.filter(({ outcome }) => outcome === 'committed').length
   const goOn = async (when: string) => {
     const enough = committed() + STRETCH
@@ -158,7 +164,9 @@ export async function runCycle(nodes: Nodes, { number, fault, level, policy, cha
     if (nodes.crashed !== undefined) throw new Error(`${nodes.crashed.name} has ended:\n${nodes.crashed.server.said}`)
   }
 
-  const sessions = Array.from({ length: SESSIONS }, (_, session) => lists.run(session, () => !isOver))
+  const sessions = Array.from({ length: SESSIONS + CLASSIC_SESSIONS }, (_, session) =>
+    (session < SESSIONS ? lists : classics).run(session, () => !isOver),
+  )
   await goOn('at first')
   const primary = await nodes.primary()
   const node = primary !== undefined && chance.percent(60) ? primary : chance.pick(nodes.all)
@@ -180,6 +188,7 @@ export async function runCycle(nodes: Nodes, { number, fault, level, policy, cha
       try {
         await client.query(`set search_path = ${schema}; set alopex.max_staleness = 0`)
         await lists.readAll(client)
+        await classics.readAll(client)
       } finally {
         client.end().catch(() => {})
       }
@@ -191,9 +200,11 @@ export async function runCycle(nodes: Nodes, { number, fault, level, policy, cha
     wasPrimary: node === primary,
     committed: committed(),
     unknown: lists.history.filter(({ outcome }) => outcome === 'unknown').length,
+    looks: classics.accounts.length,
+    calls: classics.register.length,
     seconds,
     heard: [...heard],
-    found: anomalies(lists.history, level),
+    found: [...anomalies(lists.history, level), ...brokenRules(classics)],
   }
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { anomalies, type Level, type Step, type Transaction } from '../../cluster-cli/check/list-append.ts'
 import { inCorpus } from '../conformance/corpus.ts'
+import { brokenRules } from './classics.ts'
 import { keyHistory, listHistory, registerHistory } from './histories.ts'
 import { findWrongKey, isLinearizable, type Operation } from './linearizable.ts'
 
@@ -82,6 +83,20 @@ const read = (called: number, answered: number, value: number): Operation<number
   called,
   answered,
   step: (state) => (state === value ? state : undefined),
+})
+
+test('a bank that is off, a long fork and a stale register are each found', () => {
+  const names = (seen: object) =>
+    brokenRules({ accounts: [], counters: [], register: [], ...seen }).map(({ name }) => name)
+  const pairs = (text: string) => text.split(' ').map((pair) => pair.split(',').map(Number))
+  expect(names({ accounts: pairs('0,0 5,-5'), counters: pairs('2,1 0,0 1,1 1,0') })).toEqual([])
+  expect(names({ accounts: pairs('0,0 5,0') })).toEqual(['bank'])
+  expect(names({ counters: pairs('0,0 1,0 0,1') })).toEqual(['long fork'])
+  const stale = [
+    { called: 1, answered: 2, step: () => 1 },
+    { called: 3, answered: 4, step: (state: number) => (state === 0 ? 0 : undefined) },
+  ]
+  expect(names({ register: stale })).toEqual(['register'])
 })
 
 test('a register', () => {
