@@ -1,17 +1,26 @@
 /**
  * The same SQL, the same answers: scripts run by psql on one node, and through the third of a distributed cluster that cuts its tables
- * as they are written. Ends with 1 where an answer differs that one node gives twice alike.
+ * as they are written. Ends with 1 where an answer differs that one node gives twice alike, and no reason is known (rightly-different.ts).
  *
- *     npx tsx test/conformance/cluster.ts golden [PART/PARTS]      the project's scripts, each in a database of its own
- *     npx tsx test/conformance/cluster.ts regress [PART/PARTS]     PostgreSQL's, in one database and the order of their schedule
+ *     npx tsx test/conformance/cluster.ts golden [LOT …]      the project's scripts, each in a database of its own
+ *     npx tsx test/conformance/cluster.ts regress [LOT …]     PostgreSQL's, in the order of their schedule, a lot in one database
+ *
+ *     --layout NAME      one of LAYOUTS for all lots; otherwise they take turns
+ *     --keep FOLDER      answers are kept there, and a lot that has them is not run again: remove those of the cluster after a change
+ *     --only A,B         these scripts as the one lot
+ *
+ * Each lot has new servers, so that its answers do not depend on which lots ran before.
  */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { lineDiff } from '../support/line-diff.ts'
 import { psql } from '../support/psql.ts'
-import { startAlopex, startCluster, type TestServer } from '../support/server.ts'
+import { forcedThreads, startAlopex, type TestServer } from '../support/server.ts'
+import { startTinyCluster } from '../support/tiny-cluster.ts'
 import { cut, grade, marked, printedBlocks, type ScriptBlock } from './blocks.ts'
 import { inCorpus } from './corpus.ts'
+import { whyDifferent } from './rightly-different.ts'
 import { regressEnv, regressNames } from './schedule.ts'
 
 interface Script {
@@ -19,26 +28,41 @@ interface Script {
   readonly blocks: readonly ScriptBlock[]
 }
 interface Suite {
-  /** The scripts of each database. */
-  readonly runs: readonly (readonly Script[])[]
+  readonly scripts: readonly Script[]
+  /** It begins each lot, whose scripts then share its database. */
+  readonly setUp?: Script
   readonly env: Readonly<Record<string, string>>
   /** A cut is made at every so many keys that are written. */
   readonly rows: number
-  /** Its answers are the same each time. Otherwise a second node on its own shows which are not. */
-  readonly isSteady: boolean
 }
-type Part = <T>(all: readonly T[]) => readonly T[]
+interface Answer {
+  readonly printed: Readonly<Record<number, string>>
+  readonly ms: number
+  /** Behind the script: ranges, those that the coordinator lacks, and the highest number. */
+  readonly ranges: string
+}
+/** By the script's name. */
+type Answers = Readonly<Record<string, Answer>>
 
-const SCRIPT_MS_MAX = 120_000
-/** They print ports, process ids and who is connected. */
-const OF_THE_NODE = ['scripts/session/functions.txt', 'scripts/session/notify.txt']
+const ONE_THREAD = ['--threads', '1']
+const LAYOUTS: Readonly<Record<string, { readonly holders: number; readonly args: readonly string[] }>> = {
+  one: { holders: 1, args: ONE_THREAD },
+  three: { holders: 3, args: ONE_THREAD },
+  two: { holders: 2, args: ONE_THREAD },
+  threads: { holders: 2, args: forcedThreads(3) },
+}
+const LOTS = 8
+/** Only ends what hangs. */
+const SCRIPT_MS_MAX = 600_000
 const TESTS = new URL('..', import.meta.url).pathname
+const RANGES = `select format('%s ranges, %s elsewhere, the last is %s', count(*), count(*) filter (where name <> all (members)), max(range))
+  from alopex_ranges(), alopex_nodes where role = 'primary'`
 
-function golden(part: Part): Suite {
+function golden(): Suite {
   // Not those of EXPLAIN: a cluster's plans have pieces for its other nodes.
   const scripts = ['ddl/cases', 'routines/cases', 'scripts/session'].flatMap((folder) =>
     readdirSync(join(TESTS, folder))
-      .filter((file) => /\.(sql|txt)$/.test(file) && !OF_THE_NODE.includes(`${folder}/${file}`))
+      .filter((file) => /\.(sql|txt)$/.test(file))
       .map((file) => {
         const text = readFileSync(join(TESTS, folder, file), 'utf8')
         // Of several sessions' statements, those of the first.
@@ -47,72 +71,126 @@ function golden(part: Part): Suite {
         return { name: `${folder}/${file}`, blocks: cut(file.endsWith('.sql') ? text : statements().join('')) }
       }),
   )
-  return { runs: part(scripts).map((script) => [script]), env: {}, rows: 20, isSteady: true }
+  return { scripts: scripts.filter(({ blocks }) => blocks.length > 0), env: {}, rows: 20 }
 }
 
-function regress(part: Part): Suite {
+function regress(): Suite {
   const corpus = inCorpus('postgres-regress')
   if (corpus === undefined) throw new Error('the regression scripts are not there: see test/README.md')
   const read = (name: string): Script => ({
     name,
     blocks: cut(readFileSync(join(corpus, 'sql', `${name}.sql`), 'utf8')),
   })
-  const names = new Set(['test_setup', ...part(regressNames(corpus))])
-  return { runs: [[...names].map(read)], env: regressEnv(corpus), rows: 300, isSteady: false }
+  const names = regressNames(corpus).filter((name) => name !== 'test_setup')
+  return { scripts: names.map(read), setUp: read('test_setup'), env: regressEnv(corpus), rows: 200 }
 }
 
-async function answers(
-  server: TestServer,
-  scripts: readonly Script[],
-  database: string,
-  env: Suite['env'],
-): Promise<readonly Map<number, string>[]> {
-  const made = await psql(server, ['-c', `create database ${database} template template0`], { database: 'postgres' })
-  if (made.code !== 0) throw new Error(made.err)
-  const printed: Map<number, string>[] = []
-  for (const { name, blocks } of scripts) {
-    const options = { database, env, mergeErrors: true, timeoutMs: SCRIPT_MS_MAX, input: marked(blocks) }
-    printed.push(printedBlocks((await psql(server, ['-v', 'VERBOSITY=verbose'], options)).out))
-    if (!server.running) throw new Error(`the server has ended during ${name}`)
+/** The last server is asked. All are gone afterwards. */
+async function ask(servers: readonly TestServer[], { setUp, env }: Suite, lot: readonly Script[]): Promise<Answers> {
+  const server = servers.at(-1)!
+  const outside = async (text: string): Promise<string> => {
+    const { code, out, err } = await psql(server, ['-Atc', text], { database: 'postgres' })
+    if (code !== 0) throw new Error(err)
+    return out.trim()
   }
-  return printed
+  const answers: Record<string, Answer> = {}
+  try {
+    for (const [place, { name, blocks }] of lot.entries()) {
+      const database = setUp === undefined ? name.replaceAll(/\W/g, '_') : 'regression'
+      if (setUp === undefined || place === 0) await outside(`create database ${database} template template0`)
+      const began = performance.now()
+      const options = { database, env, mergeErrors: true, timeoutMs: SCRIPT_MS_MAX, input: marked(blocks) }
+      const printed = Object.fromEntries(printedBlocks((await psql(server, ['-v', 'VERBOSITY=verbose'], options)).out))
+      const ms = Math.round(performance.now() - began)
+      const ended = servers.find(({ running }) => !running)
+      if (ended !== undefined) throw new Error(`a server has ended during ${name}: ${ended.said}`)
+      answers[name] = { printed, ms, ranges: servers.length > 1 ? await outside(RANGES) : 'one node' }
+      console.error(`${name}: ${ms} ms, ${answers[name].ranges}`)
+    }
+    return answers
+  } finally {
+    await Promise.all(servers.map((each) => each.dispose()))
+  }
 }
 
-const [name = '', portion = '1/1'] = process.argv.slice(2)
-const [number, parts] = portion.split('/').map(Number) as [number, number]
-const SUITES: Readonly<Record<string, (part: Part) => Suite>> = { golden, regress }
-const suite = SUITES[name]?.((all) => all.slice(((number - 1) * all.length) / parts, (number * all.length) / parts))
-if (suite === undefined || !(number >= 1 && number <= parts)) {
-  console.log('usage: npx tsx test/conformance/cluster.ts golden|regress [PART/PARTS]')
+async function kept(name: string, make: () => Promise<Answers>): Promise<Answers> {
+  if (options.keep === undefined) return await make()
+  const file = join(options.keep, `${name}.json`)
+  if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8')) as Answers
+  const answers = await make()
+  mkdirSync(options.keep, { recursive: true })
+  writeFileSync(file, JSON.stringify(answers))
+  return answers
+}
+
+/** Prints what differs, and gives how many blocks do. */
+async function compare(name: string, suite: Suite, scripts: readonly Script[], layout: string): Promise<number> {
+  const { holders, args } = LAYOUTS[layout]!
+  const withSetUp = (some: readonly Script[]) => (suite.setUp === undefined ? some : [suite.setUp, ...some])
+  const alone = async (some: readonly Script[]) => await ask([await startAlopex({ args })], suite, withSetUp(some))
+  const threads = `threads-${args[1]}`
+  const expected = await kept(`${name}.alone.${threads}`, () => alone(scripts))
+  const got = await kept(`${name}.cluster.${layout}`, async () =>
+    ask(await startTinyCluster({ rows: suite.rows, holders, args }), suite, withSetUp(scripts)),
+  )
+  const counts: Record<string, number> = { alike: 0, unsteady: 0, different: 0 }
+  const doubts = withSetUp(scripts).flatMap((script) =>
+    Object.entries(expected[script.name]!.printed).flatMap(([number, wanted]) => {
+      const block = Number(number)
+      const { text, isEmpty } = script.blocks[block]!
+      if (isEmpty) return []
+      const own = got[script.name]!.printed[block]
+      const verdict = grade(wanted, own) === 'exact' ? 'alike' : own && whyDifferent({ text, wanted, got: own })
+      if (!verdict) return [{ script, block, text, wanted, own }]
+      counts[verdict] = (counts[verdict] ?? 0) + 1
+      return []
+    }),
+  )
+  const doubted = scripts.filter((script) => doubts.some((doubt) => doubt.script === script))
+  const again = doubts.length === 0 ? {} : await kept(`${name}.again.${layout}`, () => alone(doubted))
+  for (const { script, block, text, wanted, own } of doubts) {
+    const second = again[script.name]?.printed[block] ?? wanted
+    // An error of the second run alone comes of the scripts that it has left out.
+    const isUnsteady = grade(wanted, second) !== 'exact' && isError(wanted) === isError(second)
+    const verdict = isUnsteady && own !== undefined && isError(own) === isError(wanted) ? 'unsteady' : 'different'
+    counts[verdict]!++
+    console.log(`--- ${verdict}: ${script.name} ${block}\n${text.trim()}\n${lineDiff(wanted, own ?? '(not reached)')}`)
+  }
+  const seconds = (answers: Answers) => Math.round(Object.values(answers).reduce((sum, { ms }) => sum + ms, 0) / 1000)
+  const { ranges } = Object.values(got).at(-1)!
+  console.log(`${name}, ${layout}: ${JSON.stringify(counts)}; ${seconds(got)} s, alone ${seconds(expected)} s; ${ranges}`)
+  return counts.different!
+}
+
+const isError = (printed: string): boolean => /\b(ERROR|FATAL): {2}/.test(printed)
+
+const text = { type: 'string' } as const
+const { values: options, positionals } = parseArgs({
+  options: { layout: text, keep: text, only: text },
+  allowPositionals: true,
+})
+const [name = '', ...chosen] = positionals
+const lots = chosen.length > 0 ? chosen.map(Number) : Array.from({ length: LOTS }, (_, place) => place + 1)
+const suite = new Map([golden, regress].map((make) => [make.name, make])).get(name)?.()
+const layouts = Object.keys(LAYOUTS)
+if (suite === undefined || lots.some((lot) => !(lot >= 1 && lot <= LOTS)) || !((options.layout ?? 'one') in LAYOUTS)) {
+  console.log(`usage: npx tsx test/conformance/cluster.ts golden|regress [1…${LOTS} …] [--layout ${layouts.join('|')}]`)
   process.exit(2)
 }
 
-const alone = await Promise.all(Array.from({ length: suite.isSteady ? 1 : 2 }, () => startAlopex()))
-const nodes = await startCluster(3, { env: { ALOPEX_TEST_RANGE_ROWS: `${suite.rows}` } })
-const counts = { same: 0, unsteady: 0, different: 0 }
-try {
-  for (const [place, scripts] of suite.runs.entries()) {
-    const database = name === 'regress' ? 'regression' : `run${place}`
-    const [got, expected, again = expected] = await Promise.all(
-      [nodes[2]!, ...alone].map((server) => answers(server, scripts, database, suite.env)),
-    )
-    for (const [at, { name: script, blocks }] of scripts.entries())
-      for (const [block, wanted] of expected![at]!) {
-        if (blocks[block]!.isEmpty) continue
-        const own = got![at]!.get(block)
-        if (grade(wanted, own) === 'exact') counts.same++
-        else if (grade(wanted, again![at]!.get(block)) !== 'exact') counts.unsteady++
-        else {
-          counts.different++
-          console.log(
-            `--- ${script} ${block}\n${blocks[block]!.text.trim()}\n${lineDiff(wanted, own ?? '(not reached)')}`,
-          )
-        }
-      }
+const { scripts } = suite
+let different = 0
+if (options.only === undefined)
+  for (const lot of lots) {
+    const some = scripts.slice(((lot - 1) * scripts.length) / LOTS, (lot * scripts.length) / LOTS)
+    different += await compare(`${name}-${lot}`, suite, some, options.layout ?? layouts[(lot - 1) % layouts.length]!)
   }
-  const last = await psql(nodes[2]!, ['-Atc', 'select max(range) from alopex_ranges()'], { database: 'postgres' })
-  console.log(`${name} ${portion}: ${JSON.stringify(counts)}; the last range has the number ${last.out.trim()}`)
-} finally {
-  for (const server of [...alone, ...nodes]) await server.dispose()
+else {
+  const some = options.only.split(',').map((wanted) => {
+    const script = scripts.find((each) => each.name === wanted)
+    if (script === undefined) throw new Error(`there is no script ${wanted}`)
+    return script
+  })
+  different = await compare(`${name}-${options.only.replaceAll(/\W/g, '_')}`, suite, some, options.layout ?? 'one')
 }
-process.exit(counts.different > 0 ? 1 : 0)
+process.exit(different > 0 ? 1 : 0)
