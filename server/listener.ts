@@ -288,7 +288,7 @@ class PgListener implements Listener {
     messages.authentication(output.to, { kind: 'ok' })
     const { user, database, parameters } = start
     const { socket } = handshake
-    if (role?.mustProve === true && parameters.has(BUNDLE)) {
+    if (user === NODE_SUBJECT && role?.mustProve === true && parameters.has(BUNDLE)) {
       this.#serveBundle(client, user)
       return
     }

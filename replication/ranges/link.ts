@@ -230,9 +230,9 @@ export class Link implements RangeLog, FarLog {
   }
 
   #tellReaders(): void {
-    const { index } = this.position
+    const { index, term } = this.position
     const { range, whereabouts } = this.#options
-    whereabouts.setNeeded(range, this.#isHidden || index === 0 ? NEVER : index, this.#upTo)
+    whereabouts.setNeeded(range, this.#isHidden || index === 0 ? NEVER : index, this.#upTo, term)
   }
 
   whole(): readonly NodeId[] {

@@ -28,6 +28,8 @@ export interface Listed extends Holding {
 export interface Route extends Listed {
   /** Of the range's log. */
   readonly index: number
+  /** Of the entry there, or of a later one. A copy that has an entry of that index and term may take it as committed. */
+  readonly entryTerm?: number
   /** A range with a higher id was made later than this route: it has begun with all that the route asks for. */
   readonly lastId: number
   /** Of the coordinator that gave it. A later one knows nothing of its snapshots, and collects what they need. */
@@ -63,8 +65,9 @@ interface Spans {
 const VERSION = 0
 const LOSSES = 1
 const SPANS_BYTES = 2
-/** One for each holding (applied), then two for each route (index, upTo). */
+/** One for each holding (applied), then three for each route (index, upTo, entryTerm). */
 const NUMBERS_MAX = 1 << 15
+const ROUTE_NUMBERS = 3
 /** Only what is used takes memory. */
 const SPANS_BYTES_MAX = 64 << 20
 const NO_LIMIT = Number.POSITIVE_INFINITY
@@ -80,7 +83,7 @@ export class Whereabouts {
   #seen = 0
   // Only on the thread that writes. `place`: among the numbers.
   readonly #applied = new Map<RangeId, { index: number; place?: number | undefined }>()
-  readonly #needed = new Map<RangeId, { index: number; upTo: number; place?: number | undefined }>()
+  readonly #needed = new Map<RangeId, { index: number; upTo: number; entryTerm: number; place?: number | undefined }>()
 
   /** With `memory` it shows what another thread writes. */
   constructor(memory?: WhereaboutsMemory) {
@@ -148,17 +151,18 @@ export class Whereabouts {
   }
 
   /** Called before the range is among the routes, and before each of its commits is visible. */
-  setNeeded(id: RangeId, index: number, upTo?: Timestamp): void {
+  setNeeded(id: RangeId, index: number, upTo?: Timestamp, entryTerm = 0): void {
     const place = this.#needed.get(id)?.place
-    this.#needed.set(id, { index, upTo: upTo ?? NO_LIMIT, place })
+    this.#needed.set(id, { index, upTo: upTo ?? NO_LIMIT, entryTerm, place })
     if (place === undefined) return
-    // Read in the other order: whoever finds a limit lifted finds the index from which that holds.
+    // Read in the other order: whoever finds a limit lifted finds the index from which that holds, and no term older than its entry's.
+    this.#numbers[place + 2] = entryTerm
     this.#numbers[place] = index
     this.#numbers[place + 1] = upTo ?? NO_LIMIT
   }
 
   #layOut(spans: Spans): void {
-    const count = spans.holdings.length + 2 * spans.listed.length
+    const count = spans.holdings.length + ROUTE_NUMBERS * spans.listed.length
     invariant(count <= NUMBERS_MAX, 'there are too many ranges')
     if (count > this.#numbers.length) this.#numbers = new Float64Array(count)
     Atomics.add(this.#counters, VERSION, 1)
@@ -171,10 +175,11 @@ export class Whereabouts {
     }
     for (const { id } of spans.listed) {
       // Of a range whose log is not known yet, no copy will do.
-      const { index = NEVER, upTo = NO_LIMIT } = this.#needed.get(id) ?? {}
-      this.#needed.set(id, { index, upTo, place })
+      const { index = NEVER, upTo = NO_LIMIT, entryTerm = 0 } = this.#needed.get(id) ?? {}
+      this.#needed.set(id, { index, upTo, entryTerm, place })
       this.#numbers[place++] = index
       this.#numbers[place++] = upTo
+      this.#numbers[place++] = entryTerm
     }
     if (this.#memory !== undefined) {
       const bytes = serialize(spans)
@@ -274,13 +279,15 @@ export class Whereabouts {
     const { holdings, listed, lastId, term } = this.#spans
     const { id, from, to, nodes } = listed[place]!
     const [isCutBelow, isCutAbove] = [from < span.from, to > span.to]
-    const upTo = this.#numbers[holdings.length + 2 * place + 1]!
+    const needed = holdings.length + ROUTE_NUMBERS * place
+    const upTo = this.#numbers[needed + 1]!
     return {
       id,
       from: isCutBelow ? span.from : from,
       to: isCutAbove ? span.to : to,
       nodes,
-      index: this.#numbers[holdings.length + 2 * place]!,
+      index: this.#numbers[needed]!,
+      entryTerm: this.#numbers[needed + 2]!,
       lastId,
       term,
       upTo: upTo === NO_LIMIT ? undefined : (upTo as Timestamp),
@@ -290,7 +297,7 @@ export class Whereabouts {
   #isPlain(place: number): boolean {
     const numbers = this.#numbers
     const own = this.#own[place]!
-    const needed = this.#spans.holdings.length + 2 * place
+    const needed = this.#spans.holdings.length + ROUTE_NUMBERS * place
     return own >= 0 && numbers[needed + 1] === NO_LIMIT && numbers[own]! >= numbers[needed]!
   }
 

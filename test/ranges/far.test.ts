@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { ask, following, LIMIT_MS, until } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, until, untilAnswer } from '../support/cluster.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
 import { audit, BALANCED, openBank, Tellers } from './bank.ts'
 
@@ -84,6 +84,18 @@ test('scans, joins, indexes, constraints and vectors work over rows that lie els
   await sql("update items set name = name || '!' where id between 1400 and 1600")
   await sql('vacuum analyze items')
   expect(await sql("select id from items order by v <-> '[1500,2]' limit 1")).toEqual([[1500]])
+})
+
+test('the last commit of a leader that has fallen silent is read before another one is elected', SLOW, async () => {
+  const { pid } = nodes[1]!
+  onTestFinished(() => void process.kill(pid, 'SIGCONT'))
+  const LEADER = "select leader from alopex_route('items', 1)"
+  await untilAnswer(nodes[0]!, LEADER, [['node2']])
+  const client = await connect(nodes[0]!)
+  await client.query("update items set name = 'last' where id = 1")
+  process.kill(pid, 'SIGSTOP')
+  expect(await sql('select name from items where id = 1')).toEqual([['last']])
+  expect([[['node2']], [[null]]]).toContainEqual(await sql(LEADER))
 })
 
 test('a holder that is paused is passed over; without any, the statement names the range', SLOW, async () => {

@@ -231,12 +231,12 @@ describe('the choice of a holder', () => {
     const core = new Errands(nodeId(9), clock, (to, question) => sent.push({ ...question, to }))
     for (const node of NODES) core.connected(node, true)
     const answers: Reply['answer'][] = []
-    const read: Read = { kind: 'size', route: { ...RANGES[0]!, index: 1, lastId: 4 } }
+    const readOf = (place: number): Read => ({ kind: 'size', route: { ...RANGES[place]!, index: 1, lastId: 4 } })
     return {
       core,
       sent,
       answers,
-      ask: () => core.run({ id: 0, read, waitMs: 700 }, (answer) => answers.push(answer)),
+      ask: (place = 0) => core.run({ id: 0, read: readOf(place), waitMs: 700 }, (answer) => answers.push(answer)),
       reply: (answer: Reply['answer']) => core.replied(sent.at(-1)!.to, { id: sent.at(-1)!.id, answer }),
       pass(milliseconds: number) {
         for (const until = now + milliseconds; now < until; ) {
@@ -274,7 +274,7 @@ describe('the choice of a holder', () => {
     expect(answers.at(-1)).toEqual({ bytes: 2 })
   })
 
-  test('a copy that was behind is not waited for again', () => {
+  test('a copy that was behind is not waited for again, but that of another range is', () => {
     const { sent, answers, ask, reply } = errands()
     for (let round = 0; round < 2; round++) {
       ask()
@@ -282,5 +282,7 @@ describe('the choice of a holder', () => {
     }
     expect(sent.map(({ waitMs }) => waitMs > 0)).toEqual([true, true, true, false, false, false])
     expect(answers[1]).toBe('node 1 is behind, node 2 is behind, node 3 is behind')
+    ask(1)
+    expect(sent.at(-1)!.waitMs).toBeGreaterThan(0)
   })
 })

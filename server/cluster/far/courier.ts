@@ -50,6 +50,7 @@ export class Courier {
     this.#ended = new Promise((resolve) => this.#worker.once('exit', resolve))
     this.#worker.on('message', (report: Report) => {
       if (report.kind === 'reading') return roster.heardOf(report.node)
+      if (report.kind === 'committed') return roster.ranges?.groupOf(report.range)?.learn(report.position)
       const { port, refusal } = report
       this.port = port
       if (refusal !== undefined) log.warn(`other nodes read from this one on port ${port}, not ${wanted}: ${refusal}`)

@@ -4,16 +4,17 @@
  *
  *     no connection                         not asked
  *     silent since it was last asked        asked last; once for longer than a reader waits, not at all
- *     its copy was behind, a moment ago     asked last, and does not wait for its copy
+ *     its copy was behind, a moment ago     asked last, and does not wait for that copy again
  */
-import type { NodeId } from '../../../storage/keys/brand.ts'
+import type { NodeId, RangeId } from '../../../storage/keys/brand.ts'
 import type { Clock } from '../../../storage/keys/clock.ts'
 import { routesOf } from '../../../storage/router/far/reads.ts'
+import type { Route } from '../../../storage/router/whereabouts.ts'
 import type { Question, Reply } from './messages.ts'
 
 /** Then the next holder is asked too. */
 const NEXT_MS = 80
-/** A follower hears with the next heartbeat that an entry is committed. */
+/** For a holder to apply what the read tells it is committed, or to get it from its leader. */
 const COPY_MS = 250
 const AVOIDED_MS = 2000
 export const BEHIND = 'is behind'
@@ -24,6 +25,8 @@ interface Holder {
   /** When it was first asked after its last reply. */
   silentSince: number | undefined
   avoidedUntil: number
+  /** The ranges for which it is avoided. */
+  readonly behindIn: Set<RangeId>
 }
 
 interface Errand {
@@ -74,11 +77,18 @@ export class Errands {
   replied(from: NodeId, { id, answer }: Reply): void {
     const holder = this.#holder(from)
     holder.silentSince = undefined
-    if (answer === BEHIND) holder.avoidedUntil = this.#clock.now() + AVOIDED_MS
     const errand = this.#errands.get(id)
+    if (answer === BEHIND) this.#avoid(holder, errand === undefined ? [] : routesOf(errand.question.read))
     if (errand === undefined) return
     if (typeof answer === 'string') this.#refused(errand, from, answer)
     else this.#end(errand, answer)
+  }
+
+  #avoid(holder: Holder, routes: readonly Route[]): void {
+    const now = this.#clock.now()
+    if (now >= holder.avoidedUntil) holder.behindIn.clear()
+    holder.avoidedUntil = now + AVOIDED_MS
+    for (const { id } of routes) holder.behindIn.add(id)
   }
 
   /** Undefined: it is being dialled at a new address. */
@@ -120,7 +130,8 @@ export class Errands {
     const holder = this.#holder(node)
     awaited.add(node)
     holder.silentSince ??= now
-    if (holder.isConnected) this.#send(node, { ...question, waitMs: now < holder.avoidedUntil ? 0 : COPY_MS })
+    const wasBehind = now < holder.avoidedUntil && routesOf(question.read).some(({ id }) => holder.behindIn.has(id))
+    if (holder.isConnected) this.#send(node, { ...question, waitMs: wasBehind ? 0 : COPY_MS })
   }
 
   #refused(errand: Errand, node: NodeId, why: string): void {
@@ -136,7 +147,7 @@ export class Errands {
   }
 
   #holder(node: NodeId): Holder {
-    const holder = this.#holders.get(node) ?? { isConnected: undefined, silentSince: undefined, avoidedUntil: 0 }
+    const holder = this.#holders.get(node) ?? { isConnected: undefined, silentSince: undefined, avoidedUntil: 0, behindIn: new Set() }
     this.#holders.set(node, holder)
     return holder
   }

@@ -1,7 +1,8 @@
 /** What a node's courier (courier.ts) is told and tells: by the main thread, by threads that read, and by other nodes' couriers. */
 import type { MessagePort } from 'node:worker_threads'
+import type { Position } from '../../../replication/raft/message.ts'
 import type { MeshAddress } from '../../../replication/transport/mesh.ts'
-import type { NodeId } from '../../../storage/keys/brand.ts'
+import type { NodeId, RangeId } from '../../../storage/keys/brand.ts'
 import type { Answer, Read } from '../../../storage/router/far/reads.ts'
 import type { WhereaboutsMemory } from '../../../storage/router/whereabouts.ts'
 
@@ -40,6 +41,8 @@ export type Report =
   /** `refusal`: why not on the port that was wanted. */
   | { readonly kind: 'listening'; readonly port: number; readonly refusal?: string }
   | { readonly kind: 'reading'; readonly node: NodeId }
+  /** A read waits for this entry. Its leader has answered for it, and may have died before it told the others. */
+  | { readonly kind: 'committed'; readonly range: RangeId; readonly position: Position }
 
 /** Between nodes: the sender's main thread is at work, though it may be sending no heartbeats. */
 export interface Reading {

@@ -33,12 +33,13 @@ export async function serveCourier(): Promise<void> {
       if ('isReading' in (message as Question | Reading)) return report({ kind: 'reading', node: from })
       const { id, read, waitMs } = message as Question
       const until = performance.now() + waitMs
-      const attempt = (): void => {
+      const attempt = (isFirst = false): void => {
         const answer = answerOrRefusal(engine, whereabouts, read)
+        if (answer === BEHIND && isFirst) tellCommitted(read)
         if (answer === BEHIND && performance.now() < until) setTimeout(attempt, AGAIN_MS)
         else mesh.answer(from, { id, answer } satisfies Reply)
       }
-      attempt()
+      attempt(true)
     },
     lost() {},
     answers: {
@@ -86,6 +87,11 @@ function answerOrRefusal(engine: Engine, whereabouts: Whereabouts, read: Read): 
     throw error
   }
   return routesOf(read).every((route) => whereabouts.has({ ...route, index: 0, lastId: 0 })) ? BEHIND : 'has no copy'
+}
+
+function tellCommitted(read: Read): void {
+  for (const { id, index, entryTerm } of routesOf(read))
+    if (entryTerm !== undefined) report({ kind: 'committed', range: id, position: { index, term: entryTerm } })
 }
 
 function serveLine({ port, bell }: LineEnd, errands: Errands, served: () => void): void {
