@@ -9,6 +9,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createSecureContext, TLSSocket } from 'node:tls'
+import { NODE_SUBJECT } from '../replication/transport/certificate.ts'
 import type { ConnectOptions, Database, LoggedSession, Role, Session } from '../sql/session/session.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
 import { howToCompile } from '../storage/engine/addon-file.ts'
@@ -288,6 +289,7 @@ class PgListener implements Listener {
     messages.authentication(output.to, { kind: 'ok' })
     const { user, database, parameters } = start
     const { socket } = handshake
+    // Not for a token: only a session spends it, and a bundle could wait beyond its hour.
     if (user === NODE_SUBJECT && role?.mustProve === true && parameters.has(BUNDLE)) {
       this.#serveBundle(client, user)
       return
@@ -321,11 +323,13 @@ class PgListener implements Listener {
     messages.readyForQuery(output.to, 'I')
     output.flush()
     const where = { user, clientAddress: client.address, clientPort: socket.remotePort, ...encryptionOf(socket) }
-    new Bundle(socket, this.#pump, async (strand, { database, parameters }) => {
+    new Bundle(socket, this.#pump, async (strand, { database, parameters, client: from }) => {
       const own = strand as Duplex as Socket
       const wire = { socket: own, reader: new FrameReader(this.#messageBytesMax), output: new Output(own) }
       try {
-        const connection = await this.attach(wire, { ...where, database, parameters: new Map(parameters) })
+        const { clientAddress, clientPort } = from ?? where
+        const arrival = { ...where, clientAddress, clientPort, database, parameters: new Map(parameters) }
+        const connection = await this.attach(wire, arrival)
         const session = connection.session!
         for (const [name, value] of session.reportedParameters)
           if (name === 'client_encoding') connection.encodingChanged(value)

@@ -141,7 +141,9 @@ export async function callForBundle(node: Address, secret: Buffer, isEncrypted: 
 /** As `callFor`, of the node that coordinates. */
 export async function callThrough(bundle: Bundle, node: Address, call: Call): Promise<Line | undefined> {
   const parameters = [...parametersOf(call), ['application_name', APPLICATION] as const]
-  const { strand, opened } = await bundle.open({ database: call.database, parameters }, CONNECT_MS)
+  const { database, clientAddress, clientPort } = call
+  const opening = { database, parameters, client: { clientAddress, clientPort } }
+  const { strand, opened } = await bundle.open(opening, CONNECT_MS)
   if ('pid' in opened) {
     strand.allowHalfOpen = false
     return { socket: strand, cancel: () => sendCancel(node, opened.pid, opened.secret) }

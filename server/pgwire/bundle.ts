@@ -20,6 +20,8 @@ export const BUNDLE = 'alopex.client_bundle'
 export interface Opening {
   readonly database: string
   readonly parameters: readonly (readonly [name: string, value: string])[]
+  /** Where the client has connected from. Nodes of earlier releases do not tell. */
+  readonly client?: { readonly clientAddress: string | undefined; readonly clientPort: number | undefined }
 }
 /** `refusal`: undefined when this node does not coordinate. */
 export type Opened = { readonly pid: number; readonly secret: number } | { readonly refusal?: string }

@@ -79,6 +79,8 @@ export interface Caller {
   readonly user: string
   readonly database: string
   readonly pid: number
+  readonly clientAddress: string | undefined
+  readonly clientPort: number | undefined
   /** Of its start-up packet. */
   readonly settings: readonly (readonly [name: string, value: string])[]
 }

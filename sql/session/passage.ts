@@ -17,7 +17,7 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { parseQuery } from '../parser/parser.ts'
 import { sqlError } from '../types/error.ts'
-import type { Cluster, Line } from './cluster.ts'
+import type { Caller, Cluster, Line } from './cluster.ts'
 import { ANYWHERE, type Reach, reachOf } from './reach.ts'
 import type { MaybePromise } from './session.ts'
 import type { SessionSettings } from './settings.ts'
@@ -36,7 +36,7 @@ interface PassageHost {
   readonly catalog: Catalog
   readonly settings: SessionSettings
   readonly identity: {
-    readonly options: { readonly user: string; readonly database: string; readonly isPassedOn?: boolean | undefined }
+    readonly options: Omit<Caller, 'pid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
   }
 }
 
@@ -129,8 +129,9 @@ export class Passage {
 
   /** undefined: no replica can be asked, and the primary answers itself. */
   connect(): Promise<Line | undefined> {
-    const { user, database } = this.#host.identity.options
-    const caller = { user, database, pid: this.#host.pid, settings: [...this.#host.settings.ofStart()] }
+    const { pid, settings, identity } = this.#host
+    const { user, database, clientAddress, clientPort } = identity.options
+    const caller = { user, database, clientAddress, clientPort, pid, settings: [...settings.ofStart()] }
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 

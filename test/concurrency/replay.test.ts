@@ -10,8 +10,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { lineDiff } from '../support/line-diff.ts'
-import { type TestServer, THREADINGS } from '../support/server.ts'
-import { isPostgres, startTarget } from '../support/target.ts'
+import type { TestServer } from '../support/server.ts'
+import { isPostgres, TARGETS } from '../support/target.ts'
 import { TextClient } from '../support/text-client.ts'
 import { readPrograms, writePrograms } from './program.ts'
 import { Stage } from './stage.ts'
@@ -27,11 +27,11 @@ const RECORD = process.env.RECORD === '1' && isPostgres
 /** A sample is each of so many programs. */
 const SAMPLED_EVERY = 12
 
-describe.each(THREADINGS)('$name', ({ args, isSample }) => {
+describe.each(TARGETS)('$name', ({ start, isSample }) => {
   let server: TestServer
 
   beforeAll(async () => {
-    server = await startTarget(args)
+    server = await start()
   })
   afterAll(() => server.dispose())
 

@@ -158,7 +158,9 @@ async function compare(name: string, suite: Suite, scripts: readonly Script[], l
   }
   const seconds = (answers: Answers) => Math.round(Object.values(answers).reduce((sum, { ms }) => sum + ms, 0) / 1000)
   const { ranges } = Object.values(got).at(-1)!
-  console.log(`${name}, ${layout}: ${JSON.stringify(counts)}; ${seconds(got)} s, alone ${seconds(expected)} s; ${ranges}`)
+  console.log(
+    `${name}, ${layout}: ${JSON.stringify(counts)}; ${seconds(got)} s, alone ${seconds(expected)} s; ${ranges}`,
+  )
   return counts.different!
 }
 

@@ -10,8 +10,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type TestServer, THREADINGS } from '../support/server.ts'
-import { isPostgres, startTarget } from '../support/target.ts'
+import type { TestServer } from '../support/server.ts'
+import { isPostgres, TARGETS } from '../support/target.ts'
 
 const IS_BLOCKED = 'select 1 where cardinality(pg_blocking_pids($1)) > 0'
 const PREVENTING = new Set(['40001', '40P01'])
@@ -280,11 +280,11 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ]
 
-describe.each(THREADINGS)('$name', ({ args }) => {
+describe.each(TARGETS)('$name', ({ start }) => {
   let server: TestServer
   let clients: pg.Client[] = []
   beforeAll(async () => {
-    server = await startTarget(args)
+    server = await start()
     clients = Array.from(
       { length: 4 },
       () => new pg.Client({ host: server.host, port: server.port, user: 'postgres', database: 'alopex' }),

@@ -9,7 +9,8 @@
  *     etcd-raft    the scripts of etcd's raft, command by command
  *
  * A suite lies in the corpus (corpus.ts), or where --from FOLDER says. Writes passing/ and SCORES.md. With --show, prints each
- * block that failed beside what was expected. Ends with 1 when a block that passed before does not pass now.
+ * block that failed beside what was expected. Ends with 1 when a block that passed before does not pass now. With TEST_NODES=3
+ * a cluster with tiny ranges is asked, and held to the same lists; nothing is written.
  */
 
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -18,13 +19,14 @@ import { basename, join } from 'node:path'
 import pg from 'pg'
 import { lineDiff } from '../support/line-diff.ts'
 import { psql } from '../support/psql.ts'
-import { postgresBin, startAlopex, startCluster, startPostgres, type TestServer } from '../support/server.ts'
+import { postgresBin, startPostgres, type TestServer } from '../support/server.ts'
+import { isCluster, startTarget } from '../support/target.ts'
 import { cut, expectedBlocks, type Grade, grade, marked, printedBlocks, type ScriptBlock } from './blocks.ts'
 import { inCorpus, readStatements } from './corpus.ts'
 import { replay } from './etcd-raft.ts'
 import { isolationTester, runSpec, specNames } from './isolation.ts'
 import { regressEnv, regressNames } from './schedule.ts'
-import { count, type FileScore, keepScores } from './scores.ts'
+import { count, type FileScore, keepScores, lostBlocks } from './scores.ts'
 import { parseRecords, runRecords } from './sqllogictest.ts'
 
 const FILE_MS_MAX = 60_000
@@ -42,25 +44,16 @@ async function withServers<T>(
   run: (servers: TestServer[]) => Promise<T>,
 ): Promise<T> {
   const servers: TestServer[] = []
-  const others: TestServer[] = []
   try {
     for (const kind of kinds) {
       if (kind === 'postgres' && postgresBin() === undefined)
         throw new Error('PostgreSQL 15 is not installed: it is the oracle')
-      servers.push(kind === 'postgres' ? await startPostgres() : await startTried(others))
+      servers.push(kind === 'postgres' ? await startPostgres() : await startTarget())
     }
     return await run(servers)
   } finally {
-    for (const server of [...servers, ...others]) await server.dispose()
+    for (const server of servers) await server.dispose()
   }
-}
-
-/** With TEST_NODES=3: the last node of a distributed cluster, whose other nodes are put into `others`. */
-async function startTried(others: TestServer[]): Promise<TestServer> {
-  const nodes = Number(process.env.TEST_NODES ?? 1)
-  if (nodes === 1) return await startAlopex()
-  others.push(...(await startCluster(nodes)))
-  return others.pop()!
 }
 
 function report(score: FileScore, milliseconds: number): void {
@@ -338,6 +331,7 @@ const ask: Ask = { files: words.filter((word) => word !== '--show'), show: words
 const scores = await found.run(ask)
 const { all, exact, semantic } = count(scores)
 console.log(`${suite}: ${exact} exact, ${semantic} semantic, ${all - exact - semantic} failed of ${all}`)
-const lost = keepScores(suite, found.title, scores)
+const lost = lostBlocks(suite, scores)
+if (!isCluster) keepScores(suite, found.title, scores)
 for (const line of lost) console.log(`passed before: ${line}`)
 process.exit(lost.length > 0 ? 1 : 0)

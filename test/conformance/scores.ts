@@ -14,16 +14,20 @@ export interface FileScore {
 const passingFile = (suite: string) => new URL(`passing/${suite}.txt`, import.meta.url).pathname
 const SCORES = new URL('SCORES.md', import.meta.url).pathname
 
-/** Keeps the results. Returns the blocks that passed before and do not pass now, as 'file: numbers'. */
-export function keepScores(suite: string, title: string, scores: readonly FileScore[]): string[] {
+/** The blocks that passed before and do not pass now, as 'file: numbers'. */
+export function lostBlocks(suite: string, scores: readonly FileScore[]): string[] {
   const before = readPassing(suite)
-  const after = new Map(before)
-  const lost: string[] = []
+  return scores.flatMap(({ file, grades }) => {
+    const missing = [...(before.get(file) ?? [])].filter((number) => (grades.get(number) ?? 'failed') === 'failed')
+    return missing.length > 0 ? [`${file}: ${ranges(missing)}`] : []
+  })
+}
+
+export function keepScores(suite: string, title: string, scores: readonly FileScore[]): void {
+  const after = readPassing(suite)
   for (const { file, grades } of scores) {
-    const passing = new Set([...grades].filter(([, g]) => g !== 'failed').map(([number]) => number))
-    const missing = [...(before.get(file) ?? [])].filter((number) => !passing.has(number))
-    if (missing.length > 0) lost.push(`${file}: ${ranges(missing)}`)
-    after.set(file, new Set([...(before.get(file) ?? []), ...passing]))
+    const passing = [...grades].filter(([, g]) => g !== 'failed').map(([number]) => number)
+    after.set(file, new Set([...(after.get(file) ?? []), ...passing]))
   }
   mkdirSync(new URL('passing/', import.meta.url), { recursive: true })
   const lines = [...after]
@@ -32,7 +36,6 @@ export function keepScores(suite: string, title: string, scores: readonly FileSc
     .map(([file, numbers]) => `${file}: ${ranges([...numbers])}\n`)
   writeFileSync(passingFile(suite), lines.join(''))
   writeScores(suite, title, scores)
-  return lost
 }
 
 function readPassing(suite: string): Map<string, Set<number>> {

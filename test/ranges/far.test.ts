@@ -1,10 +1,15 @@
 /** Five nodes that speak TLS, whose coordinator holds no rows: SQL, holders that fail, backups, and what is left after a lost majority. */
 import { execFile, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
+import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { tokenLogin } from '../../server/cluster/entrance.ts'
+import { BUNDLE } from '../../server/pgwire/bundle.ts'
 import { ask, connect, following, LIMIT_MS, until, untilAnswer } from '../support/cluster.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
 import { audit, BALANCED, openBank, Tellers } from './bank.ts'
@@ -84,6 +89,25 @@ test('scans, joins, indexes, constraints and vectors work over rows that lie els
   await sql("update items set name = name || '!' where id between 1400 and 1600")
   await sql('vacuum analyze items')
   expect(await sql("select id from items order by v <-> '[1500,2]' limit 1")).toEqual([[1500]])
+})
+
+test("sessions are passed on over TLS, with long values both ways, and with their clients' ports", SLOW, async () => {
+  const [client, other] = [await connect(nodes[4]!), await connect(nodes[4]!)]
+  const long = randomBytes(3 << 20).toString('hex')
+  const echoes = await Promise.all([client, other].map((each) => each.query('select $1::text as echo', [long])))
+  expect(echoes.map(({ rows }) => rows[0].echo === long)).toEqual([true, true])
+  const { localPort } = (client as unknown as { connection: { stream: Socket } }).connection.stream
+  expect((await client.query('select inet_client_port() as port')).rows).toEqual([{ port: localPort }])
+})
+
+test('a token opens one session, and no bundle of them', SLOW, async () => {
+  const [[token]] = (await sql('select alopex_node_invite()')) as [[string]]
+  const login = { ...tokenLogin(token)!, host: '127.0.0.1', port: nodes[0]!.port, database: 'postgres' }
+  const client = new pg.Client({ ...login, options: `-c ${BUNDLE}=on` })
+  await client.connect()
+  expect((await client.query('select 1 as one')).rows).toEqual([{ one: 1 }])
+  await client.end()
+  await expect(new pg.Client(login).connect()).rejects.toMatchObject({ code: '28000' })
 })
 
 test('the last commit of a leader that has fallen silent is read before another one is elected', SLOW, async () => {

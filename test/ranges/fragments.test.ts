@@ -44,7 +44,15 @@ beforeAll(async () => {
       md5(i::text), array[i % 7, i % 11, i % 13]::vector from generate_series(1, 6000) i;
     create table lines (of int, number int, price int, primary key (of, number));
     insert into lines select i, n, i % 17 + n from generate_series(-5, 6010) i, generate_series(1, 5) n where i % 10 > 0;
+    create table users (id uuid primary key, age int);
+    insert into users select md5(i::text)::uuid, i % 70 from generate_series(1, 1500) i;
+    insert into users values ('00000000-0000-0000-0000-000000000000', 1), ('ffffffff-ffff-ffff-ffff-ffffffffffff', 2),
+      ('80000000-0000-0000-0000-000000000000', 3);
+    create table visits (of uuid, number int, primary key (of, number));
+    insert into visits select id, n from users, generate_series(1, 3) n where age % 10 > 0;
     analyze`)
+  await one.query(`select alopex_split('users', '80000000-0000-0000-0000-000000000000'::uuid),
+    alopex_split('visits', md5('1')::uuid, 2), alopex_split('visits', '40000000-0000-0000-0000-000000000000'::uuid)`)
   await one.query(
     `select alopex_split('orders', i), alopex_split('lines', i, 3) from generate_series(2001, 4001, 2000) i`,
   )
@@ -80,12 +88,15 @@ describe('answers', () => {
     'select count(*), count(o.id), sum(price) from lines l left join orders o on l.of = o.id',
     'select count(*), sum(id) from orders o where not exists (select from lines where of = o.id)',
     'select count(*), sum(price) from orders o join lines l on l.of = o.id where customer = 3',
+    'select count(*), count(v.of), sum(age * number) from users u left join visits v on v.of = u.id',
+    'select count(*), sum(age) from users u where not exists (select from visits where of = u.id)',
   ]
   test.each(['hashjoin', 'mergejoin', 'nestloop'])('joins on the split key, by %s', async (method) => {
     const others = ['hashjoin', 'mergejoin', 'nestloop'].filter((other) => other !== method)
     await many!.query(others.map((other) => `set enable_${other} = off`).join(';'))
     for (const query of JOINS) expect(await rows(many!, query)).toEqual(await rows(one!, query))
     expect(await sharedPlan(JOINS[1]!)).toMatch(/Partial.*Parallel [^\n]* on lines.*Parallel [^\n]* on orders/s)
+    expect(await sharedPlan(JOINS[4]!)).toMatch(/Partial(?=.*Parallel [^\n]* on users).*Parallel [^\n]* on visits/s)
     await many!.query(others.map((other) => `reset enable_${other}`).join(';'))
   })
 

@@ -9,9 +9,25 @@ export interface TinyRanges {
   readonly args: readonly string[]
 }
 
-/** The balancer is told to leave ranges where they are put. */
-export const startTinyCluster = ({ rows, holders, args }: TinyRanges): Promise<TestServer[]> =>
-  startCluster(3, {
-    env: { ALOPEX_TEST_RANGE_ROWS: `${rows}`, ALOPEX_TEST_RANGE_HOLDERS: `${holders}` },
+/** The first one coordinates, also on a slow machine. The balancer leaves ranges where they are put. */
+export function startTinyCluster({ rows, holders, args }: TinyRanges): Promise<TestServer[]> {
+  return startCluster(3, {
+    env: {
+      ALOPEX_CONFIG: new URL('patient.toml', import.meta.url).pathname,
+      ALOPEX_TEST_RANGE_ROWS: `${rows}`,
+      ALOPEX_TEST_RANGE_HOLDERS: `${holders}`,
+    },
     args: ['-c', 'alopex.balance=off', '-c', `alopex.replication_factor=${holders}`, ...args],
   })
+}
+
+/** Its last node, which passes sessions on, and takes the others along when it is disposed of. */
+export async function startAsOneServer(ranges: TinyRanges): Promise<TestServer> {
+  const nodes = await startTinyCluster(ranges)
+  const last = nodes.at(-1)!
+  const disposeOfLast = last.dispose.bind(last)
+  last.dispose = async () => {
+    await Promise.all([disposeOfLast(), ...nodes.slice(0, -1).map((node) => node.dispose())])
+  }
+  return last
+}

@@ -147,7 +147,12 @@ export class Errands {
   }
 
   #holder(node: NodeId): Holder {
-    const holder = this.#holders.get(node) ?? { isConnected: undefined, silentSince: undefined, avoidedUntil: 0, behindIn: new Set() }
+    const holder = this.#holders.get(node) ?? {
+      isConnected: undefined,
+      silentSince: undefined,
+      avoidedUntil: 0,
+      behindIn: new Set(),
+    }
     this.#holders.set(node, holder)
     return holder
   }
