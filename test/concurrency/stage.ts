@@ -39,7 +39,7 @@ const optionsFor = ({ kind }: TestServer): string =>
 const CHANGES_SCHEMA = /^(create|alter|drop)\b/
 
 /** A statement that neither answers nor waits for a lock hangs: its server has answered so many questions meanwhile. */
-const LOOKS_MAX = 150
+const LOOKS_MAX = 1000
 
 export type Waking = 'oldest first' | 'newest first' | readonly number[]
 

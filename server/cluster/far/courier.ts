@@ -16,7 +16,7 @@ import type { Ask } from '../../../storage/router/far/reads.ts'
 import type { Identity } from '../identity.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Roster } from '../roster.ts'
-import { askOver, engineOver, MAIN_WAIT_MS } from './line.ts'
+import { askOver, engineOver, mainWaitMs } from './line.ts'
 import type { CourierData, Order, Report, ThreadLine } from './messages.ts'
 
 /** Above a cluster port that was chosen for a firewall's sake. */
@@ -29,10 +29,13 @@ export class Courier {
   readonly #roster: Roster
   readonly #worker: Worker
   readonly #ended: Promise<unknown>
+  readonly #waitMs: number
   #ask: Ask | undefined
   #peers: Order | undefined
 
-  constructor({ folder, network, clusterPort, log }: NodeOptions, { cluster, secret }: Identity, roster: Roster) {
+  constructor(options: NodeOptions, { cluster, secret }: Identity, roster: Roster) {
+    const { folder, network, clusterPort, log, timing } = options
+    this.#waitMs = mainWaitMs(timing)
     this.#roster = roster
     const wanted = network === undefined || !clusterPort ? 0 : clusterPort + PORT_DISTANCE
     this.#worker = new Worker(new URL('../../bin/courier.js', import.meta.url), {
@@ -60,7 +63,7 @@ export class Courier {
   /** For the main thread. */
   engineOver(local: Engine): Engine {
     this.look()
-    this.#ask ??= askOver(this.#openLine(true), MAIN_WAIT_MS)
+    this.#ask ??= askOver(this.#openLine(true), this.#waitMs)
     return engineOver(local, this.#roster.whereabouts, this.#ask)
   }
 

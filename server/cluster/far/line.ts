@@ -5,6 +5,7 @@
  *     courier:   put the reply on the port → ring
  */
 import { receiveMessageOnPort } from 'node:worker_threads'
+import { SERVER_TIMING, type Timing } from '../../../replication/raft/timing.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { type Clock, systemClock } from '../../../storage/keys/clock.ts'
 import { withFarRanges } from '../../../storage/router/far/far.ts'
@@ -12,11 +13,15 @@ import type { Ask } from '../../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../../storage/router/whereabouts.ts'
 import type { LineEnd, Question, Reply, ThreadLine } from './messages.ts'
 
-/** All sessions stand still with the main thread, and after a second the other nodes call an election. */
-export const MAIN_WAIT_MS = 700
+/** All sessions stand still with the main thread, and soon the other nodes would call an election. */
+const MAIN_WAIT_MS = 700
 const THREAD_WAIT_MS = 3000
 /** For a courier that does not even say that the time is up. */
 const GRACE_MS = 100
+
+/** Nodes that are more patient with their leaders are so with each other's answers. */
+export const mainWaitMs = ({ electionMinMs }: Timing = SERVER_TIMING): number =>
+  MAIN_WAIT_MS * Math.max(1, electionMinMs / SERVER_TIMING.electionMinMs)
 
 export const steadyClock: Clock = { ...systemClock, now: () => performance.now() }
 
