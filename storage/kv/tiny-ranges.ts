@@ -10,8 +10,8 @@ import type { Kv } from './kv.ts'
 
 /** With so many, an old cut goes for each new one. */
 const RANGES_MAX = 24
-/** Further keys are passed over while so many wait. */
-const WAITING_MAX = 8
+/** Further keys are passed over while so many wait. In a cluster each costs elections and copies. */
+const WAITING_MAX = { alone: 8, inCluster: 2 }
 
 export function cutAsWritten(kv: Kv, rows: number, nodeCount = (): number => 0): void {
   const place = async (key: Key): Promise<void> => {
@@ -36,9 +36,10 @@ export function cutAsWritten(kv: Kv, rows: number, nodeCount = (): number => 0):
       waiting.shift()
     }
   }
+  const hasRoom = (): boolean => waiting.length < (nodeCount() > 1 ? WAITING_MAX.inCluster : WAITING_MAX.alone)
   kv.follow(TABLES.from, (_, changes) =>
     changes.each((key) => {
-      if (++written % rows === 0 && waiting.length < WAITING_MAX && waiting.push(key) === 1) void cut()
+      if (++written % rows === 0 && hasRoom() && waiting.push(key) === 1) void cut()
     }),
   )
 }

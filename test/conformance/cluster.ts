@@ -37,6 +37,7 @@ interface Suite {
 }
 interface Answer {
   readonly printed: Readonly<Record<number, string>>
+  /** Of the servers' processor time. */
   readonly ms: number
   /** Behind the script: ranges, those that the coordinator lacks, and the highest number. */
   readonly ranges: string
@@ -82,7 +83,7 @@ function regress(): Suite {
     blocks: cut(readFileSync(join(corpus, 'sql', `${name}.sql`), 'utf8')),
   })
   const names = regressNames(corpus).filter((name) => name !== 'test_setup')
-  return { scripts: names.map(read), setUp: read('test_setup'), env: regressEnv(corpus), rows: 200 }
+  return { scripts: names.map(read), setUp: read('test_setup'), env: regressEnv(corpus), rows: 300 }
 }
 
 /** The last server is asked. All are gone afterwards. */
@@ -98,12 +99,12 @@ async function ask(servers: readonly TestServer[], { setUp, env }: Suite, lot: r
     for (const [place, { name, blocks }] of lot.entries()) {
       const database = setUp === undefined ? name.replaceAll(/\W/g, '_') : 'regression'
       if (setUp === undefined || place === 0) await outside(`create database ${database} template template0`)
-      const began = performance.now()
+      const before = processorMs(servers)
       const options = { database, env, mergeErrors: true, timeoutMs: SCRIPT_MS_MAX, input: marked(blocks) }
       const printed = Object.fromEntries(printedBlocks((await psql(server, ['-v', 'VERBOSITY=verbose'], options)).out))
-      const ms = Math.round(performance.now() - began)
       const ended = servers.find(({ running }) => !running)
       if (ended !== undefined) throw new Error(`a server has ended during ${name}: ${ended.said}`)
+      const ms = processorMs(servers) - before
       answers[name] = { printed, ms, ranges: servers.length > 1 ? await outside(RANGES) : 'one node' }
       console.error(`${name}: ${ms} ms, ${answers[name].ranges}`)
     }
@@ -111,6 +112,13 @@ async function ask(servers: readonly TestServer[], { setUp, env }: Suite, lot: r
   } finally {
     await Promise.all(servers.map((each) => each.dispose()))
   }
+}
+
+/** As Linux tells it, in hundredths of a second; elsewhere 0. */
+function processorMs(servers: readonly TestServer[]): number {
+  const files = servers.map(({ pid }) => `/proc/${pid}/stat`).filter((file) => existsSync(file))
+  const times = files.flatMap((file) => readFileSync(file, 'utf8').split(') ')[1]!.split(' ').slice(11, 13))
+  return times.reduce((sum, hundredths) => sum + 10 * Number(hundredths), 0)
 }
 
 async function kept(name: string, make: () => Promise<Answers>): Promise<Answers> {

@@ -130,7 +130,9 @@ test('a holder that is paused is passed over; without any, the statement names t
   process.kill(paused[0]!.pid, 'SIGSTOP')
   expect(await sql(ITEMS)).toEqual([[3000, 4_501_500]])
   process.kill(paused[0]!.pid, 'SIGCONT')
-  await sql("select alopex_move(range, '{node2}'::text[]) from alopex_ranges('items') where start_key = '0'")
+  // Refused until it has been heard again.
+  const toNode2 = "select alopex_move(range, '{node2}'::text[]) from alopex_ranges('items') where start_key = '0'"
+  await until(async () => (await sql(toNode2)).length > 0)
   // What the coordinator has kept of the range is void after a commit.
   await sql('update items set account = account where id = 1')
   process.kill(paused[0]!.pid, 'SIGSTOP')
@@ -141,9 +143,7 @@ test('a holder that is paused is passed over; without any, the statement names t
   })
   expect(await sql('select count(*)::int from items where id >= 1500')).toEqual([[1501]])
   process.kill(paused[0]!.pid, 'SIGCONT')
-  await sql(
-    "select alopex_move(range, '{node2,node3,node4}'::text[]) from alopex_ranges('items') where start_key = '0'",
-  )
+  await until(async () => (await sql(toNode2.replace('node2', 'node2,node3,node4'))).length > 0)
 })
 
 test('a backup under transfers is whole, and so is what follows it; a killed holder is passed over', SLOW, async () => {

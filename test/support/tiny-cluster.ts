@@ -14,6 +14,7 @@ export function startTinyCluster({ rows, holders, args }: TinyRanges): Promise<T
   return startCluster(3, {
     env: {
       ALOPEX_CONFIG: new URL('patient.toml', import.meta.url).pathname,
+      ALOPEX_UNSAFE_NO_SYNC: '1',
       ALOPEX_TEST_RANGE_ROWS: `${rows}`,
       ALOPEX_TEST_RANGE_HOLDERS: `${holders}`,
     },
