@@ -5,45 +5,37 @@
  *     range ──append──▶ propose ─▶ saved here ┐
  *                          └─────▶ saved there ┴─ majority ─▶ applied here ─▶ the range's commit is answered
  *
- * Everything waits for the disk in the order in which it was given to it, so what depends on a write runs when it is done.
- *
  * Only what a commit waits for is done at once. While commits keep coming, the rest is done in bulk now and then: entries
  * for members beyond the quickest majority, news of what is agreed, and applying it on followers.
- *
- * A large commit is a row of entries, so that neither messages nor writes grow with it and heartbeats go out between them:
- *
- *     [part, goes on][part, goes on][last part]      applied as one when the last one is agreed
- *     [part, goes on][a new leader's first entry]    the end never came: forgotten
- *
- * What is noted as applied never lies within a row: after a restart its entries are handed out again.
  *
  * A leader may run ahead: what is on its disk is applied and answered before a majority has it (`async`). Its successor may lack some of
  * that. Then this store has what nobody else will ever have, and its host has to take another one.
  */
 
-import { asWriteBatch, WriteBatch } from '../../storage/engine/batch.ts'
-import type { Batch, Engine } from '../../storage/engine/engine.ts'
+import { asWriteBatch } from '../../storage/engine/batch.ts'
+import type { Batch } from '../../storage/engine/engine.ts'
 import { logIndex, type NodeId, term } from '../../storage/keys/brand.ts'
-import type { Clock } from '../../storage/keys/clock.ts'
 import type { Load } from '../../storage/range/load.ts'
 import type { LogRole, OpenLog, RangeLog, RangeMachine } from '../../storage/range/log.ts'
-import { within } from '../raft/log.ts'
 import { everyone } from '../raft/members.ts'
 import type { Entry, HardState, Members, MembersChange, Message, Position, Snapshot } from '../raft/message.ts'
 import { Raft, type Ready, type Refusal, type Role } from '../raft/raft.ts'
-import { SERVER_TIMING, type Ticks, type Timing, ticksOf } from '../raft/timing.ts'
+import { SERVER_TIMING, type Ticks, ticksOf } from '../raft/timing.ts'
 import { LOADS_VERSION, ROUNDS_VERSION, VERSION } from '../transport/version.ts'
 import { Commits, type Done, notLeader } from './commits.ts'
 import { CLUSTER, type Contacts, type EntryStore } from './entry-store.ts'
-import { type LeaseMessage, Leases, type Promised } from './leases.ts'
+import type { GroupMessage, GroupOptions } from './group-options.ts'
+import { type LeaseMessage, Leases } from './leases.ts'
+import { Reads } from './reads.ts'
+import { Rows } from './rows.ts'
+import { Saver } from './saver.ts'
 
 /** One that dies closes its connections, and then nobody waits for an election's time. */
 const BEAT_MS = 100
 const LEASE_BEATS = 2
 /** It stands for election where nobody with rows is elected. */
 const WITNESS_WAITS_MS = 1000
-/** A read asks its leader again after half a second, and gives up after ten unless the host says otherwise. */
-const ASK_AGAIN_BEATS = 5
+/** A read gives up after so long, unless the host says otherwise. */
 const READ_MS = 10_000
 /** What no commit waits for is put off this long at most; so are commits behind a round that takes longer. */
 const DEFER_MS = 20
@@ -52,78 +44,10 @@ const CAMPAIGNS = 4
 /** The member that reads counts as one of the quickest until it is so far behind. */
 const READER_ENTRIES = 4
 const MIB = 1 << 20
-/** For what the machine adds to a batch. */
-const ROOM_BYTES = 256
-/** So much of a large commit is put together in one turn of the event loop. */
-const COPIED_BYTES = 4 * MIB
 /** A leader runs no further ahead: the others get their turn. */
 const AHEAD_BYTES = 256 * MIB
-/** So much is given to the disk in one turn. */
-const SAVED_BYTES = 4 * MIB
 
-/** With a vote comes what the voter has promised to others. */
-export type GroupMessage = (Message & { readonly promised?: Promised }) | LeaseMessage
-
-export interface GroupOptions {
-  readonly id: NodeId
-  readonly engine: Engine
-  readonly clock: Clock
-  /** Applies to the engine while no range is open over it. */
-  readonly machine: RangeMachine
-  /** As the cluster's configuration wants it; all nodes should have the same. */
-  readonly timing?: Timing | undefined
-  /** False: it does not stand for election by itself, though it may need nobody's vote. */
-  mayStand?(): boolean
-  /** What every member understands (../transport/version.ts). */
-  version(): number
-  /** Lost when it cannot be sent. */
-  send(message: GroupMessage): void
-  /** This node leads, and everything agreed before is applied; or it does not lead any more. */
-  roleChanged(role: Role, leader: NodeId | undefined): void
-  /** Entries that this node lacks are not kept anywhere: it needs a copy of everything. */
-  copyNeeded(from: NodeId, snapshot: Snapshot): void
-  /** The leader has other entries in place of some that are applied here. */
-  replaced(from: NodeId): void
-  /** How long a read waits for a leader's answer. */
-  readMs?(): number
-  /** How long a leader that runs ahead may go on without a majority. */
-  aloneMs?(): number
-  /** It votes and keeps the log for the others, and has no rows: what is agreed is applied nowhere. */
-  readonly isWitness?: boolean | undefined
-  /** One of many beside the group of range 1 (replication/ranges): that one's lease speaks for it, and all share a turn's fsync. */
-  readonly isBeside?: boolean
-  /** The member that waits for each commit in its own copy. */
-  reader?(): NodeId | undefined
-  /** In place of setImmediate: groups that work in one go share a write to each node. */
-  soon?(work: () => void): void
-  /** `leadsForMs` holds no longer. Called before anybody is told. */
-  leaseEnded?(): void
-  /** Entries were applied. */
-  applied?(): void
-  /** Clients have sent something that is not read yet: perhaps more commits. */
-  hasArrivals?(): boolean
-  /** A change of members was applied. */
-  membersChanged?(): void
-  /** The disk failed, and the group has closed. */
-  failed(error: Error): void
-  /** Waits until these batches may be applied: readers may be in the way of garbage collection. */
-  mayApply?(batches: readonly Batch[]): Promise<void> | undefined
-}
-
-interface WaitingRead {
-  readonly resolve: () => void
-  readonly reject: (error: Error) => void
-  ticks: number
-  /** What has to be applied, once the leader has said it. */
-  index?: number | undefined
-}
-/** Entries for the disk, and what runs once they are there. */
-interface Save {
-  readonly entries: readonly Entry[]
-  readonly state: HardState | undefined
-  readonly mustSync: boolean
-  readonly afterwards: readonly (() => void)[]
-}
+export type { GroupMessage, GroupOptions }
 
 export class Group {
   readonly #options: GroupOptions
@@ -137,12 +61,7 @@ export class Group {
   #awaited: ReadonlySet<NodeId> = new Set()
   /** Newest; its commit index may not be on disk. */
   #state: HardState | undefined
-  /** In order; the first one is being given to the disk. */
-  readonly #toSave: Save[] = []
-  /** Used again and again: memory that is new costs more than what is written to it. */
-  #saveBatch: Batch
-  /** What waits for the newest write that is under way or to come. */
-  #lastWrite: (() => void)[] | undefined
+  readonly #saver: Saver
   readonly #toApply: Entry[] = []
   /** Up to there entries were given to be applied. */
   #handed: number
@@ -155,9 +74,7 @@ export class Group {
   #synced = 0
   /** When a majority was last heard of, by the steady clock. */
   #inTouchAt = performance.now()
-  /** Agreed parts of a commit whose last one is still to come. */
-  #row: { readonly term: number; readonly batch: WriteBatch } | undefined
-  #isSaving = false
+  readonly #rows: Rows
   #isApplying = false
   #isScheduled = false
   #isDeferring = false
@@ -172,10 +89,9 @@ export class Group {
   #role: Role = 'follower'
   #leader: NodeId | undefined
   #cancelTick: () => void = () => {}
-  readonly #reads = new Map<number, WaitingRead>()
+  readonly #reads: Reads
   /** Runs when what is being applied is done. */
   readonly #afterApplying: (() => void)[] = []
-  #readId = 0
   /** The newest that `learn` was told. */
   #known: Position = { index: 0, term: 0 }
 
@@ -183,7 +99,14 @@ export class Group {
     this.#options = options
     this.#store = store
     this.#machine = options.machine
-    this.#saveBatch = options.engine.createBatch()
+    this.#saver = new Saver({
+      engine: options.engine,
+      store,
+      isUrgent: options.isBeside !== true,
+      neededFrom: () => this.#neededFrom(),
+      synced: (entries) => this.#noteSynced(entries),
+      failed: (error) => this.#fail(error),
+    })
     const isAlone = store.members.voters.size === 1 && store.members.voters.has(options.id)
     this.#leases = new Leases(options.id, store.state.term, !isAlone && options.isBeside !== true)
     this.#leases.onEnd = options.leaseEnded
@@ -208,6 +131,8 @@ export class Group {
       sendsTogether: true,
     })
     this.#commits = new Commits(this.#raft)
+    this.#rows = new Rows(this.#commits)
+    this.#reads = new Reads(this.#raft)
     this.#tick()
   }
 
@@ -276,7 +201,7 @@ export class Group {
       this.#raft.mayLeadAlone = this.#runsAhead && now - this.#inTouchAt < (this.#options.aloneMs?.() ?? 0)
       if (this.#options.mayStand?.() !== false) this.#raft.tick()
       const beats = Math.round(BEAT_MS / tickMs)
-      if (++this.#ticked % beats === 0) this.#askAgain()
+      if (++this.#ticked % beats === 0) this.#reads.beat(() => (this.#options.readMs?.() ?? READ_MS) / BEAT_MS)
       if (this.#ticked % (beats * LEASE_BEATS) === 0) this.#askForTime()
       this.#schedule()
       this.#tick()
@@ -406,12 +331,8 @@ export class Group {
   /** Resolves when everything is applied here that was acknowledged anywhere before the call. */
   readBarrier(): Promise<void> {
     if (this.#isClosed) return Promise.reject(notLeader(undefined, 'this node takes no part in its cluster now'))
-    return new Promise((resolve, reject) => {
-      const id = ++this.#readId
-      this.#reads.set(id, { resolve, reject, ticks: 0 })
-      this.#raft.read(id)
-      this.#schedule()
-    })
+    this.#schedule()
+    return this.#reads.add()
   }
 
   /** This node leads, and nobody can have taken its place. False: nobody knows; `readBarrier` finds out. */
@@ -450,18 +371,6 @@ export class Group {
     } else if (this.#raft.leader === from && this.#raft.role === 'follower') {
       this.#leases.promise(term)
       this.#options.send({ kind: 'lease-answer', from: this.#options.id, to: from, term, round })
-    }
-  }
-
-  /** A question or its answer may have been lost, or there was no leader. */
-  #askAgain(): void {
-    for (const [id, read] of this.#reads) {
-      // It is catching up, however long that takes.
-      if (read.index !== undefined && this.#raft.leader !== undefined) continue
-      if (++read.ticks * BEAT_MS >= (this.#options.readMs?.() ?? READ_MS)) {
-        this.#reads.delete(id)
-        read.reject(notLeader(undefined, 'no leader has answered'))
-      } else if (read.ticks % ASK_AGAIN_BEATS === 0) this.#raft.read(id)
     }
   }
 
@@ -529,13 +438,9 @@ export class Group {
     this.#state = ready.state ?? this.#state
     // What is agreed is found out again after a restart: noting it alone would be a write of its own for each commit.
     if (ready.entries.length > 0 || ready.mustSync || (ready.state !== undefined && this.#store.hasRunAhead))
-      this.#save({ ...ready, state: this.#state }, afterwards)
-    else if (this.#lastWrite !== undefined) this.#lastWrite.push(afterwards)
-    else afterwards()
-    for (const { id, index } of ready.reads) {
-      const read = this.#reads.get(id)
-      if (read !== undefined) read.index ??= index
-    }
+      this.#saver.save({ entries: ready.entries, state: this.#state, mustSync: ready.mustSync }, afterwards)
+    else this.#saver.whenSaved(afterwards)
+    this.#reads.answered(ready.reads)
     if (ready.committed.length > 0) {
       this.#agreed.push(ready.committed)
       this.#hand(ready.committed)
@@ -578,57 +483,11 @@ export class Group {
     this.#options.send(message.kind === 'vote-answer' ? { ...message, promised: this.#leases.promised } : message)
   }
 
-  #save({ entries, state, mustSync }: Ready, afterwards: () => void): void {
-    const waiting = [afterwards]
-    this.#lastWrite = waiting
-    for (let left = entries; ; ) {
-      const some = within(left, SAVED_BYTES)
-      left = left.slice(some.length)
-      const isLast = left.length === 0
-      // What is committed must be there.
-      const commit = isLast ? state?.commit : Math.min(state?.commit ?? 0, some.at(-1)!.index)
-      this.#toSave.push({
-        entries: some,
-        state: state && { ...state, commit: commit! },
-        // One sync covers everything before it.
-        mustSync: mustSync && isLast,
-        afterwards: isLast ? waiting : [],
-      })
-      if (isLast) break
-    }
-    if (!this.#isSaving) this.#saveNext()
-  }
-
-  /** A turn of the event loop for each, so that a large commit holds nothing else up. */
-  #saveNext(): void {
-    const save = this.#toSave.shift()
-    this.#isSaving = save !== undefined
-    if (save === undefined || this.#isClosed) return
-    const { engine } = this.#options
-    const { entries, state, mustSync, afterwards } = save
-    const batch = this.#saveBatch
-    batch.clear()
-    this.#store.put(batch, entries, state)
-    this.#store.trim(batch, this.#neededFrom())
-    batch.isUrgent = this.#options.isBeside !== true
-    engine.writeThen(batch, mustSync ? 'synced' : 'buffered', (error) => {
-      if (this.#isClosed) return
-      if (error !== undefined) {
-        this.#fail(error)
-        return
-      }
-      this.#store.saved(entries)
-      if (mustSync && this.#runsAhead && this.#leads) {
-        this.#synced = entries.at(-1)?.index ?? this.#synced
-        this.#runAhead()
-        this.#apply()
-      }
-      if (this.#lastWrite === afterwards) this.#lastWrite = undefined
-      for (const run of afterwards) run()
-    })
-    if (batch.bytes > 2 * SAVED_BYTES) this.#saveBatch = engine.createBatch()
-    if (this.#toSave.length > 0) setImmediate(() => this.#saveNext())
-    else this.#isSaving = false
+  #noteSynced(entries: readonly Entry[]): void {
+    if (!this.#runsAhead || !this.#leads) return
+    this.#synced = entries.at(-1)?.index ?? this.#synced
+    this.#runAhead()
+    this.#apply()
   }
 
   /** The first entry that a member lacks to which entries are on their way. */
@@ -644,15 +503,10 @@ export class Group {
   }
 
   #apply(): void {
-    this.#serveReads()
+    this.#reads.serve(this.#store.applied)
     const waiting = this.#toApply
     if (this.#isApplying || this.#isClosed || waiting.length === 0) return
-    if (
-      this.#role === 'follower' &&
-      this.#reads.size === 0 &&
-      this.#row === undefined &&
-      this.#passed >= this.#known.index
-    ) {
+    if (this.#role === 'follower' && this.#reads.isEmpty && !this.#rows.isInRow && this.#passed >= this.#known.index) {
       if (this.#isDeferring) return
       this.#defer()
     }
@@ -665,7 +519,7 @@ export class Group {
     const { count, batches, upTo } =
       this.#options.isWitness === true
         ? { count: waiting.length, batches: [], upTo: waiting.at(-1)!.index }
-        : this.#putTogether(waiting)
+        : this.#rows.putTogether(waiting)
     const entries = waiting.splice(0, count)
     if (upTo === undefined) {
       // Heartbeats go out between the parts of a large commit.
@@ -680,44 +534,6 @@ export class Group {
     const wait = isLoadAhead ? this.#store.noteLoading(upTo, this.#options.engine) : this.#options.mayApply?.(batches)
     if (wait === undefined) apply()
     else wait.then(apply, (error: Error) => this.#fail(error))
-  }
-
-  /**
-   * What the first `count` entries come to, and up to where all is whole; undefined: they are in the midst of a row. A row's
-   * batch grows as its parts are agreed, and is applied alone: to copy it all at once would hold everything up. So is a load.
-   */
-  #putTogether(entries: readonly Entry[]): {
-    readonly count: number
-    readonly batches: Batch[]
-    readonly upTo: number | undefined
-  } {
-    const batches: Batch[] = []
-    let upTo: number | undefined
-    let count = 0
-    let copiedBytes = 0
-    for (const entry of entries) {
-      const { index, term, data, change, goesOn, load } = entry
-      const row = this.#row?.term === term ? this.#row.batch : undefined
-      const isInRow = row !== undefined || goesOn !== undefined
-      const isAlone = isInRow || load !== undefined
-      if ((isAlone && batches.length > 0) || copiedBytes >= COPIED_BYTES) break
-      copiedBytes += data.length
-      count++
-      let batch = row
-      if (change === undefined && data.length > 0) {
-        const part = this.#commits.batchOf(entry)
-        if (isInRow) {
-          batch ??= new WriteBatch(data.length + goesOn! + ROOM_BYTES)
-          batch.append(part)
-        } else batch = part
-      }
-      this.#row = goesOn === undefined ? undefined : { term, batch: batch! }
-      if (goesOn !== undefined) continue
-      if (batch !== undefined) batches.push(batch)
-      upTo = index
-      if (isAlone) break
-    }
-    return { count, batches, upTo }
   }
 
   #applyNow(entries: readonly Entry[], batches: Batch[], upTo: number, load: Load | undefined): void {
@@ -800,14 +616,6 @@ export class Group {
     this.#options.roleChanged('leader', this.#options.id)
   }
 
-  #serveReads(): void {
-    for (const [id, { index, resolve }] of this.#reads) {
-      if (index === undefined || index > this.#store.applied) continue
-      this.#reads.delete(id)
-      resolve()
-    }
-  }
-
   /** In order, what is applied here and known to be where it must be. */
   #answer(): void {
     let safe = this.#runsAhead ? this.#passed : this.#raft.log.applied
@@ -819,8 +627,7 @@ export class Group {
     const before = { role: this.#role, leader: this.#leader }
     this.#role = role
     this.#leader = leader
-    // What the last leader had run ahead with may never come.
-    for (const read of this.#reads.values()) read.index = undefined
+    this.#reads.leaderChanged()
     if (role === 'leader') return // heard of when it has applied its first entry
     this.#leads = false
     this.#synced = 0
@@ -833,8 +640,7 @@ export class Group {
   /** Tells everyone who waits that no answer will come. */
   #giveUp(why: string): void {
     this.#commits.end()
-    for (const { reject } of this.#reads.values()) reject(notLeader(this.#leader, why))
-    this.#reads.clear()
+    this.#reads.giveUp(this.#leader, why)
   }
 
   #fail(error: Error): void {
@@ -890,6 +696,7 @@ export class Group {
 
   close(): void {
     this.#isClosed = true
+    this.#saver.close()
     this.#leads = false
     this.#leases.end()
     this.#leader = undefined
