@@ -112,7 +112,8 @@ export class Classics implements Seen {
   /** `from`: only where the register has this. */
   async #change(client: pg.Client, from: number | undefined): Promise<void> {
     const to = this.#workload.chance.below(VALUES)
-    const [called, what] = [++this.#now, `${from ?? 'any'} to ${to}`]
+    const what = `${from ?? 'any'} to ${to}`
+    const call = { called: ++this.#now, overwrites: from === undefined }
     const fits = (state: number): boolean => (from ?? state) === state
     const changed = (state: number) => (fits(state) ? to : undefined)
     const unchanged = (state: number) => (fits(state) ? undefined : state)
@@ -121,9 +122,9 @@ export class Classics implements Seen {
         `update east set value = ${to} where name = 'register' and value = ${from ?? 'value'}`,
       )
       const step = rowCount === 1 ? changed : unchanged
-      this.register.push({ what: `${what}: ${rowCount}`, called, answered: ++this.#now, step })
+      this.register.push({ what: `${what}: ${rowCount}`, ...call, answered: ++this.#now, step })
     } catch (error) {
-      if (!isRefused(error)) this.register.push({ what, called, answered: Infinity, step: changed })
+      if (!isRefused(error)) this.register.push({ what, ...call, answered: Infinity, step: changed })
       throw error
     }
   }

@@ -39,7 +39,7 @@ function registerOperation({ called, what, value }: Call, answered: number, fail
     write: () => value,
     cas: (state) => (failed ? (state === from ? undefined : state) : state === from ? to : undefined),
   }
-  return { called, answered, step: steps[what]! }
+  return { called, answered, overwrites: what === 'write', step: steps[what]! }
 }
 
 // ── Keys and texts ───────────────────────────────────────────────────────────────────────────────────────────────
@@ -54,7 +54,7 @@ export function keyHistory(log: string): (Operation<string> & { key: string })[]
     answered: number,
   ) => {
     const step = what === 'put' ? () => value : (state: string) => state + value
-    operations.push({ ...call, answered, step })
+    operations.push({ ...call, answered, overwrites: what === 'put', step })
   }
   for (const [at, line] of log.split('\n').entries()) {
     const found = /:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (?:nil|"(.*)")/.exec(line)

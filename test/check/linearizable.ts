@@ -13,6 +13,8 @@ export interface Operation<State extends string | number> {
   readonly called: number
   /** Infinity: no answer came. It may have been carried out at any time since, or never. */
   readonly answered: number
+  /** It fits any state. Where it changes nothing now, it may still have changed a later one. */
+  readonly overwrites?: boolean
   /** The state after it; undefined where its answer could not have been given. */
   step(state: State): State | undefined
 }
@@ -41,7 +43,7 @@ export function isLinearizable<State extends string | number>(
       if (taken[at] === 1 || sorted[at]!.called > deadline) continue
       const next = sorted[at]!.step(state)
       if (next === undefined) continue
-      if (next !== state) changes.push({ at, next })
+      if (next !== state || sorted[at]!.overwrites === true) changes.push({ at, next })
       else if (at < answered) {
         // What fits and changes nothing can as well happen now.
         changes.splice(0, Infinity, { at, next })

@@ -99,6 +99,17 @@ test('a bank that is off, a long fork and a stale register are each found', () =
   expect(names({ register: stale })).toEqual(['register'])
 })
 
+test('a write of the value that is there may come behind one that it overlaps', () => {
+  const write = (value: number, called: number) => ({
+    called,
+    answered: called + 2,
+    overwrites: true,
+    step: () => value,
+  })
+  const read = { called: 5, answered: 6, step: (state: number) => (state === 0 ? 0 : undefined) }
+  expect(isLinearizable([write(3, 1), write(0, 2), read], 0)).toBe(true)
+})
+
 test('a register', () => {
   const never = Infinity
   expect(isLinearizable([write(0, 1, 5), read(2, 3, 5)], 0)).toBe(true)
