@@ -18,7 +18,7 @@ export class PaperCluster {
   coordinator = nodeId(1)
   isBalancing = true
   limits: Limits = { rangeBytes: 64 * MB, rangeWrites: 2500, ranges: 1_000_000 }
-  /** How long each plan took. */
+  /** The processor time of each plan. */
   readonly plansMs: number[] = []
   readonly #plan = createPlanner()
   #lastNode = 0
@@ -88,9 +88,10 @@ export class PaperCluster {
   round(): readonly Step[] {
     const { nodes, ranges, coordinator, isBalancing, limits } = this
     const picture: Picture = { nodes, ranges, coordinator, isBalancing, limits }
-    const began = performance.now()
+    const began = process.cpuUsage()
     const steps = this.#plan(picture)
-    this.plansMs.push(performance.now() - began)
+    const { user, system } = process.cpuUsage(began)
+    this.plansMs.push((user + system) / 1000)
     const byRange = new Map<RangeId, Step>(steps.map((step) => [step.range, step]))
     const merged = new Set(steps.flatMap((step) => (step.kind === 'merge' ? [step.next] : [])))
     this.ranges = ranges.flatMap((range, place) => {
