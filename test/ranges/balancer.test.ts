@@ -15,7 +15,13 @@ const RANGES = [...' abcdefgm'].map((from, at, starts) => ({
 }))
 
 /** The first wish that it stores for that range. */
-function firstWish(wanted: number, isBalancing: boolean, draining: readonly number[]): Promise<unknown> {
+function firstWish(
+  wanted: number,
+  isBalancing: boolean,
+  draining: readonly number[],
+  halfJoined: readonly number[] = [],
+  act = (balancer: Balancer): unknown => balancer.look(),
+): Promise<unknown> {
   const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() } as unknown as Log
   const never = new Promise(() => {})
   return new Promise((resolve) => {
@@ -27,11 +33,11 @@ function firstWish(wanted: number, isBalancing: boolean, draining: readonly numb
       self: 1,
       version: PLACES_VERSION,
       agreement: { draining },
-      group: { members: { voters: new Set(ALL), outgoing: new Set(), learners: new Set() } },
-      contacts: () => new Map(ALL.map((node) => [node, { name: `node${node}` }])),
+      group: { members: { voters: new Set(ALL), outgoing: new Set(), learners: new Set(halfJoined) } },
+      contacts: () => new Map([...ALL, ...halfJoined].map((node) => [node, { name: `node${node}` }])),
       nameOf: (node: number) => `node${node}`,
       absentMs: () => 0,
-      isReady: () => true,
+      isReady: (node: number) => ALL.includes(node),
       placeOf: ({ placement }: (typeof RANGES)[number]) => ({
         leader: placement?.leader ?? 1,
         members: placement?.holders ?? ALL,
@@ -52,7 +58,7 @@ function firstWish(wanted: number, isBalancing: boolean, draining: readonly numb
       written() {},
     } as unknown as BalancerOptions)
     balancer.look()
-    setImmediate(() => balancer.look())
+    setImmediate(() => act(balancer))
   })
 }
 
@@ -63,4 +69,10 @@ test('an empty range comes to the one that all hold, not that one to its single 
 
 test('ranges are repaired while the coordinator fails to hand over', async () => {
   expect(await firstWish(2, false, [1])).toEqual([3, 2])
+})
+
+test('a node whose first copy was broken off is given no range', async () => {
+  const move = { kind: 'move', holders: [...ALL, 4], leader: 2, reason: '', isByHand: true } as never
+  const byHand = (balancer: Balancer) => balancer.move(balancer.picture().ranges.at(-1)!, move)
+  expect(await firstWish(9, false, [], [4], byHand)).toEqual(ALL)
 })

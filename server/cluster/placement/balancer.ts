@@ -142,8 +142,12 @@ export class Balancer {
   // ── Steps ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Resolves when the range is there. False: a later step has taken its place. */
-  move(range: CountedRange, { kind, holders, leader, reason, isByHand }: Move): Promise<boolean> {
-    const { kv, jobs } = this.#options
+  move(range: CountedRange, { kind, leader, reason, isByHand, ...move }: Move): Promise<boolean> {
+    const { kv, jobs, roster } = this.#options
+    // Of what all hold, a node without a vote that is away may have nothing: a person would wait for it in vain.
+    const holders = move.holders.filter(
+      (node) => !isByHand || range.isPlaced || roster.group.members.voters.has(node) || roster.isReady(node),
+    )
     const arriving = holders.filter((node) => !range.holders.includes(node))
     const job = jobOf(range, kind, this.#wayOf(range, holders, leader), reason, arriving.length * range.bytes)
     const wish = { holders, leader, byHandAt: isByHand ? Date.now() : range.state.placement?.byHandAt }
