@@ -13,10 +13,11 @@ interface Samples {
   of(figures: ClusterFigures): readonly Sample[]
 }
 
-const ofRanges = (value: (overview: Overview) => Sample[1]): Samples => ({
+const ofCluster = (value: (figures: ClusterFigures) => Sample[1]): Samples => ({
   labelNames: [],
-  of: ({ overview }) => [[{}, overview && value(overview)]],
+  of: (figures) => [[{}, value(figures)]],
 })
+const ofRanges = (value: (overview: Overview) => Sample[1]): Samples => ofCluster(({ overview }) => overview && value(overview))
 const ofNodes = (value: (node: ClusterNode) => Sample[1]): Samples => ({
   labelNames: ['node'],
   of: ({ nodes }) => nodes.map((node) => [{ node: node.name }, value(node)]),
@@ -44,6 +45,7 @@ const METRICS: readonly (readonly [name: string, help: string, samples: Samples]
   ['alopex_ranges', 'Ranges of the cluster', ofRanges(({ ranges }) => ranges)],
   ['alopex_ranges_under_replicated', 'Ranges that lack a copy', ofRanges(({ underReplicated }) => underReplicated)],
   ['alopex_ranges_without_leader', 'Ranges that nobody leads', ofRanges(({ withoutLeader }) => withoutLeader)],
+  ['alopex_remote_reads_total', 'Round trips for rows that the coordinator lacks', ofCluster((of) => of.remoteReads)],
   ['alopex_jobs_running', 'Moves, splits and merges under way', ofJobs('running')],
   ['alopex_jobs_done_total', 'Moves, splits and merges that are done', ofJobs('done')],
   ['alopex_jobs_failed_total', 'Moves, splits and merges that have failed', ofJobs('failed')],

@@ -490,6 +490,7 @@ export class Node implements Cluster {
     // Every message of a session asks for it.
     return (this.#distribution ??= {
       isFull: () => this.#ranges?.isFull === true,
+      remoteReads: () => this.#state.courier?.reads ?? 0,
       untilCopied: (spans, copies, timeoutMs) => this.#copies.until(spans, copies, timeoutMs),
       nodesOf: (range) => {
         const { leader, members } = this.#roster.placeOf(range)

@@ -300,7 +300,8 @@ class Node implements EmbeddedDatabase, Server {
   clusterFigures(): ClusterFigures | undefined {
     const { cluster } = this
     if (cluster === undefined || cluster.isReplica) return undefined
-    return { nodes: cluster.nodes(), overview: cluster.distribution?.sharding.overview() }
+    const { distribution } = cluster
+    return { nodes: cluster.nodes(), overview: distribution?.sharding.overview(), remoteReads: distribution?.remoteReads() }
   }
 
   extents(replicas: number): readonly TableExtent[] {

@@ -143,9 +143,11 @@ export interface LostChange {
 export interface Distribution {
   /** There is no room for another one. */
   isFull(): boolean
-  /** By their names. */
+  /** Round trips that this node has made for rows that it does not hold. */
+  remoteReads(): number
   /** So many nodes have all that is committed there by now. False: fewer have said so in time. */
   untilCopied(spans: readonly KeySpan[], copies: number, timeoutMs: number): Promise<boolean>
+  /** By their names. */
   nodesOf(range: RangeState): { readonly leader: string | undefined; readonly members: readonly string[] }
   readonly sharding: Sharding
 }
@@ -155,6 +157,7 @@ export interface ClusterFigures {
   readonly nodes: readonly ClusterNode[]
   /** Of a distributed cluster. */
   readonly overview: Overview | undefined
+  readonly remoteReads: number | undefined
 }
 
 export interface Cluster {

@@ -30,6 +30,7 @@ export class Courier {
   readonly #worker: Worker
   readonly #ended: Promise<unknown>
   readonly #waitMs: number
+  readonly #reads = new Float64Array(new SharedArrayBuffer(8))
   #ask: Ask | undefined
   #peers: Order | undefined
 
@@ -46,6 +47,7 @@ export class Courier {
         self: roster.self,
         address: { host: network?.listen, port: wanted },
         whereabouts: roster.whereabouts.share(),
+        reads: this.#reads,
       } satisfies CourierData,
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MB },
     })
@@ -58,6 +60,11 @@ export class Courier {
       this.port = port
       if (refusal !== undefined) log.warn(`other nodes read from this one on port ${port}, not ${wanted}: ${refusal}`)
     })
+  }
+
+  /** That it has carried to other nodes. */
+  get reads(): number {
+    return this.#reads[0]!
   }
 
   /** For the main thread. */

@@ -15,6 +15,8 @@ export interface CourierData {
   readonly self: NodeId
   readonly address: MeshAddress
   readonly whereabouts: WhereaboutsMemory
+  /** In shared memory: how many reads it has carried for this node's threads. */
+  readonly reads: Float64Array
 }
 
 /** A thread's end of its line to the courier, who counts the bell up with each reply. */

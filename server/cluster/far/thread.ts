@@ -21,7 +21,7 @@ const READING_MS = 100
 const report = (what: Report): void => parentPort!.postMessage(what)
 
 export async function serveCourier(): Promise<void> {
-  const { path, cluster, secret, self, address, whereabouts: memory } = workerData as CourierData
+  const { path, cluster, secret, self, address, whereabouts: memory, reads } = workerData as CourierData
   const engine = openRocksEngine({ path })
   const whereabouts = new Whereabouts(memory)
   const errands = new Errands(self, steadyClock, (to, question) => mesh.send(to, question))
@@ -68,7 +68,11 @@ export async function serveCourier(): Promise<void> {
     for (const node of known.keys()) mesh.send(node, { isReading: true } satisfies Reading)
   }
   parentPort!.on('message', (order: Order) => {
-    if (order.kind === 'line') serveLine(order.end, errands, order.isMain ? tellReading : () => {})
+    if (order.kind === 'line')
+      serveLine(order.end, errands, () => {
+        reads[0]!++
+        if (order.isMain) tellReading()
+      })
     else if (order.kind === 'close') void Promise.all([mesh.close(), engine.close()]).then(() => process.exit())
     else {
       errands.names = order.names
