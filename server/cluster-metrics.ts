@@ -17,7 +17,8 @@ const ofCluster = (value: (figures: ClusterFigures) => Sample[1]): Samples => ({
   labelNames: [],
   of: (figures) => [[{}, value(figures)]],
 })
-const ofRanges = (value: (overview: Overview) => Sample[1]): Samples => ofCluster(({ overview }) => overview && value(overview))
+const ofRanges = (value: (overview: Overview) => Sample[1]): Samples =>
+  ofCluster(({ overview }) => overview && value(overview))
 const ofNodes = (value: (node: ClusterNode) => Sample[1]): Samples => ({
   labelNames: ['node'],
   of: ({ nodes }) => nodes.map((node) => [{ node: node.name }, value(node)]),

@@ -301,7 +301,11 @@ class Node implements EmbeddedDatabase, Server {
     const { cluster } = this
     if (cluster === undefined || cluster.isReplica) return undefined
     const { distribution } = cluster
-    return { nodes: cluster.nodes(), overview: distribution?.sharding.overview(), remoteReads: distribution?.remoteReads() }
+    return {
+      nodes: cluster.nodes(),
+      overview: distribution?.sharding.overview(),
+      remoteReads: distribution?.remoteReads(),
+    }
   }
 
   extents(replicas: number): readonly TableExtent[] {

@@ -66,6 +66,16 @@ export interface ScanOptions {
    * with zeros to that length. The engine may keep them for the next scan. Only for an `at` as `ahead` wants it.
    */
   readonly valueBytes?: number | undefined
+  /** The scan is one of these. Only for an `at` as `ahead` wants it. */
+  readonly itinerary?: Itinerary | undefined
+}
+
+/** Spans that are scanned one after the other, in the scans' direction. An engine that has to ask for rows asks for many at once. */
+export interface Itinerary {
+  /** How many there are in all, at most. */
+  readonly length: number
+  /** Those after the one whose turn it is. */
+  coming(): Iterable<Pick<ScanOptions, 'from' | 'to'>>
 }
 
 /** Of more `valueBytes` no engine keeps anything (native/narrow.h). */

@@ -9,7 +9,7 @@
  *     if (waiting !== undefined) yield waiting              // the executor hands promises up as pauses
  */
 
-import type { BlockCounts, Found, Page, Scanner } from '../engine/engine.ts'
+import type { BlockCounts, Found, Itinerary, Page, Scanner } from '../engine/engine.ts'
 import type { Key, Timestamp, TxnId } from '../keys/brand.ts'
 import type { LockStrength, TableLockMode, WaitPolicy } from '../mvcc/lock-modes.ts'
 import type { WritesMark } from '../mvcc/write-buffer.ts'
@@ -59,6 +59,7 @@ export interface SpanOptions {
   readonly valueBytes?: number | undefined
   /** false: the other cores have work already, none is to read ahead. */
   readonly ahead?: boolean
+  readonly itinerary?: Itinerary | undefined
 }
 
 export type Isolation = 'read-committed' | 'repeatable-read' | 'serializable'

@@ -412,7 +412,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const { isPlain } = this
     const countOnly = isPlain && options?.countOnly === true
     const valueBytes = isPlain ? options?.valueBytes : undefined
-    return this.#scan({ from, to, at, reverse, ahead: options?.ahead ?? true, countOnly, valueBytes }, this.#hidden)
+    const ahead = options?.ahead ?? true
+    return this.#scan(
+      { from, to, at, reverse, ahead, countOnly, valueBytes, itinerary: options?.itinerary },
+      this.#hidden,
+    )
   }
 
   scanNewest({ from, to }: Span): Scanner {

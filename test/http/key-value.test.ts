@@ -223,6 +223,35 @@ describe('graphs', () => {
     expect((await http(server, 'GET /v1/graph/traverse?from=agent-a', undefined, basic('app'))).status).toBe(403)
   })
 
+  test.each([
+    ['numeric', '1.0', '1.00', '2', '2.0'],
+    ['float8', '0', '-0', '2', '2'],
+    ['interval', '1 day', '24:00:00', '1 mon', '30 days'],
+    ['text collate any_case', 'A', 'a', 'B', 'b'],
+  ])('equal values of %s are one node', async (type, first, firstAgain, second, secondAgain) => {
+    await sql(
+      server,
+      `create collation if not exists any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+       drop table if exists spelt; create table spelt (source ${type}, target ${type});
+       insert into spelt values ('${firstAgain}', '${secondAgain}'), ('${first}', '${second}'), ('${secondAgain}', '${firstAgain}')`,
+    )
+    for (const direction of ['outbound', 'inbound', 'both']) {
+      const { nodes, edges } = (
+        await walk(`edges=spelt&from=${encodeURIComponent(first)}&depth=5&direction=${direction}`)
+      ).json
+      const [, { id: other }] = nodes
+      expect([second, secondAgain]).toContain(other)
+      expect(nodes).toEqual([first, other].map((id, depth) => ({ id, depth })))
+      expect(edges.map(({ source, target }: Record<string, string>) => [source, target]).sort()).toEqual(
+        [
+          [first, other],
+          [first, other],
+          [other, first],
+        ].sort(),
+      )
+    }
+  })
+
   test('a level is asked for range by range, and gives what the whole table gives', async () => {
     const rows = 'select i / 3, i * 7 % 20 from generate_series(0, 59) i'
     await sql(

@@ -8,7 +8,7 @@ import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { PageBuilder, rowsOf } from '../../storage/engine/page.ts'
 import { key, type NodeId, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { type Clock, systemClock } from '../../storage/keys/clock.ts'
-import { TABLES } from '../../storage/keys/map.ts'
+import { type KeySpan, TABLES } from '../../storage/keys/map.ts'
 import { readDirectory, split, writeChange } from '../../storage/router/directory.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
 import { answerRead, askInTurn, type Read } from '../../storage/router/far/reads.ts'
@@ -169,6 +169,41 @@ describe('rows on other nodes', () => {
     for (let n = 0; n < 400; n++) same(n, { at: timestamp(35) })
     expect(reads.length).toBeLessThan(25)
     for (let n = 0; n < 400; n += 3) same(n, { tombstones: n % 2 === 0 })
+  })
+
+  /** As an index scan goes through a list. */
+  function visited(engine: Engine, spans: readonly KeySpan[], options: Partial<ScanOptions> = {}) {
+    let next = 0
+    const itinerary = { length: spans.length, coming: () => spans.slice(next) }
+    return spans.map((span) => {
+      next++
+      return scanned(engine, { ...span, ...options, itinerary })
+    })
+  }
+  const spansBetween = (cuts: readonly number[]): KeySpan[] =>
+    cuts.flatMap((n, i) => (i % 2 === 1 ? [{ from: rowKey(cuts[i - 1]!), to: rowKey(n) }] : []))
+
+  test('a list of spans is one read for each range', async () => {
+    const { far, holders, reads } = await cluster([1], [0, 1, 2])
+    const spans = spansBetween(Array.from({ length: 150 }, (_, n) => n * 2))
+    expect(visited(far, spans)).toEqual(visited(holders[1]!.engine, spans))
+    expect(reads.length).toBe(2)
+  })
+
+  test('it has the same rows whatever its spans, also from a holder of an earlier release', async () => {
+    const cuts = fc.uniqueArray(fc.nat(ROWS + 20), { minLength: 10, maxLength: 40 })
+    const property = fc.asyncProperty(cuts, fc.boolean(), fc.boolean(), async (numbers, reverse, isOlder) => {
+      const { holders, whereabouts } = await cluster([], [0, 1, 2])
+      const { engine, whereabouts: there } = holders[1]!
+      const ask = askInTurn((_, read) =>
+        answerRead(engine, there, isOlder ? ({ ...read, further: undefined } as Read) : read),
+      )
+      const far = withFarRanges(holders[0]!.engine, { whereabouts, ask, clock: systemClock })
+      const spans = spansBetween(numbers.toSorted((a, b) => a - b))
+      if (reverse) spans.reverse()
+      expect(visited(far, spans, { reverse })).toEqual(visited(engine, spans, { reverse }))
+    })
+    await fc.assert(property)
   })
 
   test.each([

@@ -1,6 +1,7 @@
 /**
  * Walks any table of edges breadth first, in one snapshot and with the caller's rights. A level's nodes are grouped by the ranges
- * where their edges lie (session/functions/spread-functions.ts), and each group is one query. Its rows, by their `kind`:
+ * where their edges lie (session/functions/spread-functions.ts), and each group is one query. A node that holds such a
+ * range looks the whole group up in its index and sends the edges that it finds (storage/router/far/foresight.ts). Rows, by their `kind`:
  *
  *     start      the first one
  *     edge       each once, with the step that took it and the node that it led to
@@ -10,6 +11,7 @@
  * No node is left twice, so cycles end; a walk that is too large is an error, never a part of the answer. The caller's search_path
  * holds, for the sake of his table, so functions are named with their schema.
  */
+import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { BuiltinFunction } from '../system-tables/function-view.ts'
 
 export const GRAPH_SCRIPT = `
@@ -18,8 +20,22 @@ CREATE TABLE IF NOT EXISTS alopex.edges (
 );
 CREATE INDEX IF NOT EXISTS edges_target ON alopex.edges (target);`
 
-/** Another node is asked for each node's edges by itself. For more than so many, it is quicker to read all that lies between them. */
-const LOOK_UPS_MAX = 1000
+/**
+ * Formats of a query for the edges of some nodes. Their arguments: the near column, the far one, the table, the nodes' type, the source's
+ * column and the target's. Parameters: the nodes, those that no edge is to lead to, a limit, and all nodes that were met before.
+ */
+const OF_NODES = `FROM %3$s e WHERE e.%1$I = ANY ($1::%4$s[])
+  AND e.%2$I IS NOT NULL AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) LIMIT $3`
+const EDGES = `SELECT e.%5$I::text, e.%6$I::text, pg_catalog.to_json(e.*) ${OF_NODES}`
+/** Equal values may print differently, as 1.0 and 1.00 do. A node keeps the text by which it was first met. */
+const RESPELT_EDGES = `SELECT * FROM (
+  SELECT pg_catalog.first_value(source_text) OVER (PARTITION BY source ORDER BY edge IS NOT NULL, source_text COLLATE "C"),
+    pg_catalog.first_value(target_text) OVER (PARTITION BY target ORDER BY edge IS NOT NULL, target_text COLLATE "C"), edge
+  FROM (
+    (SELECT e.%5$I, e.%6$I, e.%5$I::text, e.%6$I::text, pg_catalog.to_json(e.*) ${OF_NODES})
+    UNION ALL SELECT met::%4$s, met::%4$s, met, met, NULL FROM pg_catalog.unnest($4) met
+  ) ends (source, target, source_text, target_text, edge)
+) named WHERE edge IS NOT NULL`
 
 const ARGUMENTS = [
   ['edges', 'regclass'],
@@ -65,14 +81,13 @@ export const GRAPH_WALK: BuiltinFunction = {
 DECLARE
   callers_scans text := pg_catalog.current_setting('enable_seqscan');
   node_type text;
+  has_one_spelling boolean;
   is_known boolean;
   doubt text;
   way text;
   near text;
   far text;
   step text;
-  chosen text;
-  ends text[];
   part record;
   frontier text[];
   reached text[];
@@ -91,6 +106,10 @@ BEGIN
   IF max_edges NOT BETWEEN 0 AND 1000000 THEN RAISE invalid_parameter_value USING MESSAGE = 'max_edges must be from 0 to 1000000'; END IF;
   EXECUTE pg_catalog.format('SELECT pg_catalog.format_type(pg_catalog.pg_typeof(coalesce(e.%I, e.%I)), -1) FROM (SELECT) one LEFT JOIN (SELECT * FROM %s LIMIT 0) e ON true',
     source_column, target_column, edges) INTO node_type;
+  has_one_spelling := node_type IN ('smallint', 'integer', 'bigint', 'uuid', 'text', 'character varying') AND NOT EXISTS (
+    SELECT FROM pg_catalog.pg_attribute a WHERE a.attrelid = edges AND a.attname IN (source_column, target_column)
+      AND a.attcollation NOT IN (0, ${DEFAULT_COLLATION})
+      AND NOT (SELECT c.collisdeterministic FROM pg_catalog.pg_collation c WHERE c.oid = a.attcollation));
   EXECUTE pg_catalog.format('SELECT $1::%s::text', node_type) INTO node USING start;
   -- A scan of the whole table would need all of its ranges.
   IF pg_catalog.alopex_is_distributed() THEN PERFORM pg_catalog.set_config('enable_seqscan', 'off', true); END IF;
@@ -115,31 +134,21 @@ BEGIN
       far := CASE way WHEN 'outbound' THEN target_column ELSE source_column END;
       -- In both directions, the edges of these nodes have been told from their side.
       told := CASE WHEN direction <> 'both' THEN '{}' WHEN way = 'outbound' THEN behind ELSE pg_catalog.array_cat(behind, frontier) END;
-      step := pg_catalog.format('SELECT e.%2$I::text, e.%5$I::text, e.%6$I::text, pg_catalog.to_json(e.*) FROM %3$s e
-        WHERE e.%2$I IS NOT NULL AND e.%2$I NOT IN (SELECT pg_catalog.unnest($2::%4$s[])) AND ',
+      step := pg_catalog.format(CASE WHEN has_one_spelling THEN '${EDGES}' ELSE '${RESPELT_EDGES}' END,
         near, far, edges, node_type, source_column, target_column);
       FOR part IN SELECT s.*, pg_catalog.concat(s.ranges) AS name FROM pg_catalog.alopex_spread(edges, near, frontier) s LOOP
         reason := reasons[pg_catalog.array_position(failed, part.name)];
         IF reason IS NULL THEN
           kind := 'edge';
-          chosen := 'e.%1$I = ANY ($1::%2$s[]) LIMIT $3';
-          IF pg_catalog.cardinality(part.keys) > ${LOOK_UPS_MAX} AND pg_catalog.cardinality(part.ranges) = 1 AND pg_catalog.alopex_is_distributed() THEN
-            IF (SELECT c.relkind FROM pg_catalog.pg_class c WHERE c.oid = edges) = 'r'
-              AND NOT EXISTS (SELECT FROM pg_catalog.alopex_nodes n WHERE n.role = 'primary' AND n.name = ANY (part.holders)) THEN
-              -- In the order of the column's collation.
-              EXECUTE pg_catalog.format('SELECT ARRAY(SELECT v::text FROM (SELECT e.%I FROM %s e WHERE false
-                UNION ALL SELECT pg_catalog.unnest($1::%s[])) u (v) ORDER BY u.v)', near, edges, node_type) INTO ends USING part.keys;
-              chosen := 'e.%1$I BETWEEN $4::%2$s AND $5::%2$s AND (e.%1$I IN (SELECT pg_catalog.unnest($1::%2$s[]))) IS TRUE LIMIT $3';
-            END IF;
-          END IF;
           BEGIN
-            FOR node, source, target, detail IN EXECUTE step || pg_catalog.format(chosen, near, node_type)
-              USING part.keys, told, max_edges - taken + 1, ends[1], ends[pg_catalog.cardinality(ends)] LOOP
+            FOR source, target, detail IN EXECUTE step USING part.keys, told, max_edges - taken + 1,
+              CASE WHEN NOT has_one_spelling THEN pg_catalog.array_cat(pg_catalog.array_cat(behind, frontier), reached) END LOOP
               taken := taken + 1;
               IF taken > max_edges THEN
                 RAISE program_limit_exceeded USING MESSAGE = pg_catalog.format('the traversal has more than %s edges', max_edges),
                   HINT = 'Ask for less depth, or raise max_edges.';
               END IF;
+              node := CASE way WHEN 'outbound' THEN target ELSE source END;
               reached := pg_catalog.array_append(reached, node);
               RETURN NEXT;
             END LOOP;

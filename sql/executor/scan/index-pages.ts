@@ -9,6 +9,7 @@ import {
   PAGE_HEADER_BYTES,
   type Page,
   type Scanner,
+  type Span,
   type SpanOptions,
   type Txn,
 } from '../../../storage/kv/kv.ts'
@@ -93,6 +94,7 @@ export class IndexPages {
   /** Where they are whole keys. */
   #named: Generator<Page | Pause, void, undefined> | undefined
   #prefixes = NO_PREFIXES
+  #options: SpanOptions
   #begun = 0
   #scanner: Scanner | undefined
   #keys = FIRST_KEYS
@@ -104,6 +106,7 @@ export class IndexPages {
     this.#x = x
     this.#values = values
     this.#counted = counted
+    this.#options = way.options
     counted.scans++
     if (way.hasList) this.#listing = equalPrefixSteps(way.index, way.bounds, values)
     else this.#take(equalPrefixes(way.index, way.bounds, values))
@@ -117,19 +120,41 @@ export class IndexPages {
       this.#isAfterPage = false
       if (this.#x.sliceOver()) return SLICE_OVER
     }
-    const { fetches, firstRows } = this.#way
+    return this.#way.fetches ? this.#nextFetched() : this.#nextPage(rows)
+  }
+
+  /** Of the index itself. */
+  #nextPage(rows: number): Page | undefined {
     while (this.#scanner !== undefined || this.#begun < this.#prefixes.length) {
       this.#scanner ??= this.#nextSpan()
-      const page = this.#scanner?.next(fetches ? upToFirst(this.#keys, this.#fetched, firstRows) : rows)
+      const page = this.#scanner?.next(rows)
       if (page === undefined) {
         this.close()
         continue
       }
       this.#count(page)
       this.#isAfterPage = true
-      return fetches ? this.#rowsOf(page) : page
+      return page
     }
     return undefined
+  }
+
+  /** One batch of gets takes the entries of as many spans as fill it: where rows lie on another node, it is a round trip. */
+  #nextFetched(): Page | undefined {
+    const { txn } = this.#x
+    const wanted = upToFirst(this.#keys, this.#fetched, this.#way.firstRows)
+    const entries = this.#nextPage(wanted)
+    if (entries === undefined) return undefined
+    this.#keys = Math.min(BATCH_ROWS, this.#keys * 4)
+    if (entries.count >= wanted || this.#begun === this.#prefixes.length) {
+      this.#fetched += entries.count
+      return txn.getNamed(entries) ?? txn.getMany(keysIn(entries, txn))
+    }
+    const keys = keysIn(entries, txn)
+    for (let more: Page | undefined; keys.length < wanted && (more = this.#nextPage(wanted - keys.length)); )
+      keys.push(...keysIn(more, txn))
+    this.#fetched += keys.length
+    return txn.getMany(keys)
   }
 
   close(): void {
@@ -150,6 +175,16 @@ export class IndexPages {
     const { reverse, isWhole, fetches } = this.#way
     this.#prefixes = reverse && prefixes.length > 1 ? prefixes.toReversed() : prefixes
     if (isWhole) this.#named = rowsOfKeys(this.#x, this.#x.txn.allAt(this.#prefixes), fetches)
+    else if (prefixes.length > 1)
+      this.#options = { ...this.#options, itinerary: { length: prefixes.length, coming: () => this.#coming() } }
+  }
+
+  *#coming(): Iterable<Span> {
+    const { index, bounds } = this.#way
+    for (let place = this.#begun; place < this.#prefixes.length; place++) {
+      const span = rangeSpan(index, this.#prefixes[place]!, bounds, this.#values)
+      if (span !== undefined) yield span
+    }
   }
 
   #nextNamed(named: Generator<Page | Pause, void, undefined>): Page | Pause | undefined {
@@ -160,16 +195,9 @@ export class IndexPages {
 
   /** Undefined: nothing can lie between the bounds. */
   #nextSpan(): Scanner | undefined {
-    const { index, bounds, options } = this.#way
+    const { index, bounds } = this.#way
     const span = rangeSpan(index, this.#prefixes[this.#begun++]!, bounds, this.#values)
-    return span === undefined ? undefined : this.#x.txn.scan(span, options)
-  }
-
-  #rowsOf(entries: Page): Page {
-    const { txn } = this.#x
-    this.#fetched += entries.count
-    this.#keys = Math.min(BATCH_ROWS, this.#keys * 4)
-    return txn.getNamed(entries) ?? txn.getMany(keysIn(entries, txn))
+    return span === undefined ? undefined : this.#x.txn.scan(span, this.#options)
   }
 
   #count({ count }: Page): void {

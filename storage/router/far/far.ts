@@ -8,7 +8,7 @@
  * Only reads of versioned keys travel. Rows are written by the ranges' logs, so all that writes, rewrites, discards or copies
  * files means this node's own store.
  */
-import type { Engine, Found, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
+import type { Engine, Found, Itinerary, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
 import { nextRow, PageBuilder, rowKey, rowTimestamp, rowValue } from '../../engine/page.ts'
 import { type Key, key as keyOf, type RangeId, type Timestamp } from '../../keys/brand.ts'
 import type { Clock } from '../../keys/clock.ts'
@@ -16,7 +16,8 @@ import { type KeySpan, TABLES } from '../../keys/map.ts'
 import { KvError } from '../../range/errors.ts'
 import { readDirectory, readStamp } from '../directory.ts'
 import { NEVER, type Route, type Whereabouts } from '../whereabouts.ts'
-import { KeptRange } from './kept.ts'
+import { Foresight } from './foresight.ts'
+import { KeptRange, SINGLES } from './kept.ts'
 import {
   type Answer,
   type Answers,
@@ -57,6 +58,7 @@ class FarEngine implements Engine, ScanHost {
   readonly #clock: FarOptions['clock']
   readonly #kept = new Map<RangeId, KeptRange>()
   #keptBytes = 0
+  readonly #foresights = new WeakMap<Itinerary, Foresight>()
   readonly #sizes = new Map<string, { readonly bytes: number; readonly index: number; readonly until: number }>()
   readonly #merged = new PageBuilder()
   /** The stamp of a directory by which every node holds every range. */
@@ -121,8 +123,10 @@ class FarEngine implements Engine, ScanHost {
     return answer
   }
 
-  fetchScan(read: ScanRead): Answer | string {
+  fetchScan(read: ScanRead, itinerary: Itinerary | undefined): Answer | string {
     const { route, manner, after } = read
+    const foreseen = after === undefined ? this.#foresightOf(itinerary)?.fetch(read) : undefined
+    if (foreseen !== undefined) return foreseen
     if (after !== undefined || manner.versions || manner.reverse) return this.ask(read).wait()
     const kept = this.#keptOf(route)
     const rows = kept.wantedRowsFor(route)
@@ -133,6 +137,13 @@ class FarEngine implements Engine, ScanHost {
     const answer = this.ask(read).wait()
     if (typeof answer !== 'string') kept.scanned(answer as Answers['scan'])
     return answer
+  }
+
+  /** A short list may come again with each row of a join: stretches serve that better. */
+  #foresightOf(itinerary: Itinerary | undefined): Foresight | undefined {
+    if (itinerary === undefined || itinerary.length <= SINGLES) return undefined
+    if (!this.#foresights.has(itinerary)) this.#foresights.set(itinerary, new Foresight(this, itinerary))
+    return this.#foresights.get(itinerary)
   }
 
   #fetchStretch(kept: KeptRange, route: Route, rows: number): void {

@@ -14,7 +14,7 @@ import { type Answers, asBuffer, keyBehind, type ScanManner } from './reads.ts'
 type Answer = Answers['key']
 
 /** So many keys, or short spans, are fetched one by one before the first stretch. */
-const SINGLES = 4
+export const SINGLES = 4
 const SHORT_ROWS = 8
 const STRETCH_ROWS = { least: 8, first: 64, most: 2048 }
 /** To fetch so many rows more takes about as long as to ask once more. */

@@ -5,6 +5,7 @@
 import type { Engine, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, valueBytes } from '../../engine/page.ts'
 import { type Key, type NodeId, type Timestamp, timestamp } from '../../keys/brand.ts'
+import type { KeySpan } from '../../keys/map.ts'
 import type { Route, Whereabouts } from '../whereabouts.ts'
 
 /** A version that a scan has given. */
@@ -34,6 +35,8 @@ export interface ScanRead {
   readonly manner: ScanManner
   readonly after: Position | undefined
   readonly rows: number
+  /** More spans of the same range, for as far as `rows` reaches. Nodes of earlier releases pass over them. */
+  readonly further?: { readonly route: Route; readonly spans: readonly KeySpan[] }
 }
 
 export interface Answers {
@@ -41,9 +44,19 @@ export interface Answers {
   /** A page's bytes for each part. */
   readonly keys: { readonly pages: readonly Uint8Array[] }
   /** `last`: where to go on; none at the end. */
-  readonly scan: { readonly rows: Uint8Array; readonly count: number; readonly last?: Position }
+  readonly scan: {
+    readonly rows: Uint8Array
+    readonly count: number
+    readonly last?: Position
+    readonly further?: Further
+  }
   readonly changed: { readonly isChanged: boolean }
   readonly size: { readonly bytes: number }
+}
+/** Of the first few of a read's further spans, each whole: their rows one after the other, and for each its count and its bytes. */
+export interface Further {
+  readonly rows: Uint8Array
+  readonly sizes: readonly (readonly [count: number, bytes: number])[]
 }
 export type Answer = Answers[Read['kind']]
 
@@ -62,8 +75,10 @@ const COUNTED_BYTES = 8 << 20
 const PAGE_ROWS = 4096
 export const NEWEST: Timestamp = timestamp(Number.MAX_SAFE_INTEGER)
 
-export const routesOf = (read: Read): readonly Route[] =>
-  read.kind === 'keys' ? read.parts.map(({ route }) => route) : [read.route]
+export function routesOf(read: Read): readonly Route[] {
+  if (read.kind === 'keys') return read.parts.map(({ route }) => route)
+  return read.kind === 'scan' && read.further !== undefined ? [read.route, read.further.route] : [read.route]
+}
 
 /** Asks one holder after the other through a plain function, which gives undefined for one that cannot answer. */
 export function askInTurn(call: (node: NodeId, read: Read) => Answer | undefined): Ask {
@@ -105,7 +120,7 @@ function answerOf(engine: Engine, read: Read): Answer {
         }),
       }
     case 'scan':
-      return scanSome(engine, read)
+      return scanAll(engine, read)
     case 'changed':
       return { isChanged: isChanged(engine, read.route, read.after) }
     case 'size':
@@ -142,11 +157,29 @@ function isChanged(engine: Engine, { from, to, upTo }: Route, after: Timestamp):
   }
 }
 
-function scanSome(engine: Engine, { route, manner, after, rows }: ScanRead): Answers['scan'] {
+function scanAll(engine: Engine, read: ScanRead): Answers['scan'] {
+  const first = scanSome(engine, read, ANSWER_BYTES)
+  if (read.further === undefined) return first
+  const { route, spans } = read.further
+  const wholes: Answers['scan'][] = []
+  let [rows, bytes] = [read.rows - first.count, ANSWER_BYTES - first.rows.length]
+  for (const span of first.last === undefined ? spans : []) {
+    if (rows <= 0) break
+    const next = scanSome(engine, { ...read, route: { ...route, ...span }, after: undefined, rows }, bytes)
+    if (next.last !== undefined) break
+    wholes.push(next)
+    rows -= next.count
+    bytes -= next.rows.length
+  }
+  const sizes = wholes.map((whole) => [whole.count, whole.rows.length] as const)
+  return { ...first, further: { rows: Buffer.concat(wholes.map((whole) => whole.rows)), sizes } }
+}
+
+function scanSome(engine: Engine, { route, manner, after, rows }: ScanRead, room: number): Answers['scan'] {
   const { from, to } = route
   // With keys, also where rows are only counted: the next read has to know where to begin.
   const scanner = scanAfter(engine, { ...manner, from, to, at: atMost(route, manner.at), countOnly: false }, after)
-  const [rowsMax, bytesMax] = manner.countOnly ? [Number.POSITIVE_INFINITY, COUNTED_BYTES] : [rows, ANSWER_BYTES]
+  const [rowsMax, bytesMax] = manner.countOnly ? [Number.POSITIVE_INFINITY, COUNTED_BYTES] : [rows, room]
   const parts: Buffer[] = []
   try {
     for (let count = 0, bytes = 0; ; ) {

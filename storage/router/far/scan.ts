@@ -5,7 +5,7 @@
  * A copy may go in the middle of a leg. The page at hand is then dropped, and another leg begins behind the last row that was
  * given. Local rows of a snapshot are only counted for that, as they may come without keys: it has the same rows on every node.
  */
-import type { Engine, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
+import type { Engine, Itinerary, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
 import { nextRow } from '../../engine/page.ts'
 import type { Key } from '../../keys/brand.ts'
 import type { KeySpan } from '../../keys/map.ts'
@@ -30,7 +30,7 @@ export interface ScanHost {
   readonly whereabouts: Whereabouts
   readonly ask: Ask
   /** As `ask`, and waits; a short scan may be answered from what was read before. */
-  fetchScan(read: ScanRead): Answer | string
+  fetchScan(read: ScanRead, itinerary: Itinerary | undefined): Answer | string
   /** Throws where the routes are not known. */
   checkRouted(span: KeySpan): void
   /** Returns where it is worth trying again. */
@@ -39,8 +39,8 @@ export interface ScanHost {
 
 /** Many scans want one row: the first piece is small. */
 const FIRST_ROWS_MIN = 16
-const GROWTH = 8
-const PIECE_ROWS_MAX = 1 << 16
+export const GROWTH = 8
+export const PIECE_ROWS_MAX: number = 1 << 16
 const PAGE_BYTES = 256 << 10
 
 export class FarScan implements Scanner {
@@ -104,7 +104,7 @@ export class FarScan implements Scanner {
     else {
       this.#pieceRows = Math.max(this.#pieceRows, rows * Math.ceil(FIRST_ROWS_MIN / rows))
       const read = this.#readOf(apart)
-      const answer = this.#host.fetchScan(read)
+      const answer = this.#host.fetchScan(read, this.#options.itinerary)
       if (typeof answer === 'string') this.#host.failed(apart, answer)
       else this.#take(read, answer as Answers['scan'])
     }
