@@ -151,7 +151,7 @@ export class Membership {
     const { replication = 'semi-sync', needsAll = false } = changed()
     if (this.#roster.agreement.isDistributed && (replication !== 'semi-sync' || needsAll))
       throw notSupported('a distributed cluster whose commits wait for anything but a majority', {
-        hint: needsAll ? 'It is "cp" already, with the quorum "majority"; naming no quorum asks for "all".' : undefined,
+        hint: needsAll ? 'It is "cp" already, with the quorum "majority".' : undefined,
       })
     const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...changed() })
     await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>

@@ -3,6 +3,60 @@ import { expect, test } from 'vitest'
 import type { ClusterNode } from '../../server/http/cluster.ts'
 import { following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 import { http, sql } from '../support/doors.ts'
+import type { TestServer } from '../support/server.ts'
+
+const walkOf = (table: string, direction: string): string =>
+  `select source, target, depth from alopex_graph_traverse('${table}', '0', 3, '${direction}') order by 1, 2, 3`
+
+/** Tables of which the coordinator has no row give what they gave while it had all, for a few round trips. */
+async function walkWideLevels(a: TestServer): Promise<void> {
+  const tables = ['wide_plain', 'wide_cut', 'wide_hashed']
+  await sql(
+    a,
+    `create table wide_plain (source int, target int, primary key (source, target)); create index on wide_plain (target);
+     create table wide_cut (like wide_plain including all);
+     create table wide_hashed (like wide_plain including all) partition by hash (source);
+     create table wide_0 partition of wide_hashed for values with (modulus 2, remainder 0);
+     create table wide_1 partition of wide_hashed for values with (modulus 2, remainder 1);
+     insert into wide_plain select (i - 1) / 20 * 7919 % 10007, i * 7919 % 10007 from generate_series(1, 800) i;
+     insert into wide_plain select -target, -source from wide_plain;
+     insert into wide_cut table wide_plain; insert into wide_hashed table wide_plain;
+     create role walker; grant select on ${tables} to walker`,
+  )
+  const directions = ['outbound', 'inbound', 'both']
+  const hidden = (table: string): string => `begin; alter table ${table} enable row level security;
+    create policy some_edges on ${table} using (target % 5 <> 0); set local role walker; ${walkOf(table, 'both')}`
+  const written = (
+    table: string,
+  ): string => `begin isolation level serializable; delete from ${table} where target % 3 = 0;
+    insert into ${table} select distinct target, target + 20000 from ${table}; ${walkOf(table, 'both')}`
+  const walks = [...directions.map((direction) => (table: string) => walkOf(table, direction)), hidden, written]
+  const expected = []
+  for (const walk of walks) expected.push(await sql(a, walk('wide_plain')))
+  expect(expected.slice(0, 3).map(({ length }) => length)).toEqual([801, 801, 1601])
+
+  const cuts = [
+    ['wide_plain', -20000, 'b'],
+    ['wide_cut', -20000, 'b'],
+    ['wide_cut', 5000, 'c'],
+    ['wide_0', -20000, 'b'],
+    ['wide_1', -20000, 'c'],
+  ]
+  for (const [table, key] of cuts) await sql(a, `select alopex_split('${table}', ${key})`)
+  for (const [table, key, node] of cuts)
+    await sql(a, `select alopex_move((select range from alopex_route('${table}', ${key}, 0)), '{${node}}'::text[])`)
+  const trips = async (): Promise<number> =>
+    Number(/^alopex_remote_reads_total (\d+)/m.exec((await http(a, 'GET /metrics')).text)![1])
+  for (const table of tables)
+    for (const [i, walk] of walks.entries()) {
+      const before = await trips()
+      expect(await sql(a, walk(table))).toEqual(expected[i])
+      // The last level has 400 nodes in each direction.
+      const made = (await trips()) - before
+      expect(made).toBeGreaterThan(0)
+      if (walk !== written) expect(made).toBeLessThan(50)
+    }
+}
 
 test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
@@ -19,6 +73,13 @@ test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS },
   }
   const move = (table: string, key: string, nodes: string) =>
     sql(a, `select alopex_move((select range from alopex_route('${table}', ${key})), '{${nodes}}'::text[])`)
+
+  const set = (consistency: string) => http(b, 'POST /v1/cluster/consistency', { consistency })
+  expect((await set('cp')).json).toEqual({ consistency: 'cp', previous: 'cp' })
+  expect(await set('ap')).toMatchObject({
+    status: 501,
+    json: { error: { detail: expect.stringContaining('needs all rows') } },
+  })
 
   expect(await put('k', 3)).toBe(200)
   const [near, far] = (await sql(a, `select keys[1] from alopex_spread('alopex.kv', 'key', '{k,l,m,n,o,p}')`).then(
@@ -47,23 +108,16 @@ test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS },
   const asked = whole.asked.map(({ depth, holders }: { depth: number; holders: string[] }) => `${depth} ${holders}`)
   expect(asked.sort()).toEqual(['1 a,b,c', '2 b', '2 c', '3 b', '3 c'])
   const status = await get('/v1/cluster/status')
-  expect(status).toMatchObject({ agent_id: 'b', partitioned: false, ranges: { without_leader: 0 } })
+  expect(status).toMatchObject({ agent_id: 'b', partitioned: false, quorum: 'majority', ranges: { without_leader: 0 } })
   expect(status.nodes.map(({ region, leads }: ClusterNode & { leads: number }) => [region, leads > 0])).toEqual([
     [null, true],
     ['eu', true],
     [null, true],
   ])
 
-  // A wide level, among whose nodes lie others.
-  await sql(
-    a,
-    `insert into alopex.edges select 'wide', 'x' || i from generate_series(1, 2200, 2) i
-     union all select 'x' || i, 'zz' from generate_series(1, 2200) i`,
-  )
+  await walkWideLevels(a)
   await c.kill()
-  const wide = `select count(*)::int from alopex_graph_traverse('alopex.edges', 'wide', 2) where depth = 2`
-  expect(await sql(a, wide)).toEqual([[1100]])
-  await expect.poll(() => get('/v1/cluster/status')).toMatchObject({ partitioned: true, ranges: { without_leader: 2 } })
+  await expect.poll(() => get('/v1/cluster/status')).toMatchObject({ partitioned: true, ranges: { without_leader: 4 } })
   const gapped = await get(TRAVERSE)
   expect([idsOf(gapped), gapped.complete]).toEqual(['amxz', false])
   expect(gapped.missing).toMatchObject([{ depth: 2, holders: ['c'], nodes: ['m'], error: expect.any(String) }])
@@ -75,6 +129,10 @@ test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS },
   expect(await get(`/route?key=${far}`)).toMatchObject({ shard: null, nodes: ['b', 'c'] })
   expect([await put(near, 2), await put(far, 2)]).toEqual([200, 'AX002'])
   expect((await http(b, 'DELETE /v1/cluster/nodes/c')).status).toBe(409)
+
+  const wide = await get('/v1/graph/traverse?edges=wide_cut&from=0&depth=3')
+  expect([wide.complete, wide.missing.length > 0]).toEqual([false, true])
+  await expect(sql(a, walkOf('wide_hashed', 'inbound'))).rejects.toMatchObject({ code: '57P03' })
 
   await c.start()
   await expect.poll(() => get(TRAVERSE)).toEqual(whole)

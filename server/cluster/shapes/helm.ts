@@ -112,10 +112,7 @@ export class Helm {
       case 'consistency':
         return this.#byLeader(request, () => this.#alone(() => this.#switchTo(request)))
       case 'distribute':
-        if (this.#peers !== undefined)
-          throw sqlError('0A000', 'the consistency "ap" in a distributed cluster is not supported', {
-            hint: 'Set it to "cp" first.',
-          })
+        if (this.#peers !== undefined) throw noPeersOfRanges('Set it to "cp" first.')
         return this.#byLeader(request, () =>
           this.#alone(async () => (await this.#steering.shape.found()).distribute().then(() => null)),
         )
@@ -341,6 +338,8 @@ export class Helm {
     const nodes = (this.#peers?.members ?? this.#node?.members())?.length ?? 1
     const switched = { consistency, previous, nodes }
     if (consistency === 'ap') return previous === 'ap' ? switched : { ...switched, ...(await this.#agreeToPart()) }
+    // Ranges commit by their majorities: that is all that "cp" can mean there.
+    if (this.#node?.agreement.isDistributed === true && quorum !== 'all') return switched
     const needsAll = quorum !== 'majority'
     if (previous === 'ap') await this.#reunite(needsAll)
     else if (this.#node !== undefined) {
@@ -372,10 +371,9 @@ export class Helm {
 
   async #agreeToPart(): Promise<Pick<Switched, 'read_only'>> {
     const node = this.#node
+    if (node?.agreement.isDistributed) throw noPeersOfRanges('A primary with replicas can be "ap".')
     if (node === undefined || node.members().length < 2) throw alone()
     if (node.agreement.apart !== undefined) throw changingShape()
-    if (node.agreement.isDistributed)
-      throw sqlError('0A000', 'the consistency "ap" in a distributed cluster is not supported')
     const { id, name, secret } = node.identity
     const members = node.members().toSorted((a, b) => Number(b.id === id) - Number(a.id === id))
     const other = members.find(({ isWitness, isForReads }) => isWitness ?? isForReads)
@@ -589,6 +587,12 @@ const addedAs = (known: Identity | undefined): Pick<Identity, 'addedAt'> =>
   known?.addedAt === undefined ? {} : { addedAt: known.addedAt }
 
 const underWay = (): SqlError => sqlError('55006', 'another change of the cluster is under way')
+
+const noPeersOfRanges = (hint: string): SqlError =>
+  sqlError('0A000', 'the consistency "ap" in a distributed cluster is not supported', {
+    detail: 'A node that writes apart needs all rows, and here each holds only some ranges.',
+    hint,
+  })
 
 const onlyAsOne = (): SqlError =>
   sqlError('55000', 'nodes cannot be added while the consistency is "ap"', { hint: 'Set it to "cp" first.' })
