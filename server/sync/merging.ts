@@ -10,6 +10,7 @@ import type { Ledger, Step } from './ledger.ts'
 import { SyncError } from './result.ts'
 import { BUSY, SyncedRow } from './row.ts'
 import { OWN_PATH } from './table.ts'
+import { joinTwins } from './twins.ts'
 
 const STEP_ROWS = 256
 /** Rows that are applied together, at most. */
@@ -175,7 +176,13 @@ async function retry(step: Step, names: readonly RowName[], isCounted: boolean):
     const row = await SyncedRow.load(step, name)
     await row.apply()
     await row.save(isCounted)
-    if (row.problem !== undefined) stuck.set(row, name)
+    // Not when a row comes in: the delete of its twin may be on the way.
+    const joined = row.problem?.code === '23505' && (await joinTwins(step, name))
+    if (joined instanceof SyncError && BUSY.includes(joined.code)) {
+      row.problem = joined
+      await row.save()
+    }
+    if (row.problem !== undefined && joined !== true) stuck.set(row, name)
   }
   if (stuck.size < 2 || stuck.size < names.length) return [...stuck.values()]
   // Nothing was written since they were loaded.

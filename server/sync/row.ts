@@ -11,6 +11,7 @@ import { type Author, NO_COPY, type Note, record, shownIn, targetOf } from '../.
 import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
 import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
 import { printHistory, readHistory } from '../../replication/sync/message.ts'
+import { joinCopies } from '../../replication/sync/spellings.ts'
 import { areEqual, isThere, type Values } from '../../replication/sync/values.ts'
 import {
   Entries,
@@ -133,6 +134,11 @@ export class SyncedRow {
 
   decide(write: string, choice: 'kept' | 'lost'): void {
     this.#copy = decide(this.#copy, write, choice, this.#author)
+  }
+
+  /** Takes over the history of a row with an equal key, which is to go. */
+  absorb(twin: SyncedRow): void {
+    ;[this.#copy, twin.#copy] = joinCopies(this.#copy, twin.#copy, twin.key, this.#author)
   }
 
   /** With the columns that stay here; undefined: no row. */

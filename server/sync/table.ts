@@ -38,7 +38,7 @@ const TABLES = `
     array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
     array_agg(coalesce((SELECT min(s.nspname::text) FROM pg_catalog.pg_type y
       JOIN pg_catalog.pg_opclass o ON o.opcintype IN (y.oid, y.typbasetype) AND o.opcdefault
-      JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND a.atttypid >= 16384), 'pg_catalog') ORDER BY a.attnum) AS schemas,
+      JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND y.typnamespace <> 'pg_catalog'::regnamespace), 'pg_catalog') ORDER BY a.attnum) AS schemas,
     coalesce(array_agg(a.attname::text) FILTER (WHERE EXISTS (
       SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND a.attnum = ANY (f.confkey))), '{}') AS referenced
   FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
@@ -103,10 +103,16 @@ export class Table {
     this.#where = key.map((column, i) => `${quoted(column)} ${equals(column)} $${i + 1}`).join(' AND ')
   }
 
-  /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one. */
+  /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one, until they are joined (twins.ts). */
   async read(key: string): Promise<Values | undefined> {
     const text = `SELECT ${this.#texts} FROM ONLY ${this.#relation} WHERE ${this.#where}`
     return await this.#row(key, text, this.#parts(key))
+  }
+
+  /** The key of the row that has an equal one. */
+  async spellingOf(key: string): Promise<string | undefined> {
+    const text = `SELECT ${this.#keyText} AS key FROM ONLY ${this.#relation} WHERE ${this.#where}`
+    return (await this.#sql.query<{ key: string }>(text, this.#parts(key)))[0]?.key
   }
 
   /** Throws 55P03 while a transaction of the program has the row. */
@@ -115,7 +121,7 @@ export class Table {
     await this.#sql.execute(text, this.#parts(key))
   }
 
-  /** Both give the row as it was stored. */
+  /** All three give the row as it was stored. */
   async insert(key: string, values: Values): Promise<Values> {
     const [columns, given] = this.#own(values)
     const names = [...this.#key, ...columns].map(quoted)
@@ -125,7 +131,18 @@ export class Table {
   }
 
   async update(key: string, values: Values): Promise<Values> {
+    return await this.#update(key, ...this.#own(values))
+  }
+
+  /** An update by which the row that has the key `held` gets the equal `key` too. */
+  async respell(held: string, key: string, values: Values): Promise<Values> {
     const [columns, given] = this.#own(values)
+    const [before, after] = [this.#parts(held), this.#parts(key)]
+    const differs = (_: string, i: number): boolean => before[i] !== after[i]
+    return await this.#update(key, [...this.#key.filter(differs), ...columns], [...after.filter(differs), ...given])
+  }
+
+  async #update(key: string, columns: readonly string[], given: readonly (string | null)[]): Promise<Values> {
     const changes = columns.map((column, i) => `${quoted(column)} = $${this.#key.length + i + 1}`).join(', ')
     const text = `UPDATE ONLY ${this.#relation} SET ${changes} WHERE ${this.#where} RETURNING ${this.#texts}`
     return await this.#write('+', key, text, given)

@@ -340,3 +340,69 @@ test("sync calls nothing that it finds on the search path; the program's default
   }
   expect(await agreed([a, b], 'TABLE shoes')).toEqual([['red', 'Ann', 2]])
 })
+
+const withChildren = (table: string, type: string): string => `
+  CREATE TABLE ${table} (k ${type} PRIMARY KEY, title text, likes int, tags text[]);
+  ALTER TABLE ${table} SET (alopex.sync = on, alopex.sync_counters = likes, alopex.sync_sets = tags);
+  ${synced(`${table}_child (id int PRIMARY KEY, k ${type} REFERENCES ${table} ON DELETE CASCADE)`)};`
+
+test('equal keys are one row, however they are spelt', async () => {
+  const keys = [
+    ['numeric', '1.0', '1.00'],
+    ['citext', 'ann', 'Ann'],
+    ['text COLLATE any_case', 'ann', 'ANN'],
+    ['interval', '1 day', '24 hours'],
+    ['float8', '0', '-0'],
+    ['timestamptz', '2026-01-01 12:00+00', '2026-01-01 14:00+02'],
+  ].map(([type, first, second], i) => ({ table: `t${i}`, type: type!, first, second }))
+  const ofEach = (text: (key: (typeof keys)[number]) => string, between = ';'): string => keys.map(text).join(between)
+  const [a, b] = await pair(`CREATE EXTENSION citext;
+    CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    ${ofEach(({ table, type }) => withChildren(table, type))}`)
+  await a.sql(ofEach(({ table, first }) => `INSERT INTO ${table} VALUES ('${first}', 'of a', 1, '{a}')`))
+  await a.sql(ofEach(({ table }) => `INSERT INTO ${table}_child SELECT 1, k FROM ${table}`))
+  await later()
+  await b.sql(`SET LOCAL TimeZone = 'Asia/Tokyo'; SET LOCAL DateStyle = German; SET LOCAL IntervalStyle = iso_8601;
+    ${ofEach(({ table, second }) => `INSERT INTO ${table} VALUES ('${second}', 'of b', 10, '{b}')`)};
+    ${ofEach(({ table }) => `INSERT INTO ${table}_child SELECT 2, k FROM ${table}`)}`)
+  await inSync(a)
+  const merged = ofEach(
+    ({ table }) =>
+      `SELECT to_jsonb(k)::text AS k, title, likes, tags, (SELECT count(*)::int FROM ${table}_child) FROM ${table}`,
+    ' UNION ALL ',
+  )
+  expect(await agreed([a, b], merged)).toEqual(keys.map(() => [expect.anything(), 'of b', 11, ['a', 'b'], 2]))
+  const lost = 'SELECT table_name, kept, kept_by, lost, lost_by FROM alopex_conflicts ORDER BY 1'
+  expect(await agreed([a, b], lost)).toEqual(keys.map(({ table }) => [table, 'of b', 'b', 'of a', 'a']))
+  await b.sql(ofEach(({ table, second }) => `DELETE FROM ${table} WHERE k = '${second}'`))
+  await inSync(b)
+  expect(await agreed([a, b], merged)).toEqual([])
+})
+
+test('spellings that meet in any order count once, with what was changed meanwhile', async () => {
+  const nodes: Node[] = []
+  for (const id of ['a', 'b', 'c', 'd']) nodes.push(await startNode(id, {}, withChildren('t', 'numeric')))
+  const [a, b, c, d] = nodes as [Node, Node, Node, Node]
+  const meet = async (one: Node, other: Node): Promise<void> => {
+    await ok(one.connect(other.peer))
+    await inSync(one)
+    await ok(one.forget(other.peer.id))
+    await ok(other.forget(one.peer.id))
+  }
+  await a.sql(`INSERT INTO t VALUES (1, 'same', 1)`)
+  await b.sql(`INSERT INTO t VALUES (1.0, 'same', 10)`)
+  await c.sql(`INSERT INTO t VALUES (1.00, 'same', 100); INSERT INTO t_child VALUES (1, 1)`)
+  await meet(c, d)
+  await meet(b, c)
+  await d.sql('UPDATE t SET likes = likes + 1000')
+  await meet(a, d)
+  for (const other of [b, c, d, b]) await meet(a, other)
+  expect(await agreed(nodes, 'SELECT k::text, title, likes FROM t JOIN t_child USING (k)')).toEqual([
+    ['1', 'same', 1111],
+  ])
+  expect(await agreed(nodes, 'TABLE alopex_conflicts')).toEqual([])
+
+  await a.sql('UPDATE t SET k = 1.00')
+  await meet(a, b)
+  expect(await agreed([a, b], 'SELECT t.k::text, likes FROM t JOIN t_child USING (k)')).toEqual([['1.00', 1111]])
+})
