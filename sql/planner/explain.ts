@@ -13,7 +13,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { type NameScope, quoteIdentifier } from '../catalog/names.ts'
-import { cursorName, direction, functionName, printExpression } from '../catalog/print/deparse-expression.ts'
+import { cursorName, direction, functionName, isCollate, printExpression } from '../catalog/print/deparse-expression.ts'
 import { printQuery } from '../catalog/print/deparse-query.ts'
 import { type Level, Printer } from '../catalog/print/printer.ts'
 import { systemColumn } from '../catalog/system-columns.ts'
@@ -858,7 +858,7 @@ class Builder {
   ): string[] {
     const print = this.#printing(entries, slots, node, level)
     return keys.map((key) => {
-      const e = key.expression
+      const e = withoutCollate(key.expression)
       const text = print(e, this.#prefix)
       const wraps = e.kind !== 'column' && e.kind !== 'const' && e.kind !== 'outer'
       const collation = key.collation === undefined ? undefined : this.#catalog.collation(key.collation)
@@ -880,7 +880,8 @@ class Builder {
   }
 
   /** What a target gives: a column handed on stays what it is. */
-  #entryOf(e: Expression, print: Print, below: readonly Entry[], node: ExplainNode): Entry {
+  #entryOf(target: Expression, print: Print, below: readonly Entry[], node: ExplainNode): Entry {
+    const e = withoutCollate(target)
     if (e.kind === 'column') return below[e.index] ?? { text: () => '?', bare: true, node }
     print(e, false)
     // What an enclosing row gives stands as it stood there.
@@ -973,6 +974,9 @@ class Builder {
     return once && e.link.kind === 'any' && e.link.opName === '=' ? `(hashed ${name})` : `(${name})`
   }
 }
+
+/** PostgreSQL's plans have no COLLATE around a value: a sort key names its collation itself. */
+const withoutCollate = (e: Expression): Expression => (e.kind === 'relabel' && isCollate(e) ? withoutCollate(e.arg) : e)
 
 const percent = (share: number): string => `${Number((share * 100).toPrecision(2))}%`
 

@@ -253,6 +253,14 @@ test('POST /v1/transaction: all or nothing', async () => {
   expect(json.results).toMatchObject([{ row_count: 1 }, { rows: [{ transaction_isolation: 'serializable' }] }])
 })
 
+test('a lone DO may commit on its way; one among others may not', async () => {
+  await query('create table steps (n int)')
+  const text = 'do $$ begin insert into steps values (1); commit; insert into steps values (2); perform 1 / 0; end $$'
+  expect((await query(text)).json.error.code).toBe('22012')
+  expect((await http(server, 'POST /v1/transaction', { statements: [{ sql: text }] })).json.error.code).toBe('2D000')
+  expect(await value('select array_agg(n) from steps')).toEqual([1])
+})
+
 test('tables without SQL', async () => {
   await query(
     `create table "Odd ""things" (id serial primary key, name text default 'none', price numeric, tags text[], more jsonb, v vector(2))`,

@@ -16,3 +16,14 @@ test('enable_sort = off: what comes in order is preferred, whatever it costs', a
   expect(await ask('explain select id from t order by v')).toMatch(/Sort {2}\(cost=1000000000\d/)
   await close()
 })
+
+test('EXPLAIN names the collation of a sort key once', async () => {
+  const { ask, close } = await openEmbedded()
+  await ask('create table t (a text, b text)')
+  expect(
+    await ask(
+      'explain (costs off) select b collate "C" from t order by a collate "POSIX" desc, 1, lower(a) collate "C"',
+    ),
+  ).toContain('Sort Key: a COLLATE "POSIX" DESC, b COLLATE "C", (lower(a)) COLLATE "C"')
+  await close()
+})

@@ -363,7 +363,7 @@ function castOperand(e: Expression): Expression {
 
 type Relabel = Extract<Expression, { kind: 'relabel' }>
 
-const isCollate = (e: Relabel): boolean =>
+export const isCollate = (e: Relabel): boolean =>
   e.type === e.arg.type && e.collation !== undefined && e.display === 'implicit'
 
 function printCollate(p: Printer, e: Relabel): void {
