@@ -11,7 +11,7 @@ import { type Clock, systemClock } from '../../storage/keys/clock.ts'
 import { type KeySpan, TABLES } from '../../storage/keys/map.ts'
 import { readDirectory, split, writeChange } from '../../storage/router/directory.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
-import { answerRead, askInTurn, type Read } from '../../storage/router/far/reads.ts'
+import { answerRead, askInTurn, type Read, type ScanRead } from '../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
 
 const ROWS = 300
@@ -180,6 +180,7 @@ describe('rows on other nodes', () => {
       return scanned(engine, { ...span, ...options, itinerary })
     })
   }
+  const withoutFurther = ({ further: _, ...read }: ScanRead): Read => read
   const spansBetween = (cuts: readonly number[]): KeySpan[] =>
     cuts.flatMap((n, i) => (i % 2 === 1 ? [{ from: rowKey(cuts[i - 1]!), to: rowKey(n) }] : []))
 
@@ -196,7 +197,7 @@ describe('rows on other nodes', () => {
       const { holders, whereabouts } = await cluster([], [0, 1, 2])
       const { engine, whereabouts: there } = holders[1]!
       const ask = askInTurn((_, read) =>
-        answerRead(engine, there, isOlder ? ({ ...read, further: undefined } as Read) : read),
+        answerRead(engine, there, isOlder && read.kind === 'scan' ? withoutFurther(read) : read),
       )
       const far = withFarRanges(holders[0]!.engine, { whereabouts, ask, clock: systemClock })
       const spans = spansBetween(numbers.toSorted((a, b) => a - b))
