@@ -4,7 +4,8 @@
  */
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../server/transfer/changes/tables.ts'
-import { nameOf } from '../../server/transfer/formats.ts'
+import { literal, nameOf } from '../../server/transfer/formats.ts'
+import { runAll } from '../../server/transfer/import.ts'
 import { NOT_OF_EXTENSION, schemaOf } from '../../server/transfer/schema.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/ddl/subscription-schema.ts'
 import { column } from './connections.ts'
@@ -62,9 +63,13 @@ export async function readDefinitions(client: pg.ClientBase): Promise<Definition
   return { tables: await readTables(client), statements }
 }
 
-/** Its query may fail while the tables are empty. `lastStatements` fills it. */
+/** Its query may fail while the tables are empty. `refreshViews` fills it. */
 const unfilled = (statement: string): string =>
   statement.startsWith('CREATE MATERIALIZED VIEW ') ? statement.replace(/;?$/, ' WITH NO DATA') : statement
+
+/** Rows that are older than such a check may break it: it is added after the last one has come. */
+export const isUnprovenCheck = (statement: string): boolean =>
+  /^ALTER (TABLE|DOMAIN) .* CHECK \(.* NOT VALID$/s.test(statement)
 
 const isOwn = (statement: string): boolean =>
   new RegExp(`\\b(${OWN_SCHEMA}|${SUBSCRIPTION_SCHEMA})(\\.|$)`).test(statement)
@@ -104,21 +109,30 @@ export const tableNames = (client: pg.ClientBase): Promise<string[]> =>
 export const schemaNames = (client: pg.ClientBase): Promise<string[]> =>
   column(client, `SELECT quote_ident(nspname) FROM pg_namespace WHERE ${USERS}`)
 
-/** What is done last: sequences come to where they are, views are filled, and triggers that would have fired twice are set as they were. */
-export async function lastStatements(client: pg.ClientBase): Promise<readonly string[]> {
-  const statements: string[] = []
-  for (const name of await column(client, `SELECT ${NAME} FROM ${RELATIONS} AND relkind = 'S' ORDER BY c.oid`)) {
-    const text = `SELECT format('SELECT setval(%L, %s, %L)', $1::text, last_value, is_called) FROM ${name}`
-    statements.push(...(await column(client, text, [name])))
-  }
-  for (const text of [
-    `SELECT format('REFRESH MATERIALIZED VIEW %s', ${NAME}) FROM ${RELATIONS} AND relkind = 'm' AND relispopulated ORDER BY c.oid`,
-    `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
-         CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' ELSE 'ENABLE REPLICA' END, tgname)
-       FROM pg_trigger g, ${RELATIONS} AND tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'O' AND tgname <> '${OWN_SCHEMA}' ORDER BY g.oid`,
-  ])
-    statements.push(...(await column(client, text)))
-  return statements
+export async function refreshViews(source: pg.ClientBase, target: pg.ClientBase): Promise<void> {
+  const text = `SELECT format('REFRESH MATERIALIZED VIEW %s', ${NAME}) FROM ${RELATIONS} AND relkind = 'm' AND relispopulated ORDER BY c.oid`
+  await runAll(target, await column(source, text))
+}
+
+/** What is done after the last row, in the target's open transaction: sequences, checks, and triggers that would have fired twice. */
+export async function finish(source: pg.ClientBase, target: pg.ClientBase, { statements }: Definitions): Promise<void> {
+  await copySequences(source, target)
+  const triggers = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
+      CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' ELSE 'ENABLE REPLICA' END, tgname)
+    FROM pg_trigger g, ${RELATIONS} AND tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'O' AND tgname <> '${OWN_SCHEMA}' ORDER BY g.oid`
+  await runAll(target, [...statements.filter(isUnprovenCheck), ...(await column(source, triggers))])
+}
+
+/** Writes stand still meanwhile: three round trips, however many there are. */
+async function copySequences(source: pg.ClientBase, target: pg.ClientBase): Promise<void> {
+  const names = await column(source, `SELECT ${NAME} FROM ${RELATIONS} AND relkind = 'S'`)
+  if (names.length === 0) return
+  const reading = names.map((name) => `SELECT ${literal(name)} AS name, last_value::text, is_called FROM ${name}`)
+  const states = [await source.query(reading.join(';'))].flat().flatMap(({ rows }) => rows)
+  await target.query(
+    'SELECT setval(name::regclass, last_value, is_called) FROM json_to_recordset($1) AS s (name text, last_value int8, is_called bool)',
+    [JSON.stringify(states)],
+  )
 }
 
 const made = (catalog: string): string => `${catalog} o WHERE o.oid >= 16384 AND ${NOT_OF_EXTENSION(catalog, 'o.oid')}`

@@ -27,6 +27,7 @@ interface Told {
 }
 
 export class AlopexSource implements Source {
+  readonly tellsDefinitions = true
   readonly #client: pg.Client
 
   constructor(client: pg.Client) {
@@ -74,6 +75,12 @@ export class AlopexSource implements Source {
     return { next }
   }
 
+  /** While it is open, the source tells no later changes. */
+  async beginSnapshot(): Promise<Position> {
+    await this.#client.query('BEGIN ISOLATION LEVEL REPEATABLE READ')
+    return await this.now()
+  }
+
   async now(): Promise<Position> {
     return BigInt((await column(this.#client, 'SELECT alopex_changes_hold(NULL)'))[0]!)
   }
@@ -84,6 +91,8 @@ export class AlopexSource implements Source {
 
   /** A hold ends by itself. */
   async release(): Promise<void> {}
+
+  async prepareStop(): Promise<void> {}
 
   async stopWrites(): Promise<void> {
     await this.#refuseClients(MOVING)
@@ -101,10 +110,10 @@ export class AlopexSource implements Source {
   async #refuseClients(why: string): Promise<void> {
     await this.#alter(`SET ${MOVED_TO} = ${literal(why)}`)
     const ending = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-      WHERE datname = current_database() AND backend_type = 'client backend' AND application_name <> $1`
+      WHERE datname = current_database() AND backend_type = 'client backend' AND (application_name <> $1 OR usename <> session_user)`
     for (const end = performance.now() + ENDING_MS; (await column(this.#client, ending, [APPLICATION])).length > 0; ) {
       if (performance.now() > end) throw new Error("the source's sessions do not end")
-      await sleep(10)
+      await sleep(2)
     }
   }
 

@@ -3,9 +3,11 @@
  * published table that has no replica identity, so of those only inserts are published.
  *
  * It cannot refuse a login with words of ours. In the end a trigger on every table refuses writes, and names the new server.
+ * The triggers are made while their function lets all writes pass, so that one commit stops them on any number of tables.
  */
+import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type pg from 'pg'
+import pg from 'pg'
 import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
 import { Decoder, type Relation, readPosition, startCommand } from '../../server/transfer/changes/pgoutput.ts'
 import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
@@ -13,12 +15,22 @@ import { WalStream } from '../../server/transfer/changes/wal-stream.ts'
 import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
 import { column } from './connections.ts'
 import { type Definitions, tableNames } from './definitions.ts'
+import { foreignSchema, requireOwnSchemas } from './own-schemas.ts'
 import { redefined, type Source } from './source.ts'
 
 const REFUSAL = `${OWN_SCHEMA}.refuse()`
 const HAS_MOVED = 'has moved to'
 /** For the transactions that have written to a table. */
-const LOCK_TIMEOUT = '30s'
+const LOCK_TIMEOUT_MS = 30_000
+/** A new slot waits for all transactions that have written, in any database. */
+const SLOT_TIMEOUT_MS = 10_000
+/** That time has passed, or there is no room for one more sender or slot. */
+const NO_SLOT = new Set(['55P03', '53300', '53400'])
+const PASSING = 'BEGIN RETURN NULL; END'
+/** The transactions that may have been let pass: any other takes its lock first, and sees the new function with that. */
+const WRITERS = `SELECT DISTINCT virtualtransaction FROM pg_locks WHERE mode IN ('RowExclusiveLock', 'AccessExclusiveLock')
+  AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+  AND relation IN (SELECT tgrelid FROM pg_trigger WHERE tgname = '${OWN_SCHEMA}')`
 
 function published({ isLogged, identity, key, hasUniqueIndex }: Table): 'all' | 'inserts' | 'nothing' {
   if (!isLogged) return 'nothing'
@@ -36,13 +48,18 @@ function unchanged(relation: Relation, tables: readonly Table[]): Table {
 }
 
 export class PostgresSource implements Source {
+  readonly tellsDefinitions = false
   readonly #client: pg.Client
   readonly #openReplication: () => Promise<pg.Client>
   #replication: Promise<pg.Client> | undefined
 
   constructor(client: pg.Client, openReplication: () => Promise<pg.Client>) {
     this.#client = client
-    this.#openReplication = () => (this.#replication ??= openReplication())
+    this.#openReplication = openReplication
+  }
+
+  #ownReplication(): Promise<pg.Client> {
+    return (this.#replication ??= this.#openReplication())
   }
 
   async check(): Promise<void> {
@@ -55,7 +72,7 @@ export class PostgresSource implements Source {
         `the source's wal_level is ${rows[0]!.level}, and its changes can be read only with logical\n` +
           'There: ALTER SYSTEM SET wal_level = logical, and a restart. A copy without --live and --switch needs neither.',
       )
-    await this.#openReplication()
+    await this.#ownReplication()
   }
 
   gapIn(table: Table): string | undefined {
@@ -76,18 +93,39 @@ export class PostgresSource implements Source {
         `CREATE PUBLICATION ${quoted(`${name}_${which}`)} ${list} WITH (publish = '${operations}')`,
       )
     }
-    const replication = await this.#openReplication()
-    const { rows } = await replication.query<{ consistent_point: string; snapshot_name: string }>(
-      `CREATE_REPLICATION_SLOT ${quoted(name)} LOGICAL pgoutput EXPORT_SNAPSHOT`,
-    )
-    await this.#client.query(
-      `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(rows[0]!.snapshot_name)}`,
-    )
+    const position = await this.#beginAtSlot(await this.#ownReplication(), quoted(name))
     if (JSON.stringify(await readTables(this.#client)) !== JSON.stringify(tables))
       throw redefined('a table was made or altered while the migration began')
     await copy()
     await this.#client.query('COMMIT')
+    return position
+  }
+
+  /** Makes a slot, and begins a transaction with its snapshot. */
+  async #beginAtSlot(replication: pg.Client, slot: string): Promise<Position> {
+    const { rows } = await replication.query<{ consistent_point: string; snapshot_name: string }>(
+      `CREATE_REPLICATION_SLOT ${slot} LOGICAL pgoutput EXPORT_SNAPSHOT`,
+    )
+    await this.#client.query(
+      `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(rows[0]!.snapshot_name)}`,
+    )
     return readPosition(rows[0]!.consistent_point)
+  }
+
+  /** Only a new slot tells which position a snapshot has. */
+  async beginSnapshot(): Promise<Position | undefined> {
+    let replication: pg.Client | undefined
+    try {
+      replication = await this.#openReplication()
+      await replication.query(`SET lock_timeout = ${SLOT_TIMEOUT_MS}`)
+      return await this.#beginAtSlot(replication, `alopex_snapshot_${randomBytes(8).toString('hex')} TEMPORARY`)
+    } catch (error) {
+      const cause = (error as Error).cause ?? error
+      if (cause instanceof pg.DatabaseError && NO_SLOT.has(cause.code!)) return undefined
+      throw error
+    } finally {
+      await replication?.end()
+    }
   }
 
   async follow(name: string, { tables }: Definitions, after: Position): Promise<Stream> {
@@ -97,7 +135,7 @@ export class PostgresSource implements Source {
       throw new BrokenOff(`the source's slot ${name} is gone, or no longer has the changes that the target lacks`)
     const command = startCommand(name, [`${name}_all`, `${name}_inserts`], after)
     const decoder = new Decoder((relation) => unchanged(relation, tables))
-    return new WalStream(await this.#openReplication(), command, decoder, after)
+    return new WalStream(await this.#ownReplication(), command, decoder, after)
   }
 
   /** `stopWrites` ends with a commit that waits for the disk, and so for all before it. */
@@ -119,21 +157,42 @@ export class PostgresSource implements Source {
   }
 
   /** Table by table: holding one lock while it waits for the next, it would deadlock with clients. */
-  async stopWrites(): Promise<void> {
-    await this.#client.query(`CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA}`)
-    await this.#refuseWith('is being moved to another server')
+  async prepareStop(): Promise<void> {
+    await this.#client.query(`BEGIN; CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA}`)
+    await requireOwnSchemas(this.#client, 'source')
+    if ((await this.state()) === 'open') await this.#define(PASSING)
+    await this.#client.query('COMMIT')
     for (const table of await tableNames(this.#client))
-      await this.#client.query(`SET LOCAL lock_timeout = '${LOCK_TIMEOUT}';
+      await this.#client.query(`SET LOCAL lock_timeout = ${LOCK_TIMEOUT_MS};
         CREATE OR REPLACE TRIGGER ${OWN_SCHEMA} BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON ${table} EXECUTE FUNCTION ${REFUSAL};
         ALTER TABLE ONLY ${table} ENABLE ALWAYS TRIGGER ${OWN_SCHEMA}`)
+  }
+
+  async stopWrites(): Promise<void> {
+    const refuse = (): Promise<void> => this.#refuseWith('is being moved to another server')
+    await refuse()
+    const end = performance.now() + LOCK_TIMEOUT_MS
+    // One that is prepared meanwhile keeps its locks, but not always its name.
+    const left = `${WRITERS} AND (virtualtransaction = ANY ($1) OR pid IS NULL)`
+    for (let writers = await column(this.#client, WRITERS); writers.length > 0; await sleep(2)) {
+      if (performance.now() > end) throw new Error('a transaction that has written at the source does not end')
+      writers = await column(this.#client, left, [writers])
+    }
+    // For `now`.
+    await refuse()
   }
 
   async announce(address: string): Promise<void> {
     if ((await this.state()) !== 'open') await this.#refuseWith(`${HAS_MOVED} ${address}`)
   }
 
-  async #refuseWith(words: string): Promise<void> {
-    const body = `BEGIN RAISE 'database "%" %', current_database(), ${literal(words)} USING ERRCODE = '25006'; END`
+  #refuseWith(words: string): Promise<void> {
+    return this.#define(
+      `BEGIN RAISE 'database "%" %', current_database(), ${literal(words)} USING ERRCODE = '25006'; END`,
+    )
+  }
+
+  async #define(body: string): Promise<void> {
     await this.#client.query(
       `CREATE OR REPLACE FUNCTION ${REFUSAL} RETURNS trigger LANGUAGE plpgsql AS ${literal(body)}`,
     )
@@ -141,21 +200,23 @@ export class PostgresSource implements Source {
 
   /** To drop a trigger waits for readers too: writes go on before that. */
   async resumeWrites(): Promise<void> {
-    if ((await this.state()) !== 'open') {
-      await this.#client.query(
-        `CREATE OR REPLACE FUNCTION ${REFUSAL} RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`,
-      )
-    }
+    if (await this.#isForeign()) return
+    if ((await this.state()) !== 'open') await this.#define(PASSING)
     const text = 'SELECT tgrelid::regclass FROM pg_trigger WHERE tgname = $1'
     for (const table of await column(this.#client, text, [OWN_SCHEMA]))
-      await this.#client.query(`SET LOCAL lock_timeout = '${LOCK_TIMEOUT}'; DROP TRIGGER ${OWN_SCHEMA} ON ${table}`)
+      await this.#client.query(`SET LOCAL lock_timeout = ${LOCK_TIMEOUT_MS}; DROP TRIGGER ${OWN_SCHEMA} ON ${table}`)
     await this.#client.query(`DROP FUNCTION IF EXISTS ${REFUSAL}; DROP SCHEMA IF EXISTS ${OWN_SCHEMA}`)
   }
 
   async state(): Promise<'open' | 'stopped' | 'moved'> {
+    if (await this.#isForeign()) return 'open'
     const [body = ''] = await column(this.#client, 'SELECT prosrc FROM pg_proc WHERE oid = to_regprocedure($1)', [
       REFUSAL,
     ])
     return body.includes(HAS_MOVED) ? 'moved' : body.includes('RAISE') ? 'stopped' : 'open'
+  }
+
+  async #isForeign(): Promise<boolean> {
+    return (await foreignSchema(this.#client, [OWN_SCHEMA])) !== undefined
   }
 }

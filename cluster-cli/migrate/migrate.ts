@@ -3,7 +3,7 @@
  *
  *     copy      definitions, and rows at one snapshot
  *     live      then all changes, until a switch takes over; it waits for a server that is away
- *     switch    what is missing of those, and then for all databases together: no more writes ─▶ compare ─▶ the new address
+ *     switch    what is missing of those, and then for all databases together: compare ─▶ no more writes ─▶ the new address
  *     undo      the source as it was
  */
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,10 +13,11 @@ import { explained } from '../printing.ts'
 import { addressText, Connections, column, isPassing, withConnections } from './connections.ts'
 import { databaseRights, isEmpty } from './definitions.ts'
 import { Migration, openSource, type Route } from './migration.ts'
+import { requireOwnSchemas } from './own-schemas.ts'
 import { copyRoles } from './roles.ts'
 
 const RETRY_MS = 1000
-/** Writes are stopped when catching up takes no longer, or has been tried so often. */
+/** Writes are stopped when catching up takes no longer and has ceased to get quicker, or has been tried so often. */
 const NEAR = { ms: 300, rounds: 20 }
 
 export interface Plan {
@@ -87,6 +88,7 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
     ]
     const opened = await openSource(connections, from)
     client = opened[1]
+    await requireOwnSchemas(client, 'source')
     names.push(to.database!)
     if (plan.from.database === undefined && (await isEmpty(client))) empty.push(from)
     else {
@@ -119,14 +121,21 @@ async function switchOver(
 ): Promise<void> {
   let isLeft = false
   await together(async (run) => {
-    if (await run.comeNear()) isLeft = true
+    if (await run.prepareSwitch()) isLeft = true
   })
   if (!isLeft) return
+  for (let round = 0, beforeMs = Number.POSITIVE_INFINITY; round < NEAR.rounds; round++) {
+    const roundBegan = performance.now()
+    await together((run) => run.catchUp())
+    const tookMs = performance.now() - roundBegan
+    if (tookMs < NEAR.ms && tookMs >= beforeMs) break
+    beforeMs = tookMs
+  }
   const began = performance.now()
   await together((run) => run.stopWrites())
   await together((run) => run.complete())
   await together((run) => run.announce(address))
-  const seconds = ((performance.now() - began) / 1000).toFixed(1)
+  const seconds = ((performance.now() - began) / 1000).toFixed(2)
   await together((run) => run.tidyUp())
   await withConnections(async (connections) => {
     // Whoever looks after the old server gets in there.
@@ -144,6 +153,7 @@ class Run {
   #connections = new Connections()
   #migration: Migration | undefined
   #failure: unknown
+  /** Or has prepared that. */
   #hasStoppedWrites = false
 
   constructor(route: Route, signal: AbortSignal, isAnew: boolean) {
@@ -196,7 +206,7 @@ class Run {
   }
 
   /** False: there is nothing left to do. */
-  async comeNear(): Promise<boolean> {
+  async prepareSwitch(): Promise<boolean> {
     const migration = await this.#open(true)
     const state = await migration.source.state()
     if (migration.phase === 'switched') {
@@ -211,20 +221,24 @@ class Run {
     }
     this.#hasStoppedWrites = state === 'stopped'
     await migration.fill(true)
-    for (let round = 0; round < NEAR.rounds; round++) {
-      const began = performance.now()
-      await migration.catchUp()
-      if (performance.now() - began < NEAR.ms) break
-    }
+    await migration.catchUp()
+    await migration.compareAtSnapshot()
+    await migration.catchUp()
+    await migration.refreshViews()
+    this.#hasStoppedWrites = true
+    await migration.source.prepareStop()
     return true
+  }
+
+  async catchUp(): Promise<void> {
+    if (this.#migration?.phase === 'following') await this.#migration.catchUp()
   }
 
   async stopWrites(): Promise<void> {
     if (this.#migration?.phase !== 'following') return
-    this.#hasStoppedWrites = true
     await this.#migration.source.stopWrites()
     await this.#migration.catchUp()
-    await this.#migration.compare()
+    await this.#migration.compareRest()
   }
 
   async complete(): Promise<void> {

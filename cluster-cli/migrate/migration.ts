@@ -2,7 +2,9 @@
  * One database on its way to another server, over one set of connections. When one of them breaks, another Migration goes on from
  * what the target has noted (progress.ts).
  *
- *     fill ─▶ follow ─▶ stopWrites ─▶ follow to the end ─▶ compare ─▶ complete ─▶ announce ─▶ tidy up
+ *     fill ─▶ follow ─▶ compare at a snapshot ─▶ follow ─▶ │ stopWrites ─▶ follow to the end ─▶ complete ─▶ announce │ ─▶ tidy up
+ *
+ * Between the bars nobody can write. So nothing that grows with the rows is done there, unless a table cannot be compared before.
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,15 +12,24 @@ import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
 import { Applier } from '../../server/transfer/changes/applier.ts'
 import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
-import { copyTable, sumOf } from '../../server/transfer/changes/rows.ts'
+import { copyTable, type Sum, sumOf } from '../../server/transfer/changes/rows.ts'
 import { OWN_SCHEMA, type Table } from '../../server/transfer/changes/tables.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
-import { difference, isEmpty, lastStatements, leftBehind, readDefinitions, schemaNames } from './definitions.ts'
+import {
+  difference,
+  finish,
+  isEmpty,
+  isUnprovenCheck,
+  leftBehind,
+  readDefinitions,
+  refreshViews,
+  schemaNames,
+} from './definitions.ts'
 import { AlopexSource } from './from-alopex.ts'
 import { PostgresSource } from './from-postgres.ts'
-import { advance, dropProgress, type Progress, readProgress, writeProgress } from './progress.ts'
+import { advance, dropProgress, noteSwitched, type Progress, readProgress, writeProgress } from './progress.ts'
 import { redefined, type Source } from './source.ts'
 
 /** Advisory locks at the target: of whoever writes there, and of a switch that waits for it. */
@@ -30,6 +41,8 @@ const COMPARE_MS = 5000
 /** Changes gather for so long at least: a commit of many costs the target less than many commits. */
 const PACE_MS = 50
 const IDLE_MS = 1000
+/** While catching up, a source that is silent for so long is asked how far it has come. */
+const HASTE_MS = 5
 
 export interface Route {
   readonly from: pg.ClientConfig
@@ -53,6 +66,8 @@ export class Migration {
   #progress: Progress | undefined
   #stream: Stream | undefined
   #comparedAt = Number.NEGATIVE_INFINITY
+  /** Found equal at a snapshot, and given all changes since. */
+  readonly #equal = new Set<Table>()
 
   static async open(connections: Connections, route: Route): Promise<Migration> {
     const [source, from] = await openSource(connections, route.from)
@@ -122,7 +137,8 @@ export class Migration {
     await this.#from.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')
     await this.#copy(false)
     await this.#to.query('BEGIN')
-    await runAll(this.#to, await lastStatements(this.#from))
+    await finish(this.#from, this.#to, this.#progress!.definitions)
+    await refreshViews(this.#from, this.#to)
     await dropProgress(this.#to)
     await this.#to.query('COMMIT')
     this.#progress = undefined
@@ -136,7 +152,10 @@ export class Migration {
     if (names.length > 0) await this.#from.query(`LOCK TABLE ${names.join(', ')} IN ACCESS SHARE MODE`)
     if (this.phase === 'new') {
       await this.#to.query("BEGIN; SET LOCAL search_path = ''")
-      await runAll(this.#to, definitions.statements)
+      await runAll(
+        this.#to,
+        definitions.statements.filter((statement) => !isUnprovenCheck(statement)),
+      )
       await this.#note({ phase: 'copying', definitions })
     } else {
       const changed = difference(this.#progress!.definitions, definitions)
@@ -171,24 +190,27 @@ export class Migration {
 
   /** Until all that the source has committed by now is at the target. */
   async catchUp(): Promise<void> {
+    if (this.#stream === undefined) await this.#compareDefinitions()
     const end = await this.source.now()
-    while (this.#progress!.position < end) await this.#applyNext(PACE_MS)
+    while (this.#progress!.position < end) await this.#applyNext(HASTE_MS)
   }
 
   /** Until a switch wants to take over. */
   async keepCurrent(): Promise<void> {
-    while (!(await this.#isWanted())) await Promise.all([this.#applyNext(IDLE_MS), sleep(PACE_MS)])
+    while (!(await this.#isWanted())) {
+      if (performance.now() - this.#comparedAt > COMPARE_MS) await this.#compareDefinitions()
+      await Promise.all([this.#applyNext(IDLE_MS), sleep(PACE_MS)])
+    }
   }
 
   /** Whole transactions of the source, in one of the target. */
-  async #applyNext(waitMs: number): Promise<void> {
+  async #applyNext(waitMs: number, until?: Position): Promise<void> {
     const { name, definitions, position } = this.#progress!
-    if (performance.now() - this.#comparedAt > COMPARE_MS) await this.#compareDefinitions()
     this.#stream ??= await this.source.follow(name, definitions, position)
     let upTo: Position | undefined
     let isBegun = false
     while (upTo === undefined) {
-      const piece = await this.#stream.next(waitMs)
+      const piece = await this.#stream.next(waitMs, until)
       upTo = piece.upTo
       if (piece.isRedefined === true) await this.#compareDefinitions()
       if (!isBegun && piece.changes.length === 0 && (upTo ?? position) === position) return
@@ -213,17 +235,43 @@ export class Migration {
 
   // ── The switch ─────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** The source takes no writes. Throws where the target is not its equal. */
-  async compare(): Promise<void> {
+  /** While the source takes writes: the target is brought exactly to a snapshot of the source, and both are read. */
+  async compareAtSnapshot(): Promise<void> {
+    const { say } = this.#route
+    const at = await this.source.beginSnapshot()
+    if (at === undefined)
+      return say('the source gives no further slot now: tables are compared while writes stand still')
+    while (this.#progress!.position < at) await this.#applyNext(HASTE_MS, at)
     await this.#compareDefinitions()
-    await this.#to.query("SET search_path = ''")
-    const { tables } = this.#progress!.definitions
+    let rows = 0
+    for (const table of this.#progress!.definitions.tables) {
+      if (this.source.gapIn(table) !== undefined) continue
+      const [there, here] = await this.#sumsOf(table)
+      // That need not be a fault: TRUNCATE does not heed snapshots.
+      if (!isDeepStrictEqual(there, here)) continue
+      this.#equal.add(table)
+      rows += Number(here.rows)
+    }
+    await this.#from.query('COMMIT')
+    if (this.#equal.size > 0) say(equalText(this.#equal.size, rows))
+  }
+
+  async refreshViews(): Promise<void> {
+    await this.#to.query('BEGIN')
+    await refreshViews(this.#from, this.#to)
+    await this.#to.query('COMMIT')
+  }
+
+  /** The source takes no writes. Throws where the target is not its equal. */
+  async compareRest(): Promise<void> {
+    if (!this.source.tellsDefinitions) await this.#compareDefinitions()
+    const tables = this.#progress!.definitions.tables.filter((table) => !this.#equal.has(table))
     let rows = 0
     for (const table of tables) {
-      let [there, here] = await Promise.all([sumOf(this.#from, table), sumOf(this.#to, table)])
+      let [there, here] = await this.#sumsOf(table)
       if (!isDeepStrictEqual(there, here) && this.source.gapIn(table) !== undefined) {
         await this.#copyAgain(table)
-        here = await sumOf(this.#to, table)
+        ;[there, here] = await this.#sumsOf(table)
       }
       if (!isDeepStrictEqual(there, here)) {
         const how =
@@ -232,8 +280,15 @@ export class Migration {
       }
       rows += Number(here.rows)
     }
+    if (tables.length > 0) this.#route.say(`while writes stand still, ${equalText(tables.length, rows)}`)
+  }
+
+  /** Names in values are whole on both sides. */
+  async #sumsOf(table: Table): Promise<[there: Sum, here: Sum]> {
+    await this.#to.query("SET search_path = ''")
+    const sums = await Promise.all([sumOf(this.#from, table), sumOf(this.#to, table)])
     await this.#to.query('RESET search_path')
-    this.#route.say(`${counted(tables.length, 'table')}, ${counted(rows, 'row')}: counts and checksums are equal`)
+    return sums
   }
 
   async #copyAgain(table: Table): Promise<void> {
@@ -244,8 +299,10 @@ export class Migration {
   /** From here on there is no way back but `--undo`. */
   async complete(): Promise<void> {
     await this.#to.query('BEGIN')
-    await runAll(this.#to, await lastStatements(this.#from))
-    await this.#note({ phase: 'switched' })
+    await finish(this.#from, this.#to, this.#progress!.definitions)
+    await noteSwitched(this.#to)
+    await this.#to.query('COMMIT')
+    this.#progress = { ...this.#progress!, phase: 'switched' }
   }
 
   async tidyUp(): Promise<void> {
@@ -275,3 +332,5 @@ export class Migration {
 }
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+const equalText = (tables: number, rows: number): string =>
+  `${counted(tables, 'table')}, ${counted(rows, 'row')}: counts and checksums are equal`

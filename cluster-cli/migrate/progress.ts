@@ -10,6 +10,7 @@ import type { Position } from '../../server/transfer/changes/change.ts'
 import { OWN_SCHEMA } from '../../server/transfer/changes/tables.ts'
 import { column } from './connections.ts'
 import type { Definitions } from './definitions.ts'
+import { requireOwnSchemas } from './own-schemas.ts'
 
 const TABLE = `${OWN_SCHEMA}.progress`
 
@@ -22,6 +23,7 @@ export interface Progress {
 }
 
 export async function readProgress(target: pg.ClientBase): Promise<Progress | undefined> {
+  await requireOwnSchemas(target, 'target')
   if ((await column(target, 'SELECT to_regclass($1)', [TABLE]))[0] === null) return undefined
   const [row] = (
     await target.query<Omit<Progress, 'position'> & { position: string }>(
@@ -36,8 +38,9 @@ export async function writeProgress(
   target: pg.ClientBase,
   { name, phase, definitions, position }: Progress,
 ): Promise<void> {
-  await target.query(`CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA};
-    CREATE TABLE IF NOT EXISTS ${OWN_SCHEMA}.definitions (definitions json);
+  await target.query(`CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA}`)
+  await requireOwnSchemas(target, 'target')
+  await target.query(`CREATE TABLE IF NOT EXISTS ${OWN_SCHEMA}.definitions (definitions json);
     CREATE TABLE IF NOT EXISTS ${TABLE} (name text PRIMARY KEY, phase text, position numeric);
     DELETE FROM ${OWN_SCHEMA}.definitions; DELETE FROM ${TABLE}`)
   await target.query(`INSERT INTO ${OWN_SCHEMA}.definitions VALUES ($1)`, [JSON.stringify(definitions)])
@@ -47,6 +50,10 @@ export async function writeProgress(
 export async function advance(target: pg.ClientBase, from: Position, to: Position): Promise<void> {
   const { rowCount } = await target.query(`UPDATE ${TABLE} SET position = $2 WHERE position = $1`, [from, to])
   if (rowCount !== 1) throw new Error('another migration has written to the target meanwhile')
+}
+
+export async function noteSwitched(target: pg.ClientBase): Promise<void> {
+  await target.query(`UPDATE ${TABLE} SET phase = 'switched'`)
 }
 
 export async function dropProgress(target: pg.ClientBase): Promise<void> {

@@ -4,6 +4,8 @@ import type { Table } from '../../server/transfer/changes/tables.ts'
 import type { Definitions } from './definitions.ts'
 
 export interface Source {
+  /** Its stream says when definitions have changed. */
+  readonly tellsDefinitions: boolean
   /** Says what keeps its changes from being read, before anything is made. */
   check(): Promise<void>
   /** Why changes of this table do not all arrive, for people; undefined: they do. */
@@ -11,6 +13,8 @@ export interface Source {
   /** `copy` runs in a transaction of the source's session; what is committed after its snapshot is kept under this name. */
   atSnapshot(name: string, copy: () => Promise<void>): Promise<Position>
   follow(name: string, definitions: Definitions, after: Position): Promise<Stream>
+  /** Begins a transaction of the source's session that sees exactly what was committed up to the position. undefined: it cannot now. */
+  beginSnapshot(): Promise<Position | undefined>
   /** All that is committed lies at or before it. */
   now(): Promise<Position>
   /** What it keeps under a name, for people. */
@@ -18,6 +22,8 @@ export interface Source {
   /** It keeps that no more; without a name, for no migration of this database. */
   release(name?: string): Promise<void>
 
+  /** Does what `stopWrites` needs and can be done while they go on. `resumeWrites` takes it back. */
+  prepareStop(): Promise<void>
   /** Resolves when no client can commit a write any more. */
   stopWrites(): Promise<void>
   /** Clients are told where the database is now. */

@@ -28,6 +28,7 @@ const KINDS: { readonly [K in Kind]?: (tree: Tree<K>, text: string) => boolean }
   CreateEnumStmt: always,
   CompositeTypeStmt: always,
   CreateDomainStmt: always,
+  AlterDomainStmt: ({ subtype }) => subtype === 'C',
   CreateSeqStmt: always,
   CreateFunctionStmt: always,
   CreateStmt: always,

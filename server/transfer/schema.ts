@@ -72,7 +72,7 @@ const BEFORE = [
      ${FROM_TYPES} AND typtype = 'c' AND (SELECT relkind = 'c' FROM pg_class c WHERE c.oid = typrelid) ORDER BY t.oid`,
   `SELECT format('CREATE DOMAIN %s AS %s', ${TYPE_NAME}, format_type(typbasetype, typtypmod)) || coalesce(' DEFAULT ' || typdefault, '')
        || CASE WHEN typnotnull THEN ' NOT NULL' ELSE '' END
-       || coalesce((SELECT string_agg(format(' CONSTRAINT %I %s', conname, pg_get_constraintdef(k.oid)), '' ORDER BY conname) FROM pg_constraint k WHERE contypid = t.oid), '')
+       || coalesce((SELECT string_agg(format(' CONSTRAINT %I %s', conname, pg_get_constraintdef(k.oid)), '' ORDER BY conname) FROM pg_constraint k WHERE contypid = t.oid AND convalidated), '')
      ${FROM_TYPES} AND typtype = 'd' ORDER BY t.oid`,
   `SELECT format('CREATE SEQUENCE %I.%I AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s', nspname, s.relname, format_type(seqtypid, NULL),
        seqstart, seqincrement, seqmin, seqmax, seqcache, CASE WHEN seqcycle THEN ' CYCLE' ELSE '' END)
@@ -94,6 +94,8 @@ const AFTER = [
      ${FROM_TABLES} JOIN pg_inherits ON inhrelid = c.oid JOIN (SELECT c.oid, ${NAME} AS name ${FROM_TABLES}) p ON p.oid = inhparent
      WHERE relkind IN ('r', 'p') AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid, inhseqno`,
   `${CONSTRAINTS} AND contype IN ('p', 'u', 'x', 'c') ORDER BY contype = 'c', k.oid`,
+  `SELECT format('ALTER DOMAIN %s ADD CONSTRAINT %I %s', ${TYPE_NAME}, conname, pg_get_constraintdef(k.oid))
+     FROM pg_constraint k JOIN (SELECT t.oid, nspname, typname ${FROM_TYPES}) d ON d.oid = contypid WHERE NOT convalidated ORDER BY k.oid`,
   // Without ONLY, an index of a partitioned table makes those of its partitions.
   `SELECT replace(pg_get_indexdef(indexrelid), ' ON ONLY ' || ${NAME}, ' ON ' || ${NAME})
      FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace

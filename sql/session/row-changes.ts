@@ -5,7 +5,8 @@
  *     select alopex_changes_hold('7f3c…')         the moment of this snapshot; all that comes later is kept for that name
  *     select * from alopex_changes('7f3c…', 17)   a piece of the stretch after 17; the last one ends with the next moment to ask for
  *
- * A table that was emptied, or written anew, is told as `truncate` before its rows.
+ * A table that was emptied, or written anew, is told as `truncate` before its rows. In a transaction that keeps its snapshot no
+ * stretch goes beyond that: the copy can then be compared with what the transaction reads.
  */
 import { type Key, type Oid, type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { catalogKey, catalogSpan, databaseSpan, PRIMARY_INDEX, readVarint } from '../../storage/keys/map.ts'
@@ -75,9 +76,10 @@ class RowChanges {
   }
 
   async next(waitMs: number): Promise<RowChange[]> {
-    const { databaseOid } = this.#session
+    const { databaseOid, transaction } = this.#session
     const { after } = this.reader
-    const { keys, upTo, isLast } = await this.reader.nextKeys(waitMs)
+    const until = transaction.isolation === 'read-committed' ? undefined : transaction.ensure().snapshot
+    const { keys, upTo, isLast } = await this.reader.nextKeys(waitMs, until)
     const [catalog, relations] = [catalogSpan(databaseOid), catalogSpan(databaseOid, CLASS_OF.relation)]
     const rows = databaseSpan(databaseOid)
     const changes: RowChange[] = []

@@ -169,13 +169,17 @@ export class ChangeReader {
   }
 
   /** The next piece; without any for `waitMs`, an empty one. Call it again when it has resolved. */
-  async next(waitMs: number): Promise<Piece> {
+  next(waitMs: number): Promise<Piece> {
+    return this.#next(waitMs, undefined)
+  }
+
+  async #next(waitMs: number, until: Timestamp | undefined): Promise<Piece> {
     if (performance.now() - this.#renewedAt > RENEW_MS) {
       await this.#holds.renew(this.#name, this.#filledUpTo)
       this.#renewedAt = performance.now()
     }
     if (this.#reading === undefined && !this.#isBehind && this.#fresh.count === 0) await this.#change(waitMs)
-    this.#reading ??= this.#read()
+    this.#reading ??= this.#read(until)
     const { value } = await this.#reading.next()
     const piece = value as Piece
     if (piece.upTo !== undefined) {
@@ -185,9 +189,9 @@ export class ChangeReader {
     return piece
   }
 
-  /** In place of `next`: which keys it has versions of. */
-  async nextKeys(waitMs: number): Promise<ChangedKeys> {
-    const { batch, upTo } = await this.next(waitMs)
+  /** In place of `next`: which keys it has versions of. A stretch ends at `until` at the latest; it and the next may then name too many. */
+  async nextKeys(waitMs: number, until?: Timestamp): Promise<ChangedKeys> {
+    const { batch, upTo } = await this.#next(waitMs, until)
     const written = new Set<Key>()
     forEachOperation(batch, (operation) => {
       if (operation.kind === 'put' && operation.family === 0) written.add(splitStored(operation.key).user)
@@ -213,15 +217,22 @@ export class ChangeReader {
     })
   }
 
-  async *#read(): AsyncGenerator<Piece> {
+  async *#read(until: Timestamp | undefined): AsyncGenerator<Piece> {
     const settled = await this.#range.settled()
-    const upTo = timestamp(Math.max(settled, this.#range.visible))
+    const newest = Math.max(settled, this.#range.visible)
+    const upTo = timestamp(until === undefined ? newest : Math.min(newest, Math.max(until, this.after)))
     this.#readingUpTo = upTo
     const kept = this.#fresh
     const isKept = !this.#isBehind
-    // In the same turn as the look at what is visible: whatever comes now is newer, and for the next round.
-    this.#fresh = this.#engine.createBatch()
-    this.#isBehind = false
+    if (upTo === newest) {
+      // In the same turn as the look at what is visible: whatever comes now is newer, and for the next round.
+      this.#fresh = this.#engine.createBatch()
+      this.#isBehind = false
+    } else if (isKept) {
+      // The next round needs them too.
+      yield { batch: Buffer.from(kept.serialize()), upTo }
+      return
+    }
     if (isKept) {
       yield this.#lastPiece(kept, upTo)
       return

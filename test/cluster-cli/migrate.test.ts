@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { readFrom } from '../../cluster-cli/migrate/connections.ts'
 import { LIMIT_MS, until } from '../support/cluster.ts'
@@ -15,6 +16,7 @@ const SEEN = `TABLE "odd; schema"."a ""table""" ORDER BY 1; TABLE parent ORDER B
   SELECT count(*), sum(id) FROM emptied; TABLE keyless ORDER BY 1; TABLE scratch; SELECT count(*) FROM nothing; TABLE counted;
   SELECT last_value, is_called FROM unused; SELECT tgname, tgenabled FROM pg_trigger WHERE tgname IN ('noted', 'always') ORDER BY 1;
   SELECT count(*) FROM pg_indexes WHERE tablename = 'early'; SELECT has_function_privilege('clerk', 'note()', 'EXECUTE');
+  TABLE lenient ORDER BY 1; SELECT conname, convalidated FROM pg_constraint WHERE conname IN ('positive', 'below') ORDER BY 1;
   SET ROLE clerk; TABLE parent`
 
 test('--from takes what psql takes', () => {
@@ -88,6 +90,51 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await run(source, 'shop', write)
     expect(await leftAtSource('shop')).toBe('0\n')
     expect((await migrate('shop').ended).said).toContain('the target database is not empty')
+  })
+
+  test('tables are compared while writes go on, and none that was answered is lost', {
+    timeout: LIMIT_MS,
+  }, async () => {
+    await make('busy', 'create table t (id serial primary key)')
+    const answered: number[] = []
+    const write = async (options: string): Promise<void> => {
+      const client = new pg.Client({
+        host: '127.0.0.1',
+        port: source.port,
+        user: 'postgres',
+        database: 'busy',
+        options,
+      })
+      client.on('error', () => {}) // the switch may end it
+      await client.connect()
+      onTestFinished(() => client.end())
+      for (;;) {
+        const text = 'begin; insert into t default values returning id; select pg_sleep(0.01); commit'
+        const [, inserted] = [await client.query<{ id: number }>(text)].flat()
+        answered.push(inserted!.rows[0]!.id)
+      }
+    }
+    const writing = Promise.allSettled(['on', 'on', 'off'].map((mode) => write(`-c synchronous_commit=${mode}`)))
+    const { code, said } = await migrate('busy', '--switch').ended
+    expect({ code, said }).toEqual({ code: 0, said: expect.stringMatching(/^busy: 1 table, \d+ rows: counts and/m) })
+    expect(said).not.toContain('stand still')
+    await writing
+    const found = `select count(*), nextval('t_id_seq') > max(id) from t where id in (${answered})`
+    expect(await run(target, 'busy', found)).toBe(`${answered.length}|t\n`)
+  })
+
+  test("an ordinary role's schema of the migration's name is not trusted", { timeout: LIMIT_MS }, async () => {
+    const theirs = `create role guest; create schema alopex_migration authorization guest; set role guest;
+      create function alopex_migration.refuse() returns trigger language plpgsql as 'begin return null; /* has moved to */ end'`
+    await make('squatted', `create table t (id int primary key); ${theirs}`)
+    const refusal = (side: string) => ({ code: 1, said: expect.stringContaining(`${side}'s schema alopex_migration`) })
+    expect(await migrate('squatted', '--switch').ended).toEqual(refusal('source'))
+    expect((await migrate('squatted', '--undo').ended).code).toBe(0)
+    await run(source, 'squatted', 'alter function alopex_migration.refuse rename to kept')
+    await run(source, 'squatted', 'alter schema alopex_migration rename to theirs')
+    await run(target, 'postgres', 'create database squatted')
+    await run(target, 'squatted', theirs)
+    expect(await migrate('squatted', '--switch').ended).toEqual(refusal('target'))
   })
 
   test('it goes on after a kill of itself, the source or the target', { timeout: LIMIT_MS }, async () => {

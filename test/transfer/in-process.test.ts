@@ -1,7 +1,7 @@
 /** What migrations and subscriptions do on this side, with sessions of a database in memory. */
 import type pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { databaseRights, lastStatements, readDefinitions } from '../../cluster-cli/migrate/definitions.ts'
+import { databaseRights, readDefinitions, refreshViews } from '../../cluster-cli/migrate/definitions.ts'
 import { Client } from '../../server/library/client.ts'
 import { Config } from '../../server/library/config.ts'
 import { createLog } from '../../server/log.ts'
@@ -57,7 +57,7 @@ test('a materialized view is filled when the rows are there', async () => {
   await target.query('begin')
   await runAll(target, (await readDefinitions(source)).statements)
   await target.query('insert into public.t values (1)')
-  await runAll(target, await lastStatements(source))
+  await refreshViews(source, target)
   await target.query('commit')
   expect(await answer(target, 'table public.m')).toEqual([[100]])
 })

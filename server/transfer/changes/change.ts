@@ -25,8 +25,11 @@ export interface Piece {
 }
 
 export interface Stream {
-  /** Asking says that the last `upTo` is safe at the target. Without a change for `waitMs`, the piece is empty. */
-  next(waitMs: number): Promise<Piece>
+  /**
+   * Asking says that the last `upTo` is safe at the target. Without a change for `waitMs`, the piece is empty. What was committed
+   * after `until` is held back.
+   */
+  next(waitMs: number, until?: Position): Promise<Piece>
 }
 
 /** What has come does not fit what is here, and never will: it has to begin anew. */

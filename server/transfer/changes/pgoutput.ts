@@ -33,6 +33,14 @@ export function statusUpdate(safe: Position, asks: boolean): Buffer {
   return message
 }
 
+/** It begins a transaction that was committed after this position, or says that the log has been read beyond it. */
+export function isBeyond(message: Buffer, at: Position): boolean {
+  if (message.toString('latin1', 0, 1) === 'k') return message.readBigUInt64BE(1) > at
+  const isBegin = message.toString('latin1', DATA_HEAD_BYTES, DATA_HEAD_BYTES + 1) === 'B'
+  // Where the record of its commit begins.
+  return isBegin && message.readBigUInt64BE(DATA_HEAD_BYTES + 1) >= at
+}
+
 /** A table as the source describes it, before its first change and after DDL. */
 export type Relation = Pick<Table, 'oid' | 'schema' | 'name' | 'columns' | 'key' | 'identity'>
 

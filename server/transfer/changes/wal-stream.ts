@@ -1,7 +1,7 @@
 /** A replication slot of PostgreSQL's, read piece by piece. The server sends ahead until too much waits here. */
 import pg from 'pg'
 import type { Change, Piece, Position, Stream } from './change.ts'
-import { type Decoder, statusUpdate } from './pgoutput.ts'
+import { type Decoder, isBeyond, statusUpdate } from './pgoutput.ts'
 
 const WAITING_BYTES_MAX = 4 << 20
 /** The server ends a connection that is silent for wal_sender_timeout. */
@@ -10,7 +10,7 @@ const STATUS_MS = 1000
 export class WalStream implements Stream {
   readonly #client: pg.Client
   readonly #decoder: Decoder
-  #waiting: Buffer[] = []
+  readonly #waiting: Buffer[] = []
   #waitingBytes = 0
   /** Of a transaction whose end had not come with the last piece. */
   #begun: Change[] = []
@@ -48,13 +48,13 @@ export class WalStream implements Stream {
     connection.sendCopyFromChunk(statusUpdate(this.#safe, asks))
   }
 
-  async next(waitMs: number): Promise<Piece> {
+  async next(waitMs: number, until?: Position): Promise<Piece> {
     this.#safe = this.#given
     if (this.#waiting.length === 0) await this.#arrival(waitMs)
     if (this.#failure !== undefined) throw this.#failure
-    const messages = this.#waiting
-    this.#waiting = []
-    this.#waitingBytes = 0
+    const beyond = until === undefined ? -1 : this.#waiting.findIndex((message) => isBeyond(message, until))
+    const messages = this.#waiting.splice(0, beyond < 0 ? this.#waiting.length : beyond)
+    for (const { length } of messages) this.#waitingBytes -= length
     this.#client.connection.stream.resume()
     const changes = this.#begun
     let whole: number | undefined
@@ -66,6 +66,10 @@ export class WalStream implements Stream {
         // It reads the log again from further back.
         if (read > this.#given) this.#given = read
       }
+    }
+    if (beyond >= 0) {
+      whole = changes.length
+      if (until! > this.#given) this.#given = until!
     }
     this.#begun = whole === undefined ? [] : changes.splice(whole)
     return { changes, upTo: whole === undefined ? undefined : this.#given }
