@@ -44,6 +44,7 @@ import { requireDatabase } from './roles.ts'
 import { isRoutineKind, requireRoutine } from './routine-names.ts'
 import { renameRule } from './rules.ts'
 import { changeStatistics, ownStatistics } from './statistics.ts'
+import { keepSubscriptionOwner } from './subscriptions.ts'
 import { requireSyncKept } from './sync.ts'
 import { renameTrigger } from './triggers.ts'
 import { requireType } from './type-statements.ts'
@@ -114,7 +115,9 @@ export function registerOwners(): void {
     (node) => `ALTER ${word(node.objectType)}`,
     async (ddl, node) => {
       if (node.objectType === 'OBJECT_LARGEOBJECT') await lockLargeObject(ddl, objectNumber(node.object!))
-      alterOwner(ddl, node)
+      if (node.objectType === 'OBJECT_SUBSCRIPTION')
+        await keepSubscriptionOwner(ddl, stringNode(node.object)!, roleFrom(ddl, node.newowner!))
+      else alterOwner(ddl, node)
       return `ALTER ${word(node.objectType)}`
     },
   )

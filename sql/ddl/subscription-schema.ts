@@ -3,7 +3,7 @@ export const SUBSCRIPTION_SCHEMA = 'alopex_subscription'
 export const SUBSCRIPTION_TABLE = 'subscriptions'
 export const SUBSCRIPTIONS = `${SUBSCRIPTION_SCHEMA}.${SUBSCRIPTION_TABLE}`
 
-/** `tables`: [schema, name, the publisher's oid] of each. `position`: up to where the publisher's log is applied; NULL until the rows are copied. */
+/** `tables`: [schema, name, the publisher's oid] of each; JSON's null until it has asked. `position`: up to where the publisher's log is applied; NULL until the rows are copied. */
 export const SUBSCRIPTION_DEFINITIONS = `CREATE SCHEMA ${SUBSCRIPTION_SCHEMA};
 CREATE TABLE ${SUBSCRIPTIONS} (
   name text PRIMARY KEY,

@@ -3,6 +3,7 @@
  * (subscription-schema.ts); the server sees the row, and does the rest (server/transfer/changes/subscriptions.ts).
  */
 import type { AlterSubscriptionStmt, CreateSubscriptionStmt, DefElem, DropSubscriptionStmt, Node } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { defaultAcl } from '../catalog/acl.ts'
 import { quoteQualified } from '../catalog/names.ts'
 import { connectionOptions } from '../foreign/connection-string.ts'
@@ -26,7 +27,6 @@ import {
 
 /** PostgreSQL's options that are taken only as they are by default. */
 const FIXED: Readonly<Record<string, boolean>> = {
-  connect: true,
   create_slot: true,
   binary: false,
   streaming: false,
@@ -45,7 +45,8 @@ export function registerSubscriptions(): void {
 
 async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
   const [name, connection] = [node.subname!, node.conninfo ?? '']
-  const { isEnabled = true, copies = true, slot = name } = optionsOf(node.options)
+  const { isEnabled = true, copies = true, slot = name, connects = true } = optionsOf(node.options)
+  if (!connects) return await restore(ddl, node, slot)
   preventInBlock(ddl.session, ddl.call, 'CREATE SUBSCRIPTION ... WITH (create_slot = true)')
   if (!ddl.session.isSuperuser) throw sqlError('42501', 'must be superuser to create subscriptions')
   if (slot === null) throw notSupported('a new subscription without a slot')
@@ -65,6 +66,33 @@ async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
   return 'CREATE SUBSCRIPTION'
 }
 
+/** What pg_dump writes for a subscription, after the row that has all about it. As in PostgreSQL, it then waits to be enabled. */
+async function restore(ddl: Ddl, node: CreateSubscriptionStmt, slot: string | null): Promise<string> {
+  const [name, connection] = [node.subname!, node.conninfo ?? '']
+  connectionOptions(connection)
+  if (!ddl.session.isSuperuser) throw sqlError('42501', 'must be superuser to create subscriptions')
+  const found = await find(ddl, name)
+  if (found === undefined) {
+    // A dump of definitions has no rows.
+    if (ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA) === undefined) await makeTable(ddl)
+    const texts = [name, 'false', connection, JSON.stringify(node.publication!.map(textOf))].map(quoteLiteral)
+    await run(
+      ddl,
+      `INSERT INTO ${SUBSCRIPTIONS} VALUES (${texts.join(', ')}, ${slot === null ? 'NULL' : quoteLiteral(slot)}, 'null')`,
+    )
+  } else if (found.connection === connection) await update(ddl, name, 'enabled = false')
+  else throw sqlError('42710', `subscription "${name}" already exists`)
+  return 'CREATE SUBSCRIPTION'
+}
+
+/** All of a database's belong to the owner of their table: pg_dump names that one. */
+export async function keepSubscriptionOwner(ddl: Ddl, name: string, owner: Oid): Promise<void> {
+  if ((await find(ddl, name)) === undefined) throw missing(name)
+  const { editor } = ddl
+  if (editor.relationByName(editor.namespaceByName(SUBSCRIPTION_SCHEMA)!.oid, SUBSCRIPTION_TABLE)!.owner !== owner)
+    throw notSupported('giving a subscription another owner')
+}
+
 /** Without default privileges: it has passwords, and a trigger on it would run as a superuser. */
 async function makeTable(ddl: Ddl): Promise<void> {
   await run(ddl, SUBSCRIPTION_DEFINITIONS)
@@ -78,6 +106,7 @@ async function makeTable(ddl: Ddl): Promise<void> {
 interface Options {
   isEnabled?: boolean
   copies?: boolean
+  connects?: boolean
   /** null: NONE. */
   slot?: string | null
 }
@@ -89,6 +118,7 @@ function optionsOf(nodes: readonly Node[] = []): Options {
     if (name === 'enabled')
       options.isEnabled = element.arg && 'Boolean' in element.arg ? textOf(element.arg) === 'true' : truthOf(element)
     else if (name === 'copy_data') options.copies = truthOf(element)
+    else if (name === 'connect') options.connects = truthOf(element)
     else if (name === 'slot_name') options.slot = textOf(element.arg) === 'none' ? null : textOf(element.arg)
     else if (!Object.hasOwn(FIXED, name)) throw sqlError('42601', `unrecognized subscription parameter: "${name}"`)
     else if (truthOf(element) !== FIXED[name]) throw notSupported(`a subscription with ${name} = ${!FIXED[name]}`)
@@ -130,6 +160,11 @@ async function alter(ddl: Ddl, { kind, subname, conninfo = '', options }: AlterS
   if (kind === 'ALTER_SUBSCRIPTION_ENABLED') {
     if (isEnabled && found.slot === null)
       throw sqlError('55000', 'cannot enable subscription that does not have a slot name')
+    // It would pass over all changes, and the publisher would forget them.
+    if (isEnabled && found.isUnconnected)
+      throw notSupported('enabling a subscription that was made with connect = false', {
+        hint: 'Drop it, and create it anew.',
+      })
     await update(ddl, name, `enabled = ${isEnabled}`)
   } else if (kind === 'ALTER_SUBSCRIPTION_CONNECTION') {
     connectionOptions(conninfo)
@@ -179,6 +214,8 @@ interface Found {
   readonly isEnabled: boolean
   readonly connection: string
   readonly slot: string | null
+  /** It has never asked the publisher for its tables. */
+  readonly isUnconnected: boolean
 }
 
 /** No other statement about a subscription runs until the transaction ends. */
@@ -192,9 +229,16 @@ async function find(ddl: Ddl, name: string): Promise<Found | undefined> {
     throw sqlError('42501', `the schema "${SUBSCRIPTION_SCHEMA}" does not belong to a superuser`)
   const [row] = await run(
     ddl,
-    `SELECT enabled, connection, slot FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`,
+    `SELECT enabled, connection, slot, tables::text = 'null' FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`,
   )
-  return row && { isEnabled: row[0] as boolean, connection: row[1] as string, slot: row[2] as string | null }
+  return (
+    row && {
+      isEnabled: row[0] as boolean,
+      connection: row[1] as string,
+      slot: row[2] as string | null,
+      isUnconnected: row[3] as boolean,
+    }
+  )
 }
 
 /** Whoever applies changes finds another revision, and commits none any more. */

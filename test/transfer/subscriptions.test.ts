@@ -1,6 +1,8 @@
 /** CREATE SUBSCRIPTION, with PostgreSQL as the publisher. */
+import { execFileSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ask, LIMIT_MS, until, untilAnswer } from '../support/cluster.ts'
+import { psql } from '../support/psql.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 
 describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_MS }, () => {
@@ -17,6 +19,7 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
       publisher,
       `create table notes (id int primary key, body text, big text); create table log (n int); alter table log replica identity full;
        insert into notes select 1, 'it''s', string_agg(md5(k::text), '') from generate_series(1, 500) k;
+       create table tickets (id int generated always as identity primary key, n int generated always as identity, at date);
        create publication "All" for all tables`,
     )
   }, LIMIT_MS)
@@ -38,6 +41,8 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
       here,
       "create table notes (own text default 'new', id int primary key, body text, big text); create table log (n int)",
     )
+    const always = 'int generated always as identity'
+    await ask(here, `create table tickets (id ${always} primary key, n ${always}, at date, own ${always} (start 50))`)
     await ask(here, `${create} "All"`)
     await untilAnswer(here, NOTES, [[1, "it's", 16_000, 'new']])
     await ask(here, "update notes set own = 'kept'")
@@ -66,6 +71,41 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await ask(here, 'alter table log add note text')
     await untilAnswer(here, 'select n from log', [[7]])
     expect(await ask(here, error)).toEqual([[null]])
+  })
+
+  test('gives identity columns that are GENERATED ALWAYS the values that they have there', async () => {
+    await ask(
+      publisher,
+      `insert into tickets (at) values (null), (null), (null); update tickets set at = '2024-01-01';
+       update tickets set n = default, at = '2024-02-02' where id = 2; update tickets set id = default where id = 3`,
+    )
+    await untilAnswer(here, 'select id, n, at::text, own from tickets order by id', [
+      [1, 1, '2024-01-01', 50],
+      [2, 4, '2024-02-02', 51],
+      [4, 3, '2024-01-01', 52],
+    ])
+  })
+
+  test('is in pg_subscription, and comes back from a dump disabled', async () => {
+    const listed = 'select subname, subenabled, subslotname, subpublications from pg_subscription'
+    expect(await ask(here, listed)).toEqual([['feed', true, 'feed', ['All']]])
+    await ask(here, 'create role reader')
+    await expect(ask(here, 'set role reader; select subconninfo from pg_subscription')).rejects.toMatchObject({
+      code: '42501',
+    })
+    for (const part of ['all', 'schema']) {
+      const at = ['-h', '127.0.0.1', '-p', `${here.port}`, '-U', 'postgres', ...(part === 'all' ? [] : ['-s'])]
+      const dump = execFileSync(`${postgresBin()}/pg_dump`, [...at, 'postgres'], { encoding: 'utf8' })
+      await ask(here, `create database restored_${part}`)
+      const run = (input: string) =>
+        psql(here, ['-qAt', '-v', 'ON_ERROR_STOP=1'], { database: `restored_${part}`, input })
+      expect(await run(`${dump}\n${listed}`)).toMatchObject({
+        code: 0,
+        out: expect.stringContaining('feed|f|feed|{All}'),
+      })
+      const enabling = await run('begin; alter subscription feed enable; rollback')
+      expect(enabling.err).toMatch(part === 'all' ? /^$/ : /made with connect = false/)
+    }
   })
 
   test('takes its slot along when it is dropped', async () => {

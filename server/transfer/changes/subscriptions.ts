@@ -31,6 +31,17 @@ const IDLE_MS = 1000
 /** Changes gather for so long at least. */
 const PACE_MS = 20
 const STATEMENTS_MAX = 200
+const IDENTITIES = `SELECT attrelid AS oid, array_agg(attname::text) FILTER (WHERE attidentity = 'a') AS fixed,
+    array_agg(attname::text ORDER BY attnum) AS columns
+  FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped AND attgenerated = '' GROUP BY 1 HAVING bool_or(attidentity = 'a')`
+
+/** Of a table here that has identity columns GENERATED ALWAYS. */
+interface Identities {
+  readonly oid: number
+  readonly fixed: readonly string[]
+  /** Also those that the publisher lacks. */
+  readonly columns: readonly string[]
+}
 
 interface Place {
   readonly database: string
@@ -192,12 +203,13 @@ class Subscriber {
     if ((await publisher.query(confirmed)).rowCount === 1)
       throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
     const stream = new WalStream(publisher, startCommand(slot, publications, position), new Decoder(tableOf), position)
+    const identities = new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
     for (let isFirst = true; ; await sleep(PACE_MS)) {
       let piece = await stream.next(IDLE_MS)
       if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
       await here.query('BEGIN')
-      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS)) await apply(here, piece.changes)
-      await apply(here, piece.changes)
+      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS)) await apply(here, piece.changes, identities)
+      await apply(here, piece.changes, identities)
       if (!(await this.#commit(here, position, piece.upTo))) return
       position = piece.upTo
       isFirst = false
@@ -276,18 +288,22 @@ function fitted(there: Relation, own: Table | undefined): Table {
   return { ...own, columns: there.columns, key: there.key, types }
 }
 
-async function apply(here: pg.Client, changes: readonly Change[]): Promise<void> {
+async function apply(
+  here: pg.Client,
+  changes: readonly Change[],
+  identities: ReadonlyMap<number, Identities>,
+): Promise<void> {
   for (let at = 0; at < changes.length; at += STATEMENTS_MAX)
     await here.query(
       changes
         .slice(at, at + STATEMENTS_MAX)
-        .map(statementOf)
+        .map((change) => statementOf(change, identities.get(change.table.oid)))
         .join(';'),
     )
 }
 
 /** As in PostgreSQL, a row that is not here is neither updated nor deleted, and that is no error. */
-function statementOf(change: Change): string {
+function statementOf(change: Change, identities: Identities | undefined): string {
   const { table } = change
   const name = nameOf(table)
   if (change.kind === 'truncate') return emptying(table)
@@ -301,8 +317,20 @@ function statementOf(change: Change): string {
   if (row === undefined) return `DELETE FROM ONLY ${name} WHERE ${where}`
   const isSame = (column: string, place: number): boolean =>
     row[place] === undefined || ((table.key.length === 0 || table.key.includes(column)) && row[place] === old[place])
-  const set = table.columns.flatMap((column, place) =>
-    isSame(column, place) ? [] : `${quoted(column)} = ${value(row[place])}`,
+  const changed = new Map(
+    table.columns.flatMap((column, place) => (isSame(column, place) ? [] : [[column, value(row[place])] as const])),
   )
-  return set.length === 0 ? 'SELECT' : `UPDATE ONLY ${name} SET ${set.join(', ')} WHERE ${where}`
+  const equations = (isFixed: boolean): readonly string[] =>
+    [...changed].flatMap(([column, text]) =>
+      (identities?.fixed.includes(column) === true) === isFixed ? `${quoted(column)} = ${text}` : [],
+    )
+  const [set, kept] = [equations(false), equations(true)]
+  const update =
+    set.length === 0 ? 'SELECT' : `UPDATE ONLY ${name} SET ${set.join(', ')} WHERE ${[where, ...kept].join(' AND ')}`
+  if (kept.length === 0) return update
+  // No UPDATE gives such a column a value: where it has changed, the row is written anew.
+  const { columns } = identities!
+  return `${update}; WITH old AS (DELETE FROM ONLY ${name} WHERE ${where} AND (${kept.join(' AND ')}) IS NOT TRUE RETURNING *)
+    INSERT INTO ${name} (${columns.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE
+    SELECT ${columns.map((column) => changed.get(column) ?? quoted(column)).join(', ')} FROM old`
 }

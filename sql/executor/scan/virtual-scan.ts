@@ -14,6 +14,7 @@ import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { BATCH_ROWS, type Operator, type RowBatch, SLICE_OVER } from '../operator.ts'
+import { subscriptionRows } from './subscription-rows.ts'
 
 type VirtualScan = Extract<Plan, { kind: 'virtual-scan' }>
 
@@ -23,13 +24,14 @@ const AGELESS = 3
 /** The session's context. Without a session there are catalogs, and no sequences. */
 const virtualContext = (context: CallContext): VirtualContext => context as CallContext & VirtualContext
 
-/** pg_largeobject and pg_largeobject_metadata: rows of the store, which no catalog keeps in memory. */
-const LARGE_OBJECTS: Readonly<Record<number, (txn: Txn, catalog: Catalog) => Iterable<Row>>> = {
+/** pg_largeobject, pg_largeobject_metadata and pg_subscription: rows of the store, which no catalog keeps in memory. */
+const STORED: Readonly<Record<number, (txn: Txn, catalog: Catalog) => Iterable<Row>>> = {
   2613: (txn, { databaseOid }) => pages(txn, databaseOid),
   *2995(txn, catalog) {
     for (const [object, { owner, acl }] of objects(txn, catalog.databaseOid))
       yield [object, owner, aclValue(catalog, acl)]
   },
+  6100: subscriptionRows,
 }
 
 export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator {
@@ -54,7 +56,7 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
       if (wantedValue === null) return
       const lookup = wantedValue === undefined ? undefined : { column, value: wantedValue }
       let out: RowBatch = []
-      const stored = LARGE_OBJECTS[plan.table]
+      const stored = STORED[plan.table]
       const rows = stored?.(x.txn, x.catalog) ?? x.catalog.virtualRows(plan.table, virtualContext(x.context), lookup)
       let place = 0
       for (const full of rows) {
