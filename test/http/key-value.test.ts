@@ -290,6 +290,16 @@ describe('graphs', () => {
     expect(await sql(server, `select ranges from alopex_spread('cut', 'source', '{1,8}')`, { user: 'app' })).toEqual([
       [null],
     ])
+    // Cuts are at the keys of rows, which a policy may hide.
+    await sql(server, 'grant select on cut to app; alter table cut enable row level security')
+    const asApp = (text: string) => sql(server, text, { user: 'app' })
+    expect(await asApp(`select keys, ranges from alopex_spread('cut', 'source', '{1,8}')`)).toEqual([
+      [
+        ['1', '8'],
+        [a, b, c],
+      ],
+    ])
+    await expect(asApp(`select alopex_route('cut', 1, 1)`)).rejects.toThrow('denied for the routes')
     await sql(server, 'drop table whole, cut, hashed')
   })
 

@@ -1,9 +1,9 @@
-/** Where the row with a key lies, or would: its partition, its range, and the nodes of that. It reads no row. */
+/** Where the row with a key lies, or would: its partition, its range, and the nodes of that. It reads no row; but ranges are cut at rows' keys, so it is not for those from whom policies hide some. */
 import { oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionHash } from '../../catalog/partition-hash.ts'
 import { partitionsOf } from '../../catalog/partitions.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, hasPolicies, securable } from '../../catalog/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type CallInfo, type FunctionTable, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -32,6 +32,10 @@ function readable({ catalog, userOid }: Backend, relation: number): RelationRow 
   if (table.kind !== 'r' || table.virtual === true) throw sqlError('42809', `"${table.name}" is not a table`)
   if (!allows(catalog, userOid, securable(catalog, 'relation', table.oid)!, 'r'))
     throw sqlError('42501', `permission denied for table ${table.name}`)
+  if (hasPolicies(catalog, table, userOid))
+    throw sqlError('42501', `permission denied for the routes of table ${table.name}`, {
+      detail: 'Row-level security applies, and ranges begin at the keys of rows.',
+    })
   return table
 }
 

@@ -5,6 +5,7 @@
  *     alopex_spread('edges', 'source', '{a,b,x}')      {a,b} in range 2, held by node1 and node3;  {x} in range 5 …
  *
  * A value names its ranges where the column is a partition key, or the first of the primary key. Otherwise it may be in any of them.
+ * So it may for a role from which policies hide rows: ranges begin at rows' keys, which could be found by asking.
  */
 import { oid } from '../../../storage/keys/brand.ts'
 import { type KeySpan, prefixSpan } from '../../../storage/keys/map.ts'
@@ -13,7 +14,7 @@ import { clusteredIndex, keyColumn, keyWriter, relationSpan, rowPrefix, rowSpan 
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionHash } from '../../catalog/partition-hash.ts'
 import { hasFamily, partitionsOf } from '../../catalog/partitions.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, hasPolicies, securable } from '../../catalog/privileges.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { bound, type CallInfo, type FunctionTable, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -111,7 +112,8 @@ function locatorOf(call: CallInfo, relation: number, column: string): Locator | 
   const hasHeirs = table.partitioning === undefined && hasFamily(catalog, table)
   if (!isStored || hasHeirs || !allows(catalog, userOid, securable(catalog, 'relation', table.oid)!, 'r'))
     return undefined
-  return locatorIn(call, table, column)
+  const locate = locatorIn(call, table, column)
+  return hasPolicies(catalog, table, userOid) ? () => locate(undefined) : locate
 }
 
 function locatorIn(call: CallInfo, table: RelationRow, name: string): Locator {
