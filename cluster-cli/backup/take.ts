@@ -37,6 +37,7 @@ export async function takeBackup(
   const client = new pg.Client({ ...connection, application_name: 'alopex-cli backup' })
   // What breaks the connection is also thrown by the query that runs.
   client.on('error', () => {})
+  client.on('notice', ({ message }) => process.stderr.write(`alopex-cli: ${message}\n`))
   await client.connect()
   try {
     return await takeFrom(archive, client, progress)

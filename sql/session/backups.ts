@@ -115,12 +115,18 @@ export class Backups {
   }
 
   /** Up to `length` bytes from `position` on; fewer at the file's end. */
-  async read(pid: number, name: string, position: number, length: number): Promise<Buffer> {
+  async read(
+    pid: number,
+    name: string,
+    position: number,
+    length: number,
+    tell: (message: string) => void,
+  ): Promise<Buffer> {
     const path = this.#open.get(pid)
     if (path === undefined) throw sqlError('55000', 'a backup is not in progress')
     if (basename(name) !== name || name === '..') throw sqlError('22023', `"${name}" is no file of the backup`)
     const rest = name === REST_FILE ? this.#rests.get(pid) : undefined
-    if (rest !== undefined) return await rest.read(position)
+    if (rest !== undefined) return await rest.read(position, tell)
     const settings = this.#settingsCopies.get(pid)
     if (settings?.name === name) return settings.contents.subarray(position, position + length)
     const file = await open(join(path, name)).catch((error: NodeJS.ErrnoException) => {

@@ -8,7 +8,7 @@
  */
 import type { Timestamp } from '../../storage/keys/brand.ts'
 import type { Kv, Scanner, Span, Txn } from '../../storage/kv/kv.ts'
-import { whenInReach } from '../../storage/range/errors.ts'
+import { isOutOfReach, whenInReach } from '../../storage/range/errors.ts'
 import { sqlError } from '../types/error.ts'
 
 /** A command of an earlier release fails on its size, and shows this name. */
@@ -23,6 +23,8 @@ export interface RestHead {
 
 const PIECE_BYTES = 2 << 20
 const PAGE_ROWS = 4096
+/** For a range to elect a leader, or its node to start again. */
+const PATIENCE_MS = 15_000
 
 export class RestOfBackup {
   readonly #txn: Txn
@@ -45,10 +47,22 @@ export class RestOfBackup {
     this.#add(Buffer.from(JSON.stringify({ at: this.#txn.snapshot, spans } satisfies RestHead)))
   }
 
-  /** The next piece; an empty one at the end. */
-  async read(position: number): Promise<Buffer> {
+  /** The next piece; an empty one at the end. `tell` is called when it has to wait for a range. */
+  async read(position: number, tell: (message: string) => void): Promise<Buffer> {
     if (position !== this.#given) throw sqlError('22023', `this file is read in order: ${this.#given} is next`)
-    await whenInReach(() => this.#fill())
+    let end = Number.POSITIVE_INFINITY
+    const fill = (): void => {
+      try {
+        this.#fill()
+      } catch (error) {
+        if (isOutOfReach(error) && end === Number.POSITIVE_INFINITY) {
+          end = performance.now() + PATIENCE_MS
+          tell(`the backup waits, for ${PATIENCE_MS / 1000} s at most: ${(error as Error).message}`)
+        }
+        throw error
+      }
+    }
+    await whenInReach(fill, () => performance.now() > end)
     const piece = Buffer.concat(this.#parts)
     this.#parts = []
     this.#bytes = 0

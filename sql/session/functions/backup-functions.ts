@@ -33,7 +33,11 @@ export const BACKUP_FUNCTIONS: FunctionTable = {
     requireRight(session)
     if (length <= 0 || length > PIECE_BYTES_MAX)
       throw sqlError('22023', `a piece has between 1 and ${PIECE_BYTES_MAX} bytes`)
-    return session.suspend(() => session.server.backups.read(session.pid, name, position, length), 'IPC') as Buffer
+    const tell = (message: string): void => session.notice({ severity: 'WARNING', code: '01000', message, fields: {} })
+    return session.suspend(
+      () => session.server.backups.read(session.pid, name, position, length, tell),
+      'IPC',
+    ) as Buffer
   }),
   alopex_backup_changes: ofSession((session, name: string | null, after: number | null) => {
     requireRight(session)
