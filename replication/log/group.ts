@@ -150,6 +150,12 @@ export class Group {
   lagMs(node: NodeId): number {
     return this.#store.ageBehind(this.#raft.progress.get(node)?.match ?? 0)
   }
+  /** Of a node that has not answered this leader: it lacks at least all since it was first sent something. */
+  leastLag(node: NodeId): { readonly bytes: number; readonly ms: number } | undefined {
+    const progress = this.#raft.progress.get(node)
+    if (progress?.match !== 0) return undefined
+    return { bytes: this.#store.bytesBehind(progress.next - 1), ms: this.#store.ageBehind(progress.next - 1) }
+  }
   /** What a witness's log begins behind. */
   get snapshot(): Snapshot {
     return this.#store.snapshot()!

@@ -48,6 +48,8 @@ export class Membership {
   #joining: Promise<void> = Promise.resolve()
   /** When each replica last took something, or had everything. */
   readonly #movedOn = new Map<NodeId, { readonly match: number; readonly at: number }>()
+  /** Who was asked to take over since this node became the primary, the latest last. */
+  #asked: readonly NodeId[] = []
 
   #toldInStep: string | undefined
 
@@ -61,6 +63,7 @@ export class Membership {
   /** This node has become the primary: every replica has its whole time again. */
   begin(): void {
     this.#movedOn.clear()
+    this.#asked = []
   }
 
   /** By the wall clock: no commit is answered without that replica before then. undefined: commits do not wait for it. */
@@ -307,14 +310,20 @@ export class Membership {
     )
   }
 
+  /** One that has failed to take over is asked again only after all the others. */
+  successorAmong(nodes: readonly NodeId[]): NodeId | undefined {
+    return nodes.toSorted((a, b) => this.#asked.indexOf(a) - this.#asked.indexOf(b))[0]
+  }
+
   async switchover(name: string | undefined): Promise<void> {
     const { voters } = this.#roster.group.members
     const replicas = replicasOf(this.#roster.holders, this.#roster.self)
     // With a single voter, whoever has everything can be the next one.
     const isReady = (node: NodeId): boolean =>
       node !== this.#roster.self && (voters.has(node) || voters.size === 1) && this.#roster.hasCaughtUp(node)
-    const target = name === undefined ? replicas.find(isReady) : this.#roster.named(name)
+    const target = name === undefined ? this.successorAmong(replicas.filter(isReady)) : this.#roster.named(name)
     if (this.#options.isReplica()) throw sqlError('25006', 'only the primary hands over')
+    if (target !== undefined) this.#asked = [...this.#asked.filter((node) => node !== target), target]
     if (target === undefined || !replicas.includes(target) || !isReady(target))
       throw sqlError(
         '55000',

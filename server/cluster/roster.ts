@@ -216,16 +216,19 @@ export class Roster {
   #reportOf(node: NodeId): Report {
     const { group } = this
     const isPrimary = node === group.leader && this.contacts().get(node)?.isWitness !== true
-    const lagBytes =
-      group.logRole.kind === 'leader' && !isPrimary
-        ? group.lagBytes(node) + (this.ranges?.lagBytes(node) ?? 0)
-        : undefined
     const silence = node === this.self ? 0 : this.#mesh.silence(node)
+    const heard = this.absentMs(node) < SILENCE_MS ? silence : undefined
+    // One that is there and has not answered is being copied: it lacks the whole log, but only since it came.
+    const least = group.leastLag(node)
+    const ownBytes = heard === undefined && least !== undefined ? least.bytes : group.lagBytes(node)
+    const lagBytes =
+      group.logRole.kind === 'leader' && !isPrimary ? ownBytes + (this.ranges?.lagBytes(node) ?? 0) : undefined
     return {
       node,
-      state: stateOf(isPrimary, this.absentMs(node) < SILENCE_MS ? silence : undefined, lagBytes),
+      state: stateOf(isPrimary, heard, lagBytes),
       lagBytes,
-      lagMs: lagBytes === undefined ? undefined : Math.max(group.lagMs(node), this.ranges?.lagMs(node) ?? 0),
+      lagMs:
+        lagBytes === undefined ? undefined : Math.max(least?.ms ?? group.lagMs(node), this.ranges?.lagMs(node) ?? 0),
       // 0 marks the node that is asked.
       lastContactMs: node === this.self || silence === undefined ? silence : Math.max(silence, 1),
     }

@@ -1,5 +1,11 @@
 /** Five nodes, of which two die: the range that they were the majority of stops, and no other, whoever coordinates. */
-import { expect, test } from 'vitest'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { takeFrom } from '../../cluster-cli/backup/take.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
 test('a range without a majority stops alone, and comes back whole', { timeout: LIMIT_MS }, async () => {
@@ -31,6 +37,9 @@ test('a range without a majority stops alone, and comes back whole', { timeout: 
   const refused = session.query(add('true')).catch((error: unknown) => error)
   await ask(b, 'create view u as select 1')
   expect(await refused).toMatchObject({ code: '57P03', message: expect.stringMatching(/^range \d+ has no leader$/) })
+  await expect(ask(a, "select alopex_node_remove('d')")).rejects.toMatchObject({
+    hint: expect.stringMatching(/start d or e\. .* recover/),
+  })
   await session.query(add('id = 1'))
   expect(await ask(c, 'select n from t order by id')).toEqual([[2], [1]])
 
@@ -39,9 +48,24 @@ test('a range without a majority stops alone, and comes back whole', { timeout: 
   await session.query(add('id = 1'))
 
   // The coordinator and another: its successor serves what it can.
+  const killedAt = performance.now()
   await a.kill()
   await untilAnswer(b, 'select count(*)::int from pg_class where relname = $$u$$', [[1]])
   await expect(ask(b, 'select n from t where id = 2')).rejects.toMatchObject({ code: '57P03' })
+  const [[lagMs]] = (await ask(b, "select lag_ms::float8 from alopex_nodes where name = 'a'")) as [[number]]
+  expect(lagMs).toBeLessThan(performance.now() - killedAt)
+  const copier = await connect(b)
+  const warned = once(copier, 'notice')
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-absence-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const backup = takeFrom(new Archive(folder), copier).catch((error: unknown) => error)
+  expect(await warned).toMatchObject([
+    { message: expect.stringMatching(/^the backup waits.*: range \d+ cannot be read/) },
+  ])
   await d.start()
+  // On a slow machine its time may be over first.
+  expect(await backup).toEqual(
+    expect.toSatisfy((end: { files?: number; code?: string }) => end.files! > 0 || end.code === '57P03'),
+  )
   await untilAnswer(b, 'select n from t order by id', [[4], [2]])
 })

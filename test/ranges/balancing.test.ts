@@ -146,6 +146,17 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
       await sql(`create table hashed_${n} partition of hashed for values with (modulus 3, remainder ${n})`)
     await untilTrue("count(distinct range) = 3 from generate_series(1, 30) id, alopex_route('hashed', id)")
   })
+
+  test('lets a move wait for a split of its range', async () => {
+    await sql('create table grown (id int primary key, note text)')
+    await sql("select alopex_split('grown', 0)")
+    await sql('insert into grown select i, repeat(md5(i::text), 4) from generate_series(1, 8000) i')
+    await sql("alter system set alopex.range_size = '256kB'")
+    const move = "select alopex_move(range, 'c'), pg_sleep(0.02) from alopex_route('grown', 0)"
+    while (`${await sql("select count(*) < 4 from alopex_ranges('grown')")}` === 'true') await sql(move)
+    await sql(move)
+    expect(await sql("select leader from alopex_route('grown', 0)")).toEqual([['c']])
+  })
 })
 
 test('a server on its own is told how to become a cluster', { timeout: LIMIT_MS }, async () => {

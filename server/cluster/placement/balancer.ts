@@ -242,7 +242,9 @@ export class Balancer {
     if (!nodes.some(({ id, isDraining }) => id === self && isDraining)) return undefined
     const { voters } = group.members
     const mayLead = (node: NodeId): boolean => voters.has(node) || voters.size === 1
-    return nodes.find(({ id, state, isDraining }) => state === 'ready' && !isDraining && mayLead(id))?.name
+    const able = nodes.filter(({ id, state, isDraining }) => state === 'ready' && !isDraining && mayLead(id))
+    const next = this.#options.membership.successorAmong(able.map(({ id }) => id))
+    return able.find(({ id }) => id === next)?.name
   }
 
   #handOver(successor: string): Promise<boolean> {

@@ -1,4 +1,5 @@
 /** What sessions and monitoring ask about the placement of ranges, answered by the coordinator's balancer. It outlives those. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { COPIES_SAFE, least } from '../../../replication/placement/board.ts'
 import { loadOf, USUAL_WISH } from '../../../replication/placement/picture.ts'
 import { VOTERS_MAX } from '../../../replication/raft/members.ts'
@@ -27,6 +28,9 @@ export interface ShardingParts {
   readonly membership: Membership
   readonly serving: Serving
 }
+
+/** How often a move looks whether its range is still being split or merged. */
+const TURN_MS = 10
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0)
 
@@ -167,20 +171,25 @@ export class NodeSharding implements Sharding {
   // ── What a person asks for ─────────────────────────────────────────────────────────────────────────────────────
 
   async move(id: number, to: string | readonly string[]): Promise<boolean> {
+    const asked = this.#coordinating.picture().ranges.find((each) => each.id === id)
+    while (asked !== undefined && this.#coordinating.isReshaping(asked.id)) await sleep(TURN_MS)
     const balancer = this.#coordinating
     const picture = balancer.picture()
     const range = picture.ranges.find((each) => each.id === id)
     if (id === SYSTEM_RANGE)
       throw notSupported('moving range 1', { hint: 'All nodes have it. alopex_switchover() gives it another leader.' })
-    if (range === undefined) throw sqlError('42704', `there is no range ${id}`)
+    if (range === undefined) {
+      const heir = asked && picture.ranges.findLast(({ from }) => from <= asked.from)
+      throw sqlError('42704', `there is no range ${id}`, {
+        hint: heir && `It has just been merged into range ${heir.id}.`,
+      })
+    }
     const named = [to].flat().map((name) => this.#roster.named(name))
     if (named.length === 0 || named.length > VOTERS_MAX || new Set(named).size < named.length)
       throw sqlError('22023', `a range has from 1 to ${VOTERS_MAX} different nodes`)
     for (const { name, state, isDraining } of picture.nodes.filter((node) => named.includes(node.id)))
       if (state !== 'ready' || isDraining)
         throw sqlError('55000', `"${name}" ${isDraining ? 'is draining' : 'is out of reach, or has not caught up'}`)
-    if (balancer.isReshaping(range.id))
-      throw sqlError('55006', `range ${id} is being split or merged`, { hint: 'Look at its number again.' })
     this.#requirePlaces()
     const [leader] = named as [NodeId]
     const holders = typeof to === 'string' ? withHolder(picture, range, leader) : named
@@ -233,9 +242,7 @@ export class NodeSharding implements Sharding {
       throw sqlError(
         '55000',
         `without "${name}", range ${stuck.id} would have no ${stuck.holders.length > 1 ? 'majority' : 'copy'}`,
-        {
-          hint: 'alopex-cluster decommission hands its ranges over first.',
-        },
+        { hint: this.#wayOut(name, stuck) },
       )
     const reason = `${name} is being removed`
     const leave = (range: CountedRange): Promise<boolean> => {
@@ -244,6 +251,16 @@ export class NodeSharding implements Sharding {
     }
     if ((await Promise.all(needing.map(leave))).includes(false))
       throw sqlError('55000', `the ranges of "${name}" were moved meanwhile`, { hint: 'Try again.' })
+  }
+
+  /** A range is handed over only while it has a majority. */
+  #wayOut(leaving: string, { holders }: CountedRange): string {
+    const roster = this.#roster
+    const members = holders.filter((node) => roster.contacts().has(node))
+    const away = members.filter((node) => !roster.isReady(node)).map((node) => roster.nameOf(node))
+    if (2 * (members.length - away.length) > holders.length)
+      return `alopex-cluster decommission ${leaving} hands its ranges over first.`
+    return `It has none now: start ${away.join(' or ')}. After a loss for good, alopex-cluster recover makes a new cluster of what is left.`
   }
 }
 
