@@ -195,9 +195,11 @@ function addTasks(program: Command): void {
     .description('Drains a node and takes it out of the cluster for good, where three others stay.')
     .argument('<node>', 'its name')
     .action(async (name: string, options: Place) => {
-      await ofAnyNode(options, 'postgres', (at) => decommission(at, name, say))
-      const cluster = localClusterOf(options)
-      const own = cluster?.nodes.find((node) => node.name === name)
+      const id = await ofAnyNode(options, 'postgres', (at) => decommission(at, name, say))
+      // However the cluster was reached, the node may be one that was started here.
+      const folder = options.data ?? FOLDER
+      const cluster = LocalCluster.isIn(folder) ? new LocalCluster(folder) : undefined
+      const own = cluster?.memberOf(id, name)
       if (own !== undefined) await cluster!.forget(own)
       say(
         `${name} is a member no longer, ${own ? 'and does not run' : 'and can be stopped'}; its folder can be deleted`,
@@ -269,9 +271,15 @@ function localClusterOf({ data, host, port }: Place): LocalCluster | undefined {
   const isNamed = (host ?? port) !== undefined
   if (isNamed && data !== undefined) throw new Error('either --data, or -h and -p')
   if (data !== undefined) return new LocalCluster(data)
-  const isElsewhere = isNamed || (process.env.PGHOST ?? process.env.PGPORT) !== undefined
-  return isElsewhere || !LocalCluster.isIn(FOLDER) ? undefined : new LocalCluster(FOLDER)
+  if (isNamed || !LocalCluster.isIn(FOLDER)) return undefined
+  const variable = ['PGHOST', 'PGPORT'].find((name) => process.env[name])
+  if (variable === undefined) return new LocalCluster(FOLDER)
+  if (!hasNamedVariable)
+    process.stderr.write(`alopex-cluster: ${variable} says whom to ask; for the cluster here: --data ${FOLDER}\n`)
+  hasNamedVariable = true
+  return undefined
 }
+let hasNamedVariable = false
 
 /** Of a folder's nodes, the first that answers is asked. */
 async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientConfig) => Promise<T>): Promise<T> {
@@ -279,7 +287,7 @@ async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientC
   const as = { user: place.username ?? PGUSER, database: place.dbname ?? PGDATABASE }
   const cluster = localClusterOf(place)
   if (cluster === undefined) {
-    const named = { ...as, host: place.host ?? PGHOST ?? 'localhost', ...(place.port && { port: place.port }) }
+    const named = { ...as, host: place.host ?? (PGHOST || 'localhost'), ...(place.port && { port: place.port }) }
     return await ask(await firstAnswering([named]))
   }
   const noneRuns = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)

@@ -8,7 +8,6 @@ import { execFileSync, spawn } from 'node:child_process'
 import {
   closeSync,
   existsSync,
-  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -22,7 +21,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { VOTERS_MAX } from '../replication/raft/members.ts'
+import { readIdentity } from '../server/cluster/identity.ts'
 import { freePortFrom } from './free-port.ts'
+import { inNewFolder } from './new-folder.ts'
 import { firstAnswering } from './reach.ts'
 import { connected, replicationStatus } from './replication.ts'
 
@@ -72,7 +73,14 @@ export class LocalCluster {
       ] as const)
         if ((await freePortFrom(wanted)) !== wanted)
           throw new Error(`port ${wanted} is in use: choose others by ${option}`)
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    return await inNewFolder(folder, () => LocalCluster.#found(folder, nodes, fill))
+  }
+
+  static async #found(
+    folder: string,
+    nodes: readonly LocalNode[],
+    fill?: (store: string) => Promise<unknown>,
+  ): Promise<LocalCluster> {
     writeNodes(folder, nodes)
     const cluster = new LocalCluster(folder)
     try {
@@ -91,6 +99,11 @@ export class LocalCluster {
     if (!LocalCluster.isIn(folder)) throw new Error(`there is no cluster in ${folder}: alopex-cluster init makes one`)
     this.folder = resolve(folder)
     this.nodes = (JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as LocalCluster).nodes
+  }
+
+  /** Undefined: it has no node of that name in the cluster with that id. */
+  memberOf(cluster: string, name: string): LocalNode | undefined {
+    return this.nodes.find((node) => node.name === name && readIdentity(join(this.folder, name))?.cluster === cluster)
   }
 
   addressOf({ port }: LocalNode): { readonly host: string; readonly port: number } {

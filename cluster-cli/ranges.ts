@@ -33,6 +33,8 @@ interface MoveRow {
 
 export interface ClusterStatus {
   readonly cluster: string
+  /** host:port of the node that has answered. */
+  readonly asked: string
   readonly ranges: number
   /** Ranges that lack one of their members now. */
   readonly under_replicated: number
@@ -65,6 +67,7 @@ export function clusterStatus(connection: pg.ClientConfig): Promise<ClusterStatu
     const { state: sharding, shares, moves } = await readSharding(client)
     return {
       cluster,
+      asked: `${client.host}:${client.port}`,
       ranges: ranges.length,
       under_replicated: sharding?.under_replicated ?? ranges.filter(({ members }) => members.some(isAway)).length,
       without_leader: ranges.filter(({ leader }) => leader === null).length,
@@ -150,6 +153,7 @@ export function printClusterStatus(status: ClusterStatus): string {
     `cluster ${cluster}: ${words.join(', ')}`,
     printTable(hasRegions ? table : table.map((row) => row.toSpliced(2, 1))),
     ...(jobs.length > 0 ? ['', printTable([['JOB', 'RANGE', 'ACTION', 'REASON'], ...jobs])] : []),
+    `asked ${status.asked}`,
   ].join('\n')
 }
 

@@ -96,7 +96,7 @@ export async function drain(connection: pg.ClientConfig, name: string, tell: (li
 const takersIn = ({ nodes }: ClusterStatus, leaving: string): number =>
   nodes.filter(({ name, state, draining }) => name !== leaving && !draining && state !== 'unreachable').length
 
-/** The node hands over its ranges and what it leads, and is a member no longer. */
+/** The node hands over its ranges and what it leads, and is a member no longer. Gives the cluster's id. */
 export async function decommission(connection: pg.ClientConfig, name: string, tell: (line: string) => void) {
   const status = await clusterStatus(connection)
   const { nodes } = await replicationStatus(connection)
@@ -123,4 +123,5 @@ export async function decommission(connection: pg.ClientConfig, name: string, te
   await connected({ ...connection, ...addressOf(leader.address) }, (client) =>
     client.query('select pg_catalog.alopex_node_remove($1)', [name]),
   )
+  return status.cluster
 }

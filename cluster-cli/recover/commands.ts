@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path'
 import { type Command, Option } from 'commander'
 import { sayStarted, upTo } from '../cluster-commands.ts'
 import { LocalCluster, NODES_MAX } from '../local-cluster.ts'
+import { inNewFolder } from '../new-folder.ts'
 
 interface RecoverOptions {
   readonly data: string
@@ -34,7 +35,7 @@ export function addRecoveryCommands(program: Command): void {
       const fill = (store: string): Promise<void> => recover(folders, resolve(store))
       if (single) {
         if (existsSync(data) && readdirSync(data).length > 0) throw new Error(`${data} is not empty`)
-        await fill(data)
+        await inNewFolder(data, () => fill(data))
         say(`start it by: alopex-server --data ${data}`)
         return
       }

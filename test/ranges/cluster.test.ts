@@ -1,7 +1,7 @@
 /** A distributed cluster as `alopex-cluster` makes it: three processes, of which each is killed once while all are used. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -18,9 +18,10 @@ const folder = mkdtempSync(join(tmpdir(), 'alopex-distributed-'))
 let nodes: readonly TestServer[]
 
 /** In the folder where `./cluster` is. */
-const cluster = (...args: string[]): Promise<{ code: number; text: string }> =>
+const cluster = (...args: string[]) => clusterWith({}, ...args)
+const clusterWith = (variables: NodeJS.ProcessEnv, ...args: string[]): Promise<{ code: number; text: string }> =>
   new Promise((resolve) => {
-    execFile(process.execPath, [COMMAND, ...args], { cwd: folder, env }, (error, out, err) =>
+    execFile(process.execPath, [COMMAND, ...args], { cwd: folder, env: { ...env, ...variables } }, (error, out, err) =>
       resolve({ code: error === null ? 0 : Number(error.code), text: out + err }),
     )
   })
@@ -64,6 +65,26 @@ test('the commands show ranges and cut them', { timeout: LIMIT_MS }, async () =>
     text: 'alopex-cluster: relation "nothing" does not exist\n',
   })
   expect(await cluster('init')).toEqual({ code: 1, text: expect.stringContaining('holds a cluster already') })
+})
+
+const atNode = (place: number) => ({ PGHOST: '127.0.0.1', PGPORT: `${nodes[place]!.port}` })
+
+test('status says whom it has asked, and --data counts more than PGHOST', { timeout: LIMIT_MS }, async () => {
+  expect((await clusterWith(atNode(2), 'status')).text).toMatch(
+    new RegExp(`^asked 127.0.0.1:${nodes[2]!.port}\n.*PGHOST says whom to ask`, 'm'),
+  )
+  expect((await clusterWith(atNode(2), 'status', '--data', 'cluster')).text).toMatch(
+    new RegExp(`asked 127.0.0.1:${nodes[0]!.port}\n$`),
+  )
+})
+
+test('a recover that is refused leaves no folder', { timeout: LIMIT_MS }, async () => {
+  const port = await freePorts()
+  for (const how of [['--single'], ['--port', `${port}`, '--cluster-port', `${port + 3}`]]) {
+    const refused = await cluster('recover', 'cluster/node1', 'cluster/node1', '--data', 'new/one', ...how)
+    expect(refused).toEqual({ code: 1, text: expect.stringContaining("the same node's") })
+    expect(existsSync(join(folder, 'new'))).toBe(false)
+  }
 })
 
 test('every node has the newest rows and roles at once, whatever a session sets', async () => {
@@ -156,7 +177,9 @@ test('a fourth node joins, the leader is decommissioned, and a check beside that
   let isOver = false
   void checking.then(() => (isOver = true))
   await until(async () => isOver || (await hasSchema(nodes[0]!)))
-  expect((await cluster('decommission', leader)).text).toContain(`${leader} is a member no longer, and does not run`)
+  expect((await clusterWith(atNode(0), 'decommission', leader)).text).toContain(
+    `${leader} is a member no longer, and does not run`,
+  )
   expect(await checking).toEqual({ code: 0, text: expect.stringMatching(/\n\d+ transactions: none that was/) })
   expect(await hasSchema(nodes[leader === 'node1' ? 1 : 0]!)).toBe(false)
   await until(async () => (await status()).nodes.filter(({ votes }) => votes).length === 3)
