@@ -154,9 +154,9 @@ class Run {
   }
 }
 
-/** A node is away, or its role changes. */
+/** A node is away, or its role changes. 42P06: a try whose connection was lost has made the schema after all, beside this one. */
 const isPassing = (error: unknown): boolean =>
-  !(error instanceof pg.DatabaseError) || isLost(error.code) || error.code === '40001'
+  !(error instanceof pg.DatabaseError) || isLost(error.code) || error.code === '40001' || error.code === '42P06'
 
 export function printVerdict({ level, committed, aborted, unknown, anomalies: found, unread }: Verdict): string {
   return [
