@@ -3,6 +3,8 @@
  * machine varies more from day to day than releases do, and not alike for us and for PostgreSQL: so both run at once, in many
  * short turns, and a step's speed is the median of the turns' ratios. A step gets more turns while they leave it open on which side
  * of the floor it is; all of them count. Steps that the earlier one cannot do are left out.
+ *
+ * With the word `replicas` each is a primary with two replicas, and the steps are those in which eight clients read or write.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -13,6 +15,7 @@ import { type StartOptions, startAlopex, type TestServer } from '../support/serv
 import { median, type Step, show } from './contest.ts'
 import { writeResults } from './results.ts'
 import { type Plan, steps, vectorSteps } from './steps.ts'
+import { Trio } from './trio.ts'
 
 const ROUNDS = 9
 /** Of a step that takes seconds and that the other benchmark runs once. */
@@ -23,6 +26,7 @@ const FLOOR = 0.9
 /** Compiled code is slow at first. */
 const WARM_UPS_OF_RATES = 2
 const CODE_KEPT_MS = 11_000
+const WITH_REPLICAS = /8 clients$/
 
 interface Compared {
   readonly step: Step
@@ -35,23 +39,25 @@ interface Compared {
 
 export async function benchBefore(words: readonly string[]): Promise<void> {
   const checkout = resolve(words.find((word) => word.startsWith('before='))!.slice('before='.length))
-  const names = words.filter((word) => !word.startsWith('before=')).map((word) => word.toLowerCase())
+  const hasReplicas = words.includes('replicas')
+  const names = words.filter((word) => !/^(before=|replicas$)/.test(word)).map((word) => word.toLowerCase())
   const wanted = names.filter((word) => !word.startsWith('-'))
   const unwanted = names.filter((word) => word.startsWith('-')).map((word) => word.slice(1))
   const folder = mkdtempSync(join(tmpdir(), 'alopex-bench-'))
   const plan: Plan = { scale: 10, seconds: 1, rounds: ROUNDS, folder }
   const chosen = [...steps(plan), ...vectorSteps(plan, false)].filter(({ name }) => {
     const has = (word: string) => name.toLowerCase().includes(word)
-    return name.startsWith('pgbench -i') || ((wanted.length === 0 || wanted.some(has)) && !unwanted.some(has))
+    const isWanted = wanted.length > 0 ? wanted.some(has) : !hasReplicas || WITH_REPLICAS.test(name)
+    return name.startsWith('pgbench -i') || (isWanted && !unwanted.some(has))
   })
   const servers: TestServer[] = []
   const all: Compared[] = []
   try {
     await Promise.all([firstStart({ checkout }), firstStart({})])
-    servers.push(await startAlopex({ checkout }))
-    servers.push(await startAlopex())
+    for (const options of [{ checkout }, {}])
+      servers.push(...(hasReplicas ? (await Trio.start(options)).nodes : [await startAlopex(options)]))
     for (const step of chosen) {
-      const compared = await compare(step, servers[0]!, servers[1]!)
+      const compared = await compare(step, servers[0]!, servers[servers.length / 2]!)
       if (compared === undefined) continue
       console.log(line(compared))
       all.push(compared)
@@ -62,7 +68,8 @@ export async function benchBefore(words: readonly string[]): Promise<void> {
   }
   const text = summary(checkout, all, unwanted)
   console.log(`\n${text}`)
-  if (wanted.length === 0) writeResults('performance', 'beside an earlier release', text)
+  if (wanted.length === 0)
+    writeResults('performance', `${hasReplicas ? 'replicas ' : ''}beside an earlier release`, text)
 }
 
 /** A checkout's first start joins its sources, and keeps V8's code for them some seconds later. */
@@ -115,7 +122,7 @@ function summary(checkout: string, all: readonly Compared[], unwanted: readonly 
   const worst = all.toSorted((a, b) => a.speed - b.speed).slice(0, 5)
   const without = unwanted.length === 0 ? '' : ` (without ${unwanted.map((word) => `“${word}”`).join(', ')})`
   return [
-    `${new Date().toISOString().slice(0, 10)}, beside commit ${commit}: ${all.length} rows${without}, geometric mean ${mean.toFixed(2)} (floor 1).`,
+    `${new Date().toISOString().slice(0, 10)}, beside commit ${commit}: ${all.length} rows${without}, geometric mean ${mean.toFixed(2)}.`,
     '',
     `| the worst rows (floor ${FLOOR}) | before | now | speed | turns |`,
     '| --- | ---: | ---: | ---: | ---: |',

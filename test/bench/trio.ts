@@ -1,7 +1,7 @@
 /** A primary and two replicas with default settings, and how long they take over what operators wait for, in milliseconds. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import { type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
 import { sql } from './steps.ts'
 
 const QUIET = ['--log-level', 'error']
@@ -9,15 +9,17 @@ const QUIET = ['--log-level', 'error']
 export class Trio {
   readonly nodes: TestServer[]
   primary: TestServer
+  readonly #options: StartOptions
   #written = 0
 
-  private constructor(primary: TestServer) {
+  private constructor(primary: TestServer, options: StartOptions) {
+    this.#options = options
     this.primary = primary
     this.nodes = [primary]
   }
 
-  static async start(): Promise<Trio> {
-    const trio = new Trio(await startAlopex({ args: ['--mode', 'primary', ...QUIET] }))
+  static async start(options: StartOptions = {}): Promise<Trio> {
+    const trio = new Trio(await startAlopex({ ...options, args: ['--mode', 'primary', ...QUIET] }), options)
     await sql(trio.primary, 'create table marks (n int primary key)')
     for (const name of ['second', 'third']) trio.nodes.push(await trio.#join(name))
     await trio.#untilWhole()
@@ -30,7 +32,10 @@ export class Trio {
 
   #join(name: string): Promise<TestServer> {
     const primary = `127.0.0.1:${this.primary.port}`
-    return startAlopex({ args: ['--name', name, '--mode', 'replica', '--primary', primary, ...QUIET] })
+    return startAlopex({
+      ...this.#options,
+      args: ['--name', name, '--mode', 'replica', '--primary', primary, ...QUIET],
+    })
   }
 
   async #untilWhole(): Promise<void> {
