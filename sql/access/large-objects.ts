@@ -149,7 +149,7 @@ const numberAt = (key: string, at: number): number =>
   Buffer.from(key.slice(at + 1, at + NUMBER_BYTES), 'latin1').readUInt32BE(0)
 
 /** Values are valid until the next one is asked for. */
-function* rows(scanner: Scanner): Iterable<readonly [key: Key, value: Buffer]> {
+export function* rows(scanner: Scanner): Iterable<readonly [key: Key, value: Buffer]> {
   try {
     for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
       let at = 0

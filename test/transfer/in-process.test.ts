@@ -8,7 +8,7 @@ import { createLog } from '../../server/log.ts'
 import type { Topology } from '../../server/serve.ts'
 import { Subscriptions } from '../../server/transfer/changes/subscriptions.ts'
 import { runAll } from '../../server/transfer/import.ts'
-import { SUBSCRIPTION_DEFINITIONS, SUBSCRIPTIONS } from '../../sql/ddl/subscription-schema.ts'
+import { SUBSCRIPTION_DEFINITIONS, SUBSCRIPTIONS } from '../../sql/catalog/subscription-schema.ts'
 import { connectWith, type Reply } from '../../sql/foreign/remote.ts'
 import { type Embedded, openEmbedded } from '../session/embedded.ts'
 

@@ -10,7 +10,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { SUBSCRIPTIONS } from '../../../sql/ddl/subscription-schema.ts'
+import { SUBSCRIPTIONS } from '../../../sql/catalog/subscription-schema.ts'
 import { connectionOptions } from '../../../sql/foreign/connection-string.ts'
 import type { Database } from '../../../sql/session/session.ts'
 import { clientConfig, lacksTls } from '../../foreign-link.ts'

@@ -1,14 +1,12 @@
-/** pg_subscription: the rows that this database keeps of its subscriptions (ddl/subscription-schema.ts), in PostgreSQL's columns. */
-import { rowsOf } from '../../../storage/engine/page.ts'
+/** pg_subscription: the rows that this database keeps of its subscriptions (catalog/subscription-schema.ts), in PostgreSQL's columns. */
 import type { Txn } from '../../../storage/kv/kv.ts'
 import { rowSpan } from '../../access/keys.ts'
+import { rows } from '../../access/large-objects.ts'
 import { layoutOf, wholeRowReader } from '../../access/row.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { isSuperuser } from '../../catalog/privileges.ts'
-import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../../ddl/subscription-schema.ts'
+import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../../catalog/subscription-schema.ts'
 import { ArrayValue, type Row } from '../../types/value.ts'
-
-const PAGE_ROWS = 64
 
 export function subscriptionRows(txn: Txn, catalog: Catalog): readonly Row[] {
   const schema = catalog.namespaceByName(SUBSCRIPTION_SCHEMA)
@@ -16,14 +14,7 @@ export function subscriptionRows(txn: Txn, catalog: Catalog): readonly Row[] {
   // The server runs no others.
   if (table === undefined || !isSuperuser(catalog, table.owner) || !isSuperuser(catalog, schema!.owner)) return []
   const read = wholeRowReader(layoutOf(table, catalog))
-  const kept: Row[] = []
-  const scanner = txn.scan(rowSpan(catalog.databaseOid, table))
-  try {
-    for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS))
-      for (const { value } of rowsOf(page)) kept.push([...read(value, 0)])
-  } finally {
-    scanner.close()
-  }
+  const kept = Array.from(rows(txn.scan(rowSpan(catalog.databaseOid, table))), ([, value]) => [...read(value, 0)])
   return kept.map(([name, isEnabled, connection, publications, slot = null]) => [
     ...[oidOf(name as string), catalog.databaseOid, '0/0', name!, table.owner, isEnabled!],
     // Binary, streaming, two-phase, disabled on errors.
