@@ -148,6 +148,8 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
   })
 
   test('lets a move wait for a split of its range', async () => {
+    // A range that is merged gets another number.
+    await sql("alter system set alopex.balance_delay = '1h'")
     await sql('create table grown (id int primary key, note text)')
     await sql("select alopex_split('grown', 0)")
     await sql('insert into grown select i, repeat(md5(i::text), 4) from generate_series(1, 8000) i')
