@@ -37,7 +37,7 @@ try {
   }
   for (const table of ['plain', 'hashed0', 'hashed1', 'hashed2', 'hashed3'])
     await sql(first, `SELECT alopex_split('${table}', ''::text)`)
-  const ranges = await sql(first, 'SELECT range FROM alopex_ranges WHERE range > 1')
+  const ranges = await sql(first, 'SELECT range FROM alopex_ranges() WHERE range > 1')
   for (const [range] of ranges) await sql(first, `SELECT alopex_move(${range}, '{b,c}'::text[])`)
 
   const trips = async (): Promise<number> =>
