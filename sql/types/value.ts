@@ -76,8 +76,11 @@ export class Numeric {
   }
 }
 
+/** V8 would negate a literal at each use. */
+const SAFE_MIN = BigInt(Number.MIN_SAFE_INTEGER)
+const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER)
 const narrowed = (digits: bigint): number | bigint =>
-  digits <= 9_007_199_254_740_991n && digits >= -9_007_199_254_740_991n ? Number(digits) : digits
+  digits <= SAFE_MAX && digits >= SAFE_MIN ? Number(digits) : digits
 
 /** A time of day with its offset, in seconds west of UTC as PostgreSQL stores it (+02 is -7200). */
 export class TimeTz {

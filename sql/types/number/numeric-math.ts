@@ -37,7 +37,7 @@ export function sqrt(a: Numeric): Numeric {
   if (a.special === 'NaN') return a
   if (n.sign(a) < 0) throw sqlError('2201F', 'cannot take square root of a negative number')
   if (a.special !== undefined) return a
-  const { weight } = n.leadingDigit(a.digits, a.scale)
+  const { weight } = n.leadingDigit(a)
   const rootWeight = weight >= 0 ? Math.trunc((weight * 4) / 2) + 1 : 1 - Math.trunc((1 - weight * 4) / 2)
   return rootAt(a, Math.max(clampScale(n.SIGNIFICANT_DIGITS_MIN - rootWeight), a.scale))
 }
@@ -92,11 +92,11 @@ function lnWeight(a: Numeric): number {
   if (n.compare(a, TENTHS_9) >= 0 && n.compare(a, TENTHS_11) <= 0) {
     const x = n.subtract(a, n.ONE)
     if (x.digits === 0n) return 0
-    const { weight, digit } = n.leadingDigit(x.digits, x.scale)
+    const { weight, digit } = n.leadingDigit(x)
     return weight * 4 + Math.trunc(Math.log10(digit))
   }
   // The first two base-10000 digits, when there is a second.
-  const { weight, digit } = n.leadingDigit(a.digits, a.scale)
+  const { weight, digit } = n.leadingDigit(a)
   const drop = (weight - 1) * 4 + a.scale
   const two = Number(drop >= 0 ? a.digits / n.pow10(drop) : a.digits * n.pow10(-drop))
   const hasSecond = n.trimScale(a).scale > -weight * 4 || a.digits % n.pow10(Math.max(weight * 4 + a.scale, 0)) !== 0n

@@ -48,22 +48,19 @@ export function unitsAt({ units, scale, special }: Numeric, to: number): number 
 export const quickDouble = (a: Numeric): number => unitsAt(a, a.scale) / (SMALL_POWERS[a.scale] ?? Number.NaN)
 
 const HUGE = 10n ** 1000n
+const MINUS_HUGE = -HUGE
 
 export const abs = (n: bigint): bigint => (n < 0n ? -n : n)
 
 /** How many decimal digits |n| has; 0 for 0. */
-export function decimalLength(n: bigint): number {
-  const size = abs(n)
-  if (size === 0n) return 0
-  if (size < 1_000_000_000_000_000n) {
-    let rest = Number(size)
-    let length = 1
-    while (rest >= 10) {
-      rest /= 10
-      length++
-    }
+export function decimalLength(n: number | bigint): number {
+  if (typeof n === 'number') {
+    let length = 0
+    while (Math.abs(n) >= SMALL_POWERS[length]!) length++
     return length
   }
+  const size = abs(n)
+  if (size < 1_000_000_000_000_000n) return decimalLength(Number(size))
   if (size <= POWERS[64]!) {
     let length = 16
     while (length < 65 && size >= POWERS[length]!) length++
@@ -75,7 +72,8 @@ export function decimalLength(n: bigint): number {
 /** A result, checked against the format's limits. */
 export function numeric(digits: bigint, scale: number): Numeric {
   if (scale > SCALE_MAX) throw numericOverflow()
-  if ((digits > HUGE || digits < -HUGE) && decimalLength(digits) - scale > INTEGER_DIGITS_MAX) throw numericOverflow()
+  if ((digits > HUGE || digits < MINUS_HUGE) && decimalLength(digits) - scale > INTEGER_DIGITS_MAX)
+    throw numericOverflow()
   return new Numeric(digits, scale)
 }
 
@@ -174,19 +172,20 @@ function multiplyLarge(a: Numeric, b: Numeric): Numeric {
 }
 
 /** Where a number's first base-10000 digit lies (its weight) and what it is; 0 and 0 for zero. */
-export function leadingDigit(digits: bigint, scale: number): { readonly weight: number; readonly digit: number } {
-  if (digits === 0n) return { weight: 0, digit: 0 }
-  const length = decimalLength(digits)
-  const weight = Math.floor((length - scale - 1) / 4)
+export function leadingDigit({ units, scale }: Numeric): { readonly weight: number; readonly digit: number } {
+  if (units === 0) return { weight: 0, digit: 0 }
+  const weight = Math.floor((decimalLength(units) - scale - 1) / 4)
   const drop = weight * 4 + scale
-  const size = abs(digits)
-  return { weight, digit: Number(drop >= 0 ? size / pow10(drop) : size * pow10(-drop)) }
+  // A bigint has more digits than one of that base.
+  if (typeof units === 'bigint') return { weight, digit: Number(abs(units) / pow10(drop)) }
+  const size = Math.abs(units)
+  return { weight, digit: drop >= 0 ? Math.floor(size / SMALL_POWERS[drop]!) : size * SMALL_POWERS[-drop]! }
 }
 
 /** The scale of a quotient: at least 16 significant digits, and no fewer places than either operand shows. */
 export function divisionScale(a: Numeric, b: Numeric): number {
-  const first = leadingDigit(a.digits, a.scale)
-  const second = leadingDigit(b.digits, b.scale)
+  const first = leadingDigit(a)
+  const second = leadingDigit(b)
   let weight = first.weight - second.weight
   if (first.digit <= second.digit) weight--
   return Math.min(Math.max(SIGNIFICANT_DIGITS_MIN - weight * 4, a.scale, b.scale, 0), DISPLAY_SCALE_MAX)
@@ -195,6 +194,13 @@ export function divisionScale(a: Numeric, b: Numeric): number {
 /** a / b of finite numbers at a given scale, rounded or truncated. */
 export function divideAt(a: Numeric, b: Numeric, scale: number, round: boolean): Numeric {
   const shift = scale + b.scale - a.scale
+  if (round && shift >= 0 && typeof a.units === 'number' && typeof b.units === 'number') {
+    // Signs and the half that rounds are dealt with in doubles: each step with a bigint makes a new one.
+    const divisor = Math.abs(b.units)
+    const sign = a.units < 0 === b.units < 0 ? 1 : -1
+    const top = BigInt(sign * Math.abs(a.units)) * pow10(shift) + BigInt(sign * Math.floor(divisor / 2))
+    return numeric(top / BigInt(divisor), scale)
+  }
   const top = shift >= 0 ? a.digits * pow10(shift) : a.digits
   const bottom = shift >= 0 ? b.digits : b.digits * pow10(-shift)
   return numeric(round ? divideRounded(top, bottom) : top / bottom, scale)
@@ -210,7 +216,7 @@ function divideSpecial(a: Numeric, b: Numeric): Numeric {
 
 export function divide(a: Numeric, b: Numeric): Numeric {
   if (a.special !== undefined || b.special !== undefined) return divideSpecial(a, b)
-  if (b.digits === 0n) throw divisionByZero()
+  if (b.units === 0) throw divisionByZero()
   return divideAt(a, b, divisionScale(a, b), true)
 }
 
