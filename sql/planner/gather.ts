@@ -146,10 +146,18 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
       : shared > repeated && shared / threads + options.setupCost + options.rowCost * rows < shared
   const isFree = options.setupCost === 0 && options.rowCost === 0
   // A scan that is not split has its blocks read ahead on a second core: two threads gain only where the rest is most of the work.
-  const isBetter = threads > 2 || nodes > 0 || shared > 2 * scanCost
+  const isBetter = threads > 2 || nodes > 0 || shared > 2 * scanCost || makesValues(plan, catalog)
   if (!(pays && isBetter) && !isFree) return undefined
   const aligned = isAligned ? { scans: found.scans.slice(1), keyBytes: found.keyBytes } : undefined
   return { ...steps, scans, aligned, common, piecesMax: (shared * REPEATED_SHARE) / ofEach }
+}
+
+/** Numerics, texts and the like: making one takes as long as reading a row or longer, though costs count it as one operator at most. */
+function makesValues(plan: Plan, catalog: Catalog): boolean {
+  return !everyPart(plan, (part) => {
+    const node = part as Plan | Expression
+    return (node.kind !== 'call' && node.kind !== 'coerce-io') || catalog.typeRow(node.type)!.length > 0
+  })
 }
 
 /**

@@ -192,6 +192,17 @@ describe('plans', () => {
     await client.query('set enable_seqscan = off')
     expect(await planOf(client, 'select max(name) from customers')).not.toContain('Gather')
   })
+  test('with one other thread, a scan is split when its filter computes', async () => {
+    const costs = '-c parallel_setup_cost=100 -c parallel_tuple_cost=0.1'
+    const client = await connect(`-c force_parallel_mode=off -c max_parallel_workers_per_gather=1 ${costs}`)
+    const reading = 'select count(*) from orders where weight > 0.5'
+    expect(await planOf(client, reading)).not.toContain('Gather')
+    const computing = "select count(*) from orders where (id::numeric / 7)::text like '%77%'"
+    expect(await planOf(client, computing)).toContain('Gather')
+    expect(await rows(client, computing)).toEqual(await rows(one!, computing))
+    await client.query('set max_parallel_workers_per_gather = 2')
+    expect(await planOf(client, reading)).toContain('Gather')
+  })
   test('a plan that is handed over whole looks as with one thread, unless that is forced', async () => {
     const client = await connect('-c force_parallel_mode=off')
     expect(await planOf(client, WHOLE[1]!)).toBe(await planOf(one!, WHOLE[1]!))
