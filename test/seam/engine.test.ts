@@ -882,6 +882,24 @@ describe('on disk', () => {
     await damaged.close()
   })
 
+  test('versions of a key on both sides of where threads part the work go together, and are counted once', async () => {
+    const engine = openRocksEngine({ path: freshPath() })
+    const name = (i: number) => k(`row${1000 + i}`)
+    const page = new PageBuilder()
+    for (let i = 0; i < 60; i++) page.add(name(i), Buffer.alloc(1 << 20))
+    await engine.ingest([page], t(1))
+    // The work can only be parted at the end of this file.
+    await write(engine, (b) => b.put(name(40), t(2), bytes('second')))
+    await engine.flush()
+    await write(engine, (b) => {
+      for (let i = 0; i < 60; i++) if (i !== 45) b.remove(name(i), t(3))
+      b.put(name(45), t(3), bytes('stays'))
+    })
+    expect(await engine.rewrite(k('row'), k('rox'), t(3))).toBe(59 * 2 + 2)
+    expect(scan(engine, 3, { from: k('row'), to: k('rox'), versions: true })).toEqual(['row1045@3=stays'])
+    await engine.close()
+  })
+
   test('a large store is not written anew for one span of it', async () => {
     const engine = openRocksEngine({ path: freshPath(), ...small })
     const large = Buffer.alloc(1 << 20)

@@ -45,6 +45,7 @@ constexpr int kCompactionWaits = 1500;                 // times 10 ms, at most
 constexpr int kOldFilesWaits = 200;                    // times 10 ms: after a compaction, until its files are gone
 constexpr uint64_t kEntryBytes = 16;                   // that an entry may take in a data file beyond those in the log
 constexpr uint64_t kRewrittenBuffersMax = 16;          // write buffers' worth of files written anew at once: 1 GB, some seconds
+constexpr uint32_t kRewritersMax = 4;                  // threads for that, each with whole files of the last level
 constexpr uint64_t kDiscardedMin = uint64_t{1} << 20;  // of a span that nobody reads: for less no file is written anew
 constexpr uint64_t kManyFiles = 65536;                 // a process that may open so many keeps all data files open
 
@@ -118,6 +119,10 @@ Status CopyFile(const std::string& from, const std::string& to, uint64_t bytes, 
   close(in);
   close(out);
   return status;
+}
+
+GarbageFilterFactory& FiltersOf(const rocksdb::Options& data) {
+  return static_cast<GarbageFilterFactory&>(*data.compaction_filter_factory);
 }
 
 bool EndsWith(const std::string& text, const std::string& end) {
@@ -664,6 +669,36 @@ void Store::EndRewriting() {
   if (is_rewriting_ && !must_end_.exchange(true)) db_->DisableManualCompaction();
 }
 
+Status Store::FindEdges(Garbage* garbage) {
+  rocksdb::ColumnFamilyMetaData data;
+  db_->GetColumnFamilyMetaData(families_[kData], &data);
+  auto& edges = garbage->edges;
+  edges.push_back({std::string(kSuffixBytes, '\0')});
+  for (const auto& level : data.levels) {
+    for (const auto& file : level.files) {
+      for (const std::string& stored : {file.smallestkey, file.largestkey}) {
+        if (garbage->Holds(UserKey(stored))) edges.push_back({stored});
+      }
+    }
+  }
+  std::sort(edges.begin(), edges.end(), [](const auto& a, const auto& b) { return CompareStored(a.stored, b.stored) < 0; });
+  if (garbage->is_all) return Status::OK();
+  std::string seen, oldest;
+  for (Garbage::Edge& edge : edges) {
+    SetStoredKey(&seen, UserKey(edge.stored), garbage->oldest_reader);
+    SetStoredKey(&oldest, UserKey(edge.stored), kOldest);
+    const Slice end = oldest;
+    rocksdb::ReadOptions options;
+    options.total_order_seek = true;
+    options.iterate_upper_bound = &end;
+    const std::unique_ptr<rocksdb::Iterator> versions(db_->NewIterator(options, families_[kData]));
+    versions->Seek(seen);
+    if (!versions->status().ok()) return versions->status();
+    if (versions->Valid()) edge.seen_at = TimestampOf(versions->key());
+  }
+  return Status::OK();
+}
+
 // Writes the files anew that hold the span of `garbage`, of which about `share` is left then. Not done when they are too large
 // or the disk has no room for what is left. On a full disk a little of the reserve helps: it comes back with what goes.
 Status Store::WriteAnew(Garbage* garbage, double share, bool* is_done) {
@@ -679,19 +714,25 @@ Status Store::WriteAnew(Garbage* garbage, double share, bool* is_done) {
   const uint64_t needed = left + left / 8 + kReserve / 16, free = FreeBytes();
   const bool is_tight = free < 2 * bytes;
   if (bytes > bytes_max || (is_tight && needed > free + kReserve / 2)) return Status::OK();
-  Status status;
-  if (!files.empty()) {
+  Status status = FindEdges(garbage);
+  if (status.ok() && !files.empty()) {
     rocksdb::CompactionOptions options;
     options.compression = rocksdb::kDisableCompressionOption;  // as the family has it
     options.output_file_size_limit = data_options_.target_file_size_base;
-    options.max_subcompactions = 1;
-    GarbageFilterFactory::Current() = garbage;
+    // Where nothing stays, each thread would go on to the end of the span.
+    options.max_subcompactions = is_tight || share == 0 || std::thread::hardware_concurrency() < 2 ? 1 : kRewritersMax;
+    FiltersOf(data_options_).Set(garbage);
+    // The old files' last reader has them deleted in the background: that takes a sixth of the time, and only a full disk waits for it.
+    rocksdb::ReadOptions reading;
+    reading.background_purge_on_iterator_cleanup = true;
+    const bool needs_room = is_tight || garbage->is_all;
+    const std::unique_ptr<rocksdb::Iterator> last(needs_room ? nullptr : db_->NewIterator(reading, families_[kData]));
     files_->BeginMakingRoom(kReserve / 2);
     is_merging_ = true;
     status = db_->CompactFiles(options, families_[kData], files, db_->NumberLevels(families_[kData]) - 1);
     is_merging_ = false;
     files_->EndMakingRoom();
-    GarbageFilterFactory::Current() = nullptr;
+    FiltersOf(data_options_).Set(nullptr);
   }
   *is_done = status.ok();
   return status.IsManualCompactionPaused() || status.IsNoSpace() ? Status::OK() : status;
@@ -721,7 +762,7 @@ Status Store::Rewrite(const std::string& from, const std::string& to, uint64_t o
   if (status.ok() && IsWorthWriting(from, to, options_.write_buffer_bytes / 4))
     status = WriteAnew(&garbage, share, &is_done);
   if (!is_done) return status;
-  *removed = garbage.removed;
+  *removed = garbage.Removed();
   LetOldFilesGo();
   return status;
 }
@@ -741,9 +782,9 @@ Status Store::CutOut(Garbage* garbage) {
       const Slice last = largest.compare(garbage->to) < 0 ? largest : garbage->to;
       if (level.level == 0 || must_end_ || first.compare(last) > 0) continue;
       if (BytesOf(first, last, false) < BytesOf(smallest, largest, false) / 8 || FreeBytes() < 2 * file.size) continue;
-      GarbageFilterFactory::Current() = garbage;
+      FiltersOf(data_options_).Set(garbage);
       const Status status = db_->CompactFiles(options, families_[kData], {file.name}, level.level);
-      GarbageFilterFactory::Current() = nullptr;
+      FiltersOf(data_options_).Set(nullptr);
       // A compaction has the file in hand, or has replaced it.
       const bool is_taken = status.IsAborted() || status.IsInvalidArgument();
       if (!status.ok() && !is_taken && !status.IsManualCompactionPaused()) return status;

@@ -109,6 +109,7 @@ class Store {
   bool IsInMemory(const Slice& from, const Slice& to) const;
   uint64_t FreeBytes() const;
   bool IsWorthWriting(const Slice& from, const Slice& to, uint64_t few_bytes);
+  Status FindEdges(Garbage* garbage);
   Status WriteAnew(Garbage* garbage, double share, bool* is_done);
   Status CutOut(Garbage* garbage);
   void LetOldFilesGo();
