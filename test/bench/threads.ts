@@ -2,8 +2,8 @@
  * `npm run bench -- threads [quick] [NAME …]`: what more threads give. PostgreSQL 15, Alopex with one thread, and Alopex with one
  * a core, in turns. Without further words it writes its table into docs/performance.md.
  *
- * The engine keeps what large scans have found until something is written there (storage/engine/native/stretches.h). So every
- * aggregate has two rows: over a table that stays as it is, and over one of which nothing can be kept.
+ * The engine keeps what large scans have found, but for the rows around a write (storage/engine/native/stretches.h). So every
+ * aggregate has two rows: over a table that stays as it is, and over one that is written all over before each query.
  */
 import { availableParallelism } from 'node:os'
 import { setTimeout } from 'node:timers/promises'

@@ -79,13 +79,16 @@ test.each([
     const at = ++written
     const batch = engine.createBatch()
     const first = random(ROWS)
-    const [count, stride] = pick([1, 1], [1, 1], [3, 4000], [60, 1], [1500, 1])
+    const [count, stride] = pick([1, 1], [1, 1], [3, 4000], [40, 300], [60, 1], [1500, 1])
     const isRemoval = random(3) === 0
     for (let i = first; i < first + count * stride; i += stride) {
       const key = random(9) === 0 ? k(`${name(i)}+`) : name(i)
       if (isRemoval) batch.remove(key, t(at))
       else batch.put(key, t(at), value(i, at))
     }
+    // New keys in one place, so that a stretch outgrows its room.
+    const added = pick(0, 0, 1, 30, 200)
+    for (let i = 0; i < added; i++) batch.put(k(`${name(first)}/${at}/${i}`), t(at), value(i, at))
     batch.put(name(5000), t(at), value(5000, at))
     // What is synced is written by another thread, while this one scans.
     writing = engine.write(batch, pick('synced', 'buffered')).then(() => {
@@ -148,7 +151,7 @@ test.each(['put', 'many', 'purge', 'load'])('a scan keeps nothing that has chang
   const batch = engine.createBatch()
   const page = new PageBuilder()
   page.add(name(9000), value(9000, 2))
-  for (let i = 0; i < { put: 1, many: 2000, purge: 0, load: 0 }[way]!; i++) batch.put(name(9000 + i), t(2), value(i, 2))
+  for (let i = 0; i < { put: 1, many: 9000, purge: 0, load: 0 }[way]!; i++) batch.put(name(9000 + i), t(2), value(i, 2))
   if (way === 'purge') batch.purgeRange(name(9000), name(9001))
   await (way === 'load' ? engine.ingest([page], t(2)) : engine.write(batch, 'synced'))
   const before = early.rest()
@@ -157,21 +160,27 @@ test.each(['put', 'many', 'purge', 'load'])('a scan keeps nothing that has chang
   expect(after.values === reading(engine, { ...ALL, at: t(2) }, 9).rest().values).toBe(true)
 })
 
-test('the next scan looks at no block but those around a write', async () => {
+test('after writes all over, scans of then and now look at no block but those around them', async () => {
   const engine = await filled(32 << 20)
   const looks = (at: number) => {
     const before = engine.blocks()
-    expect(reading(engine, { ...ALL, at: t(at), valueBytes: 9 }, 9).rest().count).toBe(ROWS)
+    const { values } = reading(engine, { ...ALL, at: t(at), valueBytes: 9 }, 9).rest()
     const after = engine.blocks()
+    expect(values === reading(engine, { ...ALL, at: t(at) }, 9).rest().values).toBe(true)
     return after.found + after.read - before.found - before.read
   }
   const first = looks(1)
-  expect(looks(1)).toBe(Math.ceil(ROWS / 1024))
+  const kept = looks(1)
+  expect(kept).toBeLessThan(ROWS / 500)
   const batch = engine.createBatch()
-  batch.put(name(3000), t(2), value(3000, 2))
+  for (let i = 0; i < ROWS; i += 1500) {
+    batch.put(name(i), t(2), value(i, 2))
+    batch.remove(name(i + 500), t(2))
+    batch.put(k(`${name(i + 1000)}+`), t(2), value(i, 2))
+  }
   await engine.write(batch, 'buffered')
-  expect(looks(2)).toBeLessThan(first / 4)
-  expect(looks(2)).toBe(Math.ceil(ROWS / 1024))
+  for (const at of [1, 2, 1]) expect(looks(at)).toBeLessThan(first / 3)
+  expect(looks(2)).toBe(kept)
 })
 
 test('what scans keep is taken from the cache of blocks', async () => {

@@ -1,5 +1,5 @@
 // A forward scan of which only the first bytes of each value matter. It hands on the stretches that are kept (stretches.h), reads
-// what lies between them from the iterator, and has that kept for the next scan.
+// what lies between them and their unfit parts from the iterator, and has that kept for the next scan.
 #pragma once
 #include <rocksdb/iterator.h>
 
@@ -28,8 +28,13 @@ class NarrowScan {
 
  private:
   void Begin();
+  // The stretch with those parts read again; null when it has grown too long, or after an error.
+  std::shared_ptr<const Stretch> Mended(const Stretch& old, const Parts& unfit);
+  void Seek(std::string_view from, std::string_view to);
   void Hand(uint32_t rows, PageOut* page);
   void Read(uint32_t rows, PageOut* page);
+  // Adds rows to the stretch's last part, until the stretch has `count` or the iterator ends. Those newer than `known` are hot.
+  void ReadPart(Stretch* stretch, uint32_t count, uint64_t known = kNewest);
   void EndReading(const Slice& to);
   // Of so many rows, those that the page has room for.
   uint32_t Fitting(uint32_t rows, PageOut* page) const;
@@ -49,10 +54,10 @@ class NarrowScan {
   uint32_t handed_ = 0;  // rows of it
 
   bool is_reading_ = false;
-  Stretch reading_;
+  Stretch reading_, mending_;
   std::string border_;       // user key: the iterator's upper bound
   bool is_placed_ = false;   // the iterator stands at position_
-  std::string user_, from_, to_;
+  std::string next_border_, user_, from_, to_;
 };
 
 }  // namespace alopex

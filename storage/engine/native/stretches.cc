@@ -10,7 +10,8 @@ namespace alopex {
 namespace {
 
 constexpr size_t kWatchesMax = 32;       // each written key is compared with all of them
-constexpr size_t kWrittenMax = 1024;     // keys that a watch remembers
+constexpr size_t kWrittenMax = 8192;     // keys that a watch remembers
+constexpr size_t kUnfitMax = 16;         // parts of a stretch: seeking more takes longer than reading all of it
 constexpr size_t kBookkeepingBytes = 320;  // of a stretch
 constexpr uint32_t kKeysAtOnce = 256;    // of a batch, before readers have their turn
 constexpr size_t kSteps = 32;            // in which the block cache gives up its quarter
@@ -19,12 +20,30 @@ constexpr auto kUnused = std::chrono::seconds(10);
 constexpr auto kForgotten = std::chrono::seconds(60);
 
 size_t BytesOf(const Stretch& stretch) {
-  return kBookkeepingBytes + stretch.from.size() + stretch.to.size() + stretch.values.size();
+  return kBookkeepingBytes + stretch.from.size() + stretch.to.size() + stretch.values.size() + stretch.keys.size() +
+         stretch.parts.size() * sizeof(Stretch::Part);
 }
 
 std::string_view UserView(const Slice& stored) { return {stored.data(), UserKey(stored).size()}; }
 
 }  // namespace
+
+std::string_view Stretch::FirstKey(size_t part) const {
+  if (part == parts.size()) return to;
+  const size_t end = part + 1 < parts.size() ? parts[part + 1].key_at : keys.size();
+  return {keys.data() + parts[part].key_at, end - parts[part].key_at};
+}
+
+size_t Stretch::PartOf(std::string_view key) const {
+  const auto has_begun = [&](const Part& part) { return FirstKey(&part - parts.data()) <= key; };
+  return std::partition_point(parts.begin(), parts.end(), has_begun) - parts.begin() - 1;
+}
+
+Parts Stretch::NewerThan(uint64_t at) const {
+  Parts newer;
+  for (size_t part = 0; part < parts.size(); part++) newer[part] = parts[part].newest > at;
+  return newer;
+}
 
 bool Stretches::BeginWatch(Watch* watch) {
   watch->written.clear();
@@ -45,7 +64,7 @@ void Stretches::EndWatch(Watch* watch) {
 }
 
 std::shared_ptr<const Stretch> Stretches::Find(const std::string& from, const std::string& to, uint32_t width,
-                                               uint64_t at, std::string* border) {
+                                               uint64_t at, Parts* unfit, std::string* border) {
   std::lock_guard<std::mutex> lock(mutex_);
   const auto next = index_.upper_bound(from);
   if (next == index_.end()) {
@@ -54,23 +73,28 @@ std::shared_ptr<const Stretch> Stretches::Find(const std::string& from, const st
   }
   Kept& kept = *next->second;
   const Stretch& stretch = *kept.stretch;
-  if (stretch.from != from || stretch.to > to || stretch.width < width || stretch.newest > at) {
-    *border = std::min(to, stretch.from > from ? stretch.from : stretch.to);
-    return nullptr;
-  }
+  *border = std::min(to, stretch.from > from ? stretch.from : stretch.to);
+  if (stretch.from != from || stretch.to > to || stretch.width < width) return nullptr;
+  *unfit = kept.stale | stretch.NewerThan(at);
+  if (unfit->count() > kUnfitMax) return nullptr;
   kept.used = Clock::now();
   ages_.splice(ages_.end(), ages_, next->second);
   return kept.stretch;
 }
 
-void Stretches::Keep(const Stretch& stretch, const Watch& watch) {
+void Stretches::Keep(std::shared_ptr<const Stretch> seen, uint64_t at, const Watch& watch) {
+  const Stretch& stretch = *seen;
+  Parts stale = stretch.NewerThan(at);  // the reader has passed over their newest versions
   std::lock_guard<std::mutex> lock(mutex_);
-  const auto written = watch.written.lower_bound(stretch.from);
-  if (watch.is_lost || (written != watch.written.end() && *written < stretch.to)) return;
+  if (watch.is_lost) return;
+  for (auto key = watch.written.lower_bound(stretch.from); key != watch.written.end() && *key < stretch.to; ++key) {
+    stale.set(stretch.PartOf(*key));
+  }
+  if (stale.count() > kUnfitMax) return;
   for (auto other = index_.upper_bound(stretch.from); other != index_.end(); other = Remove(other)) {
-    const Stretch& there = *other->second->stretch;
-    if (there.from >= stretch.to) break;
-    if (there.width >= stretch.width) return Settle();
+    const Kept& there = *other->second;
+    if (there.stretch->from >= stretch.to) break;
+    if (there.stretch->width >= stretch.width && there.stale.count() <= stale.count()) return Settle();
   }
   const auto now = Clock::now();
   const auto has_room = [&] { return bytes_ + BytesOf(stretch) <= bytes_max_; };
@@ -78,7 +102,7 @@ void Stretches::Keep(const Stretch& stretch, const Watch& watch) {
     Remove(index_.find(ages_.front().stretch->to));
   }
   if (has_room()) {
-    ages_.push_back({std::make_shared<const Stretch>(stretch), now});
+    ages_.push_back({std::move(seen), stale, now});
     index_.emplace(ages_.back().stretch->to, std::prev(ages_.end()));
     bytes_ += BytesOf(stretch);
     if (bytes_ + blocks_->GetCapacity() > shared_bytes_) ResizeBlocks();
@@ -160,7 +184,8 @@ void Stretches::ForgetKey(std::string_view key) {
   }
   if (index_.empty() || key >= index_.rbegin()->first) return;
   const auto next = index_.upper_bound(key);
-  if (next->second->stretch->from <= key) Remove(next);
+  Kept& kept = *next->second;
+  if (kept.stretch->from <= key && kept.stale.set(kept.stretch->PartOf(key)).count() > kUnfitMax) Remove(next);
 }
 
 void Stretches::ForgetSpan(std::string_view from, std::string_view to) {

@@ -1,12 +1,13 @@
 // What large scans have found, kept for the next ones: of a stretch of up to 1,024 rows the first bytes of each value, where the
 // columns of fixed width lie. Handing those on costs a twentieth of stepping through RocksDB's iterators.
 //
-//     keys        a ──────── f ──────── m ──────── r ──────── z
-//     stretches   [ 1,024 rows)[ 1,024 rows)   written   [ 700 rows )
+//     keys        a ──────────────── f ──────────────── m ───────── r ────── z
+//     stretches   [  |  |  |  |  |  |)[  |  |××|  |  |  )  not kept [  |  |××)        ×× stale
 //
-// A stretch holds the newest version of each key, so it is right for every reader at or after the newest timestamp in it, until
-// something is written there: every write makes the stretches of its keys go before it is acknowledged. A scan reads the store as
-// it was at its start, so it watches what is written from before that moment on, and keeps no stretch that has been written to.
+// A stretch is made of parts of about 16 rows. A part holds the newest version of each key, so it is right for every reader at or
+// after the newest timestamp in it, until something is written there: every write makes the parts of its keys stale before it is
+// acknowledged. A scan reads again the parts that are stale or too new for it, and leaves the mended stretch in the old one's place.
+// It reads the store as it was at its start, so it watches what is written from before that moment on: those parts are stale at once.
 //
 // Their memory is taken from the block cache's, a quarter of it at most, and goes back when they have not been used for a minute.
 // Thread-safe.
@@ -15,6 +16,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
+#include <bitset>
 #include <chrono>
 #include <list>
 #include <map>
@@ -27,11 +29,27 @@
 
 namespace alopex {
 
+// Some parts of a stretch.
+using Parts = std::bitset<64>;
+
 struct Stretch {
+  struct Part {
+    uint64_t newest;  // of all versions in it, deletion marks included
+    uint32_t first_row;
+    uint32_t key_at;   // in `keys`
+    uint32_t hot = 0;  // a bit for each row that has been found changed: a hint, which rows that come and go make wrong
+  };
   std::string from, to;  // user keys
-  uint64_t newest = 0;   // of all versions in it, deletion marks included
   uint32_t width = 0, count = 0;
   std::string values;  // `width` bytes a row; zeros behind a shorter value
+  std::vector<Part> parts;
+  std::string keys;  // where the parts begin, one after the other
+
+  // Of the part behind the last one: the end.
+  std::string_view FirstKey(size_t part) const;
+  uint32_t FirstRow(size_t part) const { return part < parts.size() ? parts[part].first_row : count; }
+  size_t PartOf(std::string_view key) const;
+  Parts NewerThan(uint64_t at) const;
 };
 
 class Stretches {
@@ -50,12 +68,12 @@ class Stretches {
   bool BeginWatch(Watch* watch);
   void EndWatch(Watch* watch);
 
-  // The stretch that begins at `from`, ends by `to` and suits the reader. Without one, `border`: the next key at which a stretch
-  // begins or ends, or `to`.
-  std::shared_ptr<const Stretch> Find(const std::string& from, const std::string& to, uint32_t width, uint64_t at,
+  // The stretch that begins at `from`, ends by `to` and suits the reader, but for a few parts: `unfit`. `border`: the next key at
+  // which a stretch begins or ends, or `to`.
+  std::shared_ptr<const Stretch> Find(const std::string& from, const std::string& to, uint32_t width, uint64_t at, Parts* unfit,
                                       std::string* border);
-  // Unless it has been written to, is there already, or finds no room.
-  void Keep(const Stretch& stretch, const Watch& watch);
+  // What a reader at `at` has seen. Unless much of it is stale, as good a one is there already, or it finds no room.
+  void Keep(std::shared_ptr<const Stretch> stretch, uint64_t at, const Watch& watch);
   // Moves each key that lies inside a stretch to its end.
   void Align(std::vector<std::string>* keys);
 
@@ -69,6 +87,7 @@ class Stretches {
   using Clock = std::chrono::steady_clock;
   struct Kept {
     std::shared_ptr<const Stretch> stretch;
+    Parts stale;
     Clock::time_point used;
   };
   using Ages = std::list<Kept>;
