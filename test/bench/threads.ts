@@ -22,6 +22,8 @@ const SORT = 'select aid, abalance from pgbench_accounts order by abalance desc,
 const FILTER = "select count(*) from pgbench_accounts where (aid::numeric / 7)::text like '%77%'"
 const SHORT_SUMS = new URL('short-sums.pgbench', import.meta.url).pathname
 const DELETED_OF = 3_000_000
+/** Times the usual number. */
+const CLOSE_ROUNDS = 3
 const THREAD_MEGABYTES = { floor: 60, aim: 45 }
 
 /** Every thousandth account; each session has others. */
@@ -44,6 +46,8 @@ interface Work {
   readonly isLong?: boolean
   /** Three runs before the rounds do not count: Alopex has much code to compile for it. */
   readonly warmsUp?: boolean
+  /** The servers are closer to one another than a round is to the next: it gets more rounds. */
+  readonly isClose?: boolean
   run(server: TestServer): Promise<readonly number[]>
 }
 
@@ -64,6 +68,7 @@ const repeated = (line: Line, sessions: Sessions): Work => ({
 
 const benched = (line: Line, clients: number, ...args: string[]): Work => ({
   lines: [line],
+  isClose: true,
   run: async (server) => [await pgbenchRate(server, 1, clients, ...args)],
 })
 
@@ -168,9 +173,9 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     }
     const megabytes = await megabytesOfThread(servers[2]!, threads)
     for (const work of chosen) {
-      const samples = await sampled(work, servers, rounds)
+      const samples = await sampled(work, servers, work.isClose === true ? CLOSE_ROUNDS * rounds : rounds)
       for (const [at, line] of work.lines.entries()) {
-        const figures = samples.map((runs) => (runs.length === 0 ? undefined : median(runs.map((run) => run[at]!))))
+        const figures = samples.map((runs) => runs.map((run) => run[at]!))
         add(cellsOf(line, figures))
       }
     }
@@ -179,7 +184,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} Medians of ${rounds} interleaved rounds.\n\n${table.join('\n')}`
+  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios.\n\n${table.join('\n')}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
@@ -188,18 +193,23 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
 async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<(readonly number[])[][]> {
   const samples = servers.map((): (readonly number[])[] => [])
   for (let round = work.warmsUp === true ? -3 : 0; round < rounds; round++) {
-    for (const [i, server] of servers.entries()) {
+    // What a server still does after its turn slows the next one.
+    for (const i of round % 2 === 0 ? [0, 1, 2] : [0, 2, 1]) {
       if ((i === 0 && round < 0) || (i === 1 && work.isLong === true)) continue
-      const figures = await work.run(server)
+      const figures = await work.run(servers[i]!)
       if (round >= 0) samples[i]!.push(figures)
     }
   }
   return samples
 }
 
-function cellsOf({ name, floor, aim, of }: Line, figures: readonly (number | undefined)[]): string[] {
-  const [postgres, one, many] = figures as [number, number | undefined, number]
-  const [toPostgres, toOne] = of === 'itself' ? [] : [many / postgres, one === undefined ? undefined : many / one]
+/** `rounds`: by server; none for one that is left out. */
+function cellsOf({ name, floor, aim, of }: Line, rounds: readonly (readonly number[])[]): string[] {
+  const figures = rounds.map((own) => (own.length === 0 ? undefined : median(own)))
+  const many = figures[2]!
+  const ratioTo = (other: readonly number[]) =>
+    other.length === 0 ? undefined : median(other.map((figure, round) => rounds[2]![round]! / figure))
+  const [toPostgres, toOne] = of === 'itself' ? [] : rounds.slice(0, 2).map(ratioTo)
   const judged = of === 'itself' ? many : of === undefined ? toPostgres! : toOne!
   const bound = (value: number | undefined) =>
     value === undefined ? '' : `${value}${of === 'to 1 thread' ? ` ${of}` : ''}`
