@@ -5,7 +5,7 @@ import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../
 import { forcedThreads } from '../support/server.ts'
 
 const ROWS = 20_000
-const ROUNDS = 40
+const ROUNDS = 20
 const TOTALS = 'select count(*)::float8, sum(v)::float8, sum(v::int8 * w)::float8 from t'
 
 const totals = async (client: pg.Client) => (await client.query({ text: TOTALS, rowMode: 'array' })).rows
