@@ -582,19 +582,31 @@ class Node implements EmbeddedDatabase, Server {
     this.#closing = true
     this.#unfollow?.()
     await this.#autoanalyze?.close()
-    const end = Date.now() + graceMs
-    while (Date.now() < end && [...this.backends.values()].some((backend) => backend.running))
-      await new Promise((resolve) => setTimeout(resolve, 10))
+    await this.#untilNoneRuns(graceMs)
+    for (const backend of [...this.backends.values()]) backend.terminate()
+    await this.#untilNoneRuns(ENDING_MS)
     for (const backend of [...this.backends.values()]) {
+      // Its client hears how a commit has ended.
+      await Promise.allSettled([backend.transaction.committing])
       backend.terminate()
-      await backend.close()
+      // Rolled back under it, a statement would go on, find nothing to commit, and be answered as done. Its connection closes it.
+      if (!backend.running) await backend.close()
     }
     await this.threads?.close()
     // In a cluster another node may have taken over.
     if (this.cluster === undefined) settleSequences(this.kv)
     await this.vectors.close()
   }
+
+  async #untilNoneRuns(limitMs: number): Promise<void> {
+    const end = Date.now() + limitMs
+    while (Date.now() < end && [...this.backends.values()].some((backend) => backend.running))
+      await new Promise((resolve) => setTimeout(resolve, 2))
+  }
 }
+
+/** For statements to notice that their sessions end. */
+const ENDING_MS = 100
 
 /** Throws 57P03. A superuser gets in by setting the parameter when connecting. */
 function refuseMoved({ name, settings = [] }: DatabaseRow, { parameters }: ConnectOptions): void {
