@@ -3,8 +3,10 @@
  * plans matter more than the speed of any operator, over tables that were never analyzed and over the same after ANALYZE.
  *
  * Each server works without parallel workers, and a query's figure is the processor time that it takes there, the least of some
- * rounds: other work on the machine changes little. Answers must be PostgreSQL's. `keep` leaves the loaded stores for the next run;
- * words choose queries by name. Only a whole run at scale 1 writes docs/performance.md.
+ * rounds: other work on the machine changes little. All threads of Alopex count, so both servers are left to come to rest before a
+ * query's first round: else the compaction after the load would be taken for the query's work. Answers must be PostgreSQL's.
+ * `keep` leaves the loaded stores for the next run; words choose queries by name. Only a whole run at scale 1 writes
+ * docs/performance.md.
  */
 import { chmodSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,8 +21,13 @@ import { type Analyst, connectAnalyst, QUESTIONS, type Question } from './questi
 const STATES = ['analyzed', 'unanalyzed'] as const
 type State = (typeof STATES)[number]
 const ROUNDS = { least: 3, most: 30 }
-/** Quick queries have more rounds, until a server has spent the first of these; slow ones have fewer, after the second. */
+/** Quick queries have as many rounds as their best would fit into the first of these; slow ones have fewer, by the second. */
 const [WARM_MS, ENOUGH_MS] = [300, 2000]
+/** A query that is quicker is asked several times in a round, and the mean counts. */
+const ROUND_MS = 10
+const TIMES_MAX = 50
+/** A server is at rest when it has worked for no more than `busyMs` of `watchedMs`. */
+const REST = { watchedMs: 100, busyMs: 2, patienceMs: 120_000 }
 /** Without statistics PostgreSQL would take many minutes for some. It is stopped, and counted as if it had ended then. */
 const PATIENCE_MS = 15_000
 
@@ -104,28 +111,37 @@ function processorMs(pid: number): number {
 }
 
 async function time({ name, text }: Question, theirs: Side, ours: Side, oracle: Analyst): Promise<Timing> {
+  const ask = (side: Side) =>
+    side.ask(text).catch((error: Error & { code?: string }) => {
+      if (side !== theirs || error.code !== '57014') throw error
+      return oracle.ask(text)
+    })
   const least = async (side: Side) => {
-    const times: number[] = []
+    await atRest([theirs, ours])
+    let ms = Number.POSITIVE_INFINITY
     let answer: string[] = []
-    for (
-      let spent = 0;
-      times.length < ROUNDS.most && spent < (times.length < ROUNDS.least ? ENOUGH_MS : WARM_MS);
-      spent += times.at(-1)!
-    ) {
+    for (let rounds = 1; ; rounds++) {
+      const times = Math.max(1, Math.min(TIMES_MAX, Math.floor(ROUND_MS / ms)))
       const before = side.spentMs()
-      answer = await side.ask(text).catch((error: Error & { code?: string }) => {
-        if (side !== theirs || error.code !== '57014') throw error
-        return oracle.ask(text)
-      })
+      for (let i = 0; i < times; i++) answer = await ask(side)
       // The kernel adds a running thread's time only at its next tick, or when it sleeps.
       await setTimeout(2)
-      times.push(side.spentMs() - before)
+      ms = Math.min(ms, (side.spentMs() - before) / times)
+      if (rounds === ROUNDS.most || rounds * ms >= (rounds < ROUNDS.least ? ENOUGH_MS : WARM_MS)) return { ms, answer }
     }
-    return { ms: Math.min(...times), answer }
   }
   const [expected, found] = [await least(theirs), await least(ours)]
   if (!isDeepStrictEqual(found.answer, expected.answer)) throw new Error(`"${name}": the answer is not PostgreSQL's`)
   return { name, theirsMs: expected.ms, oursMs: found.ms }
+}
+
+async function atRest(sides: readonly Side[]): Promise<void> {
+  for (let waitedMs = 0; waitedMs < REST.patienceMs; waitedMs += REST.watchedMs) {
+    const before = sides.map((side) => side.spentMs())
+    await setTimeout(REST.watchedMs)
+    if (sides.every((side, i) => side.spentMs() - before[i]! <= REST.busyMs)) return
+  }
+  throw new Error('a server goes on working although nothing is asked of it')
 }
 
 const speed = ({ theirsMs, oursMs }: Timing): number => theirsMs / oursMs
