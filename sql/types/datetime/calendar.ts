@@ -68,13 +68,12 @@ export function setFromJulian(julian: number, fields: Fields): void {
   // Days since 0000-03-01, in eras of 400 years.
   const days = julian - 1721120
   const era = Math.floor(days / 146097)
-  const ofEra = days - era * 146097
-  const yearOfEra = Math.floor(
-    (ofEra - Math.floor(ofEra / 1460) + Math.floor(ofEra / 36524) - Math.floor(ofEra / 146096)) / 365,
-  )
-  const ofYear = ofEra - (365 * yearOfEra + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100))
-  const shifted = Math.floor((5 * ofYear + 2) / 153)
-  fields.day = (ofYear - Math.floor((153 * shifted + 2) / 5) + 1) | 0
+  // From here on none is negative, and whole division is several times quicker than that of doubles.
+  const ofEra = (days - era * 146097) | 0
+  const yearOfEra = ((ofEra - ((ofEra / 1460) | 0) + ((ofEra / 36524) | 0) - ((ofEra / 146096) | 0)) / 365) | 0
+  const ofYear = ofEra - (365 * yearOfEra + (yearOfEra >> 2) - ((yearOfEra / 100) | 0))
+  const shifted = ((5 * ofYear + 2) / 153) | 0
+  fields.day = ofYear - (((153 * shifted + 2) / 5) | 0) + 1
   fields.month = (shifted < 10 ? shifted + 3 : shifted - 9) | 0
   fields.year = (yearOfEra + era * 400 + (fields.month <= 2 ? 1 : 0)) | 0
 }
