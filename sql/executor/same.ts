@@ -42,7 +42,10 @@ export function sameRows(
   const columns = expressions.map((e) => (e.kind === 'column' ? { at: e.index, same: sameValue(env, e) } : undefined))
   if (columns.every((column) => column !== undefined)) {
     const same = (a: Row, b: Row) => {
-      for (const column of columns) if (!column.same(a[column.at]!, b[column.at]!)) return false
+      for (let i = 0; i < columns.length; i++) {
+        const { at, same } = columns[i]!
+        if (a[at] !== b[at] && !same(a[at]!, b[at]!)) return false
+      }
       return true
     }
     return () => same

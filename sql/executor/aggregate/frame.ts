@@ -16,14 +16,30 @@ import type { Execution, MutableRow } from '../operator.ts'
 
 export type WindowPlan = Extract<Plan, { kind: 'window' }>
 
-/** A partition's rows and their peer groups. */
-export interface Partition {
+/** Whole partitions one behind the other, and their peer groups. Positions and groups are counted through all of them. */
+export interface Stretch {
   readonly rows: readonly MutableRow[]
+  /** First row of each partition, and the number of rows at the end. */
+  readonly partitionStart: readonly number[]
   /** Group number of each row. */
   readonly groupOf: Int32Array
   /** First row of each group, and the number of rows at the end. */
   readonly groupStart: readonly number[]
 }
+
+/** The rows [from, to) of a stretch. */
+export interface Partition extends Omit<Stretch, 'partitionStart'> {
+  readonly from: number
+  readonly to: number
+}
+
+export const partitionAt = ({ rows, partitionStart, groupOf, groupStart }: Stretch, at: number): Partition => ({
+  rows,
+  groupOf,
+  groupStart,
+  from: partitionStart[at]!,
+  to: partitionStart[at + 1]!,
+})
 
 export interface Frames {
   readonly start: Int32Array
@@ -31,28 +47,31 @@ export interface Frames {
 }
 
 /** Both bounds of each row's frame. `order` values of the rows are needed for RANGE with offsets. */
-export function compileFrames(plan: WindowPlan, env: CompileEnv): (x: Execution) => (p: Partition) => Frames {
+export function compileFrames(plan: WindowPlan, env: CompileEnv): (x: Execution) => (stretch: Stretch) => Frames {
   const start = compileBound(plan.start, 'starting', plan, env)
   const end = compileBound(plan.end, 'ending', plan, env)
   return (x) => {
     const bindStart = start(x)
     const bindEnd = end(x)
-    return (p) => {
-      const startOf = bindStart(p)
-      const endOf = bindEnd(p)
-      const count = p.rows.length
+    return (stretch) => {
+      const count = stretch.rows.length
       const frames = { start: new Int32Array(count), end: new Int32Array(count) }
-      for (let i = 0; i < count; i++) {
-        const from = Math.min(Math.max(startOf(i), 0), count)
-        frames.start[i] = from
-        frames.end[i] = Math.max(from, Math.min(Math.max(endOf(i), 0), count))
+      for (let at = 0; at < stretch.partitionStart.length - 1; at++) {
+        const p = partitionAt(stretch, at)
+        const startOf = bindStart(p)
+        const endOf = bindEnd(p)
+        for (let i = p.from; i < p.to; i++) {
+          const from = Math.min(Math.max(startOf(i), p.from), p.to)
+          frames.start[i] = from
+          frames.end[i] = Math.max(from, Math.min(endOf(i), p.to))
+        }
       }
       return frames
     }
   }
 }
 
-/** The position of a bound for row i: of the first row in the frame, or behind the last one. Asked for i = 0, 1, 2 …. */
+/** The position of a bound for row i: of the first row in the frame, or behind the last one. Asked row by row; it may lie outside of the partition. */
 type BoundOf = (i: number) => number
 
 function compileBound(
@@ -119,8 +138,8 @@ function compileRangeBound(
     const valueAt = order.bind(x)
     let offset: Value | undefined
     let inRange: Callable | undefined
-    return ({ rows }) => {
-      let at = 0
+    return ({ rows, from, to }) => {
+      let at = from
       let current: Value | undefined
       let of = -1
       return (i) => {
@@ -130,7 +149,7 @@ function compileRangeBound(
           current = valueAt(rows[i]!)
           of = i
         }
-        for (; at < rows.length; at++) {
+        for (; at < to; at++) {
           const value = valueAt(rows[at] as Row)
           if (value === null || current === null) {
             if (
@@ -157,7 +176,7 @@ function compileRangeBound(
 /** Rows left out of row i's frame: [from, to), of which row `keep` (the row itself, for TIES) stays. */
 function excluded(
   plan: WindowPlan,
-  p: Partition,
+  p: Stretch | Partition,
   i: number,
 ): { readonly from: number; readonly to: number; readonly keep: number } {
   switch (plan.exclude) {
@@ -176,7 +195,7 @@ function excluded(
 /** Positions in row i's frame, in order. */
 export function* framePositions(
   plan: WindowPlan,
-  p: Partition,
+  p: Stretch | Partition,
   frames: Frames,
   i: number,
 ): Generator<number, void, undefined> {

@@ -1,6 +1,6 @@
 /**
- * Window functions over input sorted by partition and order keys: one partition at a time, all its rows in memory, each
- * call giving one column of results.
+ * Window functions over input sorted by partition and order keys: a partition has all its rows in memory, and each
+ * call gives one column of results. Small partitions are worked off together, as many as a batch completes.
  *
  * An aggregate over a frame that only grows is stepped forward; over one that slides, rows are taken out again when the
  * aggregate can (`inverse`), else it is computed anew for each frame that differs from the one before.
@@ -10,16 +10,33 @@ import type { Int64, Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { rowWidener } from '../join/join-row.ts'
+import { nulls } from '../join/nested-loop.ts'
 import { Memory } from '../memory.ts'
-import { type Execution, type MutableRow, type Operator, Pause, SLICE_OVER, type Steps } from '../operator.ts'
+import {
+  BATCH_ROWS,
+  type Execution,
+  type MutableRow,
+  type Operator,
+  Pause,
+  type RowBatch,
+  SLICE_OVER,
+  type Steps,
+} from '../operator.ts'
 import { sameRows } from '../same.ts'
-import { inBatches } from '../simple.ts'
 import { plainAggregate } from './accumulate.ts'
-import { compileFrames, type Frames, framePositions, type Partition, type WindowPlan } from './frame.ts'
+import {
+  compileFrames,
+  type Frames,
+  framePositions,
+  type Partition,
+  partitionAt,
+  type Stretch,
+  type WindowPlan,
+} from './frame.ts'
 
 type Call = WindowPlan['calls'][number]
-/** One call over one partition: its value for each row. */
-type Column = (p: Partition, frames: () => Frames) => Generator<Pause, Value[], undefined>
+/** One call's value for each row. */
+type Column = (stretch: Stretch, frames: () => Frames) => Generator<Pause, Value[], undefined>
 
 /** Steps between two looks at the time slice, less one: a mask. */
 const STEPS = 1023
@@ -49,70 +66,79 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
       const framesOf = frames(x)
       const columns = calls.map((call) => call(x))
       const memory = new Memory(Math.max(x.workMemBytes, PARTITION_BYTES_MIN), 'window partition')
-      let rows: MutableRow[] = []
-      function* flush(): Steps {
-        const p = { rows, ...(yield* peers(x, rows, samePeers)) }
+      function* withResults(rows: readonly MutableRow[], partitionStart: readonly number[]): Steps {
+        const stretch = yield* withPeers(x, rows, partitionStart, samePeers)
         let made: Frames | undefined
         const results: Value[][] = []
-        for (const column of columns) {
-          results.push(yield* column(p, () => (made ??= framesOf(p))))
+        for (const column of columns) results.push(yield* column(stretch, () => (made ??= framesOf(stretch))))
+        for (let from = 0; from < rows.length; from += BATCH_ROWS) {
           if (x.sliceOver()) yield SLICE_OVER
+          yield batchAt(rows, results, from)
         }
-        for (let i = 0; i < rows.length; i++) {
-          done.push(widened(rows[i]!, results, i))
-          if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
-        }
-        rows = []
-        memory.bytes = 0
       }
-      /** Rows of the partitions that are whole: small ones share a batch. */
-      let done: MutableRow[] = []
-      function* handOn(): Steps {
-        const whole = done
-        done = []
-        yield* inBatches(whole, () => x.sliceOver())
-      }
+      /** Of the partition that may go on. */
+      let rows: MutableRow[] = []
       for (const step of input.run(x)) {
         if (step instanceof Pause) {
           yield step
           continue
         }
         memory.addRows(step)
-        for (const row of step) {
-          if (rows.length > 0 && plan.partition.length > 0 && !samePartition(rows[rows.length - 1]!, row))
-            yield* flush()
-          rows.push(row)
+        const starts = append(rows, step, samePartition)
+        if (starts.length > 1) {
+          const whole = rows
+          rows = whole.splice(starts.at(-1)!)
+          memory.bytes = 0
+          yield* withResults(whole, starts)
         }
-        yield* handOn()
         if (x.sliceOver()) yield SLICE_OVER
       }
-      if (rows.length > 0) yield* flush()
-      yield* handOn()
+      if (rows.length > 0) yield* withResults(rows, [0, rows.length])
     },
   }
+
+  function batchAt(rows: readonly MutableRow[], results: readonly Value[][], from: number): RowBatch {
+    const batch: RowBatch = []
+    const to = Math.min(rows.length, from + BATCH_ROWS)
+    for (let i = from; i < to; i++) batch.push(widened(rows[i]!, results, i))
+    return batch
+  }
+}
+
+type Same = (a: Row, b: Row) => boolean
+
+/** Adds a batch to the rows of one partition; answers where partitions begin among them all. */
+function append(rows: MutableRow[], batch: RowBatch, samePartition: Same): number[] {
+  const starts = [0]
+  for (let i = 0; i < batch.length; i++) {
+    if (rows.length > 0 && !samePartition(rows[rows.length - 1]!, batch[i]!)) starts.push(rows.length)
+    rows.push(batch[i]!)
+  }
+  return starts
 }
 
 /** Neither peers nor frames matter to it. */
 const goesByPosition = (call: Call, { catalog }: CompileEnv): boolean =>
   !call.aggregate && /^window_(row_number|ntile|lag|lead)/.test(catalog.function(call.function)?.source ?? '')
 
-/** Rows equal in the order keys; without an order all rows are peers. */
-function* peers(
+/** Peers are equal in the order keys; without an order all rows of a partition are. */
+function* withPeers(
   x: Execution,
-  rows: readonly Row[],
-  same: ((a: Row, b: Row) => boolean) | undefined,
-): Generator<Pause, Omit<Partition, 'rows'>, undefined> {
+  rows: readonly MutableRow[],
+  partitionStart: readonly number[],
+  same: Same | undefined,
+): Generator<Pause, Stretch, undefined> {
   const groupOf = new Int32Array(rows.length)
-  const groupStart = [0]
-  if (same !== undefined) {
-    for (let i = 1; i < rows.length; i++) {
-      if (!same(rows[i - 1]!, rows[i]!)) groupStart.push(i)
-      groupOf[i] = groupStart.length - 1
-      if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
-    }
+  const groupStart: number[] = []
+  for (let i = 0, partition = 0; i < rows.length; i++) {
+    const isFirst = i === partitionStart[partition]
+    if (isFirst) partition++
+    if (isFirst || (same !== undefined && !same(rows[i - 1]!, rows[i]!))) groupStart.push(i)
+    groupOf[i] = groupStart.length - 1
+    if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
   }
   groupStart.push(rows.length)
-  return { groupOf, groupStart }
+  return { rows, partitionStart, groupOf, groupStart }
 }
 
 function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (x: Execution) => Column {
@@ -133,9 +159,10 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
       const input = single ? only(row) : argsOf(row)
       return strict && (single ? input === null : (input as Row).includes(null)) ? undefined : input
     }
-    return function* (p, framesOf) {
+    // No frame reaches into another partition, so each one's first is computed anew.
+    return function* (stretch, framesOf) {
       let steps = 0
-      const { rows } = p
+      const { rows } = stretch
       const frames = framesOf()
       // Each row's arguments once (a single one bare); undefined: the row takes no part.
       const inputs: unknown[] = []
@@ -152,12 +179,12 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
         if (values !== undefined) state = body.step(state, ...(values as Value[]))
       }
       const step = single ? stepOne : stepMany
-      const results: Value[] = new Array<Value>(rows.length).fill(null)
+      const results = nulls(rows.length)
       let state = body.init()
       if (plan.exclude !== 'none') {
         for (let i = 0; i < rows.length; i++) {
           state = body.init()
-          for (const at of framePositions(plan, p, frames, i)) {
+          for (const at of framePositions(plan, stretch, frames, i)) {
             step(at)
             if ((++steps & STEPS) === 0 && x.sliceOver()) yield SLICE_OVER
           }
@@ -221,12 +248,17 @@ function compileWindowFunction(plan: WindowPlan, call: Call, env: CompileEnv): (
   return (x) => {
     if (body === undefined) throw notSupported(`window function ${row?.name ?? call.function}`)
     const bound = args.map((arg) => arg.bind(x))
-    return function* (p, frames) {
-      const resultOf = body({ plan, p, frames, arg: (index, at) => bound[index]!(p.rows[at]!) })
-      const results: Value[] = []
-      for (let i = 0; i < p.rows.length; i++) {
-        results.push(resultOf(i))
-        if ((i & 63) === 63 && x.sliceOver()) yield SLICE_OVER
+    return function* (stretch, frames) {
+      const { rows, partitionStart } = stretch
+      const arg = (index: number, at: number): Value => bound[index]!(rows[at]!)
+      const results = nulls(rows.length)
+      for (let at = 0; at < partitionStart.length - 1; at++) {
+        const p = partitionAt(stretch, at)
+        const resultOf = body({ plan, p, frames, arg })
+        for (let i = p.from; i < p.to; i++) {
+          results[i] = resultOf(i)
+          if ((i & 63) === 63 && x.sliceOver()) yield SLICE_OVER
+        }
       }
       return results
     }
@@ -235,7 +267,10 @@ function compileWindowFunction(plan: WindowPlan, call: Call, env: CompileEnv): (
 
 /** By pg_proc.prosrc. PostgreSQL 15 manual, table 9.63. */
 const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
-  window_row_number: () => (i) => i + 1,
+  window_row_number:
+    ({ p }) =>
+    (i) =>
+      i - p.from + 1,
   window_rank:
     ({ p }) =>
     (i) =>
@@ -243,15 +278,15 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   window_dense_rank:
     ({ p }) =>
     (i) =>
-      p.groupOf[i]! + 1,
+      p.groupOf[i]! - p.groupOf[p.from]! + 1,
   window_percent_rank:
     ({ p }) =>
     (i) =>
-      p.rows.length <= 1 ? 0 : (rankOf(p, i) - 1) / (p.rows.length - 1),
+      sizeOf(p) <= 1 ? 0 : (rankOf(p, i) - 1) / (sizeOf(p) - 1),
   window_cume_dist:
     ({ p }) =>
     (i) =>
-      p.groupStart[p.groupOf[i]! + 1]! / p.rows.length,
+      (p.groupStart[p.groupOf[i]! + 1]! - p.from) / sizeOf(p),
   window_ntile: ntile,
   window_lag: (scope) =>
     offsetValue(
@@ -305,7 +340,8 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   },
 }
 
-const rankOf = (p: Partition, i: number): number => p.groupStart[p.groupOf[i]!]! + 1
+const sizeOf = (p: Partition): number => p.to - p.from
+const rankOf = (p: Partition, i: number): number => p.groupStart[p.groupOf[i]!]! - p.from + 1
 const valueAt = (scope: Scope, at: number | undefined): Value => (at === undefined ? null : scope.arg(0, at))
 const firstOf = (positions: Iterator<number>): number | undefined => {
   const next = positions.next()
@@ -338,17 +374,20 @@ function offsetValue(
     const offset = offsetOf(i)
     if (offset === null) return null
     const at = i + direction * Number(offset as Int64)
-    return at >= 0 && at < scope.p.rows.length ? scope.arg(0, at) : otherwise(i)
+    return at >= scope.p.from && at < scope.p.to ? scope.arg(0, at) : otherwise(i)
   }
 }
 
 /** Buckets as equal as they can be, the larger ones first. The argument is that of the partition's first row. */
 function ntile(scope: Scope): (i: number) => Value {
-  const buckets = scope.arg(0, 0) as number | null
+  const buckets = scope.arg(0, scope.p.from) as number | null
   if (buckets === null) return () => null
   if (buckets <= 0) throw sqlError('22014', 'argument of ntile must be greater than zero')
-  const size = Math.floor(scope.p.rows.length / buckets)
-  const larger = scope.p.rows.length % buckets
-  return (i) =>
-    (i < larger * (size + 1) ? Math.floor(i / (size + 1)) : larger + Math.floor((i - larger * (size + 1)) / size)) + 1
+  const size = Math.floor(sizeOf(scope.p) / buckets)
+  const larger = sizeOf(scope.p) % buckets
+  const inLarger = larger * (size + 1)
+  return (at) => {
+    const i = at - scope.p.from
+    return (i < inLarger ? Math.floor(i / (size + 1)) : larger + Math.floor((i - inLarger) / size)) + 1
+  }
 }
