@@ -10,12 +10,12 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { hasKeyOrder } from '../catalog/collations.ts'
-import { lookUp } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
 import { OID } from '../types/oids.ts'
 import type { Numeric, Row, Value } from '../types/value.ts'
-import { type Execution, type MutableRow, type Pause, SLICE_OVER } from './operator.ts'
+import { type MutableRow, SLICE_OVER } from './operator.ts'
 import { type ColumnOrder, type RowOrder, rowOrder } from './order.ts'
+import { atOnce, orderOfDoubles, orderOfIntegers, RADIX_MIN, type Slices, type Stretches } from './radix.ts'
 
 const NUMERIC: ReadonlySet<Oid> = new Set([
   OID.int2,
@@ -30,13 +30,6 @@ const NUMERIC: ReadonlySet<Oid> = new Set([
   OID.timestamptz,
 ]) // prettier-ignore
 const TEXTUAL: ReadonlySet<Oid> = new Set([OID.text, OID.varchar, OID.name, OID.uuid])
-/** Below this a comparison sort is as fast. */
-const RADIX_MIN = 512
-
-/** What sorting asks of an execution. */
-type Slices = Pick<Execution, 'sliceOver'>
-
-type Stretches<T> = Generator<Pause, T, undefined>
 
 /** The rows in order; stable. The array given may be reused. */
 export function* sortRows(
@@ -56,7 +49,7 @@ export function* sortRows(
   const packed = new PackedKeys(rows)
   while (packed.count < columns.length && packed.add(columns[packed.count]!)) if (x.sliceOver()) yield SLICE_OVER
   if (packed.count > 0) {
-    const ids = yield* radixSort(integerWords(packed.doubles), Math.ceil(Math.log2(packed.range)) + 1, x)
+    const ids = yield* orderOfIntegers(packed.doubles, 0, packed.range, x)
     const sorted = inOrder(rows, ids)
     yield* sortByRest(sorted, packed.doubles, ids, columns.slice(packed.count), catalog, x)
     return sorted
@@ -67,7 +60,7 @@ export function* sortRows(
   if (x.sliceOver()) yield SLICE_OVER
   const { doubles, exact } = numeric ? numberKeys(present, first) : textKeys(present, first.column)
   if (x.sliceOver()) yield SLICE_OVER
-  const ids = yield* radixSort(doubleWords(doubles, first.descending), 64, x)
+  const ids = yield* orderOfDoubles(doubles, first.descending, x)
   const sorted = inOrder(present, ids)
   const rest = columns.slice(1)
   if (exact) yield* sortByRest(sorted, doubles, ids, rest, catalog, x)
@@ -145,24 +138,14 @@ function integerBounds(rows: readonly MutableRow[], column: number): readonly [n
   return least > greatest ? [0, 0] : [least, greatest]
 }
 
-/** A copy of the rows in order, at once: for aggregates, whose functions cannot pause. Others are served meanwhile where that may be. */
+/** A copy of the rows in order, at once. */
 export function sortNow<R extends Row>(
   rows: readonly R[],
   columns: readonly ColumnOrder[],
   order: RowOrder,
   catalog: Catalog,
 ): R[] {
-  const steps = sortRows(rows.slice() as unknown as MutableRow[], columns, order, catalog, LOOKING_UP)
-  for (;;) {
-    const { done, value } = steps.next()
-    if (done) return value as unknown as R[]
-  }
-}
-const LOOKING_UP: Slices = {
-  sliceOver() {
-    lookUp()
-    return false
-  },
+  return atOnce((x) => sortRows(rows.slice() as unknown as MutableRow[], columns, order, catalog, x)) as unknown as R[]
 }
 
 interface RadixKeys {
@@ -292,70 +275,4 @@ function* sortTies(
     }
     from = to
   }
-}
-
-/** Unsigned numbers of 64 bits: of each the low word, then the high one. */
-type Words = Uint32Array
-
-function integerWords(integers: Float64Array): Words {
-  const words = new Uint32Array(2 * integers.length)
-  for (let i = 0; i < integers.length; i++) {
-    words[2 * i] = integers[i]!
-    words[2 * i + 1] = integers[i]! / 2 ** 32
-  }
-  return words
-}
-
-/** A double's bits order like an unsigned integer once negative ones are flipped and the sign bit of others is set. NaN is the greatest. */
-function doubleWords(doubles: Float64Array, descending: boolean): Words {
-  const words = new Uint32Array(doubles.slice().buffer)
-  for (let i = 0; i < doubles.length; i++) {
-    const isNegative = doubles[i]! < 0
-    const flip = isNegative === descending ? 0 : -1
-    words[2 * i]! ^= flip
-    words[2 * i + 1] = (words[2 * i + 1]! | 0x8000_0000) ^ flip
-  }
-  return words
-}
-
-const DIGIT_VALUES = 1 << 11
-/** The lowest bit of each digit: none lies in two words. */
-const DIGITS = [0, 11, 22, 32, 43, 54]
-
-/** Positions of the numbers in ascending order, stable. None has more than so many bits. */
-function* radixSort(words: Words, bits: number, x: Slices): Stretches<Uint32Array> {
-  let from = positions(words.length / 2)
-  let to: Uint32Array = new Uint32Array(from.length)
-  for (const bit of DIGITS) {
-    if (bit >= bits) break
-    if (sortByDigit(words, bit >>> 5, bit & 31, from, to)) [from, to] = [to, from]
-    if (x.sliceOver()) yield SLICE_OVER
-  }
-  return from
-}
-
-function positions(count: number): Uint32Array {
-  const ids = new Uint32Array(count)
-  for (let i = 0; i < count; i++) ids[i] = i
-  return ids
-}
-
-const buckets = new Uint32Array(DIGIT_VALUES)
-
-/** False when all have the same digit: nothing is moved. */
-function sortByDigit(words: Words, word: number, shift: number, from: Uint32Array, to: Uint32Array): boolean {
-  const mask = DIGIT_VALUES - 1
-  const starts = buckets.fill(0)
-  for (let i = word; i < words.length; i += 2) starts[(words[i]! >>> shift) & mask]!++
-  if (starts[(words[word]! >>> shift) & mask] === from.length) return false
-  for (let digit = 0, sum = 0; digit <= mask; digit++) {
-    const here = starts[digit]!
-    starts[digit] = sum
-    sum += here
-  }
-  for (let i = 0; i < from.length; i++) {
-    const id = from[i]!
-    to[starts[(words[2 * id + word]! >>> shift) & mask]!++] = id
-  }
-  return true
 }

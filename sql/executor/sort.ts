@@ -1,7 +1,7 @@
 /**
- * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs, merged at the end. With a
+ * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs (sort-runs.ts). With a
  * limit a heap keeps the best rows, and a scan below makes no row whose first key is beyond them. Input that is ordered by leading
- * keys already is sorted run by run.
+ * keys already is sorted run by run. Many rows whose keys are numbers are packed first (sort-packed.ts).
  */
 
 import type { Catalog } from '../catalog/catalog.ts'
@@ -26,8 +26,10 @@ import { cut, isOrderedByNumber, type RowOrder, rowOrder, type SortColumns, sort
 import { compileLateColumns } from './scan/late-columns.ts'
 import { compileScanLoop, type ScanLoop } from './scan/scan.ts'
 import { inBatches } from './simple.ts'
+import { compilePackedSort } from './sort-packed.ts'
 import { sortRows } from './sort-rows.ts'
-import { type BatchReader, SpillFile } from './spill.ts'
+import { moveBack, Runs } from './sort-runs.ts'
+import type { BatchReader } from './spill.ts'
 
 type SortPlan = Extract<Plan, { kind: 'sort' }>
 
@@ -46,6 +48,9 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
   const limited = plan.limit !== undefined
   const scanTop = limited && plan.presorted === 0 ? compileScanTop(plan, env) : undefined
   const lateTop = scanTop && compileLateTop(plan, env)
+  const packed = compilePackedSort(keys)
+  /** For rows that have their computed keys already. */
+  const extended: SortColumns = { ...keys, extend: () => () => undefined }
   const note = (x: Execution, method: string) => {
     const instrument = x.instruments?.get(plan)
     if (instrument !== undefined) instrument.extra['Sort Method'] = method
@@ -62,7 +67,9 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
       if (wanted <= HEAP_MAX && scanTop !== undefined && x.instruments === undefined)
         return scanned(scanTop, keys, order, wanted, x)
       if (wanted <= HEAP_MAX) return topRows(input.run(x), keys, order, wanted, x, () => note(x, 'top-N heapsort'))
-      return sortAll(input.run(x), keys, order, env.catalog, x, (method) => note(x, method))
+      const noted = (method: string) => note(x, method)
+      if (packed === undefined) return sortAll(input.run(x), keys, order, env.catalog, x, noted)
+      return packed(input.run(x), x, noted, (steps) => sortAll(steps, extended, order, env.catalog, x, noted))
     },
   }
 
@@ -72,7 +79,7 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
     const same = rowOrder(env.catalog, keys.columns.slice(0, plan.presorted))
     const rest = keys.columns.slice(plan.presorted)
     const restOrder = rowOrder(env.catalog, rest)
-    const plain: SortColumns = { columns: rest, width: keys.width, extend: () => () => undefined }
+    const plain: SortColumns = { ...extended, columns: rest }
     let run: MutableRow[] = []
     let given = 0
     note(x, 'incremental')
@@ -232,24 +239,6 @@ function sink(heap: Offered[], from: number, order: OfferedOrder): void {
   heap[at] = row
 }
 
-/** Sorted rows in a file: as they came (level 0), or merged of so many runs of the level below. */
-interface Run {
-  readonly file: SpillFile
-  readonly level: number
-}
-/** So many of a level are merged into one of the next: each that is read takes memory. */
-const RUNS_MAX = 64
-
-function* addRun(runs: Run[], rows: BatchReader, level: number, x: Execution): Generator<Pause, void, undefined> {
-  const file = new SpillFile(x, runs)
-  runs.push({ file, level })
-  for (let batch = rows.next(); batch !== undefined; batch = rows.next()) {
-    file.writeAll(batch)
-    if (x.sliceOver()) yield SLICE_OVER
-  }
-  file.seal()
-}
-
 /** Everything, in memory or by runs in files. */
 function* sortAll(
   steps: Iterable<RowBatch | Pause>,
@@ -262,7 +251,7 @@ function* sortAll(
   const extend = keys.extend(x)
   let rows: MutableRow[] = []
   let bytes = 0
-  const runs: Run[] = []
+  const runs = new Runs(x, BATCH_ROWS, (sources) => new Merge(sources, order))
   try {
     for (const step of steps) {
       if (step instanceof Pause) {
@@ -274,36 +263,27 @@ function* sortAll(
       for (let i = 0; i < step.length; i++) rows.push(step[i]!)
       if (bytes > x.workMemBytes && rows.length > BATCH_ROWS) {
         rows = yield* sortRows(rows, keys.columns, order, catalog, x)
-        yield* addRun(runs, readerOf(rows), 0, x)
+        yield* runs.add(readerOf(rows))
         rows = []
         bytes = 0
-        for (;;) {
-          const { level } = runs.at(-1)!
-          const last = runs.slice(-RUNS_MAX)
-          if (last.length < RUNS_MAX || last[0]!.level !== level) break
-          const sources = last.map((run) => run.file.reader())
-          yield* addRun(runs, new Merge(sources, order), level + 1, x)
-          runs.splice(-RUNS_MAX - 1, RUNS_MAX)
-          for (const run of last) run.file.close()
-        }
         if (x.sliceOver()) yield SLICE_OVER
       }
     }
     rows = yield* sortRows(rows, keys.columns, order, catalog, x)
-    note(runs.length === 0 ? 'quicksort' : 'external merge')
-    if (runs.length === 0) {
+    note(runs.method)
+    if (runs.isEmpty) {
       cut(rows, keys.width)
       yield* inBatches(rows, () => x.sliceOver())
       return
     }
-    const merged = new Merge([...runs.map((run) => run.file.reader()), readerOf(rows)], order)
+    const merged = runs.mergedWith(readerOf(rows))
     for (let batch = merged.next(); batch !== undefined; batch = merged.next()) {
       cut(batch, keys.width)
       yield batch
       if (x.sliceOver()) yield SLICE_OVER
     }
   } finally {
-    for (const run of runs) run.file.close()
+    runs.close()
   }
 }
 
@@ -317,17 +297,17 @@ interface Head {
 
 /** Sorted sources as one; equal rows in the order of their sources. */
 class Merge implements BatchReader {
-  readonly #order: RowOrder
+  readonly #compare: (a: Head, b: Head) => number
   /** In the order of their next rows: a source that stays the first costs one comparison a row. */
   readonly #heads: Head[] = []
 
   constructor(sources: readonly BatchReader[], order: RowOrder) {
-    this.#order = order
+    this.#compare = (a, b) => order(a.batch[a.at]!, b.batch[b.at]!) || a.number - b.number
     for (const [number, source] of sources.entries()) {
       const batch = source.next()
       if (batch !== undefined) this.#heads.push({ source, number, batch, at: 0 })
     }
-    this.#heads.sort((a, b) => this.#compare(a, b))
+    this.#heads.sort(this.#compare)
   }
 
   next(): RowBatch | undefined {
@@ -341,26 +321,9 @@ class Merge implements BatchReader {
         head.at = 0
       }
       if (head.batch.length === 0) heads.shift()
-      else if (heads.length > 1 && this.#compare(head, heads[1]!) > 0) this.#moveBack(head)
+      else if (heads.length > 1 && this.#compare(head, heads[1]!) > 0) moveBack(heads, this.#compare)
     }
     return out.length > 0 ? out : undefined
-  }
-
-  #compare(a: Head, b: Head): number {
-    return this.#order(a.batch[a.at]!, b.batch[b.at]!) || a.number - b.number
-  }
-
-  /** The first head belongs somewhere behind the second. */
-  #moveBack(head: Head): void {
-    const heads = this.#heads
-    let low = 2
-    for (let high = heads.length; low < high; ) {
-      const middle = (low + high) >>> 1
-      if (this.#compare(head, heads[middle]!) > 0) low = middle + 1
-      else high = middle
-    }
-    for (let i = 1; i < low; i++) heads[i - 1] = heads[i]!
-    heads[low - 1] = head
   }
 }
 

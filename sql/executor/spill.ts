@@ -467,8 +467,8 @@ export class SpillFile {
     return this.#written + this.#encoder.length
   }
   /** A reader of its own; it sees what is written after it was made, too. */
-  reader(): BatchReader {
-    return new FileReader(this)
+  reader(batchRows: number = BATCH_ROWS): BatchReader {
+    return new FileReader(this, batchRows)
   }
   *read(): Generator<RowBatch, void, undefined> {
     const reader = this.reader()
@@ -492,14 +492,16 @@ export interface BatchReader {
 
 class FileReader implements BatchReader {
   readonly #file: SpillFile
+  readonly #batchRows: number
   #buffer: Buffer
   #decoder: Decoder
   /** Unread bytes are [at, filled) of the buffer; the file has been read up to `position`. */
   #at = 0
   #filled = 0
   #position = 0
-  constructor(file: SpillFile) {
+  constructor(file: SpillFile, batchRows: number) {
     this.#file = file
+    this.#batchRows = batchRows
     this.#buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, file.bytes + 64))
     this.#decoder = new Decoder(this.#buffer)
   }
@@ -512,7 +514,7 @@ class FileReader implements BatchReader {
         if (this.#filled - this.#at < size) break
         batch.push(this.#decoder.list())
         this.#at += size
-        if (batch.length >= BATCH_ROWS) return batch
+        if (batch.length >= this.#batchRows) return batch
       }
       if (!this.#refill()) return batch.length > 0 ? batch : undefined
     }

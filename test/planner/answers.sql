@@ -174,3 +174,23 @@ select * from (select m.id, (select count(*) from big b where b.k = m.k) as c fr
 select b.id, m.t, s.t from big b left join mid m on m.id = b.u and m.v > 1 left join small s on s.id = m.v order by b.id desc limit 9 offset 12
 select b.id, m.t from big b left join mid m on m.id = b.u where m.v is distinct from 2 order by b.id limit 9 offset 12
 select b.id, o.id from big b left join big o on o.k = b.u order by b.id, o.id limit 9 offset 12
+
+-- Many rows sorted by numbers, with late values that are none; many small partitions; percentiles of many values.
+select id, k, t, n, f from big order by k desc, v nulls first, id
+select id, u, name from big order by u * 0.25 desc nulls last, id / 1000, id desc
+select id, case when id = 6500 then 0.5 else u * 1.00 end from big order by 2, id
+select id, case when id = 5000 then 'infinity' else date '2020-01-01' + u end from big order by 2 desc, v, id
+select id, case when id = 6999 then 9223372036854775807 else id * 1000000007::bigint end from big order by v, 2 desc
+select id, row_number() over w, ntile(v + 1) over w, lag(t, 2, 'none') over w, lead(u, v) over w, last_value(u) over w from big window w as (partition by k order by id)
+select id, rank() over w, dense_rank() over w, percent_rank() over w, cume_dist() over w, sum(u) over w from big window w as (partition by u order by v desc)
+select id, avg(n) over (partition by k), count(t) over (partition by id / 2500), max(u) over (partition by id) from big
+select id, sum(u) over w, nth_value(id, 2) over w from big window w as (partition by k order by id rows between 2 following and 4 following)
+select id, sum(u) over w, min(u) over w from big window w as (partition by k order by id rows between 3 preceding and 1 preceding)
+select id, sum(id) over (partition by k order by v groups between 1 preceding and 1 following exclude ties) from big
+select id, count(*) over (partition by k order by u desc range between 40 preceding and 90 following) from big
+select id, count(*) over (partition by k order by v nulls first groups between 2 following and unbounded following) from big
+select t, percentile_cont(array[0, 0.3, 1]) within group (order by u desc), percentile_disc(0.5) within group (order by u * 0.01), mode() within group (order by v) from big group by t
+select percentile_disc(0.999) within group (order by case when id = 6000 then 999.5 else u * 1.00 end), percentile_cont(0.5) within group (order by f) from big
+select rank(200) within group (order by u desc), dense_rank(null::int) within group (order by u), cume_dist(3) within group (order by v nulls first) from big
+select percentile_disc(0.5) within group (order by u) from big where u < 0
+begin; update big set u = -u where id % 3 = 0; delete from big where id % 7 = 0; select id, lag(id) over (partition by u order by id) from big; rollback

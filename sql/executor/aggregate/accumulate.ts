@@ -19,6 +19,7 @@ import { type ColumnOrder, rowOrder } from '../order.ts'
 import { sortNow } from '../sort-rows.ts'
 import { builtinTwin, definedAggregate, definedOrderedSet, inPlaceOf } from './defined.ts'
 import { orderedSet } from './ordered-set.ts'
+import { SetRows } from './set-rows.ts'
 import { bareSum } from './sums.ts'
 
 export type AggregatePlan = Extract<Plan, { kind: 'aggregate' }>
@@ -222,15 +223,16 @@ function orderedSetSite(call: AggregateOfPlan, env: CompileEnv): AggregateSite {
       const types = call.orderBy.map((key) => key.expression.type)
       const info = { catalog: env.catalog, context, types, order, returnType: call.type }
       interface Collected {
-        readonly rows: Value[][]
+        readonly rows: SetRows
         direct: readonly Value[] | undefined
       }
       return {
-        init: (): Collected => ({ rows: [], direct: undefined }),
+        init: (): Collected => ({ rows: new SetRows(columns), direct: undefined }),
         step(state, ...args) {
           const collected = state as Collected
           collected.direct ??= args.slice(width)
-          collected.rows.push(width === 1 ? [args[0]!] : args.slice(0, width))
+          if (width === 1) collected.rows.addOne(args[0]!)
+          else collected.rows.add(args.slice(0, width))
           return state
         },
         final(state) {
@@ -241,7 +243,7 @@ function orderedSetSite(call: AggregateOfPlan, env: CompileEnv): AggregateSite {
               '42883',
               'the number of hypothetical direct arguments must match the number of ordering columns',
             )
-          return body(sortNow(rows, columns, order, env.catalog), values, info)
+          return body(rows.sorted(order, env.catalog), values, info)
         },
       }
     },

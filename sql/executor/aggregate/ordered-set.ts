@@ -21,8 +21,13 @@ export interface OrderedSetInfo {
   readonly order: RowOrder
   readonly returnType: Oid
 }
-/** `rows` sorted; those with a NULL are left out before for all but the hypothetical ones. */
-export type OrderedSet = (rows: readonly Row[], direct: readonly Value[], info: OrderedSetInfo) => Value
+/** Rows in order, which need not be there until they are asked for. */
+export interface Sorted {
+  readonly length: number
+  at(index: number): Row | undefined
+}
+/** Rows with a NULL are left out before for all but the hypothetical ones. */
+export type OrderedSet = (rows: Sorted, direct: readonly Value[], info: OrderedSetInfo) => Value
 
 /** By the signature's name and its arguments. */
 export function orderedSet(signature: string): OrderedSet | undefined {
@@ -51,7 +56,7 @@ const BODIES: Readonly<Record<string, OrderedSet>> = {
     let groups = 0
     for (let i = 0; i < count; i++) {
       passNode()
-      if (i === 0 || order(rows[i - 1]!, rows[i]!) !== 0) groups++
+      if (i === 0 || order(rows.at(i - 1)!, rows.at(i)!) !== 0) groups++
     }
     return groups + 1
   },
@@ -59,15 +64,14 @@ const BODIES: Readonly<Record<string, OrderedSet>> = {
   cume_dist: (rows, direct, { order }) => (leading(rows, (row) => order(row, direct) <= 0) + 1) / (rows.length + 1),
 }
 
-const before = (rows: readonly Row[], direct: Row, order: RowOrder): number =>
-  leading(rows, (row) => order(row, direct) < 0)
+const before = (rows: Sorted, direct: Row, order: RowOrder): number => leading(rows, (row) => order(row, direct) < 0)
 
 /** How many rows pass the test, which holds up to some place in their order. */
-function leading(rows: readonly Row[], test: (row: Row) => boolean): number {
+function leading(rows: Sorted, test: (row: Row) => boolean): number {
   let low = 0
   for (let high = rows.length; low < high; ) {
     const middle = (low + high) >>> 1
-    if (test(rows[middle]!)) low = middle + 1
+    if (test(rows.at(middle)!)) low = middle + 1
     else high = middle
   }
   return low
@@ -79,7 +83,7 @@ function checked(fraction: number): number {
   return fraction
 }
 
-function each(rows: readonly Row[], fractions: Value, one: (fraction: number) => Value): Value {
+function each(rows: Sorted, fractions: Value, one: (fraction: number) => Value): Value {
   if (rows.length === 0 || fractions === null) return null
   const { elements, dimensions, lower } = fractions as ArrayValue
   return new ArrayValue(
@@ -89,20 +93,16 @@ function each(rows: readonly Row[], fractions: Value, one: (fraction: number) =>
   )
 }
 
-function discrete(rows: readonly Row[], fraction: number): Value {
-  return rows[Math.max(Math.ceil(fraction * rows.length), 1) - 1]![0]!
+function discrete(rows: Sorted, fraction: number): Value {
+  return rows.at(Math.max(Math.ceil(fraction * rows.length), 1) - 1)![0]!
 }
 
-function continuous(
-  rows: readonly Row[],
-  fraction: number,
-  between: (low: Value, high: Value, part: number) => Value,
-): Value {
+function continuous(rows: Sorted, fraction: number, between: (low: Value, high: Value, part: number) => Value): Value {
   const position = fraction * (rows.length - 1)
   const first = Math.floor(position)
   const second = Math.ceil(position)
-  const low = rows[first]![0]!
-  return first === second ? low : between(low, rows[second]![0]!, position - first)
+  const low = rows.at(first)![0]!
+  return first === second ? low : between(low, rows.at(second)![0]!, position - first)
 }
 const betweenNumbers = (low: Value, high: Value, part: number): Value =>
   (low as number) + part * ((high as number) - (low as number))
@@ -127,16 +127,16 @@ function betweenIntervals(context: CallContext) {
 }
 
 /** The most frequent value; the first of them in order when several are. */
-function mode(rows: readonly Row[], _direct: readonly Value[], { catalog, types }: OrderedSetInfo): Value {
+function mode(rows: Sorted, _direct: readonly Value[], { catalog, types }: OrderedSetInfo): Value {
   const key = hashKeyOf(catalog.type(types[0]!))
   let best: Value = null
   let bestCount = 0
   for (let from = 0; from < rows.length; ) {
-    const value = rows[from]![0]!
+    const value = rows.at(from)![0]!
     const k = key(value)
     passNode()
     let to = from + 1
-    for (; to < rows.length && Object.is(key(rows[to]![0]!), k); to++) passNode()
+    for (; to < rows.length && Object.is(key(rows.at(to)![0]!), k); to++) passNode()
     if (to - from > bestCount) {
       best = value
       bestCount = to - from
