@@ -1,5 +1,5 @@
 /** EXPLAIN's tree as text, JSON, XML or YAML, line for line as PostgreSQL 15 writes it. */
-import type { ExplainNode, Line, NodeBuffers, NodeCounters } from './explain.ts'
+import type { ExplainNode, Line, NodeBuffers, NodeCounters } from './explain-node.ts'
 
 export interface FormatOptions {
   readonly analyze: boolean
