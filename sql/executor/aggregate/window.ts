@@ -378,16 +378,19 @@ function offsetValue(
   }
 }
 
-/** Buckets as equal as they can be, the larger ones first. The argument is that of the partition's first row. */
+/** Buckets as equal as they can be, the larger ones first. They begin at the first row whose argument is not NULL. */
 function ntile(scope: Scope): (i: number) => Value {
-  const buckets = scope.arg(0, scope.p.from) as number | null
+  let first = scope.p.from
+  let buckets = scope.arg(0, first) as number | null
+  while (buckets === null && ++first < scope.p.to) buckets = scope.arg(0, first) as number | null
   if (buckets === null) return () => null
   if (buckets <= 0) throw sqlError('22014', 'argument of ntile must be greater than zero')
   const size = Math.floor(sizeOf(scope.p) / buckets)
   const larger = sizeOf(scope.p) % buckets
   const inLarger = larger * (size + 1)
   return (at) => {
-    const i = at - scope.p.from
+    const i = at - first
+    if (i < 0) return null
     return (i < inLarger ? Math.floor(i / (size + 1)) : larger + Math.floor((i - inLarger) / size)) + 1
   }
 }
