@@ -23,6 +23,8 @@ type State = (typeof STATES)[number]
 const ROUNDS = { least: 3, most: 30 }
 /** Quick queries have as many rounds as their best would fit into the first of these; slow ones have fewer, by the second. */
 const [WARM_MS, ENOUGH_MS] = [300, 2000]
+/** A round that takes less than this share of the best so far is not the last: caches are still filling, or code is being compiled. */
+const SETTLED = 0.9
 /** A query that is quicker is asked several times in a round, and the mean counts. */
 const ROUND_MS = 10
 const TIMES_MAX = 50
@@ -126,8 +128,10 @@ async function time({ name, text }: Question, theirs: Side, ours: Side, oracle: 
       for (let i = 0; i < times; i++) answer = await ask(side)
       // The kernel adds a running thread's time only at its next tick, or when it sleeps.
       await setTimeout(2)
-      ms = Math.min(ms, (side.spentMs() - before) / times)
-      if (rounds === ROUNDS.most || rounds * ms >= (rounds < ROUNDS.least ? ENOUGH_MS : WARM_MS)) return { ms, answer }
+      const tookMs = (side.spentMs() - before) / times
+      const isSettled = rounds >= ROUNDS.least && tookMs > ms * SETTLED
+      ms = Math.min(ms, tookMs)
+      if (rounds === ROUNDS.most || rounds * ms >= (isSettled ? WARM_MS : ENOUGH_MS)) return { ms, answer }
     }
   }
   const [expected, found] = [await least(theirs), await least(ours)]
