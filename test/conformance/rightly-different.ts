@@ -15,6 +15,9 @@ const REASONS: Readonly<Record<string, (difference: Difference) => boolean>> = {
     got.includes('| walsender') && rowsOf(got.replaceAll(/^.*\| walsender\n/gm, '')) === rowsOf(wanted),
   'another reason for having no position in the log': ({ text, wanted, got }) =>
     text.includes('pg_current_wal_lsn()') && [wanted, got].every((printed) => printed.includes('ERROR:  0A000')),
+  // It is the first that is free, and the session before may not have ended yet where the coordinator is concerned.
+  'the number of a temporary schema': ({ wanted, got }) =>
+    wanted.replaceAll(/pg_temp_\d+/g, 'pg_temp') === got.replaceAll(/pg_temp_\d+/g, 'pg_temp'),
 }
 
 export const whyDifferent = (difference: Difference): string | undefined =>
