@@ -69,7 +69,9 @@ export function writeReshaped(
     const { placement } = former[0] ?? {}
     if (placement === undefined) return { ...range, origin: { ...members, after } }
     const voters = placement.holders.filter((node) => nodes.includes(node))
-    return { ...range, origin: { voters, learners: [], after }, placement: { ...placement, settledAt: 1 } }
+    // What the cluster cuts off by itself may be tables that came later, with wishes of their own.
+    const byHandAt = range.isAutomatic && former.length === 1 ? undefined : placement.byHandAt
+    return { ...range, origin: { voters, learners: [], after }, placement: { ...placement, byHandAt, settledAt: 1 } }
   }
   const after = { ...wanted, ranges: wanted.ranges.map(complete) }
   writeChange(batch, before, after)

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
-import { logIndex, rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { logIndex, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { int32Key } from '../../storage/keys/encode.ts'
 import { rowKeyPrefix, tableSpan } from '../../storage/keys/map.ts'
@@ -14,6 +14,7 @@ import type { RangeLog } from '../../storage/range/log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { Absences } from '../../storage/router/absences.ts'
 import { type Directory, merge, readDirectory, split, unite, writeChange } from '../../storage/router/directory.ts'
+import { place, writeReshaped } from '../../storage/router/reshaping.ts'
 import { RangeService } from '../../storage/router/service.ts'
 
 const keyOf = (row: number, table = 1) => int32Key(rowKeyPrefix(5, table), row)
@@ -123,6 +124,19 @@ test('an automatic cut keeps its mark through a merge, and loses it when somebod
   const asked = split(merged, keyOf(10), { label: '10' })
   expect(asked.ranges[2]).toEqual({ ...merged.ranges[2], label: '10', isAutomatic: undefined })
   expect(split(asked, keyOf(10), automatic)).toBe(asked)
+})
+
+test('what the cluster cuts off a range that a person has moved is free to go', () => {
+  const engine = openMemoryEngine()
+  const whole = split(readDirectory(engine), keyOf(10))
+  const moved = place(whole, whole.ranges[2]!.id, { holders: [nodeId(1)], byHandAt: 5 })
+  const members = { voters: [nodeId(1)], learners: [] }
+  const pins = (cut: object) =>
+    writeReshaped(engine.createBatch(), moved, split(moved, keyOf(20), cut), members, () => ({ index: 1, term: 1 }))
+      .ranges.slice(2)
+      .map(({ placement }) => placement?.byHandAt)
+  expect(pins({ isAutomatic: true })).toEqual([5, undefined])
+  expect(pins({})).toEqual([5, 5])
 })
 
 test('the stored form of a note stays', async () => {

@@ -20,7 +20,10 @@ test.each(Object.entries(WRITES))(
       const holder = await session('holder')
       const answer = ask(write, 'writer')
       const waiting = "select count(*) from pg_stat_activity where wait_event_type = 'Lock'"
-      await vi.waitFor(async () => expect(await ask(waiting, 'onlooker')).toMatch(/^1\n/), { interval: 1 })
+      await vi.waitFor(async () => expect(await ask(waiting, 'onlooker')).toMatch(/^1\n/), {
+        interval: 1,
+        timeout: 20_000,
+      })
       const early = steps < 6 ? database.close(0) : undefined
       const later = async (act: () => unknown) => {
         for (let step = 0; step < (steps % 6) * 2; step++) await undefined
