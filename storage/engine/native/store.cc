@@ -696,7 +696,8 @@ Status Store::FindEdges(Garbage* garbage) {
     if (!versions->status().ok()) return versions->status();
     if (versions->Valid()) edge.seen_at = TimestampOf(versions->key());
   }
-  return Status::OK();
+  // That may rest on purges that came meanwhile, and which a loss of power would take back.
+  return IsInMemory(garbage->from, garbage->to) ? db_->Flush(rocksdb::FlushOptions(), families_[kData]) : Status::OK();
 }
 
 // Writes the files anew that hold the span of `garbage`, of which about `share` is left then. Not done when they are too large
@@ -770,6 +771,9 @@ Status Store::Rewrite(const std::string& from, const std::string& to, uint64_t o
 // Where the span's files are tied to many others by those above them: each file that it has a fair part of is written anew in its
 // place. What lies under it in other files comes to light, which nobody reads either.
 Status Store::CutOut(Garbage* garbage) {
+  // Or a file could move down meanwhile, and be written back over those that have taken its place.
+  OwnCompactions others(this);
+  if (!others.Ended()) return Status::OK();
   rocksdb::ColumnFamilyMetaData data;
   db_->GetColumnFamilyMetaData(families_[kData], &data);
   rocksdb::CompactionOptions options;
@@ -785,7 +789,7 @@ Status Store::CutOut(Garbage* garbage) {
       FiltersOf(data_options_).Set(garbage);
       const Status status = db_->CompactFiles(options, families_[kData], {file.name}, level.level);
       FiltersOf(data_options_).Set(nullptr);
-      // A compaction has the file in hand, or has replaced it.
+      // It has gone along with a neighbour.
       const bool is_taken = status.IsAborted() || status.IsInvalidArgument();
       if (!status.ok() && !is_taken && !status.IsManualCompactionPaused()) return status;
     }
