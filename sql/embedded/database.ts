@@ -593,15 +593,17 @@ class Node implements EmbeddedDatabase, Server {
       if (!backend.running) await backend.close()
     }
     await this.threads?.close()
-    // In a cluster another node may have taken over.
-    if (this.cluster === undefined) settleSequences(this.kv)
+    // In a cluster another node may have taken over; a statement that still runs may take a number.
+    if (this.cluster === undefined && !this.#isAnyRunning) settleSequences(this.kv)
     await this.vectors.close()
   }
 
   async #untilNoneRuns(limitMs: number): Promise<void> {
     const end = Date.now() + limitMs
-    while (Date.now() < end && [...this.backends.values()].some((backend) => backend.running))
-      await new Promise((resolve) => setTimeout(resolve, 2))
+    while (Date.now() < end && this.#isAnyRunning) await new Promise((resolve) => setTimeout(resolve, 2))
+  }
+  get #isAnyRunning(): boolean {
+    return [...this.backends.values()].some((backend) => backend.running)
   }
 }
 
