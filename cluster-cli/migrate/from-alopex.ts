@@ -81,6 +81,16 @@ export class AlopexSource implements Source {
     return await this.now()
   }
 
+  async endSnapshot(name: string): Promise<void> {
+    await this.#client.query('SELECT alopex_changes_hold($1)', [name])
+    await this.#client.query('COMMIT')
+  }
+
+  /** A table that is written anew is among its changes. */
+  async storedAs(): Promise<ReadonlyMap<number, string>> {
+    return new Map()
+  }
+
   async now(): Promise<Position> {
     return BigInt((await column(this.#client, 'SELECT alopex_changes_hold(NULL)'))[0]!)
   }

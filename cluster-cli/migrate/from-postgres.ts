@@ -128,6 +128,16 @@ export class PostgresSource implements Source {
     }
   }
 
+  async endSnapshot(): Promise<void> {
+    await this.#client.query('COMMIT')
+  }
+
+  /** ALTER TABLE may write all rows anew, or drop a column and add it again, and leave the same definition. */
+  async storedAs(): Promise<ReadonlyMap<number, string>> {
+    const text = "SELECT oid, relfilenode || ' ' || relnatts FROM pg_class WHERE relkind = 'r'"
+    return new Map((await this.#client.query<[number, string]>({ text, rowMode: 'array' })).rows)
+  }
+
   async follow(name: string, { tables }: Definitions, after: Position): Promise<Stream> {
     const text = "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = $1 AND wal_status <> 'lost'"
     const [confirmed] = await column(this.#client, text, [name])
@@ -200,10 +210,18 @@ export class PostgresSource implements Source {
 
   /** To drop a trigger waits for readers too: writes go on before that. */
   async resumeWrites(): Promise<void> {
-    if (await this.#isForeign()) return
+    const tables = await column(this.#client, 'SELECT tgrelid::regclass FROM pg_trigger WHERE tgname = $1', [
+      OWN_SCHEMA,
+    ])
+    const foreign = await foreignSchema(this.#client, [OWN_SCHEMA])
+    if (foreign !== undefined) {
+      if (tables.length === 0) return
+      throw new Error(
+        `the source's tables may still refuse writes: run --undo as the owner of its schema ${OWN_SCHEMA}`,
+      )
+    }
     if ((await this.state()) !== 'open') await this.#define(PASSING)
-    const text = 'SELECT tgrelid::regclass FROM pg_trigger WHERE tgname = $1'
-    for (const table of await column(this.#client, text, [OWN_SCHEMA]))
+    for (const table of tables)
       await this.#client.query(`SET LOCAL lock_timeout = ${LOCK_TIMEOUT_MS}; DROP TRIGGER ${OWN_SCHEMA} ON ${table}`)
     await this.#client.query(`DROP FUNCTION IF EXISTS ${REFUSAL}; DROP SCHEMA IF EXISTS ${OWN_SCHEMA}`)
   }

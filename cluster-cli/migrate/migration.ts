@@ -66,8 +66,8 @@ export class Migration {
   #progress: Progress | undefined
   #stream: Stream | undefined
   #comparedAt = Number.NEGATIVE_INFINITY
-  /** Found equal at a snapshot, and given all changes since. */
-  readonly #equal = new Set<Table>()
+  /** Found equal at a snapshot, and given all changes since; with how each was stored then. */
+  readonly #equal = new Map<Table, string | undefined>()
 
   static async open(connections: Connections, route: Route): Promise<Migration> {
     const [source, from] = await openSource(connections, route.from)
@@ -243,16 +243,17 @@ export class Migration {
       return say('the source gives no further slot now: tables are compared while writes stand still')
     while (this.#progress!.position < at) await this.#applyNext(HASTE_MS, at)
     await this.#compareDefinitions()
+    const stored = await this.source.storedAs()
     let rows = 0
     for (const table of this.#progress!.definitions.tables) {
       if (this.source.gapIn(table) !== undefined) continue
       const [there, here] = await this.#sumsOf(table)
       // That need not be a fault: TRUNCATE does not heed snapshots.
       if (!isDeepStrictEqual(there, here)) continue
-      this.#equal.add(table)
+      this.#equal.set(table, stored.get(table.oid))
       rows += Number(here.rows)
     }
-    await this.#from.query('COMMIT')
+    await this.source.endSnapshot(this.#progress!.name)
     if (this.#equal.size > 0) say(equalText(this.#equal.size, rows))
   }
 
@@ -265,7 +266,10 @@ export class Migration {
   /** The source takes no writes. Throws where the target is not its equal. */
   async compareRest(): Promise<void> {
     if (!this.source.tellsDefinitions) await this.#compareDefinitions()
-    const tables = this.#progress!.definitions.tables.filter((table) => !this.#equal.has(table))
+    const stored = await this.source.storedAs()
+    const isKnown = (table: Table): boolean =>
+      this.#equal.has(table) && this.#equal.get(table) === stored.get(table.oid)
+    const tables = this.#progress!.definitions.tables.filter((table) => !isKnown(table))
     let rows = 0
     for (const table of tables) {
       let [there, here] = await this.#sumsOf(table)

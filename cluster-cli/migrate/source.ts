@@ -15,6 +15,10 @@ export interface Source {
   follow(name: string, definitions: Definitions, after: Position): Promise<Stream>
   /** Begins a transaction of the source's session that sees exactly what was committed up to the position. undefined: it cannot now. */
   beginSnapshot(): Promise<Position | undefined>
+  /** What is committed after it is still kept under that name, however long it has lasted. */
+  endSnapshot(name: string): Promise<void>
+  /** By the oids of tables, a text that changes when their rows do and no change tells of it. */
+  storedAs(): Promise<ReadonlyMap<number, string>>
   /** All that is committed lies at or before it. */
   now(): Promise<Position>
   /** What it keeps under a name, for people. */

@@ -53,7 +53,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
       await until(async () => said.includes('is current') || child.exitCode !== null)
       expect(said).toContain('is current')
     }
-    return { child, ended, isCurrent }
+    return { child, ended, isCurrent, hasSaid: (text: string) => until(async () => said.includes(text)) }
   }
   async function run(server: TestServer, database: string, input: string): Promise<string> {
     const env = { PGTZ: 'UTC' }
@@ -122,6 +122,24 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     const found = `select count(*), nextval('t_id_seq') > max(id) from t where id in (${answered})`
     expect(await run(target, 'busy', found)).toBe(`${answered.length}|t\n`)
   })
+
+  test.runIf(kind === 'postgres')(
+    'rows that ALTER TABLE changes after they were compared stop the switch',
+    {
+      timeout: LIMIT_MS,
+    },
+    async () => {
+      await make('cents', 'create table t (id int primary key, price int); insert into t values (1, 5)')
+      const client = new pg.Client({ host: '127.0.0.1', port: source.port, user: 'postgres', database: 'cents' })
+      await client.connect()
+      onTestFinished(() => client.end())
+      await client.query('begin; lock t in row exclusive mode')
+      const switching = migrate('cents', '--switch')
+      await switching.hasSaid('counts and checksums are equal')
+      await client.query('alter table t alter price type int using price * 100; commit')
+      expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" differs') })
+    },
+  )
 
   test("an ordinary role's schema of the migration's name is not trusted", { timeout: LIMIT_MS }, async () => {
     const theirs = `create role guest; create schema alopex_migration authorization guest; set role guest;

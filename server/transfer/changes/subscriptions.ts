@@ -203,11 +203,15 @@ class Subscriber {
     if ((await publisher.query(confirmed)).rowCount === 1)
       throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
     const stream = new WalStream(publisher, startCommand(slot, publications, position), new Decoder(tableOf), position)
-    const identities = new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
+    const readIdentities = async () =>
+      new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
+    let identities = await readIdentities()
     for (let isFirst = true; ; await sleep(PACE_MS)) {
       let piece = await stream.next(IDLE_MS)
       if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
       await here.query('BEGIN')
+      // Such a row is written anew, with all the columns that its table has here by now.
+      if (identities.size > 0) identities = await readIdentities()
       for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS)) await apply(here, piece.changes, identities)
       await apply(here, piece.changes, identities)
       if (!(await this.#commit(here, position, piece.upTo))) return
