@@ -53,29 +53,44 @@ export class ServerConfiguration implements Configuration {
     this.#layers = new Map([...this.#layers, ['port', ['port', String(port), this.#config.settingPlaces.get('port')!]]])
   }
 
+  /** A new node's copy has brought the file of ALTER SYSTEM along. Nothing is served yet, so no setting waits for a restart. */
+  takeCopied(): void {
+    const next = this.#readAgain()
+    if (next === undefined) return
+    const { settings, settingOrigins, settingPlaces } = next
+    this.#take({ ...this.#config, settings, settingOrigins, settingPlaces }, true)
+    for (const listener of this.#listeners) listener()
+  }
+
   reload(): void {
-    let next: Config
-    try {
-      next = this.#config.again()
-      this.files(next)
-    } catch (error) {
-      if (!(error instanceof ConfigError)) throw error
-      for (const mistake of error.message.split('\n')) this.#log.error(`nothing was changed: ${mistake}`)
-      return
-    }
+    const next = this.#readAgain()
+    if (next === undefined) return
     this.#log.info('the configuration files were read again')
     this.#log.level = next.logLevel
     this.#take(next)
     for (const listener of this.#listeners) listener()
   }
 
-  #take(next: Config): void {
+  /** Undefined where the files have mistakes, which are logged. */
+  #readAgain(): Config | undefined {
+    try {
+      const next = this.#config.again()
+      this.files(next)
+      return next
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error
+      for (const mistake of error.message.split('\n')) this.#log.error(`nothing was changed: ${mistake}`)
+      return undefined
+    }
+  }
+
+  #take(next: Config, isStarting = false): void {
     const layers = new Map(layersOf(next))
     this.#awaitingRestart.clear()
     for (const name of new Set([...this.#layers.keys(), ...layers.keys()])) {
       const [before, after] = [this.#layers.get(name), layers.get(name)]
       const wrong = after === undefined ? undefined : errorOf(after)
-      const isOfProcess = settingDefinition(name)?.context === 'postmaster'
+      const isOfProcess = !isStarting && settingDefinition(name)?.context === 'postmaster'
       if (wrong !== undefined) this.#log.error(`${next.settingOrigins.get(name) ?? name}: ${wrong}`)
       else if (effective(name, before) !== effective(name, after) && !(name === 'port' && next.port === 0)) {
         if (isOfProcess) {

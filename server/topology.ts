@@ -177,6 +177,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
       if (steering.isOpen) void steering.helm().then((helm) => helm.part(apart))
     },
     setting: (name) => new SessionSettings(configuration).get(name),
+    takeCopiedSettings: () => configuration.takeCopied(),
     clusterTimeoutMs: () => new SessionSettings(configuration).number('alopex.cluster_timeout'),
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
     replicaReadMs: () => new SessionSettings(configuration).number('alopex.max_replica_read'),

@@ -323,6 +323,7 @@ export class Membership {
       node !== this.#roster.self && (voters.has(node) || voters.size === 1) && this.#roster.hasCaughtUp(node)
     const target = name === undefined ? this.successorAmong(replicas.filter(isReady)) : this.#roster.named(name)
     if (this.#options.isReplica()) throw sqlError('25006', 'only the primary hands over')
+    if (target === this.#roster.self) throw sqlError('55000', `"${name}" is the primary already`)
     if (target !== undefined) this.#asked = [...this.#asked.filter((node) => node !== target), target]
     if (target === undefined || !replicas.includes(target) || !isReady(target))
       throw sqlError(

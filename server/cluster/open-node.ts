@@ -86,6 +86,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
     await finishCopy(options, primary, Buffer.from(identity.secret, 'hex'))
     isCopy = true
   }
+  if (isCopy) options.takeCopiedSettings()
   const engine = options.openEngine()
   if (joined?.system !== undefined) {
     await (await loadRangeGroups()).beginWithSystem(engine, joined.system)

@@ -51,6 +51,8 @@ export interface NodeOptions {
   part(apart: Apart): void
   /** As this node is configured, in its base unit. */
   setting(name: string): string
+  /** Called when a new node has its copy, and with it what ALTER SYSTEM has set on the node that gave it. */
+  takeCopiedSettings(): void
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
   aloneTimeoutMs(): number

@@ -9,6 +9,13 @@ import { checkSystemSetting, SessionSettings } from '../settings.ts'
 import { AGREED_PARAMETER, SHARDING_NAMES } from '../settings-cluster.ts'
 import { define } from '../utility.ts'
 
+const ONE_NODE_ALONE = {
+  severity: 'NOTICE',
+  code: '00000',
+  message: 'this holds only for the node that coordinates now, and for nodes that join while it does',
+  fields: { hint: 'ALTER DATABASE and ALTER ROLE set a parameter whichever node coordinates.' },
+} as const
+
 export function registerAlterSystem(): void {
   define('AlterSystemStmt', (session, node, call) => {
     preventInBlock(session, call, 'ALTER SYSTEM')
@@ -26,6 +33,8 @@ export function registerAlterSystem(): void {
           .then(() => 'ALTER SYSTEM')
       configuration.alter(setting, value)
     }
+    // The client may be connected to any node, and cannot tell whose file this was.
+    if (session.server.cluster?.distribution !== undefined) session.notice(ONE_NODE_ALONE)
     return 'ALTER SYSTEM'
   })
 }

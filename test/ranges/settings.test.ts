@@ -1,0 +1,26 @@
+/** What ALTER SYSTEM has set, when nodes join a distributed cluster and take over. */
+import { expect, test } from 'vitest'
+import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
+
+test('a new node coordinates with the settings that came with its copy', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'cluster')
+  const client = await connect(first)
+  const notices: unknown[] = []
+  client.on('notice', ({ message }) => notices.push(message))
+  await client.query("alter system set alopex.range_size = '5MB'")
+  expect(notices).toEqual([])
+  await client.query("alter system set work_mem = '7MB'")
+  expect(notices).toEqual([expect.stringContaining('only for the node that coordinates')])
+  await client.query('alter system set max_prepared_transactions = 3')
+  await expect(client.query("select alopex_switchover('first')")).rejects.toThrow('"first" is the primary already')
+
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await until(async () => {
+    if (`${await ask(second, "select name from alopex_nodes where state = 'leading'")}` === 'second') return true
+    await ask(first, "select alopex_switchover('second')")
+    return false
+  })
+  const settings = "select current_setting('work_mem'), current_setting('max_prepared_transactions')"
+  await untilAnswer(second, settings, [['7MB', '3']])
+})
