@@ -404,11 +404,14 @@ async function copyStore(client: pg.Client, folder: string): Promise<number> {
   }
 }
 
-function freePort(): Promise<number> {
+/** `wanted`, or any for 0. Throws where that is taken. */
+export function freePort(wanted = 0, host = '127.0.0.1'): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer()
-    server.once('error', reject)
-    server.listen(0, '127.0.0.1', () => {
+    server.once('error', ({ message }) =>
+      reject(new ConfigError(`could not listen for other nodes on port ${wanted}: ${message}`)),
+    )
+    server.listen({ port: wanted, ...(host !== '*' && { host }) }, () => {
       const { port } = server.address() as AddressInfo
       server.close(() => resolve(port))
     })

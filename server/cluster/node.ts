@@ -169,7 +169,7 @@ export class Node implements Cluster {
   }
 
   /** Resolves when clients can be answered. */
-  async start(isNew: boolean, isCopy: boolean, snapshot?: Snapshot): Promise<void> {
+  async start(isNew: boolean, isCopy: boolean, snapshot?: Snapshot, waitsOn = () => false): Promise<void> {
     const { log } = this.#options
     await this.#enter(isNew && !isCopy, snapshot)
     if (this.#isWitness) {
@@ -187,14 +187,11 @@ export class Node implements Cluster {
       await this.#promotions.ask(() => this.#state.isCopying)
       this.#leadAlone()
     }
-    // A copy was read while the primary went on: it is whole when everything up to now is applied.
-    const caughtUp = this.#group.readBarrier()
-    await (isCopy ? caughtUp : Promise.race([caughtUp, sleep(CATCH_UP_MS)])).catch((error: unknown) => {
-      // So much was written meanwhile that the log does not reach back to the copy: it is being brought up to date.
-      if (this.#state.isCopying) return
-      if (isCopy) throw new ConfigError(`the primary did not answer this new replica: ${(error as Error).message}`)
-      log.warn('no primary can be reached: answering with what this replica has')
-    })
+    if (isCopy) await this.#completeCopy(waitsOn)
+    else
+      await Promise.race([this.#group.readBarrier(), sleep(CATCH_UP_MS)]).catch(() => {
+        if (!this.#state.isCopying) log.warn('no primary can be reached: answering with what this replica has')
+      })
     const { replication } = this.#options
     if (replication !== undefined && replication !== this.wantedPolicy)
       log.warn(
@@ -202,6 +199,24 @@ export class Node implements Cluster {
       )
     await this.#serving.reopen()
     this.#recovery.tellLost()
+  }
+
+  /**
+   * A copy was read while the primary went on: it is whole when everything up to now is applied. `waitsOn` is asked each time that
+   * the primary has not answered.
+   */
+  async #completeCopy(waitsOn: () => boolean): Promise<void> {
+    for (; ; await sleep(LOOK_MS)) {
+      try {
+        return await this.#group.readBarrier()
+      } catch (error) {
+        // So much was written meanwhile that the log does not reach back to the copy: it is being brought up to date.
+        if (this.#state.isCopying) return
+        const silence = `the primary did not answer this new replica: ${(error as Error).message}`
+        if (this.#isRemoved || !waitsOn()) throw new ConfigError(silence)
+        this.#options.log.warn(`${silence}; waiting for it`)
+      }
+    }
   }
 
   /** In place of `start`: the database is open, and stays so. */

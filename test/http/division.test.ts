@@ -2,9 +2,10 @@
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import type { ClusterNode } from '../../server/http/cluster.ts'
 import { LIMIT_MS, nodeStarter } from '../support/cluster.ts'
@@ -124,5 +125,40 @@ test('a whole store is taken only from a cluster that lets the node in', { timeo
     for (let times = 0; token !== undefined && times < 5; times++) await sql(a, noise(15))
   })
   expect((await divide(a, late)).json).toMatchObject({ replica_agent_id: 'b' })
+  expect(await sql(b, SUM)).toEqual(await sql(a, SUM))
+})
+
+test('a newcomer outlives a port that is taken, and a primary that is silent', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const squatter = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void squatter.close())
+  await once(squatter, 'listening')
+  const { port } = squatter.address() as AddressInfo
+  const [a, b] = await Promise.all([
+    start('a'),
+    start('b', '--cluster-port', `${port}`, '-c', 'alopex.cluster_timeout=1s'),
+  ])
+  await sql(a, TABLE)
+  const endpoint = await proxyTo(b, async () => {})
+  expect((await divide(a, endpoint)).json.error.message).toMatch(/could not listen for other nodes/)
+  expect(await names(a)).toEqual(['a'])
+  await once(squatter.close(), 'close')
+
+  // It opens that port when it has joined, just before it asks how far the log goes.
+  const isListening = async (): Promise<boolean> => {
+    const socket = connect(port, '127.0.0.1')
+    return once(socket, 'connect')
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(() => socket.destroy())
+  }
+  const divided = divide(a, endpoint)
+  await expect.poll(isListening, { interval: 1, timeout: LIMIT_MS }).toBe(true)
+  process.kill(a.pid, 'SIGSTOP')
+  await sleep(2500)
+  process.kill(a.pid, 'SIGCONT')
+  expect((await divided).json).toMatchObject({ replica_agent_id: 'b' })
   expect(await sql(b, SUM)).toEqual(await sql(a, SUM))
 })

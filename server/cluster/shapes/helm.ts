@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { alone, changingShape, type SteeringRequest } from '../../../sql/session/cluster.ts'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../contact.ts'
-import { connectAsMember, copyAnew, isUnfinished, joinCluster, PIECE_MS } from '../copy.ts'
+import { connectAsMember, copyAnew, freePort, isUnfinished, joinCluster, PIECE_MS } from '../copy.ts'
 import { Entrance } from '../entrance.ts'
 import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../identity.ts'
 import { credentialsOf, Node } from '../node.ts'
@@ -305,9 +305,21 @@ export class Helm {
     const newcomer = { ...newcomerOf(options, name), port: known?.port ?? options.clusterPort }
     let refusal: Error | undefined
     let blocks = 0
+    // A server that runs does not end over a primary that is silent. Only its caller gives up, and is told what goes on.
+    let silentSince: number | undefined
+    let giveUp: (error: SqlError) => void
+    const givenUp = new Promise<never>((_, reject) => (giveUp = reject))
+    const waitsOn = (): boolean => {
+      silentSince ??= performance.now()
+      if (performance.now() - silentSince > PIECE_MS)
+        giveUp(sqlError('57P03', 'this server has joined, and goes on waiting to hear from the primary'))
+      return !this.#isClosed
+    }
     const open = async (): Promise<Shape> => {
       try {
         check()
+        // Once it is a member, there is no way back.
+        if (newcomer.port !== undefined) await freePort(newcomer.port, network?.listen)
         blocks = (await joinCluster(options.primary, newcomer, folder, token, transfer !== undefined)).blocks!
       } catch (error) {
         refusal = isUnfinished(folder) ? undefined : (error as Error)
@@ -316,16 +328,17 @@ export class Helm {
         await copyAnew(options.primary, folder, secret, network !== undefined)
       }
       const node = new Node(options, { ...readIdentity(folder)!, ...addedAs(known) }, options.openEngine())
-      await node.start(true, true)
+      await node.start(true, true, undefined, waitsOn)
       this.#steering.name = name
       return this.#asMember(node)
     }
-    await this.#change(open, async () => {
+    const changed = this.#change(open, async () => {
       if (refusal === undefined) return
       if (known === undefined) this.#steering.writes = 'all'
       else await this.#openPeers()
       switchboard.entrance = known && new Entrance(Buffer.from(known.secret, 'hex'))
     })
+    await Promise.race([changed, givenUp])
     if (this.#isClosed) throw sqlError('57P03', 'the database system is shutting down')
     if (refusal !== undefined) throw refusal instanceof SqlError ? refusal : sqlError('55000', refusal.message)
     return { replica_agent_id: newcomer.name, blocks_pushed: blocks }
