@@ -10,7 +10,7 @@ import type { Exchange } from '../executor/exchange/gathering.ts'
 import type { SessionFacts } from '../executor/exchange/messages.ts'
 import type { Nodes } from '../executor/exchange/nodes.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
-import type { Operator } from '../executor/operator.ts'
+import type { Instruments, Operator } from '../executor/operator.ts'
 import { registerCompiler } from '../executor/registry.ts'
 import type { Plan, PlannedStatement } from '../plan/plan.ts'
 import { costOf, type GatherOptions, PIECE_SHARE, withGathers } from '../planner/gather.ts'
@@ -47,11 +47,12 @@ export function overThreads(session: Backend, prepared: PreparedQuery): Operator
   }
 }
 
-/** For EXPLAIN: as it would run now. Under force_parallel_mode = regress, as without threads. */
-export function shownPlan(session: Backend, prepared: PreparedQuery): PlannedStatement {
+/** For EXPLAIN: as it would run now, or as it has run with those instruments. Under force_parallel_mode = regress, as without threads. */
+export function shownPlan(session: Backend, prepared: PreparedQuery, ran?: Instruments): PlannedStatement {
   const isHidden = session.settings.get('force_parallel_mode') === 'regress'
   const gathering = isHidden ? undefined : gatheringOf(session, prepared)
-  return gathering?.isShown === true ? { ...prepared.planned, plan: gathering.plan } : prepared.planned
+  const isUsed = gathering?.isShown === true && ran?.has(gathering.plan) !== false
+  return isUsed ? { ...prepared.planned, plan: gathering.plan } : prepared.planned
 }
 
 interface Gathering {

@@ -100,6 +100,16 @@ describe('answers', () => {
     await many!.query(others.map((other) => `reset enable_${other}`).join(';'))
   })
 
+  test('EXPLAIN ANALYZE tells of parts that never ran, and of no Gather where a function kept the query', async () => {
+    const idle = 'select count(*) from orders join customers c on c.id = customer and amount < 0 and c.name > note'
+    const pruned = `${idle} where case when amount < 0 then amount > (select 1) end`
+    for (const query of [idle, pruned]) expect(await sharedPlan(query)).toContain('Gather')
+    await many!.query(`create function explained(query text) returns setof text language plpgsql
+      as $$ begin return query execute 'explain (analyze) ' || query; end $$`)
+    const inside = await rows(many!, "select explained('select count(*) from orders')")
+    expect(inside.join()).not.toContain('never executed')
+  })
+
   test('parameters and settings go along, and errors come back', async () => {
     const client = await connect(nodes[0]!, `${SHARING} -c timezone=Asia/Tokyo -c parallel_leader_participation=off`)
     expect(await rows(client, 'select min(at::text) from orders where customer = $1', [1])).toEqual([

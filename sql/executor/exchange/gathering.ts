@@ -414,7 +414,7 @@ export class Gathering implements Leader {
     addCounts(x.counters, counts, this.#begunBefore(piece))
     for (const [path, bytes] of counts.spilled) x.spilled?.(path, bytes)
     instruments.forEach((there, i) => {
-      if (there !== undefined) addInstrument(instrumentOf(x.instruments!, this.#fragment.sent.nodes[i]!), there)
+      if (there) addInstrument(instrumentOf(x.instruments!, this.#fragment.sent.nodes[i]!), there)
     })
   }
 }

@@ -62,8 +62,8 @@ export type JobOrder =
 export type PieceEvent =
   | { readonly kind: 'rows'; readonly rows: Uint8Array }
   | { readonly kind: 'notice'; readonly notice: Notice }
-  /** `instruments`: of the packed plan's nodes. */
-  | { readonly kind: 'done'; readonly counts: Counts; readonly instruments: readonly (Instrument | undefined)[] }
+  /** `instruments`: of the packed plan's nodes that have run. Between nodes the gaps become null. */
+  | { readonly kind: 'done'; readonly counts: Counts; readonly instruments: readonly (Instrument | null | undefined)[] }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly fields: ErrorFields }
   /** The session's thread has to run it. `trouble`: for the log; undefined: it needs the session. */
   | { readonly kind: 'refused'; readonly trouble: string | undefined }

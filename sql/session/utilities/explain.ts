@@ -165,7 +165,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   } else lockTables(session, prepared)
   const tree = explainTree(
     { catalog: session.catalog, searchPath: session.searchPath },
-    shownPlan(session, prepared),
+    shownPlan(session, prepared, options.analyze ? instruments : undefined),
     prepared.query,
     {
       verbose: options.verbose,
