@@ -49,7 +49,10 @@ function firstWish(
       roster,
       log,
       jobs: new Jobs(log),
-      membership: { switchover: () => Promise.reject(new Error('it has not caught up')) },
+      membership: {
+        switchover: () => Promise.reject(new Error('it has not caught up')),
+        successorAmong: ([first]: number[]) => first,
+      },
       survey: { bytes: async (_: number, spans: unknown[]) => spans.map(() => 0) },
       kv: { cuts: { ranges: () => RANGES, place, merge: () => never } },
       database: { extents: () => [{ from: 'n', to: 'o', name: 'kept', wish: USUAL_WISH, scans: () => 0 }] },

@@ -197,16 +197,19 @@ test('writes can be refused, and reads be the primary’s', async () => {
 test('a session that chooses the replica has its place there at once, and shows its own last statement', async () => {
   const [watcher, far] = [await connect(primary), await connect(replica)]
   await watcher.query('create database chosen')
-  const chooser = new pg.Client({ host: primary.host, port: primary.port, user: 'postgres', database: 'chosen' })
-  await chooser.connect()
-  onTestFinished(() => chooser.end())
   const places = "select numbackends from pg_stat_database where datname = 'chosen'"
+  const shown = "select state, query from pg_stat_activity where datname = 'chosen'"
   await expect.poll(() => rowsOf(far, places)).toEqual([[0]])
-  await chooser.query("set alopex.read_from = 'replica'")
-  expect(await rowsOf(far, places)).toEqual([[1]])
-  expect(await rowsOf(watcher, "select state, query from pg_stat_activity where datname = 'chosen'")).toEqual([
-    ['idle', "set alopex.read_from = 'replica'"],
-  ])
+  const choose = async (): Promise<unknown[]> => {
+    const chooser = new pg.Client({ host: primary.host, port: primary.port, user: 'postgres', database: 'chosen' })
+    await chooser.connect()
+    await chooser.query("set alopex.read_from = 'replica'")
+    const seen = [await rowsOf(far, places), await rowsOf(watcher, shown)]
+    await chooser.end()
+    return seen
+  }
+  // A replica that has not been heard for a moment is passed over.
+  await expect.poll(choose).toEqual([[[1]], [['idle', "set alopex.read_from = 'replica'"]]])
 })
 
 test('a session of the primary reads from the replica what it has written', async () => {
