@@ -9,16 +9,20 @@
 import type { DeleteStmt, Node, UpdateStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bind } from '../binder/binder.ts'
+import type { RelationRow } from '../catalog/catalog.ts'
+import { CLASS } from '../catalog/classes.ts'
 import { type CatalogEdit, catalogEditOf } from '../parser/catalog-edit.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
 import { withColumn } from './alter-target.ts'
+import { nextvalOf } from './columns.ts'
 import { binder, current, type Ddl, defineDdl, forbidSystemCatalog, lockRelation, notice, update } from './context.ts'
 import { changeLabel } from './enum-labels.ts'
 import { requireNotInUse } from './in-use.ts'
 import { eachRow, firstRow, fullName, ownQuery, quoted } from './query.ts'
+import { sequenceOptions } from './sequence-options.ts'
 
 interface Editing {
   /** Columns that tell which object a row stands for; a new value follows them, as this type. */
@@ -30,6 +34,8 @@ interface Editing {
 const EDITINGS: Readonly<Record<CatalogEdit, Editing>> = {
   'pg_index.indisready': { keys: ['indexrelid'], type: 'bool', apply: keepIndexes },
   'pg_attribute.atttypmod': { keys: ['attrelid', 'attnum'], type: 'int4', apply: setLengths },
+  'pg_attribute.attidentity': { keys: ['attrelid', 'attnum'], type: 'char', apply: makeIdentities },
+  'pg_depend.deptype': { keys: ['classid', 'objid', 'refclassid', 'deptype'], type: 'char', apply: bindSequences },
   'pg_enum.enumlabel': { keys: ['enumtypid', 'enumlabel'], type: 'name', apply: renameLabels },
   pg_enum: { keys: ['enumtypid', 'enumlabel'], apply: dropLabels },
 }
@@ -84,10 +90,7 @@ const TYPMOD_MAX = 4 + 10_485_760
 /** As in PostgreSQL, no row is checked, and views and inheriting tables keep their own lengths. */
 async function setLengths(ddl: Ddl, rows: readonly Row[]): Promise<void> {
   for (const [oid, number, typmod] of rows as readonly (readonly [Oid, number, number])[]) {
-    await lockRelation(ddl, oid, 'access-exclusive')
-    const table = current(ddl, oid)
-    forbidSystemCatalog(table)
-    requireNotInUse(ddl, table, 'UPDATE')
+    const table = await tableToEdit(ddl, oid)
     const column = table.columns[number - 1]
     if (column?.type !== OID.varchar)
       throw notSupported('changing atttypmod of a column that is no varchar', {
@@ -96,6 +99,58 @@ async function setLengths(ddl: Ddl, rows: readonly Row[]): Promise<void> {
     if (typmod !== -1 && (typmod < TYPMOD_MIN || typmod > TYPMOD_MAX))
       throw sqlError('22023', `${typmod} is no type modifier of varchar`)
     update(ddl, withColumn(table, { ...column, typmod }))
+  }
+}
+
+async function tableToEdit(ddl: Ddl, oid: Oid): Promise<RelationRow> {
+  await lockRelation(ddl, oid, 'access-exclusive')
+  const table = current(ddl, oid)
+  forbidSystemCatalog(table)
+  requireNotInUse(ddl, table, 'UPDATE')
+  return table
+}
+
+/** A serial column becomes an identity column in three steps: DROP DEFAULT, this one, and `makeIdentities`. */
+async function bindSequences(ddl: Ddl, rows: readonly Row[]): Promise<void> {
+  for (const [from, oid, to, before, after] of rows as readonly (readonly [Oid, Oid, Oid, string, string])[]) {
+    if (before === after) continue
+    const isOfRelations = from === CLASS.relation && to === CLASS.relation
+    const owner = isOfRelations ? ddl.editor.relation(oid)?.sequence?.ownedBy : undefined
+    if (owner === undefined || after !== 'i')
+      throw notSupported('changing deptype, except to make a sequence internal to the column that owns it')
+    await tableToEdit(ddl, owner.table)
+    await bindSequence(ddl, oid)
+  }
+}
+
+async function bindSequence(ddl: Ddl, oid: Oid): Promise<void> {
+  await lockRelation(ddl, oid, 'access-exclusive')
+  const row = current(ddl, oid)
+  const { ownedBy } = row.sequence!
+  if (ownedBy === undefined) throw sqlError('55000', `sequence "${row.name}" is no longer owned by a column`)
+  update(ddl, { ...row, sequence: { ...row.sequence!, ownedBy: { ...ownedBy, identity: true } } })
+}
+
+/** The column goes on counting with the sequence that it owns. */
+async function makeIdentities(ddl: Ddl, rows: readonly Row[]): Promise<void> {
+  for (const [oid, number, letter] of rows as readonly (readonly [Oid, number, string])[]) {
+    const table = await tableToEdit(ddl, oid)
+    const column = table.columns[number - 1]
+    if (column === undefined || (letter !== 'a' && letter !== 'd'))
+      throw notSupported('changing attidentity, except to "a" or "d" for a column of a table', {
+        hint: 'Use ALTER TABLE ... ALTER COLUMN ... DROP IDENTITY.',
+      })
+    const refuse = (why: string) => sqlError('55000', `column "${column.name}" of relation "${table.name}" ${why}`)
+    const [sequence, another] = [...ddl.editor.ownAll('relation')].filter(
+      (row) => row.sequence?.ownedBy?.table === oid && row.sequence.ownedBy.column === number,
+    )
+    if (sequence === undefined || another !== undefined) throw refuse('must own exactly one sequence')
+    if (!column.notNull) throw refuse('must be declared NOT NULL before identity can be added')
+    if (column.identity === undefined && column.default !== undefined) throw refuse('already has a default value')
+    sequenceOptions(ddl, [], { type: column.type, identity: true })
+    await bindSequence(ddl, sequence.oid)
+    const identity = letter === 'a' ? 'always' : 'by-default'
+    update(ddl, withColumn(table, { ...column, identity, default: nextvalOf(ddl, sequence.oid, column, true) }))
   }
 }
 

@@ -1,7 +1,14 @@
 /** Tells the few changes of system catalogs that applications' migrations make from other UPDATEs and DELETEs (ddl/catalog-edits.ts). */
 import type { Node, RangeVar } from '@pgsql/types'
 
-const EDITS = ['pg_index.indisready', 'pg_attribute.atttypmod', 'pg_enum.enumlabel', 'pg_enum'] as const
+const EDITS = [
+  'pg_index.indisready',
+  'pg_attribute.atttypmod',
+  'pg_attribute.attidentity',
+  'pg_depend.deptype',
+  'pg_enum.enumlabel',
+  'pg_enum',
+] as const
 /** The column that an UPDATE sets, or the catalog that a DELETE takes rows from. */
 export type CatalogEdit = (typeof EDITS)[number]
 

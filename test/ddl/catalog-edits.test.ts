@@ -24,6 +24,9 @@ test.each([
   [`update pg_attribute set atttypmod = 2 ${OF_T} = 'name'`, '22023'],
   [`update pg_attribute set atttypmod = 9 where attrelid = 'pg_class'::regclass`, '42501'],
   [`update pg_attribute set attname = 'other' ${OF_T} = 'name'`, '42501'],
+  [`update pg_attribute set attidentity = 'd' ${OF_T} = 'id'`, '55000'],
+  [`update pg_attribute set attidentity = 'x' ${OF_T} = 'id'`, '0A000'],
+  [`update pg_depend set deptype = 'i' where objid = 't'::regclass`, '0A000'],
   ['delete from pg_index', '42501'],
 ])('%s: %s', async (sql, code) => {
   expect(await db.ask(sql)).toContain(code)

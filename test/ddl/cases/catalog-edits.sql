@@ -34,6 +34,18 @@ update pg_index set indisready = true where indrelid = (select oid from pg_class
 reindex table t;
 set enable_seqscan = off;
 select id from t where name = 'DE';
+-- A serial column becomes an identity column, and counts on.
+create table tickets (id serial primary key, note text);
+insert into tickets (note) values ('first'), ('second');
+alter table tickets alter id drop default;
+update pg_depend set deptype = 'i' where classid = 'pg_class'::regclass and objid = 'tickets_id_seq'::regclass and deptype = 'a';
+update pg_attribute set attidentity = 'a' where attrelid = 'tickets'::regclass and attname = 'id';
+insert into tickets (note) values ('third') returning id;
+insert into tickets values (9, 'by hand');
+select is_identity, identity_generation, column_default from information_schema.columns where table_name = 'tickets' and column_name = 'id';
+drop sequence tickets_id_seq;
+alter table tickets alter id drop identity;
+select to_regclass('tickets_id_seq');
 create role catalog_editor;
 set role catalog_editor;
 delete from pg_enum;
