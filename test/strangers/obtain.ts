@@ -1,0 +1,57 @@
+/**
+ * Brings a suite from Debian into the cache. What runs it is installed, which needs root. Its own packages are only unpacked, so that
+ * no application sets itself up; they are asked for through lists of the cache's own, which name sources too.
+ */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+export interface Origin {
+  /** Packages to install. */
+  readonly needs: readonly string[]
+  /** A source package, whose makers' archive is unpacked. */
+  readonly source?: string
+  /** Packages to unpack. */
+  readonly unpacked?: readonly string[]
+}
+
+const DEBIAN = '[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bookworm main'
+
+/** Returns the folder of its files. */
+export function obtain(cache: string, { needs, source, unpacked = [] }: Origin): string {
+  if (needs.length > 0 && spawnSync('dpkg', ['--status', ...needs]).status !== 0)
+    run('/', 'apt-get', 'install', '--yes', '--no-install-recommends', ...needs)
+  const folder = join(cache, 'packages', source ?? unpacked[0] ?? 'installed')
+  if (existsSync(folder)) return folder
+  const partial = `${folder}.partial`
+  rmSync(partial, { recursive: true, force: true })
+  mkdirSync(partial, { recursive: true })
+  if (source !== undefined)
+    run(partial, 'apt-get', ...ownLists(cache), 'source', '--tar-only', '--download-only', source)
+  if (unpacked.length > 0) run(partial, 'apt-get', ...ownLists(cache), 'download', ...unpacked)
+  for (const file of readdirSync(partial)) {
+    if (file.endsWith('.deb')) run(partial, 'dpkg', '--extract', file, '.')
+    if (/\.orig\.tar\.\w+$/.test(file)) run(partial, 'tar', '--extract', '--strip-components=1', '--file', file)
+  }
+  renameSync(partial, folder)
+  return folder
+}
+
+function ownLists(cache: string): string[] {
+  const folder = join(cache, 'apt')
+  const options = [
+    `Dir::Etc::sourcelist=${folder}/sources.list`,
+    'Dir::Etc::sourceparts=-',
+    `Dir::State::lists=${folder}/lists`,
+    `Dir::Cache=${folder}`,
+  ].flatMap((option) => ['-o', option])
+  if (existsSync(join(folder, 'pkgcache.bin'))) return options
+  mkdirSync(join(folder, 'lists/partial'), { recursive: true })
+  writeFileSync(join(folder, 'sources.list'), `deb ${DEBIAN}\ndeb-src ${DEBIAN}\n`)
+  run(folder, 'apt-get', ...options, 'update')
+  return options
+}
+
+function run(cwd: string, program: string, ...args: string[]): void {
+  execFileSync(program, args, { cwd, env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }, stdio: 'pipe' })
+}

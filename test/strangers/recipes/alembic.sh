@@ -1,0 +1,1 @@
+dialect_suite alembic

@@ -1,0 +1,109 @@
+/**
+ * The suites, all from Debian 12, which fixes their versions. Each is run by the script of its name in recipes/, which also says
+ * what is left out. Before one is added, read what it connects to: a case that reaches for another address than the server's stays out.
+ */
+import type { Origin } from './obtain.ts'
+import { checks, goTest, minitest, phpt, pytest, type Reader, tap, unittest } from './readers.ts'
+
+export interface Suite extends Origin {
+  readonly name: string
+  /** With its version. */
+  readonly what: string
+  readonly read: Reader
+}
+
+const GO = ['golang-go', 'golang-github-lib-pq-dev']
+const JACKC = [
+  ...GO,
+  'golang-github-stretchr-testify-dev',
+  ...['pgx-v4', 'pgconn', 'pgtype', 'pgmock'].map((name) => `golang-github-jackc-${name}-dev`),
+]
+const PHP = ['php-cli', 'php-pgsql']
+const RUBY = ['ruby-pg', 'ruby-minitest']
+const REDMINE_GEMS =
+  'actionpack-xml-parser addressable bundler csv mail marcel mini-mime mocha net-ldap rails rbpdf request-store roadie-rails rotp rouge rqrcode zip'
+const PYTHON = ['python3-psycopg2']
+
+export const SUITES: readonly Suite[] = [
+  { name: 'lib-pq', what: 'Go driver, 1.10.7', needs: GO, read: goTest },
+  { name: 'pgx', what: 'Go driver, version 4, with pgconn and pgtype', needs: JACKC, read: goTest },
+  { name: 'php-pgsql', what: "PHP 8.2's driver", needs: PHP, source: 'php8.2', read: phpt },
+  { name: 'php-pdo', what: "PHP 8.2's PDO", needs: PHP, source: 'php8.2', read: phpt },
+  {
+    name: 'mojo-pg',
+    what: 'Perl: Mojo::Pg 4.27 on DBD::Pg',
+    needs: ['libmojo-pg-perl'],
+    source: 'libmojo-pg-perl',
+    read: tap,
+  },
+  {
+    name: 'sequel',
+    what: 'Ruby ORM, 5.63',
+    needs: [...RUBY, 'ruby-minitest-hooks', 'ruby-minitest-global-expectations'],
+    source: 'ruby-sequel',
+    read: minitest,
+  },
+  {
+    name: 'active-record',
+    what: "Rails 6.1's ORM, a part",
+    needs: [...RUBY, 'ruby-activerecord', 'ruby-activejob', 'ruby-bcrypt', 'ruby-sqlite3'],
+    source: 'rails',
+    read: minitest,
+  },
+  {
+    name: 'django',
+    what: "Django 3.2's ORM and migrations, a part",
+    needs: [...PYTHON, 'python3-django'],
+    source: 'python-django',
+    read: unittest,
+  },
+  { name: 'peewee', what: 'Python ORM, 3.14', needs: PYTHON, source: 'peewee', read: unittest },
+  {
+    name: 'sqlalchemy',
+    what: "SQLAlchemy 1.4's suite for dialects",
+    needs: [...PYTHON, 'python3-sqlalchemy', 'python3-pytest'],
+    read: pytest,
+  },
+  {
+    name: 'alembic',
+    what: 'migration tool, 1.8: its suite for dialects',
+    needs: [...PYTHON, 'python3-alembic', 'python3-pytest'],
+    read: pytest,
+  },
+  {
+    name: 'minion',
+    what: 'Perl job queue, 10.25: its migrations, its benchmark',
+    needs: ['libminion-perl', 'libmojo-pg-perl'],
+    read: checks,
+  },
+  { name: 'check-postgres', what: 'monitoring, 2.25', needs: ['check-postgres'], read: checks },
+  { name: 'pg-activity', what: 'monitoring, 3.0: its queries', needs: [], unpacked: ['pg-activity'], read: checks },
+  {
+    name: 'pgspecial',
+    what: "pgcli's backslash commands, 2.0",
+    needs: ['python3-pgspecial', 'python3-psycopg'],
+    read: checks,
+  },
+  {
+    name: 'zabbix',
+    what: 'Zabbix 6.0: schema, data, upgrades',
+    needs: [],
+    unpacked: ['zabbix-server-pgsql'],
+    read: checks,
+  },
+  {
+    name: 'mediawiki',
+    what: 'MediaWiki 1.39: installed, edited, updated',
+    needs: [...PHP, 'php-mbstring', 'php-xml', 'php-intl'],
+    unpacked: ['mediawiki'],
+    read: checks,
+  },
+  {
+    name: 'redmine',
+    what: 'Redmine 5.0: all migrations, some tests',
+    needs: [...RUBY, ...REDMINE_GEMS.split(' ').map((name) => `ruby-${name}`)],
+    source: 'redmine',
+    read: (output) => ({ ...checks(output), ...minitest(output) }),
+  },
+  { name: 'sysbench', what: 'benchmark, 1.0.20, with a seed', needs: ['sysbench'], read: checks },
+]
