@@ -22,6 +22,7 @@ import type { Span } from '../../storage/kv/kv.ts'
 import type { Catalog, IndexKey, RelationRow } from '../catalog/catalog.ts'
 import { keyType } from '../catalog/collations.ts'
 import type { IndexBounds } from '../plan/plan.ts'
+import { OID } from '../types/oids.ts'
 import type { Type, TypeLookup } from '../types/type.ts'
 import type { ArrayValue, Row, Value } from '../types/value.ts'
 
@@ -139,6 +140,17 @@ function encodeOf(type: Type): NonNullable<Type['encodeKey']> {
 
 /** Of a row without a primary key (row-numbers.ts). */
 export const numberedKey = (prefix: Key, number: number): Key => int64Key(prefix, number)
+
+/** The length that all keys of a table's rows have; undefined: they differ, or may. */
+export function rowKeyBytes(catalog: Catalog, table: RelationRow): number | undefined {
+  const prefix = rowPrefix(catalog.databaseOid, table)
+  const keys = clusteredIndex(catalog, table)?.index?.keys
+  if (keys === undefined) return numberedKey(prefix, 0).length
+  if (!keys.every(({ type }) => type === OID.int4 || type === OID.int8)) return undefined
+  const columns = keys.map((key) => keyColumn(key, catalog))
+  const places = keys.map(() => 0)
+  return keyWriter(prefix, columns, places)([0]).length
+}
 
 // ---- spans of index scans
 

@@ -52,6 +52,8 @@ export function sameHash(catalog: Catalog, left: Oid, right: Oid): HashKey | und
 
 /** Keys index an array where they span no more than so many numbers for each of them. */
 const SPAN_PER_KEY = 8
+/** A short array may be emptier: most rows that are joined to few keys miss them, and in an array a miss costs least. */
+const SHORT_SPAN = { perKey: 128, max: 65_536 }
 const NO_KEYS = new Int32Array(0)
 
 /**
@@ -117,7 +119,8 @@ class NumberTable {
   #grow(): void {
     const [keys, ids, direct, base] = [this.#keys, this.#ids, this.#direct, this.#base]
     const span = this.#greatest - this.#least + 1
-    const isClose = span <= this.size * SPAN_PER_KEY && this.#least > -(2 ** 52) && this.#greatest < 2 ** 52
+    const spanMax = Math.max(this.size * SPAN_PER_KEY, Math.min(this.size * SHORT_SPAN.perKey, SHORT_SPAN.max))
+    const isClose = span <= spanMax && this.#least > -(2 ** 52) && this.#greatest < 2 ** 52
     // Room on both sides: keys that go on rising or falling move all others only a few times.
     if (isClose) {
       this.#base = this.#least - (span >>> 2)

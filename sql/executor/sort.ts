@@ -1,14 +1,12 @@
 /**
  * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs (sort-runs.ts). With a
- * limit a heap keeps the best rows, and a scan below makes no row whose first key is beyond them. Input that is ordered by leading
+ * limit a heap keeps the best rows (top.ts), and a scan below makes no row whose first key is beyond them. Input that is ordered by leading
  * keys already is sorted run by run. Many rows whose keys are numbers are packed first (sort-packed.ts).
  */
 
 import type { Catalog } from '../catalog/catalog.ts'
-import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
-import type { Value } from '../types/value.ts'
 import type { CompileEnv } from './env.ts'
 import { compileLimits } from './limit.ts'
 import { batchBytes } from './memory.ts'
@@ -30,6 +28,7 @@ import { compilePackedSort } from './sort-packed.ts'
 import { sortRows } from './sort-rows.ts'
 import { moveBack, Runs } from './sort-runs.ts'
 import type { BatchReader } from './spill.ts'
+import { Top, writeCandidate } from './top.ts'
 
 type SortPlan = Extract<Plan, { kind: 'sort' }>
 
@@ -133,59 +132,6 @@ function* topRows(
   yield* inBatches(top.sorted(), () => x.sliceOver())
 }
 
-/** A row, and how many were offered before it. */
-interface Offered {
-  row: MutableRow
-  number: number
-}
-type OfferedOrder = (a: Offered, b: Offered) => number
-
-/** The best rows so far. Of equal ones the earlier is the better, as in a whole sort: so it does not matter in what pieces they come. */
-class Top {
-  readonly #keys: SortColumns
-  readonly #order: RowOrder
-  readonly #wanted: number
-  readonly #heap: Offered[] = []
-  readonly #placed: OfferedOrder
-  #offered = 0
-  /**
-   * No row whose first key lies beyond it is wanted, nor one with this very key when there is no other: what that key, a
-   * number, is compared with. NaN, which no comparison holds with, while every row is.
-   */
-  bound: Value = Number.NaN
-
-  constructor(keys: SortColumns, order: RowOrder, wanted: number) {
-    this.#keys = keys
-    this.#order = order
-    this.#wanted = wanted
-    this.#placed = (a, b) => order(a.row, b.row) || a.number - b.number
-  }
-
-  /** Takes the row if it is among the best; answers the new bound. */
-  offer(row: MutableRow): Value {
-    const heap = this.#heap
-    if (heap.length < this.#wanted) {
-      heap.push({ row, number: this.#offered++ })
-      if (heap.length < this.#wanted) return this.bound
-      for (let i = (heap.length >> 1) - 1; i >= 0; i--) sink(heap, i, this.#placed)
-    } else {
-      const last = heap[0]!
-      if (this.#order(row, last.row) >= 0) return this.bound
-      last.row = row
-      last.number = this.#offered++
-      sink(heap, 0, this.#placed)
-    }
-    this.bound = heap[0]!.row[this.#keys.columns[0]!.column] ?? Number.NaN
-    return this.bound
-  }
-
-  sorted(): MutableRow[] {
-    const rows = this.#heap.sort(this.#placed).map(({ row }) => row)
-    cut(rows, this.#keys.width)
-    return rows
-  }
-}
-
 /** The scan's loop with the test of the first key in it; undefined: the input is no scan, or that key is no number. */
 function compileScanTop(plan: SortPlan, env: CompileEnv): ScanLoop<Top> | undefined {
   const [first] = plan.keys
@@ -194,16 +140,8 @@ function compileScanTop(plan: SortPlan, env: CompileEnv): ScanLoop<Top> | undefi
   if (env.mode === 'once' || first === undefined || !isOrderedByNumber(first.expression.type)) return undefined
   if (input.kind !== 'seq-scan' && (input.kind !== 'index-scan' || input.unique)) return undefined
   return compileScanLoop<Top>(input, env, (w) => {
-    // All keys are computed for every row, and once: one may fail, or answer differently the next time.
-    const computed = plan.keys.flatMap(({ expression }) => (expression.kind === 'column' ? [] : [w.value(expression)]))
-    const key = first.expression.kind === 'column' ? w.value(first.expression) : computed[0]!
-    const beyond = `${key} ${first.descending ? '<' : '>'}${plan.keys.length === 1 ? '=' : ''} bound`
-    w.lines.push(`if (${key} !== null && ${beyond}) continue`)
-    const columns = input.columns.map(
-      ({ type, typmod }, index): Expression => ({ kind: 'column', index, type, typmod }),
-    )
-    const values = [...columns.map((each) => w.value(each)), ...computed]
-    w.lines.push(`bound = state.offer([${values.join(', ')}])`)
+    const row = writeCandidate(w, plan.keys, input.columns)
+    w.lines.push(`bound = state.offer(${row})`)
     return { before: 'let { bound } = state', after: '' }
   })
 }
@@ -223,20 +161,6 @@ function* scanned(loop: ScanLoop<Top>, keys: SortColumns, order: RowOrder, wante
   const top = new Top(keys, order, wanted)
   yield* loop.run(x, top)
   yield* inBatches(top.sorted(), () => x.sliceOver())
-}
-
-function sink(heap: Offered[], from: number, order: OfferedOrder): void {
-  const row = heap[from]!
-  let at = from
-  for (;;) {
-    let child = 2 * at + 1
-    if (child >= heap.length) break
-    if (child + 1 < heap.length && order(heap[child + 1]!, heap[child]!) > 0) child++
-    if (order(heap[child]!, row) <= 0) break
-    heap[at] = heap[child]!
-    at = child
-  }
-  heap[at] = row
 }
 
 /** Everything, in memory or by runs in files. */

@@ -155,3 +155,50 @@ test('a small table that is looked up often, and kept then, gives what a hash jo
   const before = await database.ask(sum('id'))
   expect(await database.ask(`${sum('lighten(id)')} where t.id > 0`)).toBe(before)
 })
+
+test('the first partners of many rows come by one pass, and those of few by searches', async () => {
+  await database.ask(`create table visits (id int primary key, guest int, at int, note text);
+    insert into visits select i, i * 7919 % 500, i * 613 % 20011, 'note ' || i from generate_series(1, 20000) i;
+    create index on visits (guest); analyze visits`)
+  const searches = async () =>
+    Number.parseInt(await database.ask(`select idx_scan from pg_stat_user_tables where relname = 'visits'`), 10)
+  for (const [guests, first, expected] of [
+    [3, 2, 3],
+    [300, 2, 0],
+    [499, 9, 0],
+  ]) {
+    const before = await searches()
+    const answer = await database.ask(`select g, v.note from generate_series(1, ${guests}) g,
+      lateral (select note, at from visits where guest = g order by at desc limit ${first}) v order by g, v.at`)
+    expect((await searches()) - before).toBe(expected)
+    expect(answer).toBe(
+      await database.ask(`select guest, note from (select *, rank() over (partition by guest order by at desc) from visits) v
+        where guest between 1 and ${guests} and rank <= ${first} order by guest, at`),
+    )
+  }
+})
+
+test.each(['id int primary key', 'id bigint primary key', 'id text primary key', 'id int'])(
+  'rows that an index names side by side, or nearly: %s',
+  async (id) => {
+    await database.ask(`drop table if exists events; create table events (${id}, at int, note text);
+      insert into events select 10000 + i, case when i between 3000 and 3400 then 9000 - i when i % 1700 = 0 then i + 5 else i end,
+        repeat('x', case when i between 200 and 700 then 900 else i % 9 end) from generate_series(1, 6000) i;
+      create index on events (at); analyze events; set enable_seqscan = off; set enable_sort = off`)
+    for (const change of [
+      'select',
+      'delete from events where at % 11 = 0; update events set at = null where at % 1300 = 1',
+      `begin; update events set note = 'own' where at % 97 = 0`,
+      'rollback',
+    ]) {
+      await database.ask(change)
+      for (const rest of ['where at > 40 order by at', 'order by at limit 2000', 'where at < 5000 order by at desc']) {
+        const query = `select at, md5(note) from events ${rest}`
+        const expected = await database.ask(`with events as materialized (table events) ${query}`)
+        const lines = (text: string) => text.split('\n').sort()
+        for (let run = 0; run < 2; run++) expect(lines(await database.ask(query)), query).toEqual(lines(expected))
+      }
+    }
+    await database.ask('reset all')
+  },
+)

@@ -194,3 +194,19 @@ select percentile_disc(0.999) within group (order by case when id = 6000 then 99
 select rank(200) within group (order by u desc), dense_rank(null::int) within group (order by u), cume_dist(3) within group (order by v nulls first) from big
 select percentile_disc(0.5) within group (order by u) from big where u < 0
 begin; update big set u = -u where id % 3 = 0; delete from big where id % 7 = 0; select id, lag(id) over (partition by u order by id) from big; rollback
+
+-- The first partners of many rows by one pass: NULLs, equal values, values without partners, and what may not be shared.
+select m.id, b.* from mid m cross join lateral (select id, t, n from big where k = m.k order by u desc, id limit 3) b
+select m.id, b.* from mid m left join lateral (select id, u from big where k = m.v and t = 'a' order by u nulls first, id limit 2 offset 1) b on b.u > m.v
+select m.id, b.* from mid m left join lateral (select id + m.id, name from big where m.k = u order by name desc, n * 2, id limit 1) b on true
+select m.id, b.id from mid m cross join lateral (select id from big where k = m.k order by u / 99 desc fetch first 2 rows with ties) b
+select m.id, b.* from mid m cross join lateral (select count(*), sum(id) from (select id from big where u = m.k order by f desc, id limit 4) s) b
+select m.id, b.id from mid m cross join lateral (select id from big where k = m.v and u > m.u order by u, id limit 2) b
+select m.id, b.id from mid m cross join lateral (select id from big where k = m.v order by abs(u - m.u), id limit 2) b
+select m.id, b.id from mid m cross join lateral (select id from big where k = m.u order by u, id limit m.v + 0 * m.id) b
+select m.id, b.id from mid m cross join lateral (select id from big where u <> m.k order by v, id limit 1) b where m.id < 30
+select g, b.id from generate_series(1::bigint, 400) g cross join lateral (select id from big where k = g and 1 / k < 2 order by 7 / k, id limit 2) b
+select s.id, (select sum(b.id) from mid m, lateral (select id from big where u = m.k and v = s.v order by k, id limit 2) b) from small s where s.id < 6
+select c.id, o.* from customers c, lateral (select id, total, coupon from orders where customer_id = c.id order by ordered_at desc limit 1) o
+begin; update big set k = k + 1 where id % 3 = 0; delete from big where id % 7 = 0; select sum(b.id) from mid m cross join lateral (select id from big where k = m.k order by u, id limit 2) b; rollback
+begin; insert into big (id, k, u) select 10000 + m.id, m.k, b.u - 1 from mid m cross join lateral (select u from big where k = m.k order by u limit 1) b; select sum(u) from big; rollback

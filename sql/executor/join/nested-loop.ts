@@ -25,6 +25,7 @@ import {
 import { mayStop } from '../plan-walk.ts'
 import { RowStore } from '../row-store.ts'
 import { eachRow } from '../spill.ts'
+import { compileFirstPartners } from './first-partners.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'
 import { type SlotJoin, SlotLoop } from './slot-loop.ts'
@@ -48,8 +49,10 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
   const of: SlotJoin = {
     join,
     params,
-    outer,
-    inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined }),
+    ...(compileFirstPartners(plan, outer, env) ?? {
+      outer,
+      inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined }),
+    }),
     values: compileRow(values, env),
     asksSubquery: values.some((value) => mayStop(value, env.catalog)),
     on: plan.on && compileJoinPredicate(plan.on, outerWidth, env),

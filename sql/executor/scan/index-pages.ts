@@ -1,6 +1,7 @@
 /**
  * Pages of a table's rows that an index's bounds name, in the index's order. An index that does not hold the rows gives their keys,
- * and the rows come by batches of gets. Where nothing of the rows is asked for, the index's entries stand for them: each was
+ * and the rows come by batches of gets, or by a scan where they lie side by side (neighbours.ts).
+ * Where nothing of the rows is asked for, the index's entries stand for them: each was
  * written with its row, and is seen when the row is.
  */
 import type { Key } from '../../../storage/keys/brand.ts'
@@ -20,12 +21,14 @@ import {
   hasList,
   type KeySpace,
   rangeSpan,
+  rowKeyBytes,
 } from '../../access/keys.ts'
 import { viewOf } from '../../access/row.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { RelationCounters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
 import { BATCH_ROWS, type Execution, Pause, SLICE_OVER, upToFirst } from '../operator.ts'
+import { NEIGHBOURS_MIN, Neighbours } from './neighbours.ts'
 
 type IndexScan = Extract<Plan, { kind: 'index-scan' }>
 
@@ -52,6 +55,8 @@ export interface IndexWay {
 
 /** Keys of the first batch of gets. */
 const FIRST_KEYS = 32
+/** Of an index scan that is expected to read fewer, the engine is not asked to keep anything. */
+export const NARROW_ROWS_MIN = 1000
 const NO_PREFIXES: readonly Key[] = []
 
 export function indexWay(
@@ -77,10 +82,15 @@ export function indexWay(
       reverse,
       ahead: !fetches,
       countOnly: countOnly && entriesDo,
-      valueBytes: fetches ? undefined : valueBytes,
+      valueBytes: fetches ? entryBytes(plan, env) : valueBytes,
     },
     firstRows: plan.filter === undefined && env.isDrained !== true ? env.firstRows : undefined,
   }
+}
+
+/** The values of entries are row keys. Where these are all of one length, the engine may keep them for the next large scan. */
+function entryBytes({ table, estimate }: IndexScan, { catalog }: CompileEnv): number | undefined {
+  return estimate.rows < NARROW_ROWS_MIN ? undefined : rowKeyBytes(catalog, catalog.relation(table)!)
 }
 
 /** One run. It has to be closed. */
@@ -97,6 +107,7 @@ export class IndexPages {
   #options: SpanOptions
   #begun = 0
   #scanner: Scanner | undefined
+  #neighbours: Neighbours | undefined
   #keys = FIRST_KEYS
   #fetched = 0
   #isAfterPage = false
@@ -129,7 +140,7 @@ export class IndexPages {
       this.#scanner ??= this.#nextSpan()
       const page = this.#scanner?.next(rows)
       if (page === undefined) {
-        this.close()
+        this.#endSpan()
         continue
       }
       this.#count(page)
@@ -142,13 +153,17 @@ export class IndexPages {
   /** One batch of gets takes the entries of as many spans as fill it: where rows lie on another node, it is a round trip. */
   #nextFetched(): Page | undefined {
     const { txn } = this.#x
+    const begun = this.#neighbours?.next()
+    if (begun !== undefined) return begun
     const wanted = upToFirst(this.#keys, this.#fetched, this.#way.firstRows)
     const entries = this.#nextPage(wanted)
     if (entries === undefined) return undefined
     this.#keys = Math.min(BATCH_ROWS, this.#keys * 4)
     if (entries.count >= wanted || this.#begun === this.#prefixes.length) {
       this.#fetched += entries.count
-      return txn.getNamed(entries) ?? txn.getMany(keysIn(entries, txn))
+      if (entries.count < NEIGHBOURS_MIN || this.#way.reverse) return rowsNamedBy(entries, txn)
+      this.#neighbours ??= new Neighbours(txn, (rest) => rowsNamedBy(rest, txn))
+      return this.#neighbours.first(entries)
     }
     const keys = keysIn(entries, txn)
     for (let more: Page | undefined; keys.length < wanted && (more = this.#nextPage(wanted - keys.length)); )
@@ -158,6 +173,11 @@ export class IndexPages {
   }
 
   close(): void {
+    this.#neighbours?.close()
+    this.#endSpan()
+  }
+
+  #endSpan(): void {
     this.#scanner?.close()
     this.#scanner = undefined
   }
@@ -205,6 +225,8 @@ export class IndexPages {
     this.#counted.rowsFetched += count
   }
 }
+
+const rowsNamedBy = (entries: Page, txn: Txn): Page => txn.getNamed(entries) ?? txn.getMany(keysIn(entries, txn))
 
 /** Rows by their keys, or by those of their entries. */
 export function* rowsOfKeys(

@@ -8,7 +8,7 @@ import { VALUE_BYTES_MAX } from '../../../storage/kv/kv.ts'
 import { clusteredIndex, keyColumn, keyWriter, rowPrefix } from '../../access/keys.ts'
 import { layoutOf, leadingBytes } from '../../access/row.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Plan } from '../../plan/plan.ts'
+import type { Plan, RowSource } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, Pause, type Steps } from '../operator.ts'
@@ -46,9 +46,7 @@ export function compileLateColumns(
     ...plan.wanted.map((attribute, index) => (decides(index) ? attribute : keys[0]!.column)),
     ...keys.map((key) => key.column),
   ]
-  const isNarrow = (attributes: readonly number[]) =>
-    (leadingBytes(layoutOf(table, catalog), attributes) ?? Number.POSITIVE_INFINITY) <= VALUE_BYTES_MAX
-  if (isNarrow(plan.wanted) || !isNarrow(wanted)) return undefined
+  if (isNarrow(plan, env) || !isNarrow({ ...plan, wanted }, env)) return undefined
 
   const keyOf = keyWriter(
     rowPrefix(catalog.databaseOid, table),
@@ -67,3 +65,7 @@ export function compileLateColumns(
     },
   }
 }
+
+/** Whether the engine may have all at hand that the scan reads. */
+export const isNarrow = ({ table, wanted }: RowSource, { catalog }: CompileEnv): boolean =>
+  (leadingBytes(layoutOf(catalog.relation(table)!, catalog), wanted) ?? Number.POSITIVE_INFINITY) <= VALUE_BYTES_MAX

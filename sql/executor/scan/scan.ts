@@ -67,7 +67,15 @@ import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
-import { IndexPages, type IndexSource, type IndexWay, indexWay, keysIn, rowsOfKeys } from './index-pages.ts'
+import {
+  IndexPages,
+  type IndexSource,
+  type IndexWay,
+  indexWay,
+  keysIn,
+  NARROW_ROWS_MIN,
+  rowsOfKeys,
+} from './index-pages.ts'
 import { withSmallTable } from './small-table.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
@@ -80,8 +88,6 @@ const FIRST_ROWS = 128
 const WALKED_ROWS = 256
 /** A loop of more lines takes long to write and to compile: others are served in between, and it begins with one row. */
 const LONG_CODE_LINES = 1000
-/** Of an index scan that is expected to read fewer, the engine is not asked to keep anything. */
-const NARROW_ROWS_MIN = 1000
 
 export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
   if (plan.kind === 'seq-scan' && plan.currentOf === undefined && plan.wanted.includes(CTID)) {
