@@ -138,6 +138,8 @@ const OPTIONS = [
 const MODES = ['primary', 'replica', 'read-replica', 'witness', 'cluster'] as const
 
 export interface Config {
+  /** No server, but the library in somebody's program: nothing listens on `port`. */
+  readonly isProgram?: boolean
   readonly port: number
   readonly host: string
   readonly data: string

@@ -18,7 +18,7 @@ import { openDoors } from './doors/doors.ts'
 import { createListener, type ListenAddress, type Listener, type TlsFiles } from './listener.ts'
 import { beginLinesWith, createLog, type Log } from './log.ts'
 import { watchSubscriptions } from './transfer/changes/watch.ts'
-import { type Host, receiveVisitors } from './visitors.ts'
+import { type Host, receiveVisitors, takeOver } from './visitors.ts'
 import {
   clientsMax,
   doorSocketsMax,
@@ -59,7 +59,7 @@ export async function serve(config: Config, version: string, open: OpenTopology)
   const hba = readHba(config)
   const tls = readTls(config)
   warnOfOldZones(log)
-  const topology = await open(config, log, configuration)
+  const topology = await takeOver(resolve(config.data), log, () => open(config, log, configuration))
   const around = existsSync(config.data) ? lookAround(config.data) : undefined
   let listener: Listener
   let addresses: readonly ListenAddress[]

@@ -151,11 +151,13 @@ function openMember(config: Config, log: Log, configuration: ServerConfiguration
 function nodeOptions(config: Config, log: Log, configuration: ServerConfiguration, steering: Steering): NodeOptions {
   const path = resolve(config.data)
   if (config.port === 0) throw new ConfigError('a node of a cluster wants a port that stays: --port')
-  const { network, host, port } = placeOf(config)
+  const known = config.isProgram === true ? readIdentity(path)?.clientPort : undefined
+  const { network, host, port } = placeOf({ ...config, port: known ?? config.port })
   return {
     folder: path,
     name: config.name ?? `${hostname()}:${config.port}`,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
+    isProgram: config.isProgram === true,
     network,
     region: config.region,
     clusterPort: config.clusterPort,

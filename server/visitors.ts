@@ -1,11 +1,14 @@
 /**
  * One process has a folder's store open. Others that open the folder are let in by it, over a socket that only exists once
- * somebody has asked; who may write in the folder may read the store anyway, so nobody is asked for a password.
+ * somebody has asked; who may write in the folder may read the store anyway, so nobody is asked for a password. A server cannot be
+ * a visitor: a program that has the store leaves it to the server, and comes back as one.
  *
- *     visitors/knock     touched by who wants in
- *     visitors/door      where the socket is, told when it listens; what a dead process has left is found shut
+ *     visitors/knock        touched by who wants in
+ *     visitors/door         where the socket is (empty: beside it), told when it listens; what a dead process has left is found shut
+ *     visitors/leave        touched by a server that wants the store
+ *     visitors/server-PID   a server has it, and will not leave
  */
-import { type FSWatcher, mkdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs'
+import { type FSWatcher, mkdirSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs'
 import { mkdtemp } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -13,6 +16,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Database } from '../sql/session/session.ts'
 import { parseHba } from './auth/hba.ts'
+import { StoreLockedError } from './config.ts'
 import { createListener, type Listener } from './listener.ts'
 import type { Log } from './log.ts'
 
@@ -21,6 +25,10 @@ export const DOOR_PORT = 5432
 const SOCKET = `.s.PGSQL.${DOOR_PORT}`
 const PATH_BYTES_MAX = 100
 const LOOK_AGAIN_MS = 20
+const ASK_AGAIN_MS = 50
+/** How long a server waits for a program to leave. */
+const LEAVING_MS = 15_000
+const SERVER = 'server-'
 
 const visitorsOf = (store: string): string => join(store, 'visitors')
 
@@ -29,8 +37,8 @@ export interface Host {
   close(): Promise<void>
 }
 
-/** For as long as this process has the store open. */
-export function receiveVisitors(store: string, database: Database, log: Log): Host {
+/** For as long as this process has the store open. `leave`: this is a program, and a server asks for the store, again and again. */
+export function receiveVisitors(store: string, database: Database, log: Log, leave?: () => void): Host {
   const folder = visitorsOf(store)
   let listener: Promise<Listener> | undefined
   let watcher: FSWatcher | undefined
@@ -42,12 +50,14 @@ export function receiveVisitors(store: string, database: Database, log: Log): Ho
     })
   }
   try {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
     mkdirSync(folder, { mode: 0o700 })
     watcher = watch(folder, { persistent: false }, (_, name) => {
       if (name === 'knock') open()
+      if (name === 'leave') leave?.()
     })
     watcher.on('error', () => {})
+    if (leave === undefined) writeFileSync(join(folder, `${SERVER}${process.pid}`), '')
   } catch (error) {
     log.info(`other processes cannot be let into ${store}: ${(error as Error).message}`)
   }
@@ -56,7 +66,8 @@ export function receiveVisitors(store: string, database: Database, log: Log): Ho
       watcher?.close()
       const opened = await listener?.catch(() => undefined)
       await opened?.close(0)
-      rmSync(folder, { recursive: true, force: true })
+      // Somebody may knock in the midst of it.
+      rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
     },
   }
 }
@@ -67,7 +78,14 @@ async function openDoor(folder: string, database: Database, log: Log): Promise<L
   const hba = parseHba('local all all trust', folder)
   const listener = createListener({ database, log, hba, isBackground: true })
   await listener.listen({ path: join(place, SOCKET) })
-  writeFileSync(join(folder, 'door'), place)
+  try {
+    writeFileSync(join(folder, 'door'), place)
+  } catch (error) {
+    // On a full disk: the file is there and empty, which says the same.
+    if (place === folder) return listener
+    await listener.close(0)
+    throw error
+  }
   return listener
 }
 
@@ -77,24 +95,56 @@ export async function visit(store: string, patienceMs: number): Promise<string |
   for (let waited = 0; ; waited += LOOK_AGAIN_MS) {
     const place = await openedDoor(folder)
     if (place !== undefined || waited >= patienceMs) return place
-    try {
-      if (waited === 0) writeFileSync(join(folder, 'knock'), '')
-    } catch (error) {
-      // It has not come so far, or has just ended.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    }
+    ifThere(() => writeFileSync(join(folder, 'knock'), ''))
     await sleep(LOOK_AGAIN_MS)
   }
 }
 
-async function openedDoor(folder: string): Promise<string | undefined> {
-  let place: string
+/** For a server: `open`, and again while a program that has the store is asked to leave it. */
+export async function takeOver<T>(store: string, log: Log, open: () => Promise<T>): Promise<T> {
+  const folder = visitorsOf(store)
+  for (let end: number | undefined; ; await sleep(ASK_AGAIN_MS)) {
+    try {
+      return await open()
+    } catch (error) {
+      if (!(error instanceof StoreLockedError) || hasServer(folder)) throw error
+      if (end === undefined) log.info(`${error.message}: asking it to leave the store to this server`)
+      end ??= performance.now() + LEAVING_MS
+      if (performance.now() > end)
+        throw new StoreLockedError(
+          `${error.message}, which does not let go: it may be in a transaction, or hold a session`,
+        )
+      ifThere(() => writeFileSync(join(folder, 'leave'), ''))
+    }
+  }
+}
+
+function hasServer(folder: string): boolean {
+  const name = ifThere(() => readdirSync(folder))?.find((each) => each.startsWith(SERVER))
+  const pid = Number(name?.slice(SERVER.length))
+  // In a container each start has the same number.
+  if (!(pid > 0) || pid === process.pid) return false
   try {
-    place = readFileSync(join(folder, 'door'), 'utf8')
+    return process.kill(pid, 0)
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM'
+  }
+}
+
+/** Who has the store may not have come so far, or have just ended. */
+function ifThere<T>(use: () => T): T | undefined {
+  try {
+    return use()
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw error
   }
+}
+
+async function openedDoor(folder: string): Promise<string | undefined> {
+  const told = ifThere(() => readFileSync(join(folder, 'door'), 'utf8'))
+  if (told === undefined) return undefined
+  const place = told === '' ? folder : told
   return await new Promise((resolve) => {
     const probe = connect({ path: join(place, SOCKET) })
     probe.once('error', () => resolve(undefined))

@@ -114,9 +114,10 @@ export class Node implements Cluster {
       secret: this.#secret,
       self: nodeId(identity.id),
       sqlPort: addressOf(options.address).port,
-      received: (message, from) => this.#post.receive(message as Received, from),
+      // It listens a moment before it has a group: what comes then is as good as lost on the way.
+      received: (message, from) => this.#group && this.#post.receive(message as Received, from),
       lost: (node) => {
-        this.#group.lost(node)
+        this.#group?.lost(node)
         this.#ranges?.lost(node)
         this.#fragments.lost(node)
       },
@@ -234,14 +235,14 @@ export class Node implements Cluster {
   }
 
   async #enter(founds: boolean, snapshot: Snapshot | undefined): Promise<void> {
-    const { folder, network, clusterPort, address } = this.#options
+    const { folder, network, clusterPort, address, isProgram } = this.#options
     const wanted = clusterPort ?? this.#state.identity.port
     try {
       const port = await this.#mesh.listen({ host: network?.listen, port: wanted })
       this.#state.identity = {
         ...this.#state.identity,
         port,
-        ...(network === undefined && { clientPort: addressOf(address).port }),
+        ...(network === undefined && !isProgram && { clientPort: addressOf(address).port }),
       }
     } catch (error) {
       throw new ConfigError(`could not listen for other nodes on port ${wanted}: ${(error as Error).message}`)
@@ -402,14 +403,14 @@ export class Node implements Cluster {
 
   /**
    * A witness is elected where it alone has what others lack of the log: it leads until one that has rows has that too. What
-   * clients have seen since the last primary is nothing.
+   * clients have seen since the last primary is nothing. A program hands over too: the others' clients could not reach it.
    */
   #handOver(): void {
-    if (!this.#isWitness || this.#group.logRole.kind !== 'leader') return
+    if (this.#group.logRole.kind !== 'leader') return
     const progress = this.#group.progress()
     const matchOf = (node: NodeId): number => progress.get(node)?.match ?? 0
     const [next] = [...this.#roster.holders.voters]
-      .filter((node) => progress.get(node)?.isActive === true)
+      .filter((node) => node !== this.#self && progress.get(node)?.isActive === true)
       .sort((a, b) => matchOf(b) - matchOf(a))
     if (next !== undefined) this.#group.transfer(next)
   }
@@ -435,8 +436,10 @@ export class Node implements Cluster {
 
   #look(): void {
     const known = this.#roster.contacts().get(this.#self)
+    const { isProgram } = this.#options
     // It listens elsewhere than before.
-    if (known !== undefined && !isDeepStrictEqual(known, this.#contact)) this.#membership.announce(this.#contact)
+    if (known !== undefined && !isProgram && !isDeepStrictEqual(known, this.#contact))
+      this.#membership.announce(this.#contact)
     this.#post.look()
     this.#roster.look(LOOK_MS)
     this.#lines.endDead()
@@ -444,8 +447,8 @@ export class Node implements Cluster {
     // Nodes that are started together need not wait for a leader's silence. Where there is one, the others say no.
     if (this.#ranges !== undefined && !this.#hasMetLeader && this.#group.role !== 'leader') this.#group.campaign()
     if (this.#group.logRole.kind !== 'leader') return
-    if (this.#isWitness) this.#handOver()
-    else this.#membership.look()
+    if (this.#isWitness || isProgram) this.#handOver()
+    if (!this.#isWitness) this.#membership.look()
     this.#readers.look()
     this.#sessions.endOrphans()
     this.#serving.look()

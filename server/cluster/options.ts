@@ -17,6 +17,8 @@ export interface NodeOptions {
   readonly name: string
   /** Where clients connect: host:port. */
   readonly address: string
+  /** A program has the folder open, and takes no clients: what the cluster knows of this node stays, and it does not go on leading. */
+  readonly isProgram: boolean
   /** Where it listens for nodes of other machines, and where they reach it; undefined: all are on this machine. */
   readonly network: { readonly listen: string; readonly host: string } | undefined
   /** undefined: the one that it had. */

@@ -17,6 +17,8 @@ export class Client extends pg.Client implements Target {
   /** Set by node-postgres: it has no query under way. */
   declare readyForQuery: boolean
   hasEnded = false
+  /** Who has it goes on in another session when this one ends. */
+  isReplaceable = false
   readonly #place: Pick<Place, 'find'>
   #local: LocalConnection | undefined
   /** The last queued statement, until it ends. One may have to ask for its parameters' types first, and none may overtake it. */

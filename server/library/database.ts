@@ -37,9 +37,10 @@ export class Database extends Runner {
   static async open(where: string | URL | Config = Config.default()): Promise<Database> {
     if (where instanceof URL) return Database.open(fileURLToPath(where))
     const { options } = typeof where === 'string' ? Config.default().path(where) : where
-    const place = new Place(options)
+    const place: Place = new Place(options, (work) => pool.whenIdle(work))
+    const pool = new Pool(place, options)
     await place.find()
-    return new Database(new Pool(place, options), place)
+    return new Database(pool, place)
   }
 
   /** Commits when `work` resolves and rolls back when it does not. */
@@ -49,7 +50,7 @@ export class Database extends Runner {
 
   /** The rows, and again after each commit that may have changed them. */
   live<R = Row>(text: string, values?: Values): AsyncGenerator<R[], void> {
-    return live<R>(this.pool, this.#ending.signal, text, values)
+    return live<R>(this.pool as Pool, this.#ending.signal, text, values)
   }
 
   /** Ends live queries and waits for what runs, ten seconds at most. */

@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import { Question, withVectors } from './parameters.ts'
+import type { Pool } from './pool.ts'
 import type { Row, Values } from './runner.ts'
 
 const CHANNEL = 'alopex_follow'
@@ -16,7 +17,7 @@ const FAILURES_MAX = 20
 
 /** Goes on in a new session when the process that had the store ends. */
 export async function* live<R = Row>(
-  pool: pg.Pool,
+  pool: Pool,
   closing: AbortSignal,
   text: string,
   values: Values = [],
@@ -39,12 +40,13 @@ const isCutOff = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
 
 /** Holds a session until the program leaves the loop, or `closing` ends it. */
 async function* inOneSession<R>(
-  pool: pg.Pool,
+  pool: Pool,
   closing: AbortSignal,
   text: string,
   values: Values = [],
 ): AsyncGenerator<R[], void> {
   const client = await pool.connect()
+  client.isReplaceable = true
   let changed: () => void = () => {}
   let fail: (error: Error) => void = () => {}
   const onNotice = ({ channel }: pg.Notification): void => {

@@ -1,6 +1,7 @@
 /**
  * Where the store of a library's database is: open in this process, or in another one that lets this one in. When that one ends,
- * the next session opens the store here, or finds who was quicker.
+ * the next session opens the store here, or finds who was quicker. A server that asks for the store gets it, between two of the
+ * program's transactions.
  */
 import { resolve } from 'node:path'
 import { StoreLockedError } from '../config.ts'
@@ -12,6 +13,10 @@ import { openStore } from './store.ts'
 /** How long another process may take to open the store, or to let it go. */
 const PATIENCE_MS = 30_000
 const VISIT_MS = 500
+/** How long the store is left to a server that has asked for it. */
+const LEFT_MS = 2000
+/** For what only the store itself, or a live query, is running. */
+const GRACE_MS = 1000
 
 /** The store, or the folder of the socket of who has it. */
 export type Way = { readonly store: Topology } | { readonly socket: string }
@@ -20,10 +25,15 @@ export class Place {
   readonly #options: DatabaseOptions
   #store: Topology | undefined
   #looking: Promise<Way> | undefined
+  #leaving: Promise<void> | undefined
+  #hasLeft = false
   #isClosed = false
+  readonly #whenIdle: (work: () => Promise<void>) => Promise<void>
 
-  constructor(options: DatabaseOptions) {
+  /** `whenIdle` does the work if the program soon has no session in use, and gives it none meanwhile. */
+  constructor(options: DatabaseOptions, whenIdle: (work: () => Promise<void>) => Promise<void>) {
     this.#options = options
+    this.#whenIdle = whenIdle
   }
 
   /** For each new session. */
@@ -36,10 +46,15 @@ export class Place {
   }
 
   async #look(): Promise<Way> {
+    if (this.#hasLeft) {
+      this.#hasLeft = false
+      const socket = await visit(resolve(this.#options.path), LEFT_MS)
+      if (socket !== undefined) return { socket }
+    }
     for (const end = Date.now() + PATIENCE_MS; ; ) {
       if (this.#isClosed) throw new Error('the database is closed')
       try {
-        this.#store = await openStore(this.#options)
+        this.#store = await openStore(this.#options, () => this.#leave())
         return { store: this.#store }
       } catch (error) {
         if (!(error instanceof StoreLockedError)) throw error
@@ -50,8 +65,23 @@ export class Place {
     }
   }
 
+  #leave(): void {
+    this.#leaving ??= this.#whenIdle(async () => {
+      const store = this.#store
+      if (store === undefined || this.#isClosed) return
+      this.#store = undefined
+      await store.close(GRACE_MS)
+      this.#hasLeft = true
+    })
+      .catch((error: Error) => process.emitWarning(`the store could not be left to a server: ${error.message}`))
+      .finally(() => {
+        this.#leaving = undefined
+      })
+  }
+
   async close(graceMs: number): Promise<void> {
     this.#isClosed = true
+    await this.#leaving
     await this.#looking?.catch(() => {})
     await this.#store?.close(graceMs)
   }

@@ -2,6 +2,7 @@
  * node-postgres' pool over the store's sessions. Checking a session out and in costs more than a query by key, so the one that
  * ran the last statement stays at hand until somebody else asks the pool.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { Client } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
@@ -10,14 +11,23 @@ import type { Outcome, Target, Values } from './runner.ts'
 
 type Connected = Parameters<pg.Pool['connect']>[0]
 
+/** So long the program's new queries wait for those that run to end, at a time. */
+const PAUSE_MS = 1000
+const LOOK_AGAIN_MS = 2
+
 export class Pool extends pg.Pool implements Target {
   #atHand: Client | undefined
   #isDraining = false
+  readonly #taken = new Set<Client>()
+  /** Nobody gets a session before it is over. */
+  #pause: Promise<void> | undefined
 
   constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
     super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
     // An idle session that was ended is replaced by another one.
     this.on('error', () => {})
+    this.on('acquire', (client) => this.#taken.add(client as Client))
+    this.on('release', (_, client) => this.#taken.delete(client as Client))
   }
 
   async run(name: string, text: string, values: Values): Promise<Outcome> {
@@ -26,7 +36,8 @@ export class Pool extends pg.Pool implements Target {
     else this.#atHand = undefined
     try {
       const outcome = await client.run(name, text, values)
-      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending) this.#atHand = client
+      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && this.#pause === undefined)
+        this.#atHand = client
       else client.release()
       return outcome
     } catch (error) {
@@ -40,14 +51,35 @@ export class Pool extends pg.Pool implements Target {
   override connect(callback: Connected): void
   override connect(callback?: Connected): unknown {
     this.#putBack()
-    if (!this.#isDraining) return super.connect(callback!)
+    if (!this.#isDraining)
+      return this.#pause === undefined ? super.connect(callback!) : this.#pause.then(() => super.connect(callback!))
     const error = new Error('Cannot use a pool after calling end on the pool')
     return callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})
+  }
+
+  /** Does the work as soon as no session is in use whose end the program would notice; not at all if that takes too long. */
+  async whenIdle(work: () => Promise<void>): Promise<void> {
+    let goOn = (): void => {}
+    this.#pause = new Promise((resolve) => {
+      goOn = resolve
+    })
+    try {
+      this.#putBack()
+      for (const end = performance.now() + PAUSE_MS; performance.now() < end; ) {
+        await sleep(LOOK_AGAIN_MS)
+        const unnoticed = [...this.#taken].filter((client) => client.hasEnded || client.isReplaceable).length
+        if (this.totalCount - this.idleCount <= unnoticed) return await work()
+      }
+    } finally {
+      this.#pause = undefined
+      goOn()
+    }
   }
 
   /** Ends the pool once those who wait for a session have one: `end` would leave them waiting forever. */
   async drain(): Promise<void> {
     this.#isDraining = true
+    if (this.#pause !== undefined) await this.#pause
     // The last in the queue. If no session can be had, those before it have been told.
     if (this.waitingCount > 0) await Promise.allSettled([super.connect().then((client) => client.release())])
     // A query builder may have ended it already.

@@ -27,14 +27,15 @@ const LOG_LEVEL = 'error'
 const registry = globalThis as Record<symbol, Set<string> | undefined>
 const OPEN_FOLDERS = Symbol.for('alopex.openFolders')
 
-export async function openStore(options: DatabaseOptions): Promise<Topology> {
+/** `leave` is called while a server asks for the folder. */
+export async function openStore(options: DatabaseOptions, leave: () => void): Promise<Topology> {
   if (options.path === MEMORY) return openMemory(options.settings, createLog(LOG_LEVEL))
   const open = (registry[OPEN_FOLDERS] ??= new Set())
   const folder = realPath(resolve(options.path))
   if (open.has(folder)) throw new StoreLockedError(`the store in ${options.path} is open already`)
   open.add(folder)
   try {
-    const { database, close } = await openFolder(options)
+    const { database, close } = await openFolder(options, leave)
     return { database, close: (graceMs) => close(graceMs).finally(() => open.delete(folder)) }
   } catch (error) {
     open.delete(folder)
@@ -46,13 +47,13 @@ export async function openStore(options: DatabaseOptions): Promise<Topology> {
 const realPath = (path: string): string =>
   existsSync(path) || dirname(path) === path ? realpathSync(path) : join(realPath(dirname(path)), basename(path))
 
-async function openFolder({ path, settings }: DatabaseOptions): Promise<Topology> {
+async function openFolder({ path, settings }: DatabaseOptions, leave: () => void): Promise<Topology> {
   const log = createLog(LOG_LEVEL)
   const said = [...settings].flatMap(([name, value]) => ['-c', `${name}=${value}`])
   const args = ['--data', path, '--config', devNull, '--log-level', LOG_LEVEL, ...said]
-  const config = readConfig(args, {}, '') as Config
+  const config = { ...(readConfig(args, {}, '') as Config), isProgram: true }
   const { database, flush, close } = await openTopology(config, log, new ServerConfiguration(config, log))
-  const visitors = receiveVisitors(resolve(path), database, log)
+  const visitors = receiveVisitors(resolve(path), database, log, leave)
   return {
     database,
     async close(graceMs) {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
-import { ask, following, LIMIT_MS, untilAnswer } from '../support/cluster.ts'
+import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 import { startAlopex } from '../support/server.ts'
 
 const CLI = join(import.meta.dirname, '../../cluster-cli/bin/alopex-cli.js')
@@ -22,6 +22,27 @@ async function embedded(folder: string, text: string): Promise<unknown[]> {
     await db.close()
   }
 }
+
+test('a program stands in for a node, at the address that it had, and does not stay the primary', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  const others = [
+    await start('b', '--mode', 'replica', ...following(a)),
+    await start('c', '--mode', 'replica', ...following(a)),
+  ]
+  await untilAnswer(a, 'SELECT count(*)::int FROM alopex_nodes WHERE votes', [[3]])
+  await a.stop()
+  const first = await primaryOf(others)
+  const db = await Database.open(a.folder)
+  onTestFinished(() => db.close())
+  await untilAnswer(first, "SELECT alopex_switchover('a') IS NULL OR true", [[true]])
+  const next = await primaryOf(others)
+  expect(await ask(next, "SELECT address FROM alopex_nodes WHERE name = 'a'")).toEqual([[`127.0.0.1:${a.port}`]])
+  await a.start()
+  await expect.poll(() => db.query('SELECT 1').catch(() => undefined)).toHaveLength(1)
+})
 
 test('embedded, server, replicated, and embedded again', { timeout: LIMIT_MS }, async () => {
   const home = mkdtempSync(join(tmpdir(), 'alopex-ladder-'))

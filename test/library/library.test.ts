@@ -12,6 +12,7 @@ import { Kysely, PostgresDialect } from 'kysely'
 import pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
+import { sql } from '../support/doors.ts'
 import { startAlopex } from '../support/server.ts'
 
 async function open(where: string | Config = ':memory:'): Promise<Database> {
@@ -206,6 +207,32 @@ test('a program joins a server that has the folder', async () => {
   onTestFinished(() => server.dispose())
   const db = await open(server.folder)
   expect(await db.query('SELECT current_database() AS name')).toEqual([{ name: 'alopex' }])
+})
+
+test('a server takes the folder over between transactions of a program, and again after its crash', async () => {
+  const folder = temporaryFolder()
+  const db = await open(folder)
+  await db.execute('CREATE TABLE t (n int)')
+  const counts = db.live('SELECT count(*)::int FROM t')
+  await counts.next()
+  let written = 0
+  const writeUntil = async <T>(promise: Promise<T>): Promise<T> => {
+    let isOver = false
+    const write = async () => {
+      for (; !isOver; written++) await db.transaction((transaction) => transaction.execute('INSERT INTO t VALUES (1)'))
+    }
+    const [result] = await Promise.all([promise.finally(() => (isOver = true)), write(), write()])
+    return result
+  }
+  const server = await writeUntil(startAlopex({ folder }))
+  onTestFinished(() => server.dispose())
+  await expect(startAlopex({ folder })).rejects.toThrow(/is open in another process\n/)
+
+  await server.kill()
+  await expect.poll(() => db.query('SELECT 1').catch(() => undefined)).toHaveLength(1)
+  await writeUntil(server.start())
+  expect(await sql(server, 'SELECT count(*)::int FROM t')).toEqual([[written]])
+  await expect.poll(async () => (await counts.next()).value).toEqual([{ count: written }])
 })
 
 test('drizzle, kysely and knex work over its pool', async () => {
