@@ -12,6 +12,7 @@ import { type Anomaly, anomalies, type Level } from '../../cluster-cli/check/lis
 import { FORMS, Lists, settings, TABLES } from '../../cluster-cli/check/lists.ts'
 import type { Chance } from '../concurrency/random.ts'
 import { brokenRules, Classics, EAST, WEST } from './classics.ts'
+import { emptyDisk, fillDisk } from './disks.ts'
 import type { Node, Nodes } from './nodes.ts'
 
 type Heal = () => unknown
@@ -69,11 +70,11 @@ export const FAULTS: readonly Fault[] = [
     name: 'full disk',
     isPossible: ({ canFill }) => canFill,
     async strike(nodes, node) {
-      nodes.fillDisk(node)
+      fillDisk(node.folder)
       // More than the store holds in reserve. Whether it is taken depends on whose disk is full.
       const ballast = "create table ballast as select repeat('x', 100000) from generate_series(1, 120)"
       await nodes.ask(node, `drop table if exists ballast; ${ballast}`).catch(() => {})
-      return () => nodes.emptyDisk(node)
+      return () => emptyDisk(node.folder)
     },
   },
   {

@@ -2,13 +2,13 @@
  * Three nodes that vote, and what can happen to each of them: its network can be cut, its disk be full, its clock jump. A disk of its
  * own wants root (a small tmpfs), a clock of its own Debian's libfaketime; without them `canFill` and `canJump` are false.
  */
-import { execFileSync, spawnSync } from 'node:child_process'
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { freePort, startAlopex, type TestServer } from '../support/server.ts'
+import { canMount, mountDisk, unmountDisk } from './disks.ts'
 import { type Network, Proxies } from './network.ts'
 
 export const FAKE_TIME = [
@@ -40,8 +40,7 @@ export class Nodes {
   private constructor(network: Network | undefined, isDistributed: boolean) {
     this.#isDistributed = isDistributed
     this.network = network ?? new Proxies(() => new Map(this.all.map(({ name, server }) => [name, server.pid])))
-    this.canFill = spawnSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder]).status === 0
-    if (this.canFill) execFileSync('umount', [this.#folder])
+    this.canFill = canMount(this.#folder)
     process.once('exit', this.#remove)
   }
 
@@ -80,7 +79,7 @@ export class Nodes {
     const folder = join(this.#folder, name)
     mkdirSync(folder)
     if (this.canFill) {
-      execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MB}m`, 'tmpfs', folder])
+      mountDisk(folder, DISK_MB)
       this.#mounted.push(folder)
     }
     const [port, clusterPort] = [await freePort(), await freePort()]
@@ -165,22 +164,6 @@ export class Nodes {
     return (await Promise.all(parts)).join('\n')
   }
 
-  /** Up to the last byte, while the node goes on writing. */
-  fillDisk({ folder }: Node): void {
-    const file = openSync(join(folder, 'filler'), 'w')
-    const piece = Buffer.alloc(1 << 16)
-    try {
-      for (;;) writeSync(file, piece)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
-    } finally {
-      closeSync(file)
-    }
-  }
-  emptyDisk({ folder }: Node): void {
-    rmSync(join(folder, 'filler'))
-  }
-
   /** Its clock is so many seconds ahead, or behind. */
   setClock({ folder }: Node, seconds: number): void {
     writeFileSync(join(folder, 'clock'), `${seconds < 0 ? '' : '+'}${seconds}`)
@@ -194,9 +177,9 @@ export class Nodes {
     process.off('exit', this.#remove)
   }
 
-  /** Also when the program is stopped. Lazily: then its servers have only just been killed. */
+  /** Also when the program is stopped. */
   readonly #remove = (): void => {
-    for (const folder of this.#mounted) spawnSync('umount', ['--lazy', folder])
+    for (const folder of this.#mounted) unmountDisk(folder)
     rmSync(this.#folder, { recursive: true, force: true })
   }
 }
