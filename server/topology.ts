@@ -19,6 +19,7 @@ import { type Layer, SessionSettings } from '../sql/session/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
 import { GraphPool } from '../sql/vector/graph/pool.ts'
 import { openGraphs } from '../sql/vector/graphs.ts'
+import type { Graphs } from '../sql/vector/index-graph.ts'
 import { linkersOf } from '../sql/vector/settings.ts'
 import { EngineError } from '../storage/engine/engine.ts'
 import { exchangeable } from '../storage/engine/exchangeable.ts'
@@ -118,9 +119,7 @@ function databaseOpener(
       log,
       arrivals: { waiting: hasArrivals, serve: serveArrivals },
       vectorFolder: join(path, 'vector'),
-      vectorGraphs: openGraphs(
-        new GraphPool(Math.min(config.threads, GRAPH_THREADS_MAX), () => linkersOf(new SessionSettings(configuration))),
-      ),
+      vectorGraphs: graphsOf(config, configuration),
       ...(cluster === undefined ? {} : { cluster }),
       foundCluster,
       steering,
@@ -132,6 +131,9 @@ function databaseOpener(
     })
   }
 }
+
+const graphsOf = ({ threads }: Config, configuration: ServerConfiguration): Graphs =>
+  openGraphs(new GraphPool(Math.min(threads, GRAPH_THREADS_MAX), () => linkersOf(new SessionSettings(configuration))))
 
 const ofReplica = (configuration: ServerConfiguration, cluster: Cluster): Iterable<Layer> => ({
   *[Symbol.iterator]() {
@@ -172,6 +174,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
     log,
     openEngine: (folder = path) => openStore(folder, config, log),
     openDatabase: databaseOpener(config, configuration, path, steering),
+    openGraphs: () => graphsOf(config, configuration),
     switchboard: steering.options.switchboard,
     endpoint: () => steering.endpoint,
     part(apart) {

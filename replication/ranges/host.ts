@@ -1,7 +1,8 @@
 /** What the parts of this folder are given by their node. */
-import type { Engine } from '../../storage/engine/engine.ts'
+import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
+import type { KeySpan } from '../../storage/keys/map.ts'
 import type { Whereabouts } from '../../storage/router/whereabouts.ts'
 import type { Group } from '../log/group.ts'
 import type { Members } from '../raft/message.ts'
@@ -11,12 +12,21 @@ import type { RangeMessage } from './messages.ts'
 /** Whatever waits or repeats is looked at so often. Time is counted in looks: a node that was held up has its messages still unread. */
 export const LOOK_MS = 200
 
+/** Keeps something that is derived from this node's rows. */
+export interface RowsWatcher {
+  /** They are in the store, and the whereabouts do not tell of them yet. */
+  applied(batches: readonly Batch[]): void
+  /** Called before rows are removed or replaced otherwise than by their logs. */
+  gone(span: KeySpan): void
+}
+
 export interface Host {
   readonly id: NodeId
   readonly engine: Engine
   readonly clock: Clock
   readonly system: Group
   readonly whereabouts: Whereabouts
+  readonly watcher?: RowsWatcher
   readonly timing?: Timing | undefined
   /** Of all logs together, where it is not the default. */
   readonly keptBytes?: number

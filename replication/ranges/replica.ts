@@ -110,7 +110,7 @@ export class Replica {
   open(): boolean {
     const { id: self, engine, clock, timing, system, failed, copyNeeded, send } = this.#host
     const { id } = this
-    const machine = openMachine(engine, `range/${id}`, () => {})
+    const machine = openMachine(engine, `range/${id}`, (batches) => this.#host.watcher?.applied(batches))
     this.store = EntryStore.open(engine, machine.appliedIndex(), id)
     if (this.store === undefined) return false
     const events = this.#events

@@ -11,7 +11,7 @@
  */
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import { type NodeId, type RangeId, rangeId } from '../../storage/keys/brand.ts'
-import { type KeySpan, systemSpan } from '../../storage/keys/map.ts'
+import { type KeySpan, systemSpan, TABLES } from '../../storage/keys/map.ts'
 import { appliedKeyOf, putApplied } from '../../storage/range/machine.ts'
 import {
   type Directory,
@@ -364,6 +364,7 @@ export class Replicas {
     const { engine } = this.#host
     const span = { from: entry.from, to: entry.to }
     this.#clearing.add(span)
+    this.#host.watcher?.gone(span)
     for (const other of this.all())
       if (other.held !== undefined && overlaps(other.held, span))
         other.held = overlaps(other.entry, span) ? undefined : other.entry
@@ -429,5 +430,6 @@ export class Replicas {
       replica.group?.close()
     }
     this.#host.whereabouts.setHoldings([])
+    this.#host.watcher?.gone(TABLES)
   }
 }

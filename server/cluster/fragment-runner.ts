@@ -4,8 +4,10 @@
  *
  * A thread waits for the coordinator's catalog; a node cannot. A piece that lacks a descriptor ends with the question, and finds the
  * answer here when it is started again.
+ *
+ * Errands about vector indexes come the same way, and go to the graphs that this node keeps (held-graphs.ts).
  */
-import { deserialize } from 'node:v8'
+import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import type { Question } from '../../sql/catalog/mirror.ts'
@@ -13,10 +15,12 @@ import { serveFragments } from '../../sql/embedded/fragments.ts'
 import { Mirrors, needsSession } from '../../sql/embedded/mirrors.ts'
 import { Claims, type JobOrder, type Report } from '../../sql/executor/exchange/messages.ts'
 import type { NodeTask } from '../../sql/executor/exchange/nodes.ts'
+import type { Errand } from '../../sql/vector/holders.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { readerAt } from '../../storage/kv/reader.ts'
 import { withCopies } from './copied-tables.ts'
-import { BEAT_MS, BUILD, catalogName, type FragmentOrder, type JobEvent } from './fragments.ts'
+import { BEAT_MS, BUILD, catalogName, ERRANDS_BUILD, type FragmentOrder, type JobEvent } from './fragments.ts'
+import type { HeldGraphs } from './held-graphs.ts'
 import type { NodeState } from './options.ts'
 import type { Roster } from './roster.ts'
 import type { Serving } from './serving.ts'
@@ -34,8 +38,10 @@ const ANSWERS_MAX = 50_000
 export interface RunnerParts {
   readonly state: NodeState
   readonly roster: Roster
-  readonly mesh: Mesh
+  /** To this node too. */
+  readonly send: Mesh['send']
   readonly serving: Serving
+  readonly graphs: HeldGraphs
 }
 
 export class FragmentRunner {
@@ -58,6 +64,8 @@ interface Job {
   readonly id: number
   readonly claims: Claims
   task: NodeTask | undefined
+  /** In place of a task, with what ends it. */
+  errand?: { readonly asked: Errand; readonly ending: AbortController }
   /** Of this node's copies, when its reading began. */
   losses?: number
   reports: number
@@ -119,8 +127,10 @@ class Service {
     this.#jobs.set(id, job)
     this.#beats ??= setInterval(() => this.#beat(), BEAT_MS).unref()
     try {
-      if (build !== BUILD) throw new Error(`it runs ${BUILD}, not ${build}`)
-      job.task = deserialize(task) as NodeTask
+      if (build === BUILD) job.task = deserialize(task) as NodeTask
+      else if (build === ERRANDS_BUILD)
+        job.errand = { asked: deserialize(task) as Errand, ending: new AbortController() }
+      else throw new Error(`it runs ${BUILD}, not ${build}`)
     } catch (error) {
       this.#refuse(job, (error as Error).message)
       return
@@ -132,7 +142,26 @@ class Service {
     if (!this.#jobs.has(job.id)) return
     if (waitsLeft > 0 && this.#hindrance(job) !== undefined)
       setTimeout(() => this.#start(job, waitsLeft - 1), BEHIND.ms).unref()
+    else if (job.errand !== undefined) void this.#run(job, job.errand)
     else this.#order({ kind: 'start', job: job.id, task: { ...job.task!, claims: job.claims.words } })
+  }
+
+  async #run(job: Job, { asked, ending }: NonNullable<Job['errand']>): Promise<void> {
+    const { graphs } = this.#parts
+    const check = (): void => {
+      const hindrance = this.#hindrance(job)
+      if (hindrance !== undefined) throw new Error(hindrance)
+    }
+    try {
+      check()
+      const answer = asked.kind === 'keep' ? graphs.keep(asked) : await graphs.search(asked, ending)
+      check()
+      this.#tell(job, { kind: 'answer', answer: serialize(answer) })
+      this.#jobs.delete(job.id)
+    } catch (error) {
+      if (this.#jobs.has(job.id))
+        this.#refuse(job, ending.signal.aborted ? 'a copy has gone meanwhile' : (error as Error).message)
+    }
   }
 
   /** What holds now holds for the whole turn: rows are removed only after the holdings have changed, on this thread. */
@@ -144,13 +173,14 @@ class Service {
     if (hindrance !== undefined) this.#refuse(job!, hindrance)
   }
 
-  #hindrance({ task }: Job): string | undefined {
+  #hindrance({ task, errand }: Job): string | undefined {
     const { state, roster, serving } = this.#parts
     const { group, whereabouts } = roster
     if (state.isClosing || state.isCopying || group.isClosed || serving.database === undefined) return 'it is not open'
     // Its successor collects garbage without regard to its snapshots.
     if (group.term !== this.term) return 'another node may coordinate'
-    return task!.routes.every((route) => whereabouts.has(route)) ? undefined : 'its copy is behind, or gone'
+    const routes = task?.routes ?? (errand!.asked.kind === 'search' ? [errand!.asked.route] : [])
+    return routes.every((route) => whereabouts.has(route)) ? undefined : 'its copy is behind, or gone'
   }
 
   #heard(report: Report): void {
@@ -191,12 +221,13 @@ class Service {
 
   #end(job: Job): void {
     this.#jobs.delete(job.id)
+    job.errand?.ending.abort()
     job.claims.stop()
     this.#order({ kind: 'stop', job: job.id })
   }
 
   #tell(job: Job, event: JobEvent): void {
     const report = { kind: 'fragment-report', term: this.term, job: job.id, number: job.reports++, event }
-    this.#parts.mesh.send(this.coordinator, report)
+    this.#parts.send(this.coordinator, report)
   }
 }

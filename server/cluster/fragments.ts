@@ -8,14 +8,17 @@
  *           ◄─── alive
  *     stop ──────────────────────────►
  *
+ * An errand about vector indexes (sql/vector/holders.ts) is such a job too, with one `answer` in place of rows.
+ *
  * The mesh may lose messages, so those about a job are numbered. A gap, a lost connection or silence count as a refusal.
  */
-import { serialize } from 'node:v8'
+import { deserialize, serialize } from 'node:v8'
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { PLACES_VERSION, versionOf } from '../../replication/transport/version.ts'
 import type { Question } from '../../sql/catalog/mirror.ts'
 import { type PieceEvent, WINDOW_BYTES } from '../../sql/executor/exchange/messages.ts'
 import type { NodeJob, NodeListener, Nodes, NodeTask } from '../../sql/executor/exchange/nodes.ts'
+import type { Answered, Errand } from '../../sql/vector/holders.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
 import type { Route } from '../../storage/router/whereabouts.ts'
@@ -35,6 +38,7 @@ export type FragmentOrder = { readonly kind: 'fragment-order'; readonly term: nu
 export type JobEvent =
   | PieceEvent
   | { readonly kind: 'alive' }
+  | { readonly kind: 'answer'; readonly answer: Uint8Array }
   | { readonly kind: 'question'; readonly question: Question }
 export interface FragmentReport {
   readonly kind: 'fragment-report'
@@ -46,6 +50,8 @@ export interface FragmentReport {
 
 /** Plans, and the order of texts, are the same only where this is. */
 export const BUILD: string = `${packageVersion()} ICU ${process.versions.icu} tz ${process.versions.tz}`
+/** In place of that, for an errand. A node that knows none refuses it as another release's. */
+export const ERRANDS_BUILD: string = `${packageVersion()} with vector errands`
 export const BEAT_MS = 500
 /** Counted, not timed: when this node itself was held up, the other's messages are still unread. */
 const SILENT_BEATS_MAX = 4
@@ -59,8 +65,10 @@ export const catalogName = ({ database, catalogVersion }: NodeTask): string => `
 interface Sent {
   readonly node: NodeId
   readonly term: number
-  readonly task: NodeTask
-  readonly listener: NodeListener
+  readonly work:
+    | { readonly task: NodeTask; readonly listener: NodeListener }
+    /** `ended`: without an answer when it is given up. */
+    | { readonly errand: Uint8Array; ended(answer?: Uint8Array): void }
   /** A new one each time it starts. */
   id: number
   reports: number
@@ -73,19 +81,29 @@ interface Sent {
   told: number
 }
 
+export interface FragmentsParts {
+  readonly roster: Roster
+  readonly mesh: Pick<Mesh, 'silence'>
+  /** To this node too. */
+  readonly send: Mesh['send']
+  readonly log: Log
+}
+
 export class Fragments implements Nodes {
   readonly self: NodeId
   readonly #roster: Roster
-  readonly #mesh: Mesh
+  readonly #mesh: FragmentsParts['mesh']
+  readonly #post: Mesh['send']
   readonly #log: Log
   readonly #jobs = new Map<number, Sent>()
   #lastId = 0
   #beats: NodeJS.Timeout | undefined
 
-  constructor({ roster, mesh, log }: { readonly roster: Roster; readonly mesh: Mesh; readonly log: Log }) {
+  constructor({ roster, mesh, send, log }: FragmentsParts) {
     this.self = roster.self
     this.#roster = roster
     this.#mesh = mesh
+    this.#post = send
     this.#log = log
   }
 
@@ -103,9 +121,7 @@ export class Fragments implements Nodes {
   }
 
   start(node: NodeId, task: NodeTask, listener: NodeListener): NodeJob {
-    const counts = { id: 0, reports: 0, questions: 0, silentBeats: 0, taken: 0, told: 0 }
-    const job: Sent = { node, term: this.#roster.group.term, task, listener, hasBegun: false, ...counts }
-    this.#start(job)
+    const job = this.#begin(node, { task, listener })
     return {
       taken: (bytes) => {
         job.taken += bytes
@@ -115,17 +131,43 @@ export class Fragments implements Nodes {
     }
   }
 
+  ask<E extends Errand>(node: NodeId, asked: E, signal: AbortSignal): Promise<Answered<E> | undefined> {
+    if (signal.aborted) return Promise.resolve(undefined)
+    return new Promise((resolve) => {
+      const errand = serialize(asked)
+      const ended = (answer?: Uint8Array): void => {
+        signal.removeEventListener('abort', abort)
+        resolve(
+          answer && { answer: deserialize(answer) as Answered<E>['answer'], bytes: errand.length + answer.length },
+        )
+      }
+      const job = this.#begin(node, { errand, ended })
+      const abort = (): void => this.#giveUp(job, undefined)
+      signal.addEventListener('abort', abort)
+    })
+  }
+
+  #begin(node: NodeId, work: Sent['work']): Sent {
+    const counts = { id: 0, reports: 0, questions: 0, silentBeats: 0, taken: 0, told: 0 }
+    const job: Sent = { node, term: this.#roster.group.term, work, hasBegun: false, ...counts }
+    this.#start(job)
+    return job
+  }
+
   receive({ term, job: id, number, event }: FragmentReport, from: NodeId): void {
     const job = this.#jobs.get(id)
     if (job?.node !== from || job.term !== term) return
     job.silentBeats = 0
+    const { work } = job
     if (number !== job.reports++) this.#giveUp(job, 'a message was lost')
-    else if (event.kind === 'question') this.#answer(job, event.question)
     else if (event.kind === 'refused') this.#giveUp(job, event.trouble)
-    else if (event.kind !== 'alive') {
+    else if ('errand' in work) {
+      if (event.kind === 'answer' && this.#jobs.delete(id)) work.ended(event.answer)
+    } else if (event.kind === 'question') this.#answer(job, work.task, work.listener, event.question)
+    else if (event.kind !== 'alive' && event.kind !== 'answer') {
       if (event.kind === 'done' || event.kind === 'failed') this.#jobs.delete(id)
       job.hasBegun = true
-      job.listener.heard(event)
+      work.listener.heard(event)
     }
   }
 
@@ -137,14 +179,16 @@ export class Fragments implements Nodes {
     job.id = ++this.#lastId
     job.reports = 0
     this.#jobs.set(job.id, job)
-    this.#send(job, { order: 'start', build: BUILD, task: serialize(job.task) })
+    const { work } = job
+    const [build, task] = 'errand' in work ? [ERRANDS_BUILD, work.errand] : [BUILD, serialize(work.task)]
+    this.#send(job, { order: 'start', build, task })
     this.#beats ??= setInterval(() => this.#beat(), BEAT_MS).unref()
   }
 
-  #answer(job: Sent, question: Question): void {
+  #answer(job: Sent, task: NodeTask, listener: NodeListener, question: Question): void {
     this.#jobs.delete(job.id)
     try {
-      this.#send(job, { order: 'answers', catalog: catalogName(job.task), answers: job.listener.answers(question) })
+      this.#send(job, { order: 'answers', catalog: catalogName(task), answers: listener.answers(question) })
     } catch (error) {
       this.#giveUp(job, (error as Error).message)
       return
@@ -171,8 +215,11 @@ export class Fragments implements Nodes {
 
   #giveUp(job: Sent, trouble: string | undefined): void {
     this.#stop(job)
-    if (trouble !== undefined) this.#log.info(`a piece of a query is taken from "${this.nameOf(job.node)}": ${trouble}`)
-    job.listener.heard({ kind: 'refused', trouble })
+    const { work } = job
+    const what = 'errand' in work ? 'work on a vector index' : 'a piece of a query'
+    if (trouble !== undefined) this.#log.info(`${what} is taken from "${this.nameOf(job.node)}": ${trouble}`)
+    if ('errand' in work) work.ended()
+    else work.listener.heard({ kind: 'refused', trouble })
   }
 
   #stop(job: Sent): void {
@@ -180,6 +227,6 @@ export class Fragments implements Nodes {
   }
 
   #send({ node, term, id }: Sent, order: Pick<FragmentOrder, 'order'> & Record<string, unknown>): void {
-    this.#mesh.send(node, { kind: 'fragment-order', term, job: id, ...order })
+    this.#post(node, { kind: 'fragment-order', term, job: id, ...order })
   }
 }

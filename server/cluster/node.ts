@@ -44,6 +44,7 @@ import { Entrance } from './entrance.ts'
 import type { ThreadLine } from './far/messages.ts'
 import { FragmentRunner } from './fragment-runner.ts'
 import { Fragments } from './fragments.ts'
+import { HeldGraphs } from './held-graphs.ts'
 import { type Identity, type Member, writeIdentity } from './identity.ts'
 import { Lines } from './lines.ts'
 import { lostChanges } from './lost.ts'
@@ -93,6 +94,7 @@ export class Node implements Cluster {
   readonly #recovery: Recovery
   readonly #post: Post
   readonly #fragments: Fragments
+  readonly #graphs: HeldGraphs
   readonly #sharding: NodeSharding
   readonly confirm: Cluster['confirm']
   #distribution: Distribution | undefined
@@ -149,11 +151,15 @@ export class Node implements Cluster {
     this.confirm = serving.confirm
     const openGroup = (): Promise<void> => this.#openGroup()
     this.#recovery = new Recovery(options, { state, roster, serving, secret: this.#secret, openGroup })
-    this.#fragments = new Fragments({ roster, mesh, log })
+    // The coordinator is one of the holders.
+    const send: Mesh['send'] = (to, message) =>
+      to === roster.self ? queueMicrotask(() => this.#post.receive(message as Received, to)) : mesh.send(to, message)
+    this.#fragments = new Fragments({ roster, mesh, send, log })
+    this.#graphs = new HeldGraphs(options, state, roster.whereabouts)
     this.#sharding = new NodeSharding(options, { state, roster, mesh, membership: this.#membership, serving })
     this.#post = new Post({
       fragments: this.#fragments,
-      runner: new FragmentRunner({ state, roster, mesh, serving }),
+      runner: new FragmentRunner({ state, roster, send, serving, graphs: this.#graphs }),
       copies: this.#copies,
       state,
       mesh,
@@ -339,6 +345,7 @@ export class Node implements Cluster {
       clock: systemClock,
       system: this.#group,
       whereabouts: this.#roster.whereabouts,
+      watcher: this.#graphs,
       timing: this.#options.timing,
       send: (to, message) => this.#mesh.send(to, message),
       awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),
@@ -641,6 +648,7 @@ export class Node implements Cluster {
     this.#lines.close()
     await this.#serving.close()
     this.#roster.closeGroups()
+    await this.#graphs.close()
     await this.#mesh.close()
     await this.#state.courier?.close()
     await this.#state.engine.close()

@@ -2,6 +2,7 @@
 import type { Timing } from '../../replication/raft/timing.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import type { Cluster, ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type { Graphs } from '../../sql/vector/index-graph.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import type { TlsFiles } from '../listener.ts'
@@ -45,6 +46,8 @@ export interface NodeOptions {
   openEngine(folder?: string): Engine
   /** `openLine`: for each of its other threads, where rows may lie on other nodes. */
   openDatabase(kv: Kv, cluster: Cluster, openLine?: () => ThreadLine | undefined): Promise<EmbeddedDatabase>
+  /** For the entries of vector indexes that it holds. */
+  openGraphs(): Graphs
   /** What clients see. */
   readonly switchboard: Switchboard
   /** Of its HTTP door. */

@@ -53,8 +53,6 @@ export function vectorIndexSpec(catalog: Catalog, table: RelationRow, index: Rel
     source !== undefined && metric !== undefined && element !== undefined,
     `${index.name} is of no vector class`,
   )
-  const body = functionBodies.get(source)
-  invariant(body?.kind === 'scalar', `no distance ${source}`)
   return {
     index: index.oid,
     table: table.oid,
@@ -64,7 +62,8 @@ export function vectorIndexSpec(catalog: Catalog, table: RelationRow, index: Rel
     element,
     dimensions: key.typmod,
     metric,
-    distance: body.run as unknown as VectorIndexSpec['distance'],
+    distance: distanceNamed(source),
+    distanceSource: source,
     method: method === 'ivfflat' ? 'ivfflat' : 'hnsw',
     m: vectorOption(index.options, 'm'),
     efConstruction: vectorOption(index.options, 'ef_construction'),
@@ -72,6 +71,12 @@ export function vectorIndexSpec(catalog: Catalog, table: RelationRow, index: Rel
     quantization: (optionOf(index.options, 'quantization') ?? 'none') as VectorIndexSpec['quantization'],
     tenantColumns: keys.length - 1,
   }
+}
+
+export function distanceNamed(source: string): VectorIndexSpec['distance'] {
+  const body = functionBodies.get(source)
+  invariant(body?.kind === 'scalar', `no distance ${source}`)
+  return body.run as unknown as VectorIndexSpec['distance']
 }
 
 /** Of all valid indexes in all databases. */

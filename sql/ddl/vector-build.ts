@@ -85,7 +85,8 @@ export async function followingGraph(
   const graph = vectors.open(spec)
   const bytesMax = session.settings.number('maintenance_work_mem') * 1024
   const check = () => {
-    if (graph.status.bytes > bytesMax) throw graphTooLarge(spec.name, bytesMax, graph.status.entries)
+    if (graph.isSpread !== true && graph.status.bytes > bytesMax)
+      throw graphTooLarge(spec.name, bytesMax, graph.status.entries)
   }
   const linked = async (): Promise<void> => {
     while (['loading', 'building'].includes(graph.status.state) || graph.status.tail > LEFT_MAX) {

@@ -271,6 +271,7 @@ class Node implements EmbeddedDatabase, Server {
       kv,
       graphs: this.isSnapshot ? undefined : (options.vectorGraphs ?? openGraphs()),
       folder: passesAll(options.cluster) ? undefined : options.vectorFolder,
+      holders: () => this.cluster?.fragments,
       warn: (message, fields = {}) => options.log.warn(fields, message),
     })
     this.#autoanalyze = this.isSnapshot ? undefined : startAutoanalyze(this, settings)

@@ -1,10 +1,11 @@
 /** An index without a graph: its entries are read and measured, at the transaction's own snapshot. */
+
 import type { Key } from '../../storage/keys/brand.ts'
-import type { Txn } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import { Calibration } from './calibration.ts'
 import { EntriesSearch, exactHits } from './exact-search.ts'
 import { measuredEntries, nearestHits } from './measured.ts'
+import type { Reading } from './reading.ts'
 import { RowList } from './row-list.ts'
 import type {
   Hits,
@@ -37,15 +38,15 @@ export class EntriesIndex implements VectorIndex {
     return undefined
   }
 
-  isReadyFor(_txn: Txn): boolean {
+  isReadyFor(_txn: Reading): boolean {
     return true
   }
 
-  search(txn: Txn, query: Value, options: SearchOptions): VectorSearch {
+  search(txn: Reading, query: Value, options: SearchOptions): VectorSearch {
     return new EntriesSearch(this.spec, txn, query, options)
   }
 
-  nearestOf(txn: Txn, query: Value, rows: RowList, limit: number, tenant?: Key, from = 0, to = rows.count): Hits {
+  nearestOf(txn: Reading, query: Value, rows: RowList, limit: number, tenant?: Key, from = 0, to = rows.count): Hits {
     const { spec } = this
     if (tenant === undefined && !this.isKeyKnown) {
       // Nobody knows where they are: all entries are read.

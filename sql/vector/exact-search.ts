@@ -5,10 +5,11 @@
 
 import type { Key } from '../../storage/keys/brand.ts'
 import { prefixSpan } from '../../storage/keys/map.ts'
-import { PAGE_HEADER_BYTES, type Page, type Scanner, type Span, type Txn } from '../../storage/kv/kv.ts'
+import { PAGE_HEADER_BYTES, type Page, type Scanner, type Span } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import { unpackVector } from '../types/vector/packed.ts'
 import { TRAILER_BYTES } from './entry.ts'
+import type { Reading } from './reading.ts'
 import type { Hits, SearchOptions, VectorIndexSpec, VectorSearch } from './vector-index.ts'
 
 const ROWS = 256
@@ -20,7 +21,7 @@ class EntryReader {
   readonly keys: Key[] = []
   readonly distances: number[] = []
   readonly #spec: VectorIndexSpec
-  readonly #txn: Txn
+  readonly #txn: Reading
   readonly #query: Value
   readonly #span: Span
   readonly #wanted: ReadonlySet<Key> | undefined
@@ -29,7 +30,7 @@ class EntryReader {
 
   constructor(
     spec: VectorIndexSpec,
-    txn: Txn,
+    txn: Reading,
     query: Value,
     { tenant, allow }: Pick<SearchOptions, 'tenant' | 'allow'>,
   ) {
@@ -88,7 +89,7 @@ function compare(distances: readonly number[], a: number, b: number): number {
 /** All visible entries by distance, now. */
 export function exactHits(
   spec: VectorIndexSpec,
-  txn: Txn,
+  txn: Reading,
   query: Value,
   options: Pick<SearchOptions, 'tenant' | 'allow'>,
 ): Hits {
@@ -113,7 +114,13 @@ export class EntriesSearch implements VectorSearch {
   #left = 0
 
   /** `read` hears how many entries there were. */
-  constructor(spec: VectorIndexSpec, txn: Txn, query: Value, options: SearchOptions, read?: (entries: number) => void) {
+  constructor(
+    spec: VectorIndexSpec,
+    txn: Reading,
+    query: Value,
+    options: SearchOptions,
+    read?: (entries: number) => void,
+  ) {
     this.#entries = new EntryReader(spec, txn, query, options)
     this.#effort = Math.max(1, options.effort)
     this.#read = read

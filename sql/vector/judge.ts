@@ -3,15 +3,17 @@
  * elements says so itself. Where it holds smaller ones (quantization), the entries in the store are read and measured, as
  * searches do with what such a graph proposes.
  */
+
 import type { Key } from '../../storage/keys/brand.ts'
 import { prefixSpan } from '../../storage/keys/map.ts'
-import { type Kv, PAGE_HEADER_BYTES, type Txn } from '../../storage/kv/kv.ts'
+import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import type { Metric } from '../types/vector/distance.ts'
 import { fromHalves } from '../types/vector/half.ts'
 import { kernelMemory, PAGE_BYTES, VectorKernel } from '../types/vector/kernel.ts'
 import { TRAILER_BYTES } from './entry.ts'
 import type { GraphHits, Slot } from './graph/graph.ts'
 import type { IndexGraph } from './index-graph.ts'
+import type { EntryStore, OwnReading } from './reading.ts'
 import { pageRows, Slices, turn } from './slices.ts'
 import type { Slots } from './slots.ts'
 import type { VectorIndexSpec, VectorMetric } from './vector-index.ts'
@@ -65,14 +67,14 @@ export class EntriesJudge implements Judge {
   readonly #slots: Slots
   readonly #linked: Slot
   readonly #isOver: () => boolean
-  readonly #txn: Txn
+  readonly #txn: OwnReading
   readonly #kernel: VectorKernel
   readonly #rows: number
   /** In the kernel's memory: vectors one after the other, and their distances. */
   readonly #packed: Float32Array
   readonly #out: Float32Array
 
-  constructor(kv: Kv, spec: VectorIndexSpec, prefix: Key, slots: Slots, isOver: () => boolean) {
+  constructor(kv: EntryStore, spec: VectorIndexSpec, prefix: Key, slots: Slots, isOver: () => boolean) {
     this.#spec = spec
     this.#prefix = prefix
     this.#slots = slots

@@ -10,10 +10,11 @@
  * taken over bit by bit (backlog.ts), and snapshots that see it are not served meanwhile. Neither is a snapshot older than
  * `since`: what died before is not in the graph.
  */
+
 import type { Key, Timestamp } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { prefixSpan } from '../../storage/keys/map.ts'
-import { type Changes, type Kv, PAGE_HEADER_BYTES, type Txn, type WritesMark } from '../../storage/kv/kv.ts'
+import { type Changes, PAGE_HEADER_BYTES, type Txn, type WritesMark } from '../../storage/kv/kv.ts'
 import { sqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
 import { packVector, viewVector } from '../types/vector/packed.ts'
@@ -30,6 +31,7 @@ import { Linker } from './linker.ts'
 import { type Candidate, LiveSearch, ownEntries, type SearchSource } from './live-search.ts'
 import { EntryLoader } from './load.ts'
 import { distancesOf, measuredEntries, nearestHits } from './measured.ts'
+import type { EntryStore, Reading } from './reading.ts'
 import { Rebuild } from './rebuild.ts'
 import type { RowList } from './row-list.ts'
 import { graphTooLarge } from './settings.ts'
@@ -68,7 +70,7 @@ const FOUND = new Int32Array(FOUND_ROWS)
 const FOUND_SLOTS = new Uint32Array(FOUND.buffer)
 
 export interface LiveOptions {
-  readonly kv: Kv
+  readonly kv: EntryStore
   readonly graphs: Graphs
   /** Of its checkpoint; undefined: it has none. */
   readonly file: string | undefined
@@ -546,12 +548,12 @@ export class LiveIndex implements VectorIndex {
     return [this.prefix]
   }
 
-  isReadyFor(txn: Txn): boolean {
+  isReadyFor(txn: Reading): boolean {
     const { from } = this.#backlog
     return this.#state === 'ready' && txn.snapshot >= this.#since && (from === undefined || txn.snapshot < from)
   }
 
-  search(txn: Txn, query: Value, options: SearchOptions): VectorSearch {
+  search(txn: Reading, query: Value, options: SearchOptions): VectorSearch {
     txn.noteRead(this.prefix)
     if (!this.isReadyFor(txn)) return new EntriesSearch(this.spec, txn, query, options)
     const own = ownEntries(txn, this.prefix, this.spec)
@@ -597,7 +599,7 @@ export class LiveIndex implements VectorIndex {
     return rows.keys(from, to).map((key) => key.slice(this.spec.rowPrefix.length))
   }
 
-  nearestOf(txn: Txn, query: Value, rows: RowList, limit: number, _tenant?: Key, from = 0, to = rows.count): Hits {
+  nearestOf(txn: Reading, query: Value, rows: RowList, limit: number, _tenant?: Key, from = 0, to = rows.count): Hits {
     if (txn.isolation === 'serializable')
       for (const name of this.#names(rows, from, to)) txn.noteRead((this.prefix + name) as Key)
     if (!this.isReadyFor(txn) || this.isQuantized)
@@ -632,7 +634,7 @@ export class LiveIndex implements VectorIndex {
     return nearestHits(this.spec, found, limit, (slot) => this.#distance(graph, slot, query))
   }
 
-  #measured(txn: Txn, names: readonly string[], query: Value): Candidate[] {
+  #measured(txn: Reading, names: readonly string[], query: Value): Candidate[] {
     return measuredEntries(this.spec, this.prefix, txn, names, query)
   }
 

@@ -8,20 +8,21 @@
  *
  * An answer ends where one of them has to be asked for more.
  */
+
 import type { Key } from '../../storage/keys/brand.ts'
-import type { Txn } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import { unpackVector } from '../types/vector/packed.ts'
 import { TRAILER_BYTES } from './entry.ts'
 import type { GraphHits, GraphSearch } from './graph/graph.ts'
 import { EFFORT_MAX } from './graph/layout.ts'
 import type { IndexGraph } from './index-graph.ts'
+import type { Reading } from './reading.ts'
 import type { Hits, VectorIndexSpec, VectorSearch } from './vector-index.ts'
 
 /** A transaction's own entries by the ends of their keys; undefined: removed. */
 export type OwnEntries = ReadonlyMap<string, Value | undefined>
 
-export function ownEntries(txn: Txn, prefix: Key, spec: VectorIndexSpec): OwnEntries | undefined {
+export function ownEntries(txn: Reading, prefix: Key, spec: VectorIndexSpec): OwnEntries | undefined {
   let own: Map<string, Value | undefined> | undefined
   txn.eachOwn(prefix, (key, value) => {
     own ??= new Map()
@@ -53,7 +54,7 @@ export interface SearchSource {
   /** By the operator. */
   distance(slot: number, query: Value): number
   /** Exact distances of rows by their entries at the snapshot: for a quantized graph. */
-  measure(txn: Txn, names: readonly string[], query: Value): readonly (number | undefined)[]
+  measure(txn: Reading, names: readonly string[], query: Value): readonly (number | undefined)[]
   /** The search is over. Called once. */
   closed(): void
 }
@@ -72,7 +73,7 @@ const NONE: readonly Candidate[] = []
 
 export class LiveSearch implements VectorSearch {
   readonly #source: SearchSource
-  readonly #txn: Txn
+  readonly #txn: Reading
   readonly #query: Value
   readonly #plan: SearchPlan
   /** The transaction's own, ascending, and how many of them were given. */
@@ -82,7 +83,7 @@ export class LiveSearch implements VectorSearch {
   #ended = false
   #isClosed = false
 
-  constructor(source: SearchSource, txn: Txn, query: Value, packed: Uint8Array, plan: SearchPlan) {
+  constructor(source: SearchSource, txn: Reading, query: Value, packed: Uint8Array, plan: SearchPlan) {
     this.#source = source
     this.#txn = txn
     this.#query = query
@@ -250,4 +251,4 @@ class Source {
   }
 }
 
-const byDistance = (a: Candidate, b: Candidate): number => nearer(a.distance, b.distance)
+export const byDistance = (a: Candidate, b: Candidate): number => nearer(a.distance, b.distance)

@@ -5,15 +5,17 @@
  *     checkpoint   slot 0  1  2  3        an entry's version timestamp says whether its slot still holds
  *     entries           a     c  d  e     a, c, d get their vectors, e a new slot, slot 1 is absent and led round
  */
+
 import type { Key, Timestamp } from '../../storage/keys/brand.ts'
 import { prefixSpan } from '../../storage/keys/map.ts'
-import { type Kv, PAGE_HEADER_BYTES, type Page, type Txn } from '../../storage/kv/kv.ts'
+import { PAGE_HEADER_BYTES, type Page } from '../../storage/kv/kv.ts'
 import { whenInReach } from '../../storage/range/errors.ts'
+import type { EntryStore, Reading } from './reading.ts'
 import { PAGE_ROWS_MAX, pageRows, Slices } from './slices.ts'
 import type { Slots } from './slots.ts'
 
 export interface LoadOptions {
-  readonly kv: Kv
+  readonly kv: EntryStore
   readonly prefix: Key
   readonly dimensions: number
   /** Of each packed vector, where entries begin with it. */
@@ -68,7 +70,7 @@ export class EntryLoader {
     }
   }
 
-  async #read(txn: Txn): Promise<boolean> {
+  async #read(txn: Reading): Promise<boolean> {
     const { prefix, dimensions, isOver } = this.#options
     const rows = pageRows(dimensions)
     const slices = new Slices()

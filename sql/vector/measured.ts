@@ -1,17 +1,19 @@
 /** Rows measured by their entries in the store, as the transaction sees them: exact, and without a graph. */
+
 import type { Key } from '../../storage/keys/brand.ts'
-import { PAGE_HEADER_BYTES, type Txn } from '../../storage/kv/kv.ts'
+import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import { unpackVector } from '../types/vector/packed.ts'
 import { TRAILER_BYTES } from './entry.ts'
 import { type Candidate, nearer } from './live-search.ts'
+import type { Reading } from './reading.ts'
 import type { Hits, VectorIndexSpec } from './vector-index.ts'
 
 /** In the names' order; undefined where there is no entry. `prefix`: of the entries, with a tenant's columns; a name is what follows. */
 export function distancesOf(
   { distance, element, dimensions }: VectorIndexSpec,
   prefix: Key,
-  txn: Txn,
+  txn: Reading,
   names: readonly string[],
   query: Value,
 ): readonly (number | undefined)[] {
@@ -33,7 +35,7 @@ export function distancesOf(
 export function measuredEntries(
   spec: VectorIndexSpec,
   prefix: Key,
-  txn: Txn,
+  txn: Reading,
   names: readonly string[],
   query: Value,
 ): Candidate[] {

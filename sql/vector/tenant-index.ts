@@ -3,16 +3,19 @@
  * measured exactly, and one with many entries gets a graph of its own. Who has how many is counted by CREATE INDEX, which makes
  * the graphs within maintenance_work_mem; later in the background, when the index is opened and after many changes.
  */
+
 import type { Key } from '../../storage/keys/brand.ts'
 import { prefixSpan } from '../../storage/keys/map.ts'
-import { type Kv, PAGE_HEADER_BYTES, type Page, type Scanner, type Txn } from '../../storage/kv/kv.ts'
+import { PAGE_HEADER_BYTES, type Page, type Scanner, type Txn } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import { EntriesIndex } from './entries-index.ts'
 import { TRAILER_BYTES } from './entry.ts'
 import { EntriesSearch } from './exact-search.ts'
 import type { LiveIndex } from './live-index.ts'
+import type { EntryStore, Reading } from './reading.ts'
 import type { RowList } from './row-list.ts'
 import { pageRows, Slices, turn } from './slices.ts'
+import { statusOfAll } from './status.ts'
 import type {
   BuildOptions,
   Hits,
@@ -29,7 +32,7 @@ const RECOUNT_CHANGES = 1000
 const RECOUNT_SHARE = 0.25
 
 export interface TenantOptions {
-  readonly kv: Kv
+  readonly kv: EntryStore
   /** A tenant's graph; `loads`: of the entries in the store, else it is to be built. */
   make(prefix: Key, loads: boolean): LiveIndex
   warn(message: string, fields?: Record<string, unknown>): void
@@ -162,7 +165,7 @@ export class TenantIndex extends EntriesIndex {
     return [...this.#graphs.keys()]
   }
 
-  override search(txn: Txn, query: Value, options: SearchOptions): VectorSearch {
+  override search(txn: Reading, query: Value, options: SearchOptions): VectorSearch {
     const prefix = (this.spec.prefix + (options.tenant ?? '')) as Key
     const graph = options.tenant === undefined ? undefined : this.#graphs.get(prefix)
     if (graph?.isReadyFor(txn)) return graph.search(txn, query, options)
@@ -173,7 +176,7 @@ export class TenantIndex extends EntriesIndex {
   }
 
   override nearestOf(
-    txn: Txn,
+    txn: Reading,
     query: Value,
     rows: RowList,
     limit: number,
@@ -194,23 +197,12 @@ export class TenantIndex extends EntriesIndex {
 
   override get status(): VectorIndexStatus {
     const all = [...this.#graphs.values()].map((graph) => graph.status)
-    const sum = (of: (status: VectorIndexStatus) => number) => all.reduce((total, status) => total + of(status), 0)
-    return {
-      state: this.#isPending ? 'building' : 'ready',
-      entries: this.#entries,
-      dead: sum((status) => status.dead),
-      tail: sum((status) => status.tail),
-      bytes: sum((status) => status.bytes),
-      calibration: all[0]?.calibration ?? [],
-      builtAt: all.reduce<number | undefined>(
-        (last, { builtAt }) => Math.max(last ?? 0, builtAt ?? 0) || undefined,
-        undefined,
-      ),
-      buildMs: all.length === 0 ? undefined : sum((status) => status.buildMs ?? 0),
-      blocksDone: sum((status) => status.blocksDone),
-      blocksTotal: sum((status) => status.blocksTotal),
-      phase: all.find(({ phase }) => phase !== '')?.phase ?? '',
-    }
+    return { ...statusOfAll(all), state: this.#isPending ? 'building' : 'ready', entries: this.#entries }
+  }
+
+  /** Of each graph. */
+  get calibrations(): readonly VectorIndexStatus['calibration'][] {
+    return Array.from(this.#graphs.values(), ({ status }) => status.calibration)
   }
 
   override async vacuum(): Promise<void> {

@@ -9,10 +9,12 @@
  * timestamps kept with each slot, the transaction's own writes by an exact look at them. Losing a graph costs time, never
  * an answer: whoever reads at a snapshot the graph cannot serve, or while it is not there, is served by an exact scan.
  */
-import type { Key, Oid } from '../../storage/keys/brand.ts'
+
+import type { Key, Oid, RangeId } from '../../storage/keys/brand.ts'
 import type { Txn } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import type { VectorElement } from '../types/vector/packed.ts'
+import type { Reading } from './reading.ts'
 import type { RowList } from './row-list.ts'
 
 export type { VectorElement } from '../types/vector/packed.ts'
@@ -33,6 +35,8 @@ export interface VectorIndexSpec {
   readonly metric: VectorMetric
   /** The operator's own function, of two values of the indexed type. */
   readonly distance: (a: Value, b: Value) => number
+  /** Its name among the functions' bodies, by which other nodes find it. */
+  readonly distanceSource: string
   readonly method: 'hnsw' | 'ivfflat'
   /** Links a node has on the upper layers; twice as many on the lowest. */
   readonly m: number
@@ -55,6 +59,18 @@ export interface SearchOptions {
   readonly tenant: Key | undefined
   /** Only these rows are wanted. The search leads through other nodes and returns none of them. */
   readonly allow: RowList | undefined
+  /** Called with each answer of a node, where the index is spread: for EXPLAIN ANALYZE. */
+  readonly told?: ((share: NodeShare) => void) | undefined
+}
+
+export interface NodeShare {
+  readonly node: string
+  readonly range: RangeId
+  readonly entries: number
+  /** Undefined: it is this node. */
+  readonly bytes: number | undefined
+  /** No graph has served: all entries were read. */
+  readonly isRead: boolean
 }
 
 /** Rows by ascending distance. `distances` are the index's own (l2 may come squared, a few ulps from the operator's): an order, no value. */
@@ -80,17 +96,19 @@ export interface VectorSearch {
 
 export interface VectorIndex {
   readonly spec: VectorIndexSpec
+  /** Its graphs lie with the nodes that hold its ranges: each search waits for them, and `nearestOf` fetches the rows' vectors. */
+  readonly isSpread?: boolean
   /** Whether a search at the transaction's snapshot can be served: if not, scan exactly (being built, too old a snapshot). */
-  isReadyFor(txn: Txn): boolean
+  isReadyFor(txn: Reading): boolean
   /** While the graph is being loaded from its checkpoint: to wait for that takes less time than to scan. */
   readonly coming: Promise<void> | undefined
   /** `query` is a value of the indexed type, checked: not NULL, of the right dimensions. Registers the read with a SERIALIZABLE transaction. */
-  search(txn: Txn, query: Value, options: SearchOptions): VectorSearch
+  search(txn: Reading, query: Value, options: SearchOptions): VectorSearch
   /**
    * The `limit` nearest of some rows (those from `from` to before `to`), where the index holds them, each measured, without walking
    * the graph. `tenant`: encoded tenant columns, of an index that has them; without it all its entries are read.
    */
-  nearestOf(txn: Txn, query: Value, rows: RowList, limit: number, tenant?: Key, from?: number, to?: number): Hits
+  nearestOf(txn: Reading, query: Value, rows: RowList, limit: number, tenant?: Key, from?: number, to?: number): Hits
   /** The least effort whose measured recall for `limit` rows, of `share` (0 to 1) of all entries, is at least `recall`. */
   effortFor(recall: number, limit: number, share: number): number
   readonly status: VectorIndexStatus

@@ -1,6 +1,7 @@
 /**
  * The vector indexes of a store that are open in this process, by what their entries' keys begin with. An index whose
- * entries are divided by tenant columns has a graph for each tenant with many entries; a small one is read.
+ * entries are divided by tenant columns has a graph for each tenant with many entries; a small one is read. In a distributed cluster an index
+ * has its graph here only while this node holds all its ranges; otherwise it is spread (spread-index.ts).
  */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync } from 'node:fs'
@@ -14,8 +15,11 @@ import { readCells } from './cells.ts'
 import { CellsIndex } from './cells-index.ts'
 import { removeCheckpoint } from './checkpoint.ts'
 import { EntriesIndex } from './entries-index.ts'
+import type { Holders } from './holders.ts'
 import type { Graphs } from './index-graph.ts'
+import { Keepers } from './keepers.ts'
 import { LiveIndex, type LiveOptions } from './live-index.ts'
+import { SpreadIndex } from './spread-index.ts'
 import { TenantIndex } from './tenant-index.ts'
 import type { BuildOptions, VectorIndex, VectorIndexes, VectorIndexSpec } from './vector-index.ts'
 
@@ -25,8 +29,13 @@ export interface VectorIndexesOptions {
   readonly graphs: Graphs | undefined
   /** Where checkpoints of graphs lie; undefined: there are none. */
   readonly folder: string | undefined
+  /** Gives them while this node coordinates a distributed cluster. */
+  readonly holders?: () => Holders | undefined
   warn(message: string, fields?: Record<string, unknown>): void
 }
+
+/** So often it is seen where the indexes' ranges lie, and their keepers are told. Searches are right whatever has moved since. */
+const LOOK_MS = 1000
 
 export const openVectorIndexes = (options: VectorIndexesOptions): VectorIndexes => new Registry(options)
 
@@ -34,6 +43,8 @@ class Registry implements VectorIndexes {
   readonly #options: VectorIndexesOptions
   readonly #open = new Map<Key, LiveIndex | TenantIndex | EntriesIndex>()
   readonly #ending = new Set<Promise<void>>()
+  #keepers: Keepers | undefined
+  #looking: NodeJS.Timeout | undefined
   #closed = false
 
   constructor(options: VectorIndexesOptions) {
@@ -41,7 +52,38 @@ class Registry implements VectorIndexes {
   }
 
   open(spec: VectorIndexSpec): VectorIndex {
-    return this.#open.get(spec.prefix) ?? (this.#options.graphs === undefined ? this.#read(spec) : this.#loaded(spec))
+    const open = this.#open.get(spec.prefix)
+    if (open !== undefined) return open
+    if (this.#options.graphs === undefined) return this.#read(spec)
+    return this.#isAway(spec) ? this.#spread(spec) : this.#loaded(spec)
+  }
+
+  /** Whether some of its entries lie in a range that this node lacks. From the first question on, that is watched. */
+  #isAway({ prefix }: VectorIndexSpec): boolean {
+    if (this.#options.holders === undefined || this.#closed) return false
+    this.#looking ??= setInterval(() => this.#look(), LOOK_MS).unref()
+    const holders = this.#options.holders()
+    return holders?.routesIn(prefixSpan(prefix)).some(({ nodes }) => !nodes.includes(holders.self)) === true
+  }
+
+  #spread(spec: VectorIndexSpec): SpreadIndex {
+    const specs = () => this.list().flatMap((index) => (index.isSpread === true ? [index.spec] : []))
+    this.#keepers ??= new Keepers(this.#options.holders!()!, this.#options.kv, specs)
+    const index = new SpreadIndex(spec, this.#keepers)
+    this.#open.set(spec.prefix, index)
+    this.#keepers.want()
+    return index
+  }
+
+  #look(): void {
+    if (this.#options.holders!() === undefined) return
+    for (const index of this.list()) {
+      const { spec, isSpread = false } = index
+      if (this.#isAway(spec) === isSpread || index.status.state === 'building') continue
+      this.drop(spec.prefix)
+      this.open(spec)
+    }
+    this.#keepers?.want()
   }
 
   #loaded(spec: VectorIndexSpec): VectorIndex {
@@ -84,6 +126,8 @@ class Registry implements VectorIndexes {
   }
 
   async build(spec: VectorIndexSpec, txn: Txn, options: BuildOptions): Promise<void> {
+    // Its holders make the graphs, of what the commit brings them.
+    if (this.#isAway(spec)) return void this.#spread(spec)
     const index = this.#add(spec, false)
     try {
       await index.build(txn, options)
@@ -130,8 +174,7 @@ class Registry implements VectorIndexes {
   start(specs: Iterable<VectorIndexSpec>): void {
     const kept = new Set<string>()
     for (const spec of specs) {
-      kept.add(fileName(spec.prefix, spec.prefix))
-      this.open(spec)
+      if (this.open(spec).isSpread !== true) kept.add(fileName(spec.prefix, spec.prefix))
     }
     const { folder } = this.#options
     if (folder === undefined) return
@@ -154,6 +197,8 @@ class Registry implements VectorIndexes {
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
+    clearInterval(this.#looking)
+    this.#keepers?.close()
     await Promise.all([...this.#open.values()].map((index) => index.close(false)))
     this.#open.clear()
     await Promise.all([...this.#ending])

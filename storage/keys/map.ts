@@ -176,6 +176,10 @@ export function overlap(a: KeySpan, b: KeySpan): KeySpan {
   return { from: [a.from, b.from].sort()[1]!, to: [a.to, b.to].sort()[0]! }
 }
 
+/** Whether the parts, in their order, are the whole span. */
+export const coverAll = (parts: readonly KeySpan[], span: KeySpan): boolean =>
+  parts.at(-1)?.to === span.to && parts.every(({ from }, at) => from === (parts[at - 1]?.to ?? span.from))
+
 /** The key halfway between two, which are read as fractions of base 256. */
 export function between(from: Key, to: Key): Key {
   const length = Math.max(from.length, to.length) + 1

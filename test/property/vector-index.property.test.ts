@@ -39,6 +39,7 @@ const spec: VectorIndexSpec = {
   lists: 1,
   quantization: 'none',
   tenantColumns: 0,
+  distanceSource: 'l2_distance',
 }
 const entry = vectorEntry(spec)
 const keyOf = (id: number) => (prefix + int32Key('' as Key, id)) as Key

@@ -8,18 +8,15 @@
  *     pieces, their nodes       [────── a ──────|── c ──|──── b ────|─ b ─|─ c ─]
  */
 import type { NodeId, RangeId } from '../../../storage/keys/brand.ts'
+import { coverAll } from '../../../storage/keys/map.ts'
 import type { Kv, Reader, Route, Span } from '../../../storage/kv/kv.ts'
 import type { Question } from '../../catalog/mirror.ts'
+import type { Holders } from '../../vector/holders.ts'
 import { BATCH_ROWS } from '../operator.ts'
 import type { PieceEvent, Task } from './messages.ts'
 import { measuredParts, type Piece } from './pieces.ts'
 
-export interface Nodes {
-  readonly self: NodeId
-  /** The others that take fragments now. */
-  ready(): readonly NodeId[]
-  nameOf(node: NodeId): string
-  routesIn(span: Span): readonly Route[]
+export interface Nodes extends Holders {
   /** The last event is `done`, `failed` or `refused`: also when the node dies or falls silent. None comes during this call. */
   start(node: NodeId, task: NodeTask, listener: NodeListener): NodeJob
 }
@@ -115,10 +112,7 @@ export function spread(work: Spreading): { readonly pieces: Piece[]; readonly pl
 /** undefined: it is not known where some of it lies. */
 function routesOf(nodes: Nodes, spans: readonly Span[]): readonly Route[] | undefined {
   const all = spans.map((span) => nodes.routesIn(span))
-  const isWhole = (routes: readonly Route[], i: number): boolean =>
-    routes.at(-1)?.to === spans[i]!.to &&
-    routes.every(({ from }, at) => from === (routes[at - 1]?.to ?? spans[i]!.from))
-  return all.every(isWhole) ? all.flat() : undefined
+  return all.every((routes, i) => coverAll(routes, spans[i]!)) ? all.flat() : undefined
 }
 
 const holding = (among: readonly NodeId[], routes: readonly Route[] | undefined): readonly NodeId[] =>

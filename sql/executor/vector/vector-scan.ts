@@ -22,7 +22,7 @@ import { dimensionsOf, type VectorValue } from '../../types/vector/packed.ts'
 import { GATHER_ELEMENTS } from '../../vector/calibration.ts'
 import { RowList } from '../../vector/row-list.ts'
 import { staysHere, type VectorSettings } from '../../vector/settings.ts'
-import type { Hits, SearchOptions, VectorIndex, VectorSearch } from '../../vector/vector-index.ts'
+import type { Hits, NodeShare, SearchOptions, VectorIndex, VectorSearch } from '../../vector/vector-index.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { compileLimits } from '../limit.ts'
@@ -45,6 +45,7 @@ import { compileExact } from './vector-exact.ts'
 import { Gathered, nearestRows, without } from './vector-gather.ts'
 import { Nearest } from './vector-nearest.ts'
 import { sample } from './vector-sample.ts'
+import { noteShare } from './vector-shares.ts'
 import { type Keys, note, type Run, rowsPlan, type Site, type VectorScan } from './vector-site.ts'
 
 /** Rows looked at before the share that passes the filter is judged by them. */
@@ -58,6 +59,8 @@ const MORE_GATHERED = 16
 const MORE_EQUAL = 4
 /** Rows that are got ready beyond those that were wanted, when somebody asks on. */
 const MORE_ROWS = 100
+/** Of so few rows that another index names, the vectors are fetched from other nodes; more are measured there. */
+const FETCHED_ROWS_MAX = 64
 
 export function compileVectorScan(plan: VectorScan, env: CompileEnv): Operator {
   const table = env.catalog.relation(plan.table)
@@ -138,11 +141,12 @@ function* nearest(site: Site, x: Execution): Steps {
   if (plan.others && (plan.nulls === 'first' || plan.nans === 'first')) {
     yield* site.exact(run, { rows: yield* leftOut(site, x, tenant), firstOnly: true })
   }
-  if (x.kept.get(MUST_NOT_WAIT) !== true) {
+  const mayWait = x.kept.get(MUST_NOT_WAIT) !== true
+  if (mayWait) {
     if (fits && index.coming !== undefined) yield* settled(index.coming)
     if (x.crowded()) yield SLICE_OVER
   }
-  if (fits && index.isReadyFor(x.txn) && !sure()) {
+  if (fits && (mayWait || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
     const isComplete = yield* searched(site, run, index, tenant)
     if (isComplete) return
   }
@@ -300,7 +304,7 @@ function* searched(
         found.clear()
         seen = new Set(run.given)
         reached = Number.NEGATIVE_INFINITY
-        search = searchOf(index, x, run.query, { effort: Math.ceil(goal / share), all: true, tenant, allow: rows })
+        search = searchOf(index, run, { effort: Math.ceil(goal / share), all: true, tenant, allow: rows })
         isSure = true
         ended = false
         answers = -1
@@ -322,7 +326,7 @@ function* searched(
       for (const key of keys) seen.add(key)
       reached = Math.max(reached, distances.at(-1) ?? reached)
       search.close()
-      search = searchOf(index, x, run.query, { effort, all: wider.all, tenant, allow: undefined })
+      search = searchOf(index, run, { effort, all: wider.all, tenant, allow: undefined })
       isSure = wider.all
       answers = -1
     }
@@ -447,7 +451,7 @@ function* proposals(
     const { effort, isSet, all } = chooseEffort(index, settings, wanted, plan.share, false)
     if (all) note(run, 'Search Method', 'every entry measured')
     note(run, 'Effort', effort)
-    const search = searchOf(index, x, query, { effort, all, tenant, allow: undefined })
+    const search = searchOf(index, run, { effort, all, tenant, allow: undefined })
     const open = isSet || plan.filter === undefined ? undefined : effort
     return { search, rows: undefined, effort: open, isSure: all }
   }
@@ -458,6 +462,11 @@ function* proposals(
   if (graph === undefined) {
     note(run, 'Search Method', `exact over ${rows.count} gathered rows`)
     const first = wanted + (plan.rest === undefined ? MORE_EQUAL : MORE_GATHERED)
+    if (index.isSpread === true && rows.count > FETCHED_ROWS_MAX) {
+      const effort = Math.min(first, rows.count)
+      const search = searchOf(index, run, { effort, all: true, tenant, allow: rows })
+      return { search, rows, effort: undefined, isSure: true }
+    }
     const nearest = yield* nearestRows(x, index, query, rows, first, tenant)
     const search = new Gathered(index, x, query, rows, first, tenant, nearest)
     return { search, rows, effort: undefined, isSure: true }
@@ -465,7 +474,7 @@ function* proposals(
   const { effort, all } = graph
   note(run, 'Search Method', `graph over ${rows.count} gathered rows`)
   note(run, 'Effort', effort)
-  const search = searchOf(index, x, query, { effort, all, tenant, allow: rows })
+  const search = searchOf(index, run, { effort, all, tenant, allow: rows })
   return { search, rows, effort: undefined, isSure: all }
 }
 
@@ -476,5 +485,7 @@ function graphEffort(index: VectorIndex, settings: VectorSettings, wanted: numbe
   return !chosen.all && chosen.effort >= entries ? undefined : chosen
 }
 
-const searchOf = (index: VectorIndex, x: Execution, query: Value, options: SearchOptions): VectorSearch =>
-  index.search(x.txn, query, staysHere(x.vectorSettings) ? { ...options, staysHere: true } : options)
+function searchOf(index: VectorIndex, { x, query, instrument }: Run, options: SearchOptions): VectorSearch {
+  const told = instrument && ((share: NodeShare) => noteShare(instrument, share))
+  return index.search(x.txn, query, { ...options, staysHere: staysHere(x.vectorSettings), told })
+}
