@@ -4,7 +4,6 @@
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { sqlError } from '../types/error.ts'
-import { OID } from '../types/oids.ts'
 import type { NameLookup } from '../types/type.ts'
 import type { FunctionRow, OperatorRow } from './catalog.ts'
 import { NAMED, type NamedKind, namedByOid, namedIn, shownNamed } from './named-objects.ts'
@@ -119,17 +118,32 @@ const TYPE_WORDS: ReadonlyMap<string, string> = new Map([
 ]) // prettier-ignore
 
 const TYPE_PATTERN =
-  /^(.*?)\s*(?:\(\s*([^()]*?)\s*\))?\s*(with time zone|without time zone)?\s*((?:\[\s*\d*\s*\]\s*)*|(?<=\s)array)$/is
+  /^(.*?)\s*(?:\(\s*([^()]*?)\s*\))?\s*(with time zone|without time zone)?\s*((?:\[\s*\d*\s*\]\s*)*|(?<=\s)array(?:\s*\[\s*\d+\s*\])?)$/is
+const INTERVAL =
+  /^interval(?: (?:year|month|day|hour|minute|second|year to month|day to hour|(?:day|hour) to minute|(?:day|hour|minute) to second))?$/
+
+/** The catalog's name of a type that SQL has words for. */
+function spelled(words: string, args: string | undefined): string | undefined {
+  if (INTERVAL.test(words)) return 'interval'
+  if (words !== 'float') return TYPE_WORDS.get(words)
+  if (args === undefined) return 'float8'
+  if (!/^\d+$/.test(args)) throw sqlError('42601', `invalid type name "float(${args})"`)
+  const bits = Number(args)
+  if (bits < 1) throw sqlError('22023', 'precision for type float must be at least 1 bit')
+  if (bits > 53) throw sqlError('22023', 'precision for type float must be less than 54 bits')
+  return bits <= 24 ? 'float4' : 'float8'
+}
 
 /** A type as SQL writes it: 'numeric(10,2)[]', 'timestamp(3) with time zone', 's."T"'. */
-function findType(scope: NameScope, text: string): { readonly oid: Oid; readonly typmod: number } {
-  const missing = () => sqlError('42704', `type "${text}" does not exist`)
+function findType(scope: NameScope, text: string): Oid {
   const match = TYPE_PATTERN.exec(text.trim().replace(/^setof\s+/i, ''))
   if (match === null || match[1] === '') throw sqlError('42601', `invalid type name "${text}"`)
   const [, base, args, zone, dimensions] = match
+  const missing = () =>
+    sqlError('42704', `type "${splitQualified(base!).join('.')}${dimensions === '' ? '' : '[]'}" does not exist`)
   const words =
     base!.toLowerCase().replace(/\s+/g, ' ') + (zone === undefined ? '' : ` ${zone.toLowerCase().replace(/\s+/g, ' ')}`)
-  const known = base!.includes('"') ? undefined : TYPE_WORDS.get(words)
+  const known = base!.includes('"') ? undefined : spelled(words, args)
   let found: Oid | undefined
   if (known !== undefined) {
     found = scope.catalog.typeByName(PG_CATALOG, known)?.oid
@@ -139,19 +153,17 @@ function findType(scope: NameScope, text: string): { readonly oid: Oid; readonly
     found = first(namespacesOf(scope, name), (ns) => scope.catalog.typeByName(ns, name.name)?.oid)
   }
   if (found === undefined) throw missing()
-  let typmod = -1
-  if (args !== undefined) {
+  // The modifier is checked and no more. Those of these two are the grammar's own.
+  if (args !== undefined && words !== 'float' && known !== 'interval') {
     const typmodIn = scope.catalog.type(found).typmodIn
     if (typmodIn === undefined)
       throw sqlError('42601', `type modifier is not allowed for type "${formatType(scope, found)}"`)
-    typmod = typmodIn(args.split(',').map((arg) => arg.trim()))
-  } else if (found === OID.bpchar && known !== undefined) {
-    typmod = 5
+    typmodIn(args.split(',').map((arg) => arg.trim()))
   }
-  if (dimensions === '') return { oid: found, typmod }
+  if (dimensions === '') return found
   const array = scope.catalog.typeRow(found)?.array ?? 0
   if (array === 0) throw missing()
-  return { oid: oid(array), typmod }
+  return oid(array)
 }
 const PG_CATALOG = oid(11)
 
@@ -164,7 +176,7 @@ function withArguments(scope: NameScope, text: string): { readonly name: string;
   const args = inside.trim() === '' ? [] : inside.split(/,(?![^(]*\))/).map((arg) => arg.trim())
   return {
     name: text.slice(0, open).trim(),
-    types: args.map((arg) => (arg.toLowerCase() === 'none' ? oid(0) : findType(scope, arg).oid)),
+    types: args.map((arg) => (arg.toLowerCase() === 'none' ? oid(0) : findType(scope, arg))),
   }
 }
 const sameTypes = (a: readonly Oid[], b: readonly Oid[]): boolean =>

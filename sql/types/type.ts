@@ -31,7 +31,7 @@ export interface TypeContext extends TypeLookup {
 /** Names of catalog objects for reg* input and output. `find…` throws PostgreSQL's error when there is none (42P01, 42883, 42704 …). */
 export interface NameLookup {
   findRelation(text: string): Oid
-  findType(text: string): { readonly oid: Oid; readonly typmod: number }
+  findType(text: string): Oid
   findFunction(text: string, withArguments: boolean): Oid
   findOperator(text: string, withArguments: boolean): Oid
   findNamespace(text: string): Oid

@@ -84,7 +84,7 @@ test('operators', () =>
 test('every type’s printed name finds it again', () => {
   for (const row of catalog.types()) {
     const printed = context.names!.typeName(row.oid)!
-    expect(context.names!.findType(printed).oid, printed).toBe(row.oid)
+    expect(context.names!.findType(printed), printed).toBe(row.oid)
   }
 })
 

@@ -89,7 +89,7 @@ const KINDS: Readonly<Record<string, PrivilegeKind>> = {
   },
   schema: { object: 'namespace', letters: 'CU', find: (c, name) => nameLookup(c).findNamespace(name) },
   function: { object: 'function', letters: 'X', find: (c, name) => nameLookup(c).findFunction(name, true) },
-  type: { object: 'type', letters: 'U', find: (c, name) => nameLookup(c).findType(name).oid },
+  type: { object: 'type', letters: 'U', find: (c, name) => nameLookup(c).findType(name) },
   language: { object: 'language', letters: 'U', find: inData('pg_language', 'language') },
   tablespace: { object: 'tablespace', letters: 'C', find: inData('pg_tablespace', 'tablespace') },
   foreign_data_wrapper: { object: 'foreign-data-wrapper', letters: 'U', find: byName('foreign-data-wrapper') },

@@ -229,6 +229,11 @@ export const STATISTICS_FUNCTIONS: FunctionTable = {
     return ''
   }),
   ...rowsOfSession('pg_stat_get_recovery_prefetch', () => []),
+  // Monitors count these. There are no segments of a write-ahead log, and a temporary file has no name in any folder.
+  ...rowsOfSession('pg_ls_waldir', () => []),
+  ...rowsOfSession('pg_ls_archive_statusdir', () => []),
+  ...rowsOfSession('pg_ls_tmpdir_noargs', () => []),
+  ...rowsOfSession('pg_ls_tmpdir_1arg', () => []),
   ...rowOfSession('pg_stat_get_subscription_stats', (_, subscription: number) => [subscription, 0, 0, null]),
   ...rowOfSession('pg_stat_get_replication_slot', (_, slot: string) => [slot, 0, 0, 0, 0, 0, 0, 0, 0, null]),
   pg_stat_reset: ofSession((session) => {

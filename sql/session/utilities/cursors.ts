@@ -158,9 +158,10 @@ function declare(
       else if (opens === 1) await openScans(session, portal, call.sink)
       else if (opens > 1) await readAll(session, portal, call.sink)
       if (cursor.keys.length > 0) {
-        const { txn } = session.transaction
-        cursor.since = txn!.switchView()
-        cursor.since.hiddenFrom = txn!.written
+        // A plan that scans nothing has not begun it.
+        const txn = session.transaction.ensure()
+        cursor.since = txn.switchView()
+        cursor.since.hiddenFrom = txn.written
       }
     } catch (error) {
       if (isOfData(error)) cursor.failure = error

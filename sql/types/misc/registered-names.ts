@@ -21,7 +21,7 @@ const quoted = (name: string | undefined): string | undefined => (name === undef
 
 const REGISTRIES: readonly Registry[] = [
   { oid: 2205, name: 'regclass', find: (n, t) => n.findRelation(t), show: (n, id) => n.relationName(id) },
-  { oid: 2206, name: 'regtype', find: (n, t) => n.findType(t).oid, show: (n, id) => n.typeName(id) },
+  { oid: 2206, name: 'regtype', find: (n, t) => n.findType(t), show: (n, id) => n.typeName(id) },
   { oid: 24, name: 'regproc', find: (n, t) => n.findFunction(t, false), show: (n, id) => n.functionName(id, false) },
   {
     oid: 2202,

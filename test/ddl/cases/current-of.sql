@@ -92,3 +92,12 @@ DELETE FROM u WHERE CURRENT OF c1;
 SELECT * FROM u;
 ROLLBACK;
 EXPLAIN (COSTS OFF) DELETE FROM u WHERE CURRENT OF c1;
+-- A cursor that needs no row is the first thing that its transaction does.
+create table never_read (id int primary key, rank int);
+begin;
+declare nothing_at_all cursor for select id from never_read where 1 = 0 order by rank;
+fetch all from nothing_at_all;
+rollback;
+declare nothing_held cursor with hold for select id from never_read where false;
+fetch all from nothing_held;
+close nothing_held;

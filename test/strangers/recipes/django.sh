@@ -1,3 +1,5 @@
+createdb default
+createdb other
 cat >on_postgres.py <<PYTHON
 DATABASES = {name: {'ENGINE': 'django.db.backends.postgresql', 'NAME': name, 'HOST': '$PGHOST', 'PORT': $PGPORT, 'USER': '$PGUSER'} for name in ('default', 'other')}
 SECRET_KEY = 'for tests'

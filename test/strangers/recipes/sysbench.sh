@@ -4,6 +4,8 @@ bench() {
     --tables=2 --table-size=3000 --rand-seed=7 --time=0 --events=200 --verbosity=2 "$@"
 }
 check prepare bench oltp_read_write prepare
+# It fills the tables without the seed.
+for table in sbtest1 sbtest2; do sql -c "update $table set k = id * 7 % 3000, c = md5(id::text), pad = id"; done
 for name in oltp_{read_write,read_only,point_select,update_index,update_non_index,write_only,insert} select_random_{points,ranges}; do
   check $name bench $name run
   contents $name
