@@ -1,7 +1,7 @@
 /** What makes a vector index, from its catalog row: its entries' place, what lies in them, what it measures, its options. */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
-import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import { NO_DATABASE } from '../catalog/bootstrap.ts'
 import type { Catalog, IndexKey, RelationRow } from '../catalog/catalog.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import { functionBodies } from '../types/function.ts'
@@ -81,7 +81,7 @@ export function distanceNamed(source: string): VectorIndexSpec['distance'] {
 
 /** Of all valid indexes in all databases. */
 export function* vectorSpecs(catalogs: CatalogStore): Iterable<VectorIndexSpec> {
-  for (const { oid } of catalogs.catalog(POSTGRES_DATABASE).databases()) {
+  for (const { oid } of catalogs.catalog(NO_DATABASE).databases()) {
     const catalog = catalogs.catalog(oid)
     for (const index of catalog.ownAll('relation')) {
       // What is not valid is not searched.

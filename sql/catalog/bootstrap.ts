@@ -12,6 +12,8 @@ const ALOPEX_ROLE = oid(9001)
 const OS_USER_ROLE = oid(9002)
 const TEMPLATE1 = oid(1)
 const TEMPLATE0 = oid(4)
+/** Its catalog has what all databases share, and is there whichever of them are dropped. */
+export const NO_DATABASE = oid(0)
 export const POSTGRES_DATABASE = oid(5)
 const ALOPEX_DATABASE = oid(6)
 const PUBLIC = oid(2200)

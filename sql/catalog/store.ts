@@ -16,7 +16,7 @@ import {
 } from '../../storage/keys/map.ts'
 import { type Kv, PAGE_HEADER_BYTES, type Span, type Txn } from '../../storage/kv/kv.ts'
 import { sqlError } from '../types/error.ts'
-import { bootstrapLocal, bootstrapShared, FIRST_USER_OID } from './bootstrap.ts'
+import { bootstrapLocal, bootstrapShared, FIRST_USER_OID, NO_DATABASE } from './bootstrap.ts'
 import type { Descriptor, DescriptorKind, RelationRow, TableStatistics } from './catalog.ts'
 import { CLASS_OF, KIND_OF } from './classes.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
@@ -52,7 +52,6 @@ export interface CatalogStoreOptions {
 
 /** How many ids one write reserves: after a crash the rest of the block is never used. */
 const BLOCK = 64
-const SHARED = oid(0)
 
 export async function openCatalogStore(kv: Kv, options: CatalogStoreOptions = {}): Promise<CatalogStore> {
   const store = new LiveCatalogs(kv)
@@ -86,13 +85,13 @@ class LiveCatalogs implements CatalogStore {
   }
 
   isEmpty(): boolean {
-    return this.#read((txn) => !txn.anyIn(catalogSpan(SHARED)))
+    return this.#read((txn) => !txn.anyIn(catalogSpan(NO_DATABASE)))
   }
 
   async bootstrap(osUser: string | undefined): Promise<void> {
     const txn = this.#begin()
     const shared = bootstrapShared(osUser)
-    writeAll(txn, SHARED, shared)
+    writeAll(txn, NO_DATABASE, shared)
     for (const row of shared.all('database')) writeAll(txn, row.oid, bootstrapLocal())
     await txn.commit()
   }
@@ -113,7 +112,7 @@ class LiveCatalogs implements CatalogStore {
   }
 
   #sharedObjects(): Objects {
-    this.#shared ??= this.#read((txn) => load(txn, SHARED))
+    this.#shared ??= this.#read((txn) => load(txn, NO_DATABASE))
     return this.#shared
   }
 
@@ -121,9 +120,8 @@ class LiveCatalogs implements CatalogStore {
     let loaded = this.#databases.get(database)
     if (loaded === undefined) {
       const shared = this.#sharedObjects()
-      if (shared.get('database', database) === undefined)
-        throw sqlError('3D000', `database with OID ${database} does not exist`)
-      const local = this.#read((txn) => load(txn, database))
+      if (!exists(database, shared)) throw sqlError('3D000', `database with OID ${database} does not exist`)
+      const local = database === NO_DATABASE ? new Objects() : this.#read((txn) => load(txn, database))
       leaveOutDangling(local)
       loaded = { local, view: new CatalogView(this.#version, database, local, shared) }
       this.#databases.set(database, loaded)
@@ -158,7 +156,7 @@ class LiveCatalogs implements CatalogStore {
     if (sharedChanged) this.#shared = editor.objects.shared
     const shared = this.#sharedObjects()
     for (const [database, other] of this.#databases) {
-      if (shared.get('database', database) === undefined) this.#databases.delete(database)
+      if (!exists(database, shared)) this.#databases.delete(database)
       else if (sharedChanged || other === loaded)
         other.view = new CatalogView(this.#version, database, other.local, shared)
     }
@@ -191,6 +189,9 @@ class LiveCatalogs implements CatalogStore {
     return this.#orphans.get(database) ?? []
   }
 }
+
+const exists = (database: Oid, shared: Objects): boolean =>
+  database === NO_DATABASE || shared.get('database', database) !== undefined
 
 /** Ever new numbers: a block is reserved in the store before its first number is given out. */
 function counter(kv: Kv, name: string, first: number): () => number {

@@ -9,7 +9,7 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
-import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import { NO_DATABASE } from '../catalog/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import type { CatalogStore } from '../catalog/store.ts'
 import type { Counters } from '../executor/counters.ts'
@@ -69,7 +69,7 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
   const analyzeAll = async (): Promise<void> => {
     // A replica gets its primary's statistics.
     if (settings.get('autovacuum') !== 'on' || server.cluster?.isReplica === true) return
-    for (const database of [...server.catalogs.catalog(POSTGRES_DATABASE).databases()].map(({ oid }) => oid)) {
+    for (const database of [...server.catalogs.catalog(NO_DATABASE).databases()].map(({ oid }) => oid)) {
       try {
         await analyzeDatabase(database)
       } catch (error) {

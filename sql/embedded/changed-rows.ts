@@ -11,7 +11,6 @@ import { PRIMARY_INDEX, readVarint, SPACE } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { clusteredIndex } from '../access/keys.ts'
 import { layoutOf, wholeRowReader } from '../access/row.ts'
-import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { KIND_OF } from '../catalog/classes.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
@@ -61,13 +60,7 @@ export async function changedRowReader(
     const [database, afterDatabase] = readVarint(key, 1) ?? [0, 0]
     const [second, afterSecond] = readVarint(key, afterDatabase) ?? [0, 0]
     const [third] = readVarint(key, afterSecond) ?? [0]
-    if (space === SPACE.catalog)
-      return definitionOf(
-        catalogs.catalog(database === 0 ? POSTGRES_DATABASE : oid(database)),
-        at,
-        oid(second),
-        oid(third),
-      )
+    if (space === SPACE.catalog) return definitionOf(catalogs.catalog(oid(database)), at, oid(second), oid(third))
     if (space !== SPACE.table || third !== PRIMARY_INDEX) return undefined
     return tableOf(database, second)?.change(at, value, before(key, at))
   }
@@ -79,7 +72,8 @@ function definitionOf(catalog: CatalogView, at: Timestamp, classOid: Oid, object
   const relation = row === undefined ? `${kind} ${object}` : nameOf(catalog, row)
   // A name may hold line ends, which end a comment.
   const sql = `-- ${relation.replace(/[\r\n]+/g, ' ')} was created, altered, emptied or dropped`
-  return { at, database: catalog.databaseName, relation, change: 'definition', row: undefined, sql }
+  // Of a role or a database there is only that comment: it goes to the script for postgres.
+  return { at, database: catalog.databaseName || 'postgres', relation, change: 'definition', row: undefined, sql }
 }
 
 const nameOf = (catalog: CatalogView, { namespace, name }: RelationRow): string =>

@@ -15,7 +15,7 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
-import { FIRST_USER_OID, POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import { FIRST_USER_OID, NO_DATABASE } from '../catalog/bootstrap.ts'
 import type { DatabaseRow, RoleRow } from '../catalog/catalog.ts'
 import { installCatalogFunctions } from '../catalog/functions/functions.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store.ts'
@@ -201,7 +201,7 @@ const passesAll = (cluster: Cluster | undefined): boolean =>
 async function giveFirstPassword(kv: Kv, catalogs: CatalogStore, options: DatabaseOptions): Promise<void> {
   const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 0, lockTimeoutMs: () => 0 })
   txn.beginStatement()
-  const editor = catalogs.edit(POSTGRES_DATABASE, txn)
+  const editor = catalogs.edit(NO_DATABASE, txn)
   const without = [...editor.roles()].filter(({ superuser, password }) => superuser && password === undefined)
   if (without.length === 0) {
     txn.rollback()
@@ -282,11 +282,11 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   #role(name: string): RoleRow | undefined {
-    return this.catalogs.catalog(POSTGRES_DATABASE).roleByName(name)
+    return this.catalogs.catalog(NO_DATABASE).roleByName(name)
   }
 
   figures(): readonly DatabaseFigures[] {
-    const shared = this.catalogs.catalog(POSTGRES_DATABASE)
+    const shared = this.catalogs.catalog(NO_DATABASE)
     return [...shared.databases()].map(({ oid, name }) => {
       const counters = this.counters(oid)
       const { commits, rollbacks, deadlocks, temporaryBytes, activeMs } = counters
@@ -322,7 +322,7 @@ class Node implements EmbeddedDatabase, Server {
 
   trustedTables(schema: string, name: string): readonly { readonly database: string; readonly owner: string }[] {
     if (this.#closing || this.cluster?.isReplica === true || (this.steering?.writes ?? 'all') !== 'all') return []
-    return [...this.catalogs.catalog(POSTGRES_DATABASE).databases()].flatMap((row) => {
+    return [...this.catalogs.catalog(NO_DATABASE).databases()].flatMap((row) => {
       if (!row.allowConnections) return []
       const catalog = this.catalogs.catalog(row.oid)
       const namespace = catalog.namespaceByName(schema)
@@ -339,7 +339,7 @@ class Node implements EmbeddedDatabase, Server {
     if (passesAll(cluster)) return cluster.catchUp().then(() => this.#followCatalog())
     const isHere =
       this.#role(user) !== undefined &&
-      this.catalogs.catalog(POSTGRES_DATABASE).databaseByName(database) !== undefined &&
+      this.catalogs.catalog(NO_DATABASE).databaseByName(database) !== undefined &&
       cluster.toldAt < cluster.caughtUpAt
     if (isHere) return undefined
     return cluster.catchUp()
@@ -358,7 +358,7 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   superusers(): readonly Role[] {
-    const roles = [...this.catalogs.catalog(POSTGRES_DATABASE).roles()]
+    const roles = [...this.catalogs.catalog(NO_DATABASE).roles()]
     return roles.filter((role) => role.superuser).map(roleOf)
   }
 
@@ -373,7 +373,7 @@ class Node implements EmbeddedDatabase, Server {
     if (role === undefined) throw sqlError('28000', `role "${options.user}" does not exist`, { severity: 'FATAL' })
     if (!role.canLogin)
       throw sqlError('28000', `role "${options.user}" is not permitted to log in`, { severity: 'FATAL' })
-    const shared = this.catalogs.catalog(POSTGRES_DATABASE)
+    const shared = this.catalogs.catalog(NO_DATABASE)
     const row = shared.databaseByName(options.database)
     if (row === undefined)
       throw sqlError('3D000', `database "${options.database}" does not exist`, { severity: 'FATAL' })
@@ -428,7 +428,7 @@ class Node implements EmbeddedDatabase, Server {
 
   /** For work that the server does by itself, with everybody's rights and no limits. */
   openWorker(database: Oid, worker: string): ClientSession {
-    const role = this.catalogs.catalog(POSTGRES_DATABASE).role(BOOTSTRAP_SUPERUSER)
+    const role = this.catalogs.catalog(NO_DATABASE).role(BOOTSTRAP_SUPERUSER)
     invariant(role !== undefined, 'the first superuser is always there')
     const options: ConnectOptions = {
       user: role.name,
@@ -490,7 +490,7 @@ class Node implements EmbeddedDatabase, Server {
     const txn = this.kv.begin({ isolation: 'read-committed', readOnly: true, pid: 0, lockTimeoutMs: () => 0 })
     try {
       txn.beginStatement()
-      return [...this.catalogs.catalog(POSTGRES_DATABASE).databases()].every(({ oid, name }) => {
+      return [...this.catalogs.catalog(NO_DATABASE).databases()].every(({ oid, name }) => {
         const catalog = this.catalogs.catalog(oid)
         const made = [...catalog.ownAll('relation'), ...catalog.ownAll('function')].some(
           (each) => each.oid >= FIRST_USER_OID,

@@ -6,7 +6,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
 import { relationSpan } from '../access/keys.ts'
 import { objectsSpan } from '../access/large-objects.ts'
-import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import { NO_DATABASE } from '../catalog/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { REGIONS, REPLICAS, regionsIn } from '../catalog/placement-options.ts'
 import type { CatalogStore } from '../catalog/store.ts'
@@ -33,7 +33,7 @@ export function extentsOf(
   countersOf: (database: Oid) => Counters,
   replicas: number,
 ): readonly TableExtent[] {
-  const extents = [...catalogs.catalog(POSTGRES_DATABASE).databases()].flatMap(({ oid }) => [
+  const extents = [...catalogs.catalog(NO_DATABASE).databases()].flatMap(({ oid }) => [
     { ...objectsSpan(oid), name: undefined, wish: wishOf([], false, replicas), scans: () => 0 },
     ...extentsIn(catalogs.catalog(oid), countersOf(oid), replicas),
   ])

@@ -8,7 +8,7 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
-import { POSTGRES_DATABASE } from '../catalog/bootstrap.ts'
+import { NO_DATABASE } from '../catalog/bootstrap.ts'
 import type { Catalog, DatabaseRow, RelationRow } from '../catalog/catalog.ts'
 import { naturalCollation } from '../catalog/collations.ts'
 import type { Editor } from '../catalog/editor.ts'
@@ -53,7 +53,7 @@ export interface RuledServer {
 
 /** Brings every database to today's rules. Before anybody connects. */
 export async function followRules(server: RuledServer): Promise<void> {
-  const databases = [...server.catalogs.catalog(POSTGRES_DATABASE).databases()]
+  const databases = [...server.catalogs.catalog(NO_DATABASE).databases()]
   const behind = databases.filter(({ rules = 0 }) => rules < RULES.length)
   if (behind.length === 0) return
   for (const database of behind) {
@@ -63,7 +63,7 @@ export async function followRules(server: RuledServer): Promise<void> {
       })
     await follow(server, database)
   }
-  await change(server, POSTGRES_DATABASE, (editor) => {
+  await change(server, NO_DATABASE, (editor) => {
     for (const database of behind) editor.put('database', { ...database, rules: RULES.length })
   })
 }
