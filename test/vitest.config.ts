@@ -7,11 +7,13 @@ import { defineConfig } from 'vitest/config'
 export default defineConfig({
   test: {
     setupFiles: ['test/support/parser.ts', 'test/support/properties.ts', 'test/support/tiny-ranges.ts'],
+    globalSetup: ['test/support/shared-cluster.ts'],
     include: ['test/**/*.test.ts'],
     // Whatever cores the machine has; tests of more threads ask for them.
     env: { ALOPEX_THREADS: '1' },
     pool: 'forks',
-    maxWorkers: 2,
+    // Those that share a cluster take turns.
+    maxWorkers: process.env.TEST_NODES === undefined ? 2 : 1,
     testTimeout: 120_000,
     hookTimeout: 120_000,
     expect: { poll: { timeout: 100_000, interval: 20 } },

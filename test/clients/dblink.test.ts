@@ -1,7 +1,8 @@
 /** dblink from a server to itself. TEST_TARGET=postgres checks the test. */
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import type { TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 let server: TestServer
 let client: pg.Client
@@ -11,7 +12,7 @@ const fails = (code: string, text: string, ...values: string[]) =>
   expect(rows(text, ...values)).rejects.toMatchObject({ code })
 
 beforeAll(async () => {
-  server = await (process.env['TEST_TARGET'] === 'postgres' ? startPostgres() : startAlopex())
+  server = await startTarget()
   const { host, port } = server
   there = `host=${host} port = ${port} dbname='postgres' user=postgres`
   client = new pg.Client({ host, port, user: 'postgres', database: 'postgres' })

@@ -1,11 +1,12 @@
 /** postgres_fdw from one database of a server to another, and to PostgreSQL where it is installed. TEST_TARGET=postgres checks the test. */
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { postgresBin, startPostgres, type TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 let server: TestServer
 beforeAll(async () => {
-  server = await (process.env['TEST_TARGET'] === 'postgres' ? startPostgres() : startAlopex())
+  server = await startTarget()
 }, 300_000)
 afterAll(() => server.dispose())
 

@@ -5,7 +5,8 @@ import { promisify } from 'node:util'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { psql } from '../support/psql.ts'
-import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { postgresBin, startPostgres, type TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 const OBJECTS = `
 create extension unaccent; create extension intarray; create extension earthdistance cascade; create extension postgres_fdw;
@@ -72,7 +73,7 @@ describe.skipIf(postgresBin() === undefined)('beside PostgreSQL', () => {
   let ours: TestServer
   let theirs: TestServer
   beforeAll(async () => {
-    ;[ours, theirs] = await Promise.all([startAlopex(), startPostgres()])
+    ;[ours, theirs] = await Promise.all([startTarget(), startPostgres()])
     await Promise.all([run(ours, OBJECTS), run(theirs, OBJECTS)])
   }, 300_000)
   afterAll(() => Promise.all([ours.dispose(), theirs.dispose()]))

@@ -2,11 +2,12 @@
 import { once } from 'node:events'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import type { TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 let server: TestServer
 beforeAll(async () => {
-  server = await startAlopex()
+  server = await startTarget()
   const client = await connect()
   await client.query(`CREATE TABLE plain (n int);
     CREATE TABLE parts (n int) PARTITION BY RANGE (n);

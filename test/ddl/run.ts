@@ -1,6 +1,6 @@
 /** Runs a script of statements through a session of a database in memory and prints what psql prints (unaligned, verbose errors). */
 import { openDatabase } from '../../sql/embedded/database.ts'
-import type { Field, Session, Sink } from '../../sql/session/session.ts'
+import type { Database, Field, Session, Sink } from '../../sql/session/session.ts'
 import type { Notice } from '../../sql/types/error.ts'
 import { SqlError } from '../../sql/types/error.ts'
 import type { Row } from '../../sql/types/value.ts'
@@ -11,18 +11,21 @@ import { type Clock, systemClock } from '../../storage/keys/clock.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import { manualClock } from '../storage/manual-clock.ts'
+import { openOnCluster } from '../support/cluster-database.ts'
+import { isCluster } from '../support/target.ts'
 
 export interface Open {
   connect(user?: string, database?: string): Promise<Session>
   close(): Promise<void>
 }
 
-/** Time stands still, but a large commit gets the turns that it asks for. */
-export function openMemory(): Promise<Open> {
+/** Time stands still, but a large commit gets the turns that it asks for. With TEST_NODES=3 it is a cluster's database. */
+export async function openMemory(): Promise<Open> {
+  if (isCluster) return sessionsOf(await openOnCluster())
   const still = manualClock()
   const after: Clock['after'] = (milliseconds, then) =>
     (milliseconds === 0 ? systemClock : still).after(milliseconds, then)
-  return openOn(openMemoryEngine(), { ...still, after })
+  return await openOn(openMemoryEngine(), { ...still, after })
 }
 
 /** A store on disk, as some release left it. */
@@ -31,7 +34,10 @@ export const openFolder = (path: string): Promise<Open> => openOn(openRocksEngin
 async function openOn(engine: Engine, clock: Clock): Promise<Open> {
   const kv = await openKv(engine, { clock, openLog: openLocalLog(engine) })
   const quiet = { info() {}, warn() {}, error() {} }
-  const database = await openDatabase(kv, { osUser: 'someone', settings: new Map(), log: quiet })
+  return sessionsOf(await openDatabase(kv, { osUser: 'someone', settings: new Map(), log: quiet }))
+}
+
+function sessionsOf(database: Database): Open {
   return {
     connect: async (user = 'postgres', name = 'postgres') =>
       database.connect({

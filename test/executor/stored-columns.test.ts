@@ -6,11 +6,12 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Embedded, openEmbedded } from '../session/embedded.ts'
+import { isCluster } from '../support/target.ts'
 
 const path = mkdtempSync(join(tmpdir(), 'stored-columns-'))
 let database: Embedded
 beforeAll(async () => {
-  database = await openEmbedded(undefined, undefined, openRocksEngine({ path }))
+  database = await openEmbedded(undefined, undefined, isCluster ? undefined : openRocksEngine({ path }))
 })
 afterAll(async () => {
   await database.close()

@@ -6,7 +6,8 @@ import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { loadShop } from '../bench/shop/data.ts'
 import { type Analyst, connectAnalyst, QUESTIONS } from '../bench/shop/questions.ts'
-import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { postgresBin, startPostgres, type TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 /** Every column but id has NULLs and duplicates; n, f and ci have equal values that look different. */
 const table = (name: string, rows: number, keys: number) => `
@@ -48,7 +49,7 @@ describe.skipIf(postgresBin() === undefined)('answers are those of PostgreSQL', 
 
   beforeAll(async () => {
     servers.push(await startPostgres({ args: ['-c', 'jit=off'] }))
-    servers.push(await startAlopex({ args: ['-c', 'autovacuum=off'] }))
+    servers.push(await startTarget(['-c', 'autovacuum=off']))
     for (const server of servers) loadShop(server, 'shop', 0.02)
     theirs = await connectAnalyst(servers[0]!, 'shop')
     ours = await connectAnalyst(servers[1]!, 'shop')

@@ -4,13 +4,14 @@
  */
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import type { TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 let server: TestServer
 let busy: pg.Client
 let other: pg.Client
 beforeAll(async () => {
-  server = await startAlopex()
+  server = await startTarget()
   busy = await connect()
   other = await connect()
   await busy.query('create table big (a int primary key, b int, s text)')

@@ -1,6 +1,7 @@
 /**
  * An embedded database in memory and sessions of it, whose answers are printed as text: for golden scripts (`c1:> SQL`) and
- * for tests that ask a statement and compare what it says.
+ * for tests that ask a statement and compare what it says. With TEST_NODES=3 it is a cluster's, unless the test brings settings, a log
+ * or an engine of its own.
  */
 
 import { type DatabaseLog, openDatabase } from '../../sql/embedded/database.ts'
@@ -13,6 +14,8 @@ import { systemClock } from '../../storage/keys/clock.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import type { Command } from '../scripts/golden.ts'
+import { openOnCluster } from '../support/cluster-database.ts'
+import { isCluster } from '../support/target.ts'
 
 export interface Embedded {
   readonly database: Database
@@ -37,10 +40,11 @@ const SILENT: DatabaseLog = { info() {}, warn() {}, error() {} }
 export async function openEmbedded(
   settings: ReadonlyMap<string, string> = new Map(),
   log: DatabaseLog = SILENT,
-  engine: Engine = openMemoryEngine(),
+  engine?: Engine,
 ): Promise<Embedded> {
-  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
-  const database = await openDatabase(kv, { osUser: 'postgres', settings, log })
+  const isPlain = settings.size === 0 && log === SILENT && engine === undefined
+  const { database, kv } =
+    isCluster && isPlain ? { database: await openOnCluster(), kv: undefined } : await openHere(settings, log, engine)
   const clients = new Map<string, Client>()
   let copied: readonly (string | Uint8Array)[] = []
 
@@ -93,9 +97,14 @@ export async function openEmbedded(
     async close() {
       for (const { session } of clients.values()) await session.close()
       await database.close(0)
-      await kv.close()
+      await kv?.close()
     },
   }
+}
+
+async function openHere(settings: ReadonlyMap<string, string>, log: DatabaseLog, engine: Engine = openMemoryEngine()) {
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  return { kv, database: await openDatabase(kv, { osUser: 'postgres', settings, log }) }
 }
 
 export function errorText({ code, message, fields }: SqlError): string {

@@ -4,13 +4,14 @@
  */
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import type { TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
 
 let server: TestServer
 let long: pg.Client
 let short: pg.Client
 beforeAll(async () => {
-  server = await startAlopex()
+  server = await startTarget()
   const connected = async (): Promise<pg.Client> => {
     const client = new pg.Client({ host: server.host, port: server.port, user: 'postgres', database: 'alopex' })
     await client.connect()

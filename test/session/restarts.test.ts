@@ -5,6 +5,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { silentSink } from '../../sql/routines/silent-sink.ts'
 import type { Backend, Server } from '../../sql/session/backend.ts'
+import { isCluster } from '../support/target.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let db: Embedded
@@ -67,7 +68,7 @@ test('and such a wait can be cancelled', async () => {
   await parsed
 })
 
-test('indexes that are committed at once are all in the store', async () => {
+test.skipIf(isCluster)('indexes that are committed at once are all in the store', async () => {
   await db.ask('create table u (a int, b int)')
   await db.ask('begin; create index t1 on t (v); create index u1 on u (a)', 'one')
   await db.ask('begin; create index u2 on u (b); create index t2 on t (v, id)', 'two')

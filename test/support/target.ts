@@ -18,7 +18,7 @@ export function startTarget(args: readonly string[] = []): Promise<TestServer> {
   return isCluster ? startThreeNodes(args) : startAlopex({ args })
 }
 
-function startThreeNodes(args: readonly string[]): Promise<TestServer> {
+export function startThreeNodes(args: readonly string[]): Promise<TestServer> {
   const { ALOPEX_TEST_RANGE_ROWS: rows = 11, ALOPEX_TEST_RANGE_HOLDERS: holders = 2 } = process.env
   return startAsOneServer({ rows: Number(rows), holders: Number(holders), args })
 }
