@@ -746,6 +746,8 @@ export class Raft {
     progress.isActive = true
     progress.isWaiting = false
     if (progress.match < this.log.lastIndex || progress.state === 'probe') this.#append(from, true)
+    // It does not stand before it has applied a change of members, and nothing is written until it does.
+    if (from === this.#transferTo && progress.match === this.log.lastIndex) this.#send(from, { kind: 'stand' })
     if (round === 0) return
     this.#reads.answered(from, round)
     this.#confirmReads()

@@ -216,3 +216,34 @@ test(`${SEEDS} runs keep what was committed`, () => {
   // Otherwise the storms were so bad that nothing was tried.
   expect(entries).toBeGreaterThan(SEEDS * 10)
 })
+
+test('a successor that has yet to apply a change of members is asked again', () => {
+  const voters: Members = { ...NO_MEMBERS, voters: new Set(NODES.slice(0, 3)) }
+  const options = { random: () => 0, preVote: true, checkQuorum: true, sendsTogether: false }
+  const members = [...voters.voters].map((id) => new Member(id, voters, options))
+  const [leader, successor] = members as [Member, Member]
+  const send = (message: Message): void => members.find(({ id }) => id === message.to)?.raft.step(message)
+  const settle = (slow?: Member): void => {
+    for (let round = 0; round < 20; round++)
+      for (const member of members) {
+        const ready = member.raft.ready()
+        member.saving.push(ready)
+        if (ready.committed.length > 0) member.applying.push(ready.committed)
+        for (const message of ready.messages) send(message)
+        member.save(send)
+        if (member !== slow) member.apply()
+      }
+  }
+  leader.raft.campaign()
+  settle()
+  leader.raft.proposeChange({ steps: [{ kind: 'learner', node: NODES[3]! }], transition: 'auto' })
+  settle(successor)
+  leader.raft.transfer(successor.id)
+  settle(successor)
+  settle()
+  expect(leader.raft.role).toBe('leader')
+  leader.raft.tick()
+  leader.raft.tick()
+  settle()
+  expect(successor.raft.role).toBe('leader')
+})
