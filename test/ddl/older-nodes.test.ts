@@ -1,6 +1,7 @@
 /** While a cluster has nodes of an earlier release, DDL writes nothing that they would misread. */
 import { expect, onTestFinished, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
+import { isCluster } from '../support/target.ts'
 
 async function open() {
   const { ask, close, database } = await openEmbedded()
@@ -11,7 +12,7 @@ async function open() {
   return { ask, upgrade: () => Object.assign(cluster, { hasOlderNodes: false }) }
 }
 
-test.each(['index', 'index concurrently'])('create %s packs rows only after the upgrade', async (words) => {
+test.skipIf(isCluster).each(['index', 'index concurrently'])('create %s packs rows only after the upgrade', async (words) => {
   const { ask, upgrade } = await open()
   await ask(`create table t as select id, array[1] as a from generate_series(1, 5) id`)
   // Only a pack goes on proposing a deleted row.
@@ -27,7 +28,7 @@ test.each(['index', 'index concurrently'])('create %s packs rows only after the 
   expect(await proposedWithout(2)).toBe('4')
 })
 
-test('new kinds of objects are refused until the upgrade', async () => {
+test.skipIf(isCluster)('new kinds of objects are refused until the upgrade', async () => {
   const { ask, upgrade } = await open()
   const statements = [
     'create extension postgres_fdw',

@@ -91,8 +91,11 @@ export async function openEmbedded(
         copied = [JSON.parse(command.rest) as string]
         return ''
       }
-      if (command.name === 'heard') return (await client(command.prefix)).lines.splice(0).join('\n')
-      throw new Error(`no such command: ${command.name}`)
+      if (command.name !== 'heard') throw new Error(`no such command: ${command.name}`)
+      const { session, sink, lines } = await client(command.prefix)
+      // What is on its way comes before the answer.
+      if (isCluster) await session.sync(sink)
+      return lines.splice(0).join('\n')
     },
     async close() {
       for (const { session } of clients.values()) await session.close()

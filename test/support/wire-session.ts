@@ -8,7 +8,6 @@ import pg from 'pg'
 import type { ConnectOptions, Field, Format, Session, Sink } from '../../sql/session/session.ts'
 import { type ErrorFields, type Notice, SqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
-import { builtinTypes } from '../../sql/types/registry.ts'
 import type { Type } from '../../sql/types/type.ts'
 import { oid } from '../../storage/keys/brand.ts'
 
@@ -65,6 +64,7 @@ export interface Address {
   readonly port: number
 }
 
+const TYPE_NAMES = new Map<number, string>(Object.entries(OID).map(([name, type]) => [type, name]))
 const READY = ['readyForQuery'] as const
 
 /** It has what tests of SQL call, and no more. */
@@ -230,7 +230,7 @@ function fieldOf(column: Column): Field {
     name: column.name,
     tableOid: oid(column.tableID),
     columnNumber: column.columnID,
-    type: { name: builtinTypes.get(typeOid)?.name, output: String } as unknown as Type,
+    type: { name: TYPE_NAMES.get(typeOid), output: String } as unknown as Type,
     typeOid,
     typeLength: column.dataTypeSize,
     typmod: column.dataTypeModifier,
