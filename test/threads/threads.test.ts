@@ -260,19 +260,13 @@ describe('a query that does not end', () => {
     ['pg_cancel_backend', '57014'],
     ['pg_terminate_backend', '57P01'],
   ])('is seen with its threads, and ended by %s', async (end, code) => {
-    const workersUntilEnded = async (): Promise<string[]> => {
-      const client = await connect()
-      const pid = await pidOf(client)
-      const ended = rows(client, ENDLESS).catch((error: unknown) => error)
-      let workers: string[] = []
-      for (const until = Date.now() + 3000; !workers.includes('901') && Date.now() < until; )
-        workers = await workersOf(pid)
-      await one!.query(`select ${end}(${pid})`)
-      expect(await ended).toMatchObject({ code })
-      return workers
-    }
-    // A query gets only the threads that are idle as it begins.
-    await expect.poll(workersUntilEnded).toContain('901')
+    const client = await connect()
+    const pid = await pidOf(client)
+    const ended = expect(rows(client, ENDLESS)).rejects.toMatchObject({ code })
+    // Whichever has less to do as it begins.
+    await expect.poll(() => workersOf(pid)).toContainEqual(expect.stringMatching(/^90[12]$/))
+    await one!.query(`select ${end}(${pid})`)
+    await ended
     await expect
       .poll(() => rows(one!, "select from pg_stat_activity where backend_type = 'parallel worker'"))
       .toEqual([])

@@ -192,6 +192,8 @@ export class Thread {
 
   /** It has to be ready. */
   lend(terms: Terms, owner: Owner): void {
+    // Whatever has kept it busy so far was no loan that it still has.
+    if (this.loans === 0) this.isAnswering = false
     const loan = nextId()
     this.#owners.set(loan, owner)
     this.#kept.add(loan)
