@@ -12,21 +12,24 @@ async function open() {
   return { ask, upgrade: () => Object.assign(cluster, { hasOlderNodes: false }) }
 }
 
-test.skipIf(isCluster).each(['index', 'index concurrently'])('create %s packs rows only after the upgrade', async (words) => {
-  const { ask, upgrade } = await open()
-  await ask(`create table t as select id, array[1] as a from generate_series(1, 5) id`)
-  // Only a pack goes on proposing a deleted row.
-  const proposedWithout = async (id: number) => {
-    await ask(`delete from t where id = ${id}`)
-    const plan = await ask(`explain (analyze, costs off) select * from t where a @> '{1}'`)
-    return /Bitmap Index Scan.* rows=(\d+)/.exec(plan)?.[1]
-  }
-  await ask(`create ${words} i on t using gin (a)`)
-  expect(await proposedWithout(1)).toBe('4')
-  upgrade()
-  await ask(`reindex ${words} i`)
-  expect(await proposedWithout(2)).toBe('4')
-})
+test.skipIf(isCluster).each(['index', 'index concurrently'])(
+  'create %s packs rows only after the upgrade',
+  async (words) => {
+    const { ask, upgrade } = await open()
+    await ask(`create table t as select id, array[1] as a from generate_series(1, 5) id`)
+    // Only a pack goes on proposing a deleted row.
+    const proposedWithout = async (id: number) => {
+      await ask(`delete from t where id = ${id}`)
+      const plan = await ask(`explain (analyze, costs off) select * from t where a @> '{1}'`)
+      return /Bitmap Index Scan.* rows=(\d+)/.exec(plan)?.[1]
+    }
+    await ask(`create ${words} i on t using gin (a)`)
+    expect(await proposedWithout(1)).toBe('4')
+    upgrade()
+    await ask(`reindex ${words} i`)
+    expect(await proposedWithout(2)).toBe('4')
+  },
+)
 
 test.skipIf(isCluster)('new kinds of objects are refused until the upgrade', async () => {
   const { ask, upgrade } = await open()
