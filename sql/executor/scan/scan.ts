@@ -84,6 +84,8 @@ type BitmapScan = Extract<Plan, { kind: 'bitmap-scan' }>
 
 /** Rows of the first page: a LIMIT above may want no more. */
 const FIRST_ROWS = 128
+/** Of a page whose rows are only counted: under a millisecond of the engine's, where it has kept none of them. */
+const COUNTED_ROWS = 8 * BATCH_ROWS
 /** Rows a walked scan reads before it has code made. */
 const WALKED_ROWS = 256
 /** A loop of more lines takes long to write and to compile: others are served in between, and it begins with one row. */
@@ -243,7 +245,7 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
   const pages = source.index === undefined ? new TablePages(source, x, countOnly) : source.indexPages(x, countOnly)
   try {
     for (let want = isLong ? 1 : FIRST_ROWS; ; ) {
-      const page = pages.next(want)
+      const page = pages.next(countOnly ? COUNTED_ROWS : want)
       if (page === undefined) return
       if (page instanceof Pause) {
         yield page

@@ -75,7 +75,7 @@ std::shared_ptr<const Stretch> Stretches::Find(const std::string& from, const st
   const Stretch& stretch = *kept.stretch;
   *border = std::min(to, stretch.from > from ? stretch.from : stretch.to);
   if (stretch.from != from || stretch.to > to || stretch.width < width) return nullptr;
-  *unfit = kept.stale | stretch.NewerThan(at);
+  *unfit = kept.newest > at ? kept.stale | stretch.NewerThan(at) : kept.stale;
   if (unfit->count() > kUnfitMax) return nullptr;
   kept.used = Clock::now();
   ages_.splice(ages_.end(), ages_, next->second);
@@ -102,7 +102,9 @@ void Stretches::Keep(std::shared_ptr<const Stretch> seen, uint64_t at, const Wat
     Remove(index_.find(ages_.front().stretch->to));
   }
   if (has_room()) {
-    ages_.push_back({std::move(seen), stale, now});
+    uint64_t newest = 0;
+    for (const Stretch::Part& part : stretch.parts) newest = std::max(newest, part.newest);
+    ages_.push_back({std::move(seen), stale, newest, now});
     index_.emplace(ages_.back().stretch->to, std::prev(ages_.end()));
     bytes_ += BytesOf(stretch);
     if (bytes_ + blocks_->GetCapacity() > shared_bytes_) ResizeBlocks();

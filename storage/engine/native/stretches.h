@@ -88,6 +88,7 @@ class Stretches {
   struct Kept {
     std::shared_ptr<const Stretch> stretch;
     Parts stale;
+    uint64_t newest;  // of all its parts: most readers are later, and need not look at each
     Clock::time_point used;
   };
   using Ages = std::list<Kept>;
