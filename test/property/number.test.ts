@@ -217,3 +217,41 @@ test('integer keys sort as integers do', () => {
   fc.assert(fc.property(fc.integer(), fc.integer(), (a, b) => expectKeyOrder(int4!, a, b)))
   fc.assert(fc.property(anyInt64, anyInt64, (a, b) => expectKeyOrder(int8!, canonical(a), canonical(b))))
 })
+
+describe('numerics in doubles agree with bigints', () => {
+  const within = (bits: number) => fc.bigInt({ min: -(2n ** BigInt(bits)), max: 2n ** BigInt(bits) })
+  const nearBorder = fc
+    .tuple(fc.constantFrom(2n ** 32n, 2n ** 33n, 2n ** 53n, 2n ** 64n, 10n ** 6n, 10n ** 12n, 10n ** 18n), within(1))
+    .map(([border, step]) => border + step)
+  const digits = fc.oneof(within(4), within(20), within(33), within(53), within(66), nearBorder)
+  const number = fc.tuple(digits, fc.nat(44)).map(([units, scale]) => new Numeric(units, scale))
+
+  test('quotients', () => {
+    fc.assert(
+      fc.property(digits, digits, fc.nat(26), (a, b, scale) => {
+        fc.pre(b !== 0n)
+        const exact = n.divideRounded(a * 10n ** BigInt(scale), b)
+        expect(n.divideAt(new Numeric(a, 0), new Numeric(b, 0), scale, true)).toEqual(new Numeric(exact, scale))
+      }),
+      { numRuns: 5000 },
+    )
+  })
+  test('rounding', () => {
+    fc.assert(
+      fc.property(number, fc.nat(44), (a, to) => {
+        expect(n.round(a, to)).toEqual(new Numeric(n.rescale(a.digits, a.scale, to), to))
+      }),
+      { numRuns: 5000 },
+    )
+  })
+  test('texts', () => {
+    fc.assert(
+      fc.property(number, (a) => {
+        expect(n.toText(a)).toMatch(/^-?(0|[1-9]\d*)(\.\d+)?$/)
+        expect(n.parseDecimal(n.toText(a))).toEqual(a)
+        expect(n.toText(a).startsWith('-')).toBe(a.digits < 0n)
+      }),
+      { numRuns: 5000 },
+    )
+  })
+})

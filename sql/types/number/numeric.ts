@@ -7,6 +7,7 @@
  */
 import { sqlError } from '../error.ts'
 import { Numeric } from '../value.ts'
+import { decimalText, shiftedQuotient } from './halves.ts'
 import { divisionByZero } from './int.ts'
 
 /** Digits before the point that the format can hold: 32768 base-10000 digits. */
@@ -32,7 +33,7 @@ for (let i = 1; i <= 64; i++) POWERS.push(POWERS[i - 1]! * 10n)
 export const pow10 = (n: number): bigint => (n <= 64 ? POWERS[n]! : 10n ** BigInt(n))
 
 /** The powers of ten that a double holds exactly. */
-const SMALL_POWERS = Array.from({ length: 23 }, (_, n) => Number(`1e${n}`))
+const SMALL_POWERS = Float64Array.from({ length: 23 }, (_, n) => Number(`1e${n}`))
 
 export const isSafe = (n: number): boolean => n <= Number.MAX_SAFE_INTEGER && n >= -Number.MAX_SAFE_INTEGER
 
@@ -55,8 +56,9 @@ export const abs = (n: bigint): bigint => (n < 0n ? -n : n)
 /** How many decimal digits |n| has; 0 for 0. */
 export function decimalLength(n: number | bigint): number {
   if (typeof n === 'number') {
+    const size = Math.abs(n)
     let length = 0
-    while (Math.abs(n) >= SMALL_POWERS[length]!) length++
+    while (size >= SMALL_POWERS[length]!) length++
     return length
   }
   const size = abs(n)
@@ -194,12 +196,9 @@ export function divisionScale(a: Numeric, b: Numeric): number {
 /** a / b of finite numbers at a given scale, rounded or truncated. */
 export function divideAt(a: Numeric, b: Numeric, scale: number, round: boolean): Numeric {
   const shift = scale + b.scale - a.scale
-  if (round && shift >= 0 && typeof a.units === 'number' && typeof b.units === 'number') {
-    // Signs and the half that rounds are dealt with in doubles: each step with a bigint makes a new one.
-    const divisor = Math.abs(b.units)
-    const sign = a.units < 0 === b.units < 0 ? 1 : -1
-    const top = BigInt(sign * Math.abs(a.units)) * pow10(shift) + BigInt(sign * Math.floor(divisor / 2))
-    return numeric(top / BigInt(divisor), scale)
+  if (round && shift >= 0 && scale <= SCALE_MAX && typeof a.units === 'number' && typeof b.units === 'number') {
+    const digits = shiftedQuotient(a.units, shift, b.units)
+    if (digits !== undefined) return new Numeric(digits, scale)
   }
   const top = shift >= 0 ? a.digits * pow10(shift) : a.digits
   const bottom = shift >= 0 ? b.digits : b.digits * pow10(-shift)
@@ -248,8 +247,21 @@ const placesWithin = (places: number): number => Math.max(Math.min(places, SCALE
 export function round(a: Numeric, places: number): Numeric {
   if (a.special !== undefined) return a
   const to = placesWithin(places)
-  if (to >= 0) return numeric(rescale(a.digits, a.scale, to), to)
+  if (to >= 0) return roundSmall(a, to) ?? numeric(rescale(a.digits, a.scale, to), to)
   return numeric(rescale(a.digits, a.scale, to) * pow10(-to), 0)
+}
+
+/** Undefined: doubles will not do. */
+function roundSmall(a: Numeric, to: number): Numeric | undefined {
+  if (to >= a.scale) {
+    const units = unitsAt(a, to)
+    return Number.isNaN(units) ? undefined : new Numeric(units, to)
+  }
+  const unit = SMALL_POWERS[a.scale - to]
+  if (typeof a.units !== 'number' || unit === undefined) return undefined
+  const size = Math.abs(a.units)
+  const whole = Math.floor(size / unit)
+  return new Numeric(Math.sign(a.units) * (2 * (size - whole * unit) >= unit ? whole + 1 : whole), to)
 }
 
 export function trunc(a: Numeric, places: number): Numeric {
@@ -309,6 +321,8 @@ export function lcm(a: Numeric, b: Numeric): Numeric {
 export function toText(a: Numeric): string {
   if (a.special !== undefined) return a.special
   if (a.scale === 0) return a.units.toString()
+  const short = decimalText(a.units, a.scale)
+  if (short !== undefined) return short
   const negative = a.units < 0
   const text = (negative ? -a.units : a.units).toString().padStart(a.scale + 1, '0')
   const point = text.length - a.scale
