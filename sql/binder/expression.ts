@@ -348,8 +348,20 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
     parentTable(b, inner.type, target.type) === undefined
   )
     throw cannotCast(b, inner.type, target.type, node.location)
+  if (inner.type === OID.unknown && inner.kind === 'const' && inner.value === null && ANY_CONTAINER.has(target.type))
+    return { ...inner, type: target.type }
   return at(b, location, () => coerceTo(b, inner, target.type, target.typmod, 'explicit', 'cast', location))
 }
+
+/** Polymorphic types that a bare NULL takes on. The others leave it as it is. */
+const ANY_CONTAINER = new Set<Oid>([
+  OID.anyarray,
+  OID.anyrange,
+  OID.anymultirange,
+  OID.anycompatiblearray,
+  OID.anycompatiblerange,
+  OID.anycompatiblemultirange,
+])
 
 const castable = (b: BindContext, e: Expression, target: Oid): boolean =>
   e.type === target ||

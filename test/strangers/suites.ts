@@ -95,7 +95,7 @@ export const SUITES: readonly Suite[] = [
     name: 'mediawiki',
     what: 'MediaWiki 1.39: installed, edited, updated',
     needs: [...PHP, 'php-mbstring', 'php-xml', 'php-intl'],
-    unpacked: ['mediawiki'],
+    unpacked: ['mediawiki', 'mediawiki-classes'],
     read: checks,
   },
   {

@@ -5,3 +5,9 @@ do $$ begin perform 'float(54)'::regtype; exception when others then raise notic
 select 'Public.Absent(3) array'::regtype;
 select '"float"'::regtype;
 select 'abs(float)'::regprocedure, to_regtype('float'), has_type_privilege('float', 'usage');
+-- A bare NULL takes on a polymorphic container's type.
+select pg_typeof(null::anyarray), pg_typeof(null::anyrange), pg_typeof(null::anyelement), null::anyarray;
+create table measured as select n % 2 as parity from generate_series(1, 9) n;
+analyze measured;
+select most_common_vals, histogram_bounds from pg_stats where tablename = 'measured';
+select count(*) from pg_stats_ext_exprs;

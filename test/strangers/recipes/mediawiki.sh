@@ -1,6 +1,6 @@
 # By its own scripts, for which PHP may open no URL.
 wiki=$FILES/usr/share/mediawiki
-script() { php -d allow_url_fopen=0 -d error_reporting=0 "$wiki/maintenance/$1.php" "${@:2}"; }
+script() { php -d allow_url_fopen=0 -d error_reporting=E_ERROR "$wiki/maintenance/$1.php" "${@:2}"; }
 maintain() { script "$@" --conf "$PWD/LocalSettings.php"; }
 check install script install --dbtype postgres --dbserver "$PGHOST" --dbport "$PGPORT" --dbname wiki --dbschema public --dbuser wiki --dbpass secret \
   --installdbuser "$PGUSER" --installdbpass none --confpath "$PWD" --pass 'a long passphrase' Wiki Admin
