@@ -37,6 +37,8 @@ const REPLACED = {
   'sql/vector/graphs.ts': 'graphs.ts',
   'sql/vector/live-index.ts': 'graphs.ts',
   'sql/vector/tenant-index.ts': 'graphs.ts',
+  'sql/vector/spread-index.ts': 'graphs.ts',
+  'sql/vector/keepers.ts': 'graphs.ts',
 }
 
 const filesOf = (folder) => readdirSync(join(ROOT, folder)).filter((name) => /\.[jt]s$/.test(name))

@@ -34,8 +34,11 @@ export class HeldEntries implements EntryStore {
     this.span = span
   }
 
-  heard(key: Key, at: Timestamp): void {
-    if (at > this.#now) this.#hints.set(at, (this.#hints.get(at) ?? new Set()).add(key))
+  /** False: it has told of that time already, and cannot be followed any further. */
+  heard(key: Key, at: Timestamp): boolean {
+    if (at <= this.#now) return false
+    if (!this.#isClosed) this.#hints.set(at, (this.#hints.get(at) ?? new Set<Key>()).add(key))
+    return true
   }
 
   /** At its first snapshot. Later versions may have been applied before it was listening. */

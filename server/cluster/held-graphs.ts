@@ -71,13 +71,15 @@ export class HeldGraphs implements RowsWatcher {
 
   applied(batches: readonly Batch[]): void {
     if (this.#held.size === 0) return
-    const all = Array.from(this.#held.values(), ({ entries }) => entries)
     for (const batch of batches)
       forEachOperation(batch.serialize(), (operation) => {
         if (operation.kind !== 'put' || operation.family !== 0) return
         const { user, timestamp: at } = splitStored(operation.key)
-        for (const entries of all)
-          if (entries.span.from <= user && user < entries.span.to) entries.heard(user, timestamp(at))
+        for (const { entries } of this.#held.values()) {
+          const { span } = entries
+          // A new coordinator's clock may be behind a snapshot that the one before has named.
+          if (span.from <= user && user < span.to && !entries.heard(user, timestamp(at))) this.gone(span)
+        }
       })
   }
 
@@ -120,13 +122,13 @@ export class HeldGraphs implements RowsWatcher {
     held.opening ??= held.entries.open(snapshot).then(() => {
       if (this.#heldOf(part) === held) held.index = this.#indexOver(held.entries, specOf(part))
     })
-    // Without a graph too, or its hints would pile up.
     held.opening
-      .finally(() => held.entries.advance(snapshot))
+      .then(() => held.entries.advance(snapshot))
       .catch((error: unknown) => {
         if (held.hasFailed === undefined)
           this.#warn(`index "${part.spec.name}" has no graph here: searches read its entries`, { err: error })
         held.hasFailed = true
+        held.entries.close()
       })
   }
 

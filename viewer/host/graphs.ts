@@ -9,3 +9,5 @@ export class LiveIndex {
   }
 }
 export class TenantIndex extends LiveIndex {}
+export class SpreadIndex extends LiveIndex {}
+export class Keepers extends LiveIndex {}

@@ -17,7 +17,7 @@ const SUMS = new WeakMap<Instrument, Map<string, Sum>>()
 
 export function noteShare(instrument: Instrument, { node, range, entries, bytes, isRead }: NodeShare): void {
   const sums = SUMS.get(instrument) ?? new Map<string, Sum>()
-  const sum = sums.get(node) ?? { ranges: new Set(), read: new Set(), entries: 0, bytes: 0 }
+  const sum: Sum = sums.get(node) ?? { ranges: new Set(), read: new Set(), entries: 0, bytes: 0 }
   SUMS.set(instrument, sums.set(node, sum))
   sum.ranges.add(range)
   if (isRead) sum.read.add(range)
