@@ -1,7 +1,7 @@
 /**
- * Which node keeps the graph of which part (holders.ts), as the coordinator decides it. A part goes to its range's leader, and stays
- * with that node for as long as it holds the range and answers: a new graph takes time. Each round tells every keeper all its parts, so
- * that it frees what was dropped, cut or moved.
+ * Which node keeps the graph of which part (holders.ts), as the coordinator decides it. A part goes to its range's leader, for leads are
+ * spread evenly; but it follows them slowly, for a new graph takes time. Each round tells every keeper all its parts, so that it frees
+ * what was dropped, cut or moved.
  */
 import { setMaxListeners } from 'node:events'
 import type { NodeId } from '../../storage/keys/brand.ts'
@@ -12,13 +12,17 @@ import type { VectorIndexSpec } from './vector-index.ts'
 
 /** A keeper may be out of reach for so long; other holders answer meanwhile. */
 const PATIENCE_MS = 4000
-/** A node that has refused a round, as one of another release does, is given no part for so long. */
+/** A part stays for so long with a keeper that no longer leads its range. */
+const FOLLOWS_MS = 60_000
+/** A node that has refused a round, as one of another release does, is asked nothing for so long. */
 const SHUNNED_MS = 5000
 
 interface Keeping {
   readonly node: NodeId
   /** When the node was last seen to take work. */
   readyAt: number
+  /** And when it would last have been chosen. */
+  firstAt: number
   status: PartStatus | undefined
 }
 
@@ -54,11 +58,18 @@ export class Keepers {
 
   /** Who may be asked for a part, its keeper first. */
   nodesFor(route: Route): readonly NodeId[] {
-    const ready = this.holders.ready()
     const keeper = this.keepingOf(route)?.node
-    return route.nodes
-      .filter((node) => node === this.holders.self || ready.includes(node))
-      .sort((a, b) => Number(b === keeper) - Number(a === keeper))
+    return this.#able(route).sort((a, b) => Number(b === keeper) - Number(a === keeper))
+  }
+
+  /** The leader first. */
+  #able({ nodes }: Route): NodeId[] {
+    const ready = this.holders.ready()
+    return nodes.filter((node) => (node === this.holders.self || ready.includes(node)) && !this.#isShunned(node))
+  }
+
+  #isShunned(node: NodeId): boolean {
+    return (this.#shunned.get(node) ?? 0) > performance.now()
   }
 
   /** A round, in the next turn. */
@@ -84,11 +95,14 @@ export class Keepers {
   #chosen(route: Route): Keeping | undefined {
     const now = performance.now()
     const before = this.#keepings.get(partName(route))
-    const isWilling = (node: NodeId): boolean => route.nodes.includes(node) && (this.#shunned.get(node) ?? 0) <= now
-    const node = this.nodesFor(route).find(isWilling)
-    if (before !== undefined && before.node === node) before.readyAt = now
-    if (before !== undefined && isWilling(before.node) && now - before.readyAt < PATIENCE_MS) return before
-    return node === undefined ? undefined : { node, readyAt: now, status: undefined }
+    const able = this.#able(route)
+    const [first] = able
+    if (before !== undefined && route.nodes.includes(before.node) && !this.#isShunned(before.node)) {
+      if (able.includes(before.node)) before.readyAt = now
+      if (before.node === first) before.firstAt = now
+      if (now - before.readyAt < PATIENCE_MS && now - before.firstAt < FOLLOWS_MS) return before
+    }
+    return first === undefined ? undefined : { node: first, readyAt: now, firstAt: now, status: undefined }
   }
 
   async #tell(node: NodeId, parts: readonly Part[]): Promise<void> {
