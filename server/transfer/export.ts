@@ -34,6 +34,9 @@ export interface Exported {
   readonly rows: number
 }
 
+/** Whatever the database or the role has set: only these are read back alike under every setting. */
+const PLAIN_STYLES = 'SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres; SET LOCAL extra_float_digits = 3'
+
 export async function exportTables(
   client: pg.ClientBase,
   options: ExportOptions,
@@ -41,6 +44,7 @@ export async function exportTables(
 ): Promise<Exported> {
   const to = resolve(options.to)
   const format = options.format ?? formatOf(to) ?? 'parquet'
+  await client.query(PLAIN_STYLES)
   const all = await tablesOf(client)
   const chosen = options.tables === undefined ? all : options.tables.map((name) => named(all, name))
   if (chosen.length === 0) throw new ConfigError('there are no tables in this database')

@@ -2,8 +2,10 @@
  * How catalog objects are written in SQL: quoting, schema qualification where the search path does not find them, and
  * the names of types (PostgreSQL's quote_identifier, *_is_visible and format_type).
  */
+
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { OID } from '../types/oids.ts'
+import type { Settings } from '../types/settings.ts'
 import { quoteIdent } from '../types/text/quote.ts'
 import type { Catalog, CollationRow, FunctionRow, OperatorRow, RelationRow, TypeRow } from './catalog.ts'
 
@@ -11,6 +13,8 @@ import type { Catalog, CollationRow, FunctionRow, OperatorRow, RelationRow, Type
 export interface NameScope {
   readonly catalog: Catalog
   readonly searchPath: readonly Oid[]
+  /** How constants are written for a session. Absent for text that is kept or compared: then as by default. */
+  readonly shownWith?: Settings
 }
 
 export const quoteIdentifier = quoteIdent

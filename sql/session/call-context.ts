@@ -92,6 +92,9 @@ export class SessionContext implements SessionCallContext {
   get settings(): Settings {
     return this.host.settings.live
   }
+  get shownWith(): Settings {
+    return this.settings
+  }
   get extensionPath(): string {
     return this.host.settings.get(EXTENSION_PATH)
   }

@@ -33,3 +33,19 @@ test.each(['parquet', 'csv', 'jsonl'])('through %s', { timeout: 60_000 }, async 
   })
   if (format === 'jsonl') expect(readFileSync(join(to, 'odd.jsonl'), 'utf8')).toContain('"usual":{"a": 1}')
 })
+
+test('dates, in rows and in defaults, do not depend on the style of the session that exports them', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-exact-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const to = join(folder, 'export')
+  await withClient({ folder: ':memory:', database: 'alopex' }, async (client) => {
+    await client.query(`CREATE TABLE public.days (day date DEFAULT '2020-02-01'); CREATE TABLE public.other (n int);
+      INSERT INTO public.days VALUES ('2020-04-03'); SET DateStyle = 'SQL, DMY'`)
+    await exportTables(client, { to, format: 'csv' }, QUIET)
+    await client.query(`DROP TABLE public.days, public.other; SET DateStyle = 'ISO, MDY'`)
+    await importTables(client, { from: to }, QUIET)
+    await client.query('INSERT INTO public.days DEFAULT VALUES')
+    const { rows } = await client.query('SELECT day::text FROM public.days ORDER BY 1')
+    expect(rows).toEqual([{ day: '2020-02-01' }, { day: '2020-04-03' }])
+  })
+}, 60_000)

@@ -22,8 +22,10 @@ import {
   expressionText,
   indexText,
   storedText,
+  systemScope,
   viewText,
 } from '../print/deparse.ts'
+import { boundText } from '../print/partition-text.ts'
 import { bodyText, isStandard } from '../print/routine-text.ts'
 import { ruleText } from '../print/rule-text.ts'
 import { triggerText } from '../print/trigger-text.ts'
@@ -89,7 +91,9 @@ function expression(c: CatalogCallContext, text: string, relation: number, prett
   if (row === undefined) return text
   for (const e of expressionsOf(c, row))
     if (storedText(c.catalog, e, row) === text) return expressionText(c, e, row, pretty)
-  return text
+  if (row.bound === undefined) return text
+  const { keys } = c.catalog.relation(row.parents![0]!)!.partitioning!
+  return boundText(systemScope(c.catalog), row.bound, keys) === text ? boundText(c, row.bound, keys) : text
 }
 
 export function statisticsObject(c: CatalogCallContext, wanted: number) {

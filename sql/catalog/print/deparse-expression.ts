@@ -27,11 +27,10 @@ import { systemColumn } from '../system-columns.ts'
 import type { Printer } from './printer.ts'
 import { type Pieces, xmlPieces } from './xml-text.ts'
 
-/** Values in catalogs print as with PostgreSQL's default settings. */
 export function valueText(scope: Printer['scope'], type: Oid, value: Value): string {
   const context: TypeContext = {
     type: (wanted) => scope.catalog.type(wanted),
-    settings: DEFAULT_SETTINGS,
+    settings: scope.shownWith ?? DEFAULT_SETTINGS,
     transactionTimestamp: 0,
     names: nameLookup(scope),
   }

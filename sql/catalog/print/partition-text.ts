@@ -16,8 +16,7 @@ export function partitioningText(scope: NameScope, table: RelationRow, pretty = 
 }
 
 /** "FOR VALUES FROM (1) TO (10)", 'DEFAULT'; `keys` of the parent. */
-export function boundText(catalog: NameScope['catalog'], bound: PartitionBound, keys: readonly PartitionKey[]): string {
-  const scope = systemScope(catalog)
+export function boundText(scope: NameScope, bound: PartitionBound, keys: readonly PartitionKey[]): string {
   switch (bound.kind) {
     case 'default':
       return 'DEFAULT'

@@ -69,7 +69,7 @@ function* classRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
       relpartbound:
         row.bound === undefined
           ? null
-          : boundText(view, row.bound, view.relation(row.parents![0]!)!.partitioning!.keys),
+          : boundText(systemScope(view), row.bound, view.relation(row.parents![0]!)!.partitioning!.keys),
     }
   }
 }

@@ -2,10 +2,10 @@
 wiki=$FILES/usr/share/mediawiki
 script() { php -d allow_url_fopen=0 -d error_reporting=E_ERROR "$wiki/maintenance/$1.php" "${@:2}"; }
 maintain() { script "$@" --conf "$PWD/LocalSettings.php"; }
-check install script install --dbtype postgres --dbserver "$PGHOST" --dbport "$PGPORT" --dbname wiki --dbschema public --dbuser wiki --dbpass secret \
+check install script install --dbtype postgres --dbserver "$PGHOST" --dbport "$PGPORT" --dbname wiki --dbuser wiki --dbpass secret \
   --installdbuser "$PGUSER" --installdbpass none --confpath "$PWD" --pass 'a long passphrase' Wiki Admin
 echo "\$wgCacheDirectory = '$PWD/cache'; \$wgPingback = false;" >>LocalSettings.php
-export PGDATABASE=wiki
+export PGDATABASE=wiki PGOPTIONS=--search_path=mediawiki
 for number in $(seq 30); do
   echo "Page $number links to [[Page $((number * 7 % 40))]] and uses {{Box}}. [[Category:Group $((number % 4))]]" >"Page $number.txt"
 done
