@@ -199,9 +199,7 @@ function handleSignals(configuration: ServerConfiguration, log: Log): (running: 
       log.fatal(`the store could not be closed in ${STOP_MS / 1000} s: stopping without`)
       process.kill(process.pid, 'SIGKILL')
     }, STOP_MS).unref()
-    listener
-      .close(GRACE_MS)
-      .then(() => visitors.close())
+    Promise.all([listener.close(GRACE_MS), visitors.close(GRACE_MS)])
       .then(() => topology.close(0))
       .then(
         () => process.exit(0),

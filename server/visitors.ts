@@ -33,8 +33,8 @@ const SERVER = 'server-'
 const visitorsOf = (store: string): string => join(store, 'visitors')
 
 export interface Host {
-  /** Those that were let in are sent away. */
-  close(): Promise<void>
+  /** Those that were let in are sent away; a statement that runs has so long to finish. */
+  close(graceMs: number): Promise<void>
 }
 
 /** For as long as this process has the store open. `leave`: this is a program, and a server asks for the store, again and again. */
@@ -62,10 +62,10 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
     log.info(`other processes cannot be let into ${store}: ${(error as Error).message}`)
   }
   return {
-    async close() {
+    async close(graceMs) {
       watcher?.close()
       const opened = await listener?.catch(() => undefined)
-      await opened?.close(0)
+      await opened?.close(graceMs)
       // Somebody may knock in the midst of it.
       rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
     },

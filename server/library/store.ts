@@ -57,11 +57,12 @@ async function openFolder({ path, settings }: DatabaseOptions, leave: () => void
   return {
     database,
     async close(graceMs) {
-      await visitors.close()
+      const end = performance.now() + graceMs
+      await visitors.close(graceMs)
       await flush?.().catch((error: Error) => log.error(`the next start will replay the log: ${error.message}`))
       // Background work that is cut off would be logged as FATAL. A failure to close is thrown.
       log.level = 'silent'
-      await close(graceMs)
+      await close(Math.max(0, end - performance.now()))
     },
   }
 }

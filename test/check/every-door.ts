@@ -65,6 +65,13 @@ async function attempt(what: string, act: () => Promise<unknown>): Promise<void>
   }
 }
 
+/** The store has room in reserve, which is used up too. */
+async function fill(name: string): Promise<void> {
+  fillDisk(diskOf(name))
+  const ballast = "create table ballast as select repeat('x', 100000) from generate_series(1, 120)"
+  await attempt('ballast', () => askAt(site.node(name), `drop table if exists ballast; ${ballast}`))
+}
+
 const FAULTS: Record<string, (name: string, seeded: Chance) => Promise<unknown>> = {
   async kill(name, seeded) {
     await site.node(name).kill()
@@ -78,12 +85,12 @@ const FAULTS: Record<string, (name: string, seeded: Chance) => Promise<unknown>>
   },
   ...(disks.length > 0 && {
     async 'full disk'(name: string, seeded: Chance) {
-      fillDisk(diskOf(name))
+      await fill(name)
       await aWhile(seeded)
       emptyDisk(diskOf(name))
     },
     async 'kill on a full disk'(name: string, seeded: Chance) {
-      fillDisk(diskOf(name))
+      await fill(name)
       await aWhile(seeded)
       await site.node(name).kill()
       await site.node(name).start()
@@ -101,14 +108,15 @@ async function strike(seeded: Chance): Promise<void> {
   say(`${fault}: ${name}`)
   await FAULTS[fault]!(name, seeded)
   say(`${name} is well again`)
-  await Promise.all(writers.map((writer) => writer.goOn(2)))
+  await Promise.all(writers.map((writer) => writer.goOn(3)))
+  say(`longest pauses in ms: ${writers.map((writer) => `${writer.name} ${writer.takeTimes().pauseMs}`).join(', ')}`)
   for (const each of names) if (!site.node(each).running) throw new Error(`${each} has ended by itself`)
 }
 
 async function changeRanges(seeded: Chance): Promise<void> {
   const key = (1 + seeded.below(5)) * (ACCOUNTS / 6)
   const start = seeded.below(names.length)
-  const holders = [...names, ...names].slice(start, start + 2 + seeded.below(2))
+  const holders = [...names, ...names].slice(start, start + (seeded.percent(25) ? 2 : 3))
   const text = seeded.pick([
     `select alopex_split('accounts', ${key})`,
     `select alopex_merge('accounts', ${key})`,
@@ -197,10 +205,7 @@ try {
   findings.add((error as Error).stack ?? String(error))
   console.log(site.describe())
 }
-for (const writer of writers) {
-  console.log(`${writer.name}: longest pause ${writer.takeTimes().pauseMs} ms`)
-  for (const [words, count] of writer.heard) console.log(`    ${count} × ${words}`)
-}
+for (const { name, heard } of writers) for (const [words, count] of heard) console.log(`${name}, ${count} × ${words}`)
 for (const words of syncErrors) console.log(`sync, ${words}`)
 console.log(`${JSON.stringify(books.counts())}; ${copies.length} backups and snapshots; ${findings.all.length} faults`)
 process.exit(findings.all.length === 0 ? 0 : 1)

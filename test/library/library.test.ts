@@ -207,6 +207,12 @@ test('a program joins a server that has the folder', async () => {
   onTestFinished(() => server.dispose())
   const db = await open(server.folder)
   expect(await db.query('SELECT current_database() AS name')).toEqual([{ name: 'alopex' }])
+
+  // As any client's, its statement may finish when the server stops.
+  const running = db.query('SELECT true AS slept FROM pg_sleep(2)')
+  const sleeps = "SELECT FROM pg_stat_activity WHERE query LIKE 'SELECT true AS slept%'"
+  await expect.poll(() => sql(server, sleeps)).toHaveLength(1)
+  expect(await Promise.all([running, server.stop()])).toEqual([[{ slept: true }], 0])
 })
 
 test('a server takes the folder over between transactions of a program, and again after its crash', async () => {
