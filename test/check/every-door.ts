@@ -104,7 +104,8 @@ const FAULTS: Record<string, (name: string, seeded: Chance) => Promise<unknown>>
 }
 
 async function strike(seeded: Chance): Promise<void> {
-  const [fault, name] = [seeded.pick(Object.keys(FAULTS)), seeded.pick(names)]
+  // The first node has guests.
+  const [fault, name] = [seeded.pick(Object.keys(FAULTS)), seeded.pick(['a', ...names])]
   say(`${fault}: ${name}`)
   await FAULTS[fault]!(name, seeded)
   say(`${name} is well again`)
