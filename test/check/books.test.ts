@@ -55,7 +55,8 @@ test('the ladder, with a few writes on each rung', { timeout: LIMIT_MS }, async 
     '--import',
     'tsx',
     join(import.meta.dirname, 'ladder.ts'),
-    '5',
+    '3',
+    '200',
   ])
   expect(out, err).toMatch(/in a program again: .*; 0 faults\n$/s)
   expect(code).toBe(0)

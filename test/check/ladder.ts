@@ -6,7 +6,7 @@
  *
  * On each rung every node has the same checksums as the first, of rows, definitions and what they do, and agrees with the books.
  *
- *     npx tsx test/check/ladder.ts [WRITES]     so many of each client on each rung (100)
+ *     npx tsx test/check/ladder.ts [WRITES] [PACE_MS]     so many of each client on each rung (100), one in so long (25)
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,8 +17,7 @@ import { driverDoor, freshAt, libraryDoor, through } from './clients.ts'
 import { reaching, Site, untilWhole } from './site.ts'
 import { type Ask, compare, Findings, TABLES, Writer } from './workload.ts'
 
-const WRITES = Number(process.argv[2] ?? 100)
-const PACE_MS = 25
+const [WRITES = 100, PACE_MS = 25] = process.argv.slice(2).map(Number)
 
 const IN_SHOP = "'shop'::regnamespace"
 const RELATIONS = `select string_agg(oid::regclass::text, ' ' order by relname) from pg_class
