@@ -8,6 +8,7 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { opening } from '../cursor.ts'
+import { hasEffects } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
 import {
@@ -59,6 +60,7 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
     joined: rowJoiner(outerWidth, innerWidth, plan.estimate.rows),
     innerNulls: nulls(innerWidth),
     firstRows: env.firstRows,
+    firstBatch: env.gathered === plan && !hasEffects(plan, env.catalog) ? BATCH_ROWS : 1,
   }
   return opening((x) => new SlotLoop(of, x))
 }

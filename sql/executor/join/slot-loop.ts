@@ -34,6 +34,8 @@ export interface SlotJoin {
   readonly joined: (outer: Row, inner: Row) => MutableRow
   readonly innerNulls: Row
   readonly firstRows: number | undefined
+  /** Rows of the first batch. */
+  readonly firstBatch: number
 }
 
 const NO_ROWS: RowBatch = []
@@ -53,13 +55,14 @@ export class SlotLoop implements Cursor {
   #inner: Cursor | undefined
   #isEnded = false
   #out: RowBatch = []
-  #full = 1
-  #grown = 1
+  #full: number
+  #grown: number
   #given = 0
 
   constructor(of: SlotJoin, x: Execution) {
     this.#of = of
     this.#x = x
+    this.#full = this.#grown = of.firstBatch
     this.#matches = of.on?.bind(x)
     this.#valuesOf = of.values.bind(x)
     this.#outer = cursorOf(of.outer, x)

@@ -10,7 +10,15 @@
 
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
-import { type Found, PAGE_HEADER_BYTES, type Page, type Scanner } from '../../../storage/kv/kv.ts'
+import { prefixSpan } from '../../../storage/keys/map.ts'
+import {
+  type Found,
+  PAGE_HEADER_BYTES,
+  type Page,
+  type Scanner,
+  type Span,
+  type SpanOptions,
+} from '../../../storage/kv/kv.ts'
 import {
   type BoundValues,
   clusteredIndex,
@@ -67,15 +75,7 @@ import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
-import {
-  IndexPages,
-  type IndexSource,
-  type IndexWay,
-  indexWay,
-  keysIn,
-  NARROW_ROWS_MIN,
-  rowsOfKeys,
-} from './index-pages.ts'
+import { IndexPages, type IndexSource, indexWay, keysIn, NARROW_ROWS_MIN, rowsOfKeys } from './index-pages.ts'
 import { withSmallTable } from './small-table.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
@@ -242,7 +242,7 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
   }
   const { bind, countOnly, isLong } = site.made
   const feed = bind(x)
-  const pages = source.index === undefined ? new TablePages(source, x, countOnly) : source.indexPages(x, countOnly)
+  const pages = source.index === undefined ? source.tablePages(x, countOnly) : source.indexPages(x, countOnly)
   try {
     for (let want = isLong ? 1 : FIRST_ROWS; ; ) {
       const page = pages.next(countOnly ? COUNTED_ROWS : want)
@@ -261,32 +261,38 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
   }
 }
 
-/** As IndexPages, of a whole table. */
-class TablePages {
+/** One run's. They have to be closed. */
+type Pages = Pick<IndexPages, 'next' | 'close'>
+
+/** As IndexPages, of one span that holds all that is wanted. Without one there are none. */
+class SpanPages {
   readonly #x: Execution
   readonly #counted: RelationCounters
-  readonly #scanner: Scanner
+  readonly #isOfIndex: boolean
+  readonly #scanner: Scanner | undefined
   #isAfterPage = false
 
-  constructor(source: ScanSource, x: Execution, countOnly: boolean) {
+  constructor(source: ScanSource, x: Execution, span: Span | undefined, options: SpanOptions) {
     this.#x = x
     this.#counted = source.counted(x)
     this.#counted.scans++
-    const valueBytes = countOnly ? 0 : source.valueBytes
-    this.#scanner = x.txn.scan(rowSpan(x.catalog.databaseOid, source.table), { countOnly, valueBytes })
+    this.#isOfIndex = source.index !== undefined
+    this.#scanner = span && x.txn.scan(span, options)
   }
 
   next(rows: number): Page | Pause | undefined {
     const isOver = this.#isAfterPage && this.#x.sliceOver()
     this.#isAfterPage = !isOver
     if (isOver) return SLICE_OVER
-    const page = this.#scanner.next(rows)
-    this.#counted.rowsRead += page?.count ?? 0
+    const page = this.#scanner?.next(rows)
+    if (page === undefined) return undefined
+    this.#counted.rowsRead += page.count
+    if (this.#isOfIndex) this.#counted.rowsFetched += page.count
     return page
   }
 
   close(): void {
-    this.#scanner.close()
+    this.#scanner?.close()
   }
 }
 
@@ -340,8 +346,7 @@ class ScanSource {
   /** Where the start of each row is all that is read of it. */
   readonly valueBytes: number | undefined
   /** Of an index scan, from its first run on. */
-  #bounds: ((x: Execution) => BoundValues) | undefined
-  #way: IndexWay | undefined
+  #openIndex: ((x: Execution) => Pages) | undefined
   readonly #env: CompileEnv
   readonly #often: CompileEnv
   #code: ((x: Execution) => PageReader) | undefined
@@ -372,12 +377,28 @@ class ScanSource {
     return this.#counted!
   }
 
+  tablePages(x: Execution, countOnly: boolean): Pages {
+    const options = { countOnly, valueBytes: countOnly ? 0 : this.valueBytes }
+    return new SpanPages(this, x, rowSpan(x.catalog.databaseOid, this.table), options)
+  }
+
   /** Of an index scan. `countOnly` is the same for all runs. */
-  indexPages(x: Execution, countOnly: boolean): IndexPages {
+  indexPages(x: Execution, countOnly: boolean): Pages {
+    return (this.#openIndex ??= this.#indexOpener(countOnly))(x)
+  }
+
+  #indexOpener(countOnly: boolean): (x: Execution) => Pages {
     const plan = this.plan as IndexScan
-    this.#way ??= indexWay(plan, this.index!, this.#env, this.valueBytes, countOnly)
-    this.#bounds ??= boundsOf(plan, this.#env)
-    return new IndexPages(this.#way, x, this.counted(x), this.#bounds(x))
+    const way = indexWay(plan, this.index!, this.#env, this.valueBytes, countOnly)
+    // The inner side of most nested loops: it is opened for each outer row.
+    const prefixOf = way.fetches || way.isWhole ? undefined : prefixKey(plan, this.index!, this.#env)
+    if (prefixOf !== undefined)
+      return (x) => {
+        const prefix = prefixOf(x)
+        return new SpanPages(this, x, prefix === undefined ? undefined : prefixSpan(prefix), way.options)
+      }
+    const bounds = boundsOf(plan, this.#env)
+    return (x) => new IndexPages(way, x, this.counted(x), bounds(x))
   }
 
   /** How this execution reads pages; asked before each, since a walked scan changes to code. */
@@ -642,17 +663,21 @@ export function pointKey(
   index: IndexSource,
   env: CompileEnv,
 ): ((x: Execution) => Key | undefined) | undefined {
-  const { bounds } = plan
-  if (
-    !index.unique ||
-    bounds.equal.length !== index.columns.length ||
-    bounds.lower !== undefined ||
-    bounds.upper !== undefined
-  )
-    return undefined
-  const values = bounds.equal.map((each) => (each.kind === 'value' ? boundValue(each.expression, env) : undefined))
+  return index.unique && plan.bounds.equal.length === index.columns.length ? prefixKey(plan, index, env) : undefined
+}
+
+/** What the keys between the plan's bounds begin with, where these are values of the first columns and no more. */
+function prefixKey(
+  plan: IndexScan,
+  index: IndexSource,
+  env: CompileEnv,
+): ((x: Execution) => Key | undefined) | undefined {
+  const { equal, lower, upper, notNull } = plan.bounds
+  const hasRange = lower !== undefined || upper !== undefined || (notNull && equal.length < index.columns.length)
+  if (equal.length === 0 || hasRange) return undefined
+  const values = equal.map((each) => (each.kind === 'value' ? boundValue(each.expression, env) : undefined))
   if (!values.every((value) => value !== undefined)) return undefined
-  return pointOf(index, values)
+  return pointOf({ ...index, columns: index.columns.slice(0, equal.length) }, values)
 }
 
 function pointOf(index: IndexSource, values: readonly ((x: Execution) => Value)[]): (x: Execution) => Key | undefined {
@@ -710,7 +735,7 @@ class RangeCursor implements Cursor {
   readonly #source: ScanSource
   readonly #x: Execution
   readonly #reading: Reading
-  readonly #pages: IndexPages
+  readonly #pages: Pages
   #rows = FIRST_ROWS
 
   constructor(source: ScanSource, x: Execution) {
