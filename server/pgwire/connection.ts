@@ -565,7 +565,11 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** Says goodbye with a FATAL error. */
   #end(error: SqlError): void {
     if (this.#state === 'closed') return
-    messages.errorResponse(this.#output.to, sqlError(error.code, error.message, { ...error.fields, severity: 'FATAL' }))
+    if (this.#relay?.hasSaidGoodbye !== true)
+      messages.errorResponse(
+        this.#output.to,
+        sqlError(error.code, error.message, { ...error.fields, severity: 'FATAL' }),
+      )
     this.#farewell = undefined
     this.#close()
   }

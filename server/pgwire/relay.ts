@@ -57,7 +57,7 @@ const READY = char('Z')
 const IDLE = char('I')
 const HEADER = 5
 /** A field of errors, whatever the language. */
-const FATAL = 'VFATAL\0'
+const FATAL = '\0VFATAL\0'
 const BARE_BEGIN = /^\s*begin\s*;?\s*\0$/i
 const SET_READ_ONLY = /^\s*set\s+transaction\s[a-z,\s]*\bread\s+only\b[a-z,\s]*;?\s*\0$/i
 const DISCARD_ALL = /^\s*discard\s+all\s*;?\s*\0$/i
@@ -134,6 +134,8 @@ export class Relay {
   #isUnsynced = false
   /** An error was the last answer. */
   #hasFailed = false
+  /** The client has had the other node's FATAL error, and no commit is in doubt: there is nothing to add. */
+  hasSaidGoodbye = false
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
   readonly #answers: Unasked[] = []
@@ -577,8 +579,11 @@ export class Relay {
     // Nobody has asked for it: that session ends by itself.
     else if (type === ERROR && !this.#isPassing && !this.#isForGood) return false
     if (type === ERROR) {
-      // That session ends, not the client's.
-      if (this.#passage.isOfPrimary && bytes.subarray(at, end).includes(FATAL)) return false
+      if (bytes.subarray(at, end).includes(FATAL)) {
+        // That session ends, not the client's.
+        if (this.#passage.isOfPrimary) return false
+        this.hasSaidGoodbye = this.#committing === undefined
+      }
       this.#hasFailed = true
     }
     return true

@@ -70,6 +70,15 @@ test(
     expect(await ended).toMatchObject([{ code: '57P01' }])
     await untilAnswer(first, seen, [])
 
+    // The primary's reason for ending a session is the only one that its client hears.
+    const idler = await connect(third)
+    const reasons: unknown[] = []
+    idler.connection.on('errorMessage', ({ code }) => reasons.push(code))
+    const closed = new Promise((resolve) => idler.once('end', resolve))
+    await idler.query('begin; set local idle_in_transaction_session_timeout = 10')
+    await closed
+    expect(reasons).toEqual(['25P03'])
+
     await listener.query('begin; delete from held')
     await waitForReplicas(first, '2s')
     process.kill(third.pid, 'SIGSTOP')
