@@ -10,7 +10,7 @@
  *
  * A suite lies in the corpus (corpus.ts), or where --from FOLDER says. Writes passing/ and SCORES.md. With --show, prints each
  * block that failed beside what was expected. Ends with 1 when a block that passed before does not pass now. With TEST_NODES=3
- * a cluster with tiny ranges is asked, and held to the same lists; nothing is written.
+ * a cluster with tiny ranges is asked, and held to the same lists; so is a server with TEST_THREADS. Nothing is written then.
  */
 
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'

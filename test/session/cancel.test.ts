@@ -5,7 +5,7 @@
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TestServer } from '../support/server.ts'
-import { startTarget } from '../support/target.ts'
+import { isCluster, startTarget } from '../support/target.ts'
 
 let server: TestServer
 let busy: pg.Client
@@ -87,8 +87,9 @@ const endOf = (sql: string): Promise<unknown> =>
 const pidOf = async (client: pg.Client): Promise<number> =>
   (await client.query('select pg_backend_pid() as pid')).rows[0].pid
 
-describe.each(Object.entries(STATEMENTS))('%s', (_, sql) => {
-  test('lets others be answered, and ends when it is cancelled', async () => {
+describe.each(Object.entries(STATEMENTS))('%s', (name, sql) => {
+  // It cannot pause, and a cluster's cancel asks the other nodes first (docs/replication.md).
+  test.skipIf(isCluster && name === 'an XPath')('lets others be answered, and ends when it is cancelled', async () => {
     await busy.query('set statement_timeout = 0')
     const pid = await pidOf(busy)
     const ended = endOf(sql)
