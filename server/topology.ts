@@ -43,6 +43,7 @@ import { connectForeign } from './foreign-link.ts'
 import type { Log } from './log.ts'
 import { limitLog } from './log-limit.ts'
 import { memoryLeft } from './memory.ts'
+import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
 import { hasArrivals, lingerForLoneClients, serveArrivals } from './socket-pump.ts'
 import { workerThreads } from './threads/workers.ts'
@@ -117,7 +118,13 @@ function databaseOpener(
       spillFolder,
       threads: config.threads === 1 ? undefined : workerThreads(config.threads - 1, { path, spillFolder }, openLine),
       log,
-      arrivals: { waiting: hasArrivals, serve: serveArrivals },
+      arrivals: {
+        waiting: () => Bundle.hasRest() || hasArrivals(),
+        serve() {
+          Bundle.serveRest()
+          serveArrivals()
+        },
+      },
       vectorFolder: join(path, 'vector'),
       vectorGraphs: graphsOf(config, configuration),
       ...(cluster === undefined ? {} : { cluster }),

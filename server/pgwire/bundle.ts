@@ -33,6 +33,20 @@ const HEADER = 9
 const NOTHING: Buffer = Buffer.alloc(0)
 
 export class Bundle {
+  /** The one whose frames are being handed on. */
+  static #reading: Bundle | undefined
+
+  /** Whether frames came together with the one whose statement runs now. No socket tells of them any more. */
+  static hasRest(): boolean {
+    const bundle = Bundle.#reading
+    return bundle !== undefined && bundle.#frameEnd() <= bundle.#end
+  }
+
+  /** From the middle of that statement. */
+  static serveRest(): void {
+    if (Bundle.#reading !== undefined) Bundle.#reading.#handOn()
+  }
+
   readonly socket: Socket
   readonly #trunk: Trunk
   readonly #accept: ((strand: Strand, opening: Opening) => Promise<Opened>) | undefined
@@ -108,17 +122,30 @@ export class Bundle {
       rest === 0 ? chunk : Buffer.concat([this.#chunk.subarray(this.#at, this.#end), chunk.subarray(start, end)])
     this.#at = rest === 0 ? start : 0
     this.#end = rest === 0 ? end : this.#chunk.length
-    while (this.#end - this.#at >= HEADER) {
+    const outer = Bundle.#reading
+    Bundle.#reading = this
+    try {
+      this.#handOn()
+    } finally {
+      Bundle.#reading = outer
+    }
+  }
+
+  #handOn(): void {
+    for (let next = this.#frameEnd(); next <= this.#end; next = this.#frameEnd()) {
       const bytes = this.#chunk
       const at = this.#at
-      const kind = bytes[at + 8]!
-      const number = bytes.readUInt32BE(at + 4)
-      const next = at + HEADER + (kind < WITH_BYTES ? number : 0)
-      if (next > this.#end) break
       this.#at = next
-      this.#take(bytes.readUInt32BE(at), KINDS[kind], number, bytes, at + HEADER)
+      this.#take(bytes.readUInt32BE(at), KINDS[bytes[at + 8]!], bytes.readUInt32BE(at + 4), bytes, at + HEADER)
     }
     this.#trunk.flush()
+  }
+
+  /** Of the next one; behind `#end` while that is not whole. */
+  #frameEnd(): number {
+    const at = this.#at
+    const hasBytes = at + HEADER <= this.#end && this.#chunk[at + 8]! < WITH_BYTES
+    return at + HEADER + (hasBytes ? this.#chunk.readUInt32BE(at + 4) : 0)
   }
 
   #take(id: number, kind: Kind | undefined, number: number, bytes: Buffer, at: number): void {

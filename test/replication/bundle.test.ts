@@ -49,3 +49,22 @@ test('what is no frame ends the connection', async () => {
   await once(bundle.socket, 'close')
   expect(bundle.socket.destroyed).toBe(true)
 })
+
+test('frames that came together with a long statement can be served from its middle', async () => {
+  const { far, open } = await echoing()
+  const strands = [await open(), await open()]
+  const seen: unknown[] = []
+  const served = new Promise<void>((resolve) => {
+    const long = (): void => {
+      seen.push(Bundle.hasRest())
+      Bundle.serveRest()
+      seen.push(Bundle.hasRest())
+      resolve()
+    }
+    far[0]!.pump({ received: long, inputOver() {} })
+    far[1]!.pump({ received: () => seen.push('short'), inputOver() {} })
+  })
+  for (const strand of strands) strand.write('x')
+  await served
+  expect(seen).toEqual([true, 'short', false])
+})
