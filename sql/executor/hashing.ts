@@ -52,8 +52,8 @@ export function sameHash(catalog: Catalog, left: Oid, right: Oid): HashKey | und
 
 /** Keys index an array where they span no more than so many numbers for each of them. */
 const SPAN_PER_KEY = 8
-/** A short array may be emptier: most rows that are joined to few keys miss them, and in an array a miss costs least. */
-const SHORT_SPAN = { perKey: 128, max: 65_536 }
+/** A join's may be emptier while it is short: most rows that are joined to few keys miss them, and in an array a miss costs least. */
+const JOINED_SPAN = { perKey: 128, max: 65_536 }
 const NO_KEYS = new Int32Array(0)
 
 /**
@@ -71,6 +71,11 @@ class NumberTable {
   /** Key and number plus one of each slot; 0 is an empty slot. So few at first that they lie in V8's heap, which is quick. */
   #keys = new Float64Array(8)
   #ids = new Int32Array(8)
+  readonly #isJoined: boolean
+
+  constructor(isJoined = false) {
+    this.#isJoined = isJoined
+  }
 
   static hash(key: number): number {
     let h = key | 0
@@ -119,8 +124,9 @@ class NumberTable {
   #grow(): void {
     const [keys, ids, direct, base] = [this.#keys, this.#ids, this.#direct, this.#base]
     const span = this.#greatest - this.#least + 1
-    const spanMax = Math.max(this.size * SPAN_PER_KEY, Math.min(this.size * SHORT_SPAN.perKey, SHORT_SPAN.max))
-    const isClose = span <= spanMax && this.#least > -(2 ** 52) && this.#greatest < 2 ** 52
+    const joinedSpan = this.#isJoined ? Math.min(this.size * JOINED_SPAN.perKey, JOINED_SPAN.max) : 0
+    const isClose =
+      span <= Math.max(this.size * SPAN_PER_KEY, joinedSpan) && this.#least > -(2 ** 52) && this.#greatest < 2 ** 52
     // Room on both sides: keys that go on rising or falling move all others only a few times.
     if (isClose) {
       this.#base = this.#least - (span >>> 2)
@@ -144,10 +150,13 @@ interface ColumnTable {
 
 /** Whole numbers; NULL and the rare bigint stand in a Map. Numbers of both are dense together. */
 class WholeColumn implements ColumnTable {
-  readonly #numbers = new NumberTable()
+  readonly #numbers: NumberTable
   readonly #others = new Map<Value, number>()
   /** Numbers in the number table to numbers of this column, once they differ. */
   #ids: number[] | undefined
+  constructor(isJoined: boolean) {
+    this.#numbers = new NumberTable(isJoined)
+  }
   get size(): number {
     return this.#numbers.size + this.#others.size
   }
@@ -206,7 +215,7 @@ export interface KeyColumn {
   readonly collation?: Oid
 }
 
-const columnTable = (catalog: Catalog, { type, collation }: KeyColumn): ColumnTable => {
+const columnTable = (catalog: Catalog, { type, collation }: KeyColumn, isJoined: boolean): ColumnTable => {
   if (collation === CONFLICT)
     throw sqlError('42P22', 'could not determine which collation to use for string hashing', {
       hint: 'Use the COLLATE clause to set the collation explicitly.',
@@ -215,7 +224,7 @@ const columnTable = (catalog: Catalog, { type, collation }: KeyColumn): ColumnTa
     const canonical = orderOfText(catalog, type, collation)?.canonical()
     if (canonical !== undefined) return new MapColumn((value) => canonical(value as string))
   }
-  if (WHOLE.has(type)) return new WholeColumn()
+  if (WHOLE.has(type)) return new WholeColumn(isJoined)
   if (IDENTICAL.has(type)) return new MapColumn(undefined)
   return new MapColumn(hashKeyOf(catalog.type(type)))
 }
@@ -301,10 +310,10 @@ class NoKey implements KeyTable {
   }
 }
 
-/** An empty table for keys of these columns. Throws 42883 for a type without equality. */
-export function keyTable(catalog: Catalog, keys: readonly KeyColumn[]): KeyTable {
+/** An empty table for keys of these columns. `isJoined`: many more rows will be looked up than added. Throws 42883 for a type without equality. */
+export function keyTable(catalog: Catalog, keys: readonly KeyColumn[], isJoined = false): KeyTable {
   if (keys.length === 0) return new NoKey()
-  const columns = keys.map((key) => columnTable(catalog, key))
+  const columns = keys.map((key) => columnTable(catalog, key, isJoined))
   return columns.length === 1 ? new OneKey(columns[0]!) : new ManyKeys(columns)
 }
 

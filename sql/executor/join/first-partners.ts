@@ -180,7 +180,7 @@ function gathering(search: Search, outer: Operator, env: CompileEnv): Operator {
 
   /** False: memory was short. */
   function* handOn(x: Execution, batches: RowBatch[], wanted: number): Generator<RowBatch | Pause, boolean, undefined> {
-    const values = keyTable(env.catalog, [search.key])
+    const values = keyTable(env.catalog, [search.key], true)
     for (const batch of batches) addValues(values, batch, search.column)
     const isOpen = x.txn.isPlain && values.size > 1 && wanted > 0 && wanted <= BATCH_ROWS
     const pass = isOpen ? (choose ??= compilePasses(search, env))(values.size, wanted) : undefined

@@ -84,7 +84,7 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
 
   /** Reads the inner side. With `parts`, it did not fit and lies in files. */
   function* build(x: Execution, steps: Iterable<Step>, depth: number): Generator<Pause, Built, undefined> {
-    const table = keyTable(env.catalog, keys)
+    const table = keyTable(env.catalog, keys, true)
     const key = innerKey.bind(x)
     const single = innerKey.single
     let rows: MutableRow[] = []

@@ -64,6 +64,23 @@ export function offsetText(offset: number): string {
 
 const scratch = newFields()
 
+const [HYPHEN, SPACE, COLON] = [0x2d, 0x20, 0x3a]
+const hasFourDigits = (year: number): boolean => year >= 1 && year <= 9999
+const digit = (n: number, place: number): number => 0x30 + (((n / place) | 0) % 10)
+
+/** 2024-02-29 13:05:00, made at once: one that is put together of pieces has to be copied again before it is sent. */
+function isoText({ year, month, day, hour, minute, second }: Fields): string {
+  // biome-ignore format: a field a line
+  return String.fromCharCode(
+    digit(year, 1000), digit(year, 100), digit(year, 10), digit(year, 1), HYPHEN,
+    digit(month, 10), digit(month, 1), HYPHEN,
+    digit(day, 10), digit(day, 1), SPACE,
+    digit(hour, 10), digit(hour, 1), COLON,
+    digit(minute, 10), digit(minute, 1), COLON,
+    digit(second, 10), digit(second, 1),
+  )
+}
+
 /** A date, days since 2000 or ±Infinity. */
 export function dateText(day: number, settings: Settings): string {
   if (!Number.isFinite(day)) return infinityText(day)
@@ -93,6 +110,8 @@ export function timeText(micros: number): string {
 
 /** An instant of the day and time in `f`; `offset` and `zoneName` when its zone is shown. */
 function fieldsText(f: Fields, offset: number | undefined, zoneName: () => string, settings: Settings): string {
+  if (settings.dateStyle === 'ISO' && hasFourDigits(f.year))
+    return isoText(f) + fractionText(f.micros) + (offset === undefined ? '' : offsetText(offset))
   const year = yearText(f.year)
   const era = eraText(f.year)
   const month = two(f.month)
