@@ -26,6 +26,9 @@ export const goesRowByRow = (e: Expression, env: CompileEnv): boolean =>
 export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
   (env.rowByRow === true && mayStop(e, env.catalog)) || goesRowByRow(e, env)
 
+/** Whether the expression may stand in a loop: nobody else is served in there, and it runs ahead of its consumer. */
+export const fitsLoop = (e: Expression, env: CompileEnv): boolean => !mayStop(e, env.catalog) && !goesRowByRow(e, env)
+
 /** Whether reading more of a plan's rows than were asked for could be noticed. */
 export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)
 

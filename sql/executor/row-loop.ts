@@ -14,7 +14,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { mapChildren, sameExpression, some } from '../plan/walk.ts'
 import type { Row, Value } from '../types/value.ts'
-import { goesRowByRow, hasEffects } from './effects.ts'
+import { fitsLoop, hasEffects } from './effects.ts'
 import type { CompileEnv } from './env.ts'
 import { compilePredicate } from './expression/compile.ts'
 import { CodeWriter } from './expression/generate.ts'
@@ -34,7 +34,7 @@ import {
   type Steps,
 } from './operator.ts'
 import { Bites } from './pace.ts'
-import { expressionsOf, mayStop } from './plan-walk.ts'
+import { expressionsOf } from './plan-walk.ts'
 import { compileScanLoop } from './scan/scan.ts'
 import { filtered, inBatches } from './simple.ts'
 
@@ -54,9 +54,6 @@ export type RowLoop<S> = (x: Execution, state: S) => Generator<Pause | undefined
 const PAIRS_MAX = 1024
 /** Fewer rows at the bottom do not pay for turning inner sides into columns. */
 const FUSED_ROWS_MIN = 200
-
-/** Whether the expression may stand in a loop: nobody else is served in there, and it runs ahead of its consumer. */
-export const fitsLoop = (e: Expression, env: CompileEnv): boolean => !mayStop(e, env.catalog) && !goesRowByRow(e, env)
 
 /** `pairsMax`: less than usual for a body that keeps each row. */
 export function compileRowLoop<S>(plan: Plan, env: CompileEnv, body: RowBody, pairsMax = PAIRS_MAX): RowLoop<S> {

@@ -6,7 +6,7 @@
  * For many rows that is generated code inside the loop of the scan and joins below (row-loop.ts); for few, closures over batches.
  */
 import type { Row } from '../../types/value.ts'
-import { goesRowByRow } from '../effects.ts'
+import { fitsLoop, goesRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow } from '../expression/compile.ts'
 import type { CodeWriter } from '../expression/generate.ts'
@@ -14,7 +14,7 @@ import { findSource } from '../hashing.ts'
 import { type Execution, Pause, SLICE_OVER, type Step } from '../operator.ts'
 import { Bites } from '../pace.ts'
 import { expressionsOf } from '../plan-walk.ts'
-import { batchLoop, compileRowLoop, fitsLoop, type RowBody, rowSource } from '../row-loop.ts'
+import { batchLoop, compileRowLoop, type RowBody, rowSource } from '../row-loop.ts'
 import { sameKey, sameValue } from '../same.ts'
 import type { AggregatePlan, AggregateSite } from './accumulate.ts'
 import { type GroupKey, type Groups, type HashedGroups, positionsOf } from './groups.ts'
