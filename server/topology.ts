@@ -139,8 +139,11 @@ function databaseOpener(
   }
 }
 
-const graphsOf = ({ threads }: Config, configuration: ServerConfiguration): Graphs =>
-  openGraphs(new GraphPool(Math.min(threads, GRAPH_THREADS_MAX), () => linkersOf(new SessionSettings(configuration))))
+const graphsOf = ({ threads }: Config, configuration: ServerConfiguration, spare?: () => number): Graphs =>
+  openGraphs(
+    new GraphPool(Math.min(threads, GRAPH_THREADS_MAX), () => linkersOf(new SessionSettings(configuration))),
+    spare,
+  )
 
 const ofReplica = (configuration: ServerConfiguration, cluster: Cluster): Iterable<Layer> => ({
   *[Symbol.iterator]() {
@@ -181,7 +184,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
     log,
     openEngine: (folder = path) => openStore(folder, config, log),
     openDatabase: databaseOpener(config, configuration, path, steering),
-    openGraphs: () => graphsOf(config, configuration),
+    openGraphs: () => graphsOf(config, configuration, memoryLeft),
     switchboard: steering.options.switchboard,
     endpoint: () => steering.endpoint,
     part(apart) {

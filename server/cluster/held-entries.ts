@@ -19,42 +19,50 @@ import { type KeySpan, overlap } from '../../storage/keys/map.ts'
 import type { Changes, Follower, KeptChanges } from '../../storage/kv/kv.ts'
 import { NEWEST } from '../../storage/router/far/reads.ts'
 
+/** Hints lie in the heap, and those of one commit are sorted in one stretch. */
+export const HINTS_MAX = 250_000
+
 export class HeldEntries implements EntryStore {
   readonly span: KeySpan
   readonly #engine: Engine
   readonly #followers = new Set<{ readonly prefix: Key; readonly follower: Follower }>()
   readonly #hints = new Map<Timestamp, Set<Key>>()
+  #hintCount = 0
   #now = timestamp(0)
+  /** The newest snapshot that was named; `#now` may be on its way there. Undefined: it is not open yet. */
+  #named: Timestamp | undefined
   #work: Promise<void> = Promise.resolve()
   #isClosed = false
 
-  /** From now on it has to hear of every version that is applied in the span. */
   constructor(engine: Engine, span: KeySpan) {
     this.#engine = engine
     this.span = span
   }
 
-  /** False: it has told of that time already, and cannot be followed any further. */
+  /** Of every version that is applied in the span. False: that time is past, or too much waits; it cannot be followed any further. */
   heard(key: Key, at: Timestamp): boolean {
-    if (at <= this.#now) return false
-    if (!this.#isClosed) this.#hints.set(at, (this.#hints.get(at) ?? new Set<Key>()).add(key))
-    return true
+    if (this.#named === undefined || this.#isClosed) return true
+    if (at <= this.#named) return false
+    const keys = this.#hints.get(at) ?? new Set<Key>()
+    if (!keys.has(key)) this.#hintCount++
+    this.#hints.set(at, keys.add(key))
+    return this.#hintCount <= HINTS_MAX
   }
 
-  /** At its first snapshot. Later versions may have been applied before it was listening. */
-  async open(at: Timestamp): Promise<void> {
-    this.#now = at
-    for (const earlier of this.#hints.keys()) if (earlier <= at) this.#hints.delete(earlier)
+  /** At its first snapshot. Later versions may have been applied before it was listening. False: too many, or it was closed. */
+  async open(at: Timestamp): Promise<boolean> {
+    this.#now = this.#named = at
     const slices = new Slices()
     const scanner = this.#engine.scan({ ...this.span, at: NEWEST, versions: true })
     try {
       for (let page = scanner.next(PAGE_ROWS_MAX); page !== undefined; page = scanner.next(PAGE_ROWS_MAX)) {
         const { buffer, bytes } = page
         for (let o = 0; o < bytes; o = nextRow(buffer, o))
-          if (rowTimestamp(buffer, o) > at) this.heard(rowKey(buffer, o), rowTimestamp(buffer, o))
+          if (rowTimestamp(buffer, o) > at && !this.heard(rowKey(buffer, o), rowTimestamp(buffer, o))) return false
         if (slices.isOver) await slices.next()
-        if (this.#isClosed) return
+        if (this.#isClosed) return false
       }
+      return true
     } finally {
       scanner.close()
     }
@@ -62,6 +70,7 @@ export class HeldEntries implements EntryStore {
 
   /** When it is open, and the store shows the span as a route of that snapshot asks. */
   advance(to: Timestamp): Promise<void> {
+    if (this.#named === undefined || to > this.#named) this.#named = to
     this.#work = this.#work.then(() => this.#tellUpTo(to))
     return this.#work
   }
@@ -73,6 +82,7 @@ export class HeldEntries implements EntryStore {
       if (this.#isClosed) return
       const keys = [...this.#hints.get(at)!].sort()
       this.#hints.delete(at)
+      this.#hintCount -= keys.length
       for (const { prefix, follower } of this.#followers) {
         const under = keys.filter((key) => key.startsWith(prefix))
         if (under.length > 0) follower(at, changesOf(this.#engine, under, at))
@@ -98,6 +108,7 @@ export class HeldEntries implements EntryStore {
 
   close(): void {
     this.#isClosed = true
+    this.#hints.clear()
   }
 }
 

@@ -37,6 +37,8 @@ import type { NodeOptions, NodeState } from './options.ts'
 
 /** Without a word from any coordinator for so long, all graphs go. */
 const UNASKED_MS = 60_000
+/** A graph that has failed, as for lack of memory, is begun again after so long. */
+const AGAIN_MS = 300_000
 
 interface Held {
   readonly entries: HeldEntries
@@ -45,8 +47,8 @@ interface Held {
   /** Of the round before: a copy that does not lead may be behind each route when it comes. */
   wish?: { readonly route: Route; readonly snapshot: Timestamp }
   opening?: Promise<void>
-  index?: LiveIndex | TenantIndex
-  hasFailed?: true
+  index?: LiveIndex | TenantIndex | undefined
+  failedAt?: number
 }
 
 export class HeldGraphs implements RowsWatcher {
@@ -77,7 +79,7 @@ export class HeldGraphs implements RowsWatcher {
         const { user, timestamp: at } = splitStored(operation.key)
         for (const { entries } of this.#held.values()) {
           const { span } = entries
-          // A new coordinator's clock may be behind a snapshot that the one before has named.
+          // A new coordinator's clock may be behind a snapshot that the one before has named; a huge commit is better read from the store.
           if (span.from <= user && user < span.to && !entries.heard(user, timestamp(at))) this.gone(span)
         }
       })
@@ -95,7 +97,11 @@ export class HeldGraphs implements RowsWatcher {
     clearTimeout(this.#unasked)
     if (parts.length > 0) this.#unasked = setTimeout(() => this.gone(TABLES), UNASKED_MS).unref()
     const shapes = new Map(parts.map((part) => [partName(part.route), shapeOf(part)]))
-    for (const [name, { shape }] of this.#held) if (shapes.get(name) !== shape) this.#free(name)
+    for (const [name, held] of this.#held) {
+      const isDue = held.failedAt !== undefined && performance.now() - held.failedAt >= AGAIN_MS
+      if (shapes.get(name) !== held.shape || isDue) this.#free(name)
+      else if (held.index?.status.state === 'failed') this.#fail(held)
+    }
     return parts.map((part) => {
       const held = this.#heldOf(part) ?? this.#hold(part)
       const wishes = [{ route: part.route, snapshot }, held.wish]
@@ -119,16 +125,18 @@ export class HeldGraphs implements RowsWatcher {
   }
 
   #bringUp(held: Held, part: Part, snapshot: Timestamp): void {
-    held.opening ??= held.entries.open(snapshot).then(() => {
-      if (this.#heldOf(part) === held) held.index = this.#indexOver(held.entries, specOf(part))
+    if (held.failedAt !== undefined) return
+    held.opening ??= held.entries.open(snapshot).then((isOpen) => {
+      if (this.#heldOf(part) !== held) return
+      if (isOpen) held.index = this.#indexOver(held.entries, specOf(part))
+      else this.#free(partName(part.route))
     })
     held.opening
       .then(() => held.entries.advance(snapshot))
       .catch((error: unknown) => {
-        if (held.hasFailed === undefined)
-          this.#warn(`index "${part.spec.name}" has no graph here: searches read its entries`, { err: error })
-        held.hasFailed = true
-        held.entries.close()
+        if (held.failedAt !== undefined) return
+        this.#warn(`index "${part.spec.name}" has no graph here: searches read its entries`, { err: error })
+        this.#fail(held)
       })
   }
 
@@ -141,9 +149,19 @@ export class HeldGraphs implements RowsWatcher {
   readonly #warn = (message: string, fields: Record<string, unknown> = {}): void =>
     this.#options.log.warn(fields, message)
 
+  #fail(held: Held): void {
+    held.failedAt = performance.now()
+    this.#end(held)
+  }
+
   #free(name: string): void {
-    const { entries, index, opening } = this.#held.get(name)!
+    this.#end(this.#held.get(name)!)
     this.#held.delete(name)
+  }
+
+  #end(held: Held): void {
+    const { entries, index, opening } = held
+    held.index = undefined
     entries.close()
     const closing = index
       ?.close(true)
@@ -159,7 +177,7 @@ export class HeldGraphs implements RowsWatcher {
     const { route } = errand
     const snapshot = atMost(route, errand.snapshot)
     const held = this.#heldOf(errand)
-    const index = held?.hasFailed === true ? undefined : held?.index
+    const index = held?.index
     const allow = errand.allow && RowList.of(errand.allow)
     let search: VectorSearch | undefined
     this.#searches.set(ending, route)
@@ -189,8 +207,8 @@ const specOf = ({ spec }: Part): VectorIndexSpec => ({ ...spec, distance: distan
 const shapeOf = ({ spec }: Part): string =>
   [spec.distanceSource, spec.dimensions, spec.quantization, spec.tenantColumns].join()
 
-function statusOf({ index, hasFailed }: Held): PartStatus | undefined {
-  if (hasFailed === true) return { ...statusOfAll([]), state: 'failed', calibrations: [] }
+function statusOf({ index, failedAt }: Held): PartStatus | undefined {
+  if (failedAt !== undefined) return { ...statusOfAll([]), state: 'failed', calibrations: [] }
   if (index === undefined) return undefined
   const { status } = index
   return { ...status, calibrations: index instanceof TenantIndex ? index.calibrations : [status.calibration] }

@@ -3,10 +3,11 @@ import { Graph } from './graph/graph.ts'
 import { GraphPool } from './graph/pool.ts'
 import type { Graphs } from './index-graph.ts'
 
-export function openGraphs(pool = new GraphPool()): Graphs {
+/** `memoryLeft`: where no statement bounds them. */
+export function openGraphs(pool = new GraphPool(), memoryLeft?: () => number): Graphs {
   return {
-    create: (spec, limits) => Graph.create(spec, limits, pool),
-    restore: (spec, limits, blocks) => Graph.restore(spec, limits, blocks, pool),
+    create: (spec, limits) => Graph.create(spec, { ...limits, memoryLeft }, pool),
+    restore: (spec, limits, blocks) => Graph.restore(spec, { ...limits, memoryLeft }, blocks, pool),
     close: () => pool.close(),
   }
 }

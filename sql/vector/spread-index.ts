@@ -3,6 +3,7 @@
  * is known of their sizes and recall is what the last round has brought.
  */
 import { coverAll, prefixSpan } from '../../storage/keys/map.ts'
+import type { Route } from '../../storage/kv/kv.ts'
 import type { Value } from '../types/value.ts'
 import { Calibration } from './calibration.ts'
 import { EntriesIndex } from './entries-index.ts'
@@ -54,7 +55,10 @@ export class SpreadIndex extends EntriesIndex {
 
   /** Undefined: no node can keep it. */
   #parts(): readonly ({ readonly status: PartStatus | undefined } | undefined)[] {
-    return this.#keepers.routesOf(this.spec).map((route) => this.#keepers.keepingOf(route))
+    const keepers = this.#keepers
+    // A new one gets its keeper in the next round.
+    const coming = (route: Route) => (keepers.nodesFor(route).length > 0 ? { status: undefined } : undefined)
+    return keepers.routesOf(this.spec).map((route) => keepers.keepingOf(route) ?? coming(route))
   }
 
   override get status(): VectorIndexStatus {

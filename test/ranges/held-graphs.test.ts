@@ -1,5 +1,6 @@
 /** A holder's graph of one range, over a store that the test writes as a range's log would. */
 import { expect, onTestFinished, test } from 'vitest'
+import { HeldEntries, HINTS_MAX } from '../../server/cluster/held-entries.ts'
 import { HeldGraphs } from '../../server/cluster/held-graphs.ts'
 import type { NodeState } from '../../server/cluster/options.ts'
 import type { Log } from '../../server/log.ts'
@@ -39,14 +40,14 @@ const PART: Part = {
   },
 }
 
-function holder() {
+function holder(memoryLeft?: () => number) {
   const engine = openMemoryEngine()
   const whereabouts = new Whereabouts()
   whereabouts.setHoldings([PART.route])
   const warnings: string[] = []
   const log = { warn: (_: object, message: string) => warnings.push(message) } as unknown as Log
   const graphs = new HeldGraphs(
-    { openGraphs: () => openGraphs(), log },
+    { openGraphs: () => openGraphs(undefined, memoryLeft), log },
     { engine } as unknown as NodeState,
     whereabouts,
   )
@@ -63,6 +64,7 @@ function holder() {
   const keep = (at: number, parts = [PART]) => graphs.keep({ kind: 'keep', snapshot: timestamp(at), parts })
   return {
     graphs,
+    warnings,
     apply,
     keep,
     put: (name: string, at: number, x: number) =>
@@ -117,4 +119,29 @@ test('a graph goes when it is not named, when its rows go, and when a write come
   expect(await search(10)).toBe('ba read')
   await ready(10)
   expect(await search(10)).toBe('ba graph')
+})
+
+test('a graph for which there is no memory is given up, and its entries are read', async () => {
+  const { apply, keep, search, warnings } = holder(() => 0)
+  await apply((batch) => {
+    for (let x = 1; x <= 2000; x++)
+      batch.put(entry(`b${String(x).padStart(4, '0')}`), timestamp(5), Buffer.concat([packed(x), Buffer.alloc(2)]))
+  })
+  await until(() => Promise.resolve(keep(10)[0]?.state === 'failed'))
+  expect(keep(10)[0]).toMatchObject({ state: 'failed', bytes: 0 })
+  expect(await search(10)).toMatch(/^b0001b0002.* read$/)
+  expect(warnings.splice(0)).toEqual([expect.stringContaining('is given up')])
+})
+
+test('hints are bounded, and none is taken for a snapshot that is being caught up with', async () => {
+  const entries = new HeldEntries(openMemoryEngine(), PART.route)
+  await entries.open(timestamp(10))
+  const advancing = entries.advance(timestamp(20))
+  expect(entries.heard(entry('a'), timestamp(15))).toBe(false)
+  await advancing
+  expect(entries.heard(entry('a'), timestamp(21))).toBe(true)
+  await entries.advance(timestamp(21))
+  let taken = 0
+  while (taken <= HINTS_MAX && entries.heard(entry(`b${taken}`), timestamp(22))) taken++
+  expect(taken).toBe(HINTS_MAX)
 })

@@ -73,7 +73,17 @@ const rangesIn = (plan: string): string[] =>
 beforeAll(async () => {
   for (const name of ['node1', 'node2', 'node3', 'node4']) {
     const mode = nodes.length > 0 ? ['--mode', 'replica', ...following(nodes[0]!)] : ['--mode', 'cluster']
-    const args = ['--name', name, '--threads', '1', '-c', 'alopex.balance=off', ...mode]
+    const args = [
+      '--name',
+      name,
+      '--region',
+      nodes.length > 0 ? 'far' : 'near',
+      '--threads',
+      '1',
+      '-c',
+      'alopex.balance=off',
+      ...mode,
+    ]
     nodes.push(await startAlopex({ args, env: { ALOPEX_TEST_RANGE_ROWS: '1700' } }))
   }
   await untilAnswer(nodes[0]!, 'select count(*) >= 3 from alopex_nodes where votes', [[true]])
@@ -103,6 +113,21 @@ test('each range of the entries is searched by one holder, in its graph', SLOW, 
   const [found, truth] = [await sql(nearest()), await exactly(nearest())]
   expect(found.filter((id) => truth.includes(id)).length).toBeGreaterThanOrEqual(8)
   await sql('reset hnsw.ef_search')
+})
+
+test('a function that searches is answered also where it cannot pause', SLOW, async () => {
+  await untilServed()
+  await sql(
+    `create function first_of() returns int language plpgsql as $$ begin return (${nearest('true', 1)}); end $$`,
+  )
+  await sql(`create function all_of() returns int[] language plpgsql as $$
+    declare id int; ids int[]; begin for id in ${nearest().replace('id', 'items.id')} loop ids := ids || id; end loop; return ids; end $$`)
+  const truth = await exactly(nearest())
+  await sql("set statement_timeout = '20s'")
+  expect(await sql('select first_of(), all_of()')).toEqual([truth[0], truth])
+  expect(await sql('select array_agg(first_of() order by i) from generate_series(1, 1) i')).toEqual([[truth[0]]])
+  expect(await sql('select array_agg(all_of() order by i) from generate_series(1, 1) i')).toEqual([[truth]])
+  await sql('reset statement_timeout')
 })
 
 test('a search sees its snapshot, its own writes, and nothing uncommitted', SLOW, async () => {
@@ -151,6 +176,47 @@ test('indexes by tenant, and of smaller elements, are spread too', SLOW, async (
   expect(await sql(rough)).toEqual(await exactly(rough))
   await sql('reset alopex.min_recall; drop index by_tenant, small')
   expect(await sql('select indexname::text from alopex_vector_indexes')).toEqual(['near'])
+})
+
+test('ranges of the entries are merged under writes, and under an old snapshot', SLOW, async () => {
+  // Ranges that were moved by hand are not merged: the cluster cuts these itself, and keeps them out of the coordinator's region.
+  await sql("create table wide (id int primary key, v vector(256)) with (alopex.regions = 'far')")
+  await sql('create index broad on wide using hnsw (v vector_l2_ops)')
+  for (const setting of ["range_size = '256kB'", 'balance = on']) await sql(`alter system set alopex.${setting}`)
+  const cuts = "select from alopex_jobs where kind = 'split' and relations = 'broad' and reason like 'it has%'"
+  for (let from = 0; (await sql(`select exists (${cuts} and state = 'done')`))[0] === false; from += 200) {
+    await sql(`insert into wide select i, array(select sin(i * j * 1.37 + j) from generate_series(1, 256) j)::vector
+      from generate_series(${from}, ${from + 199}) i`)
+    await sql('select pg_sleep(1)')
+  }
+  await sql("alter system set alopex.range_size = '1GB'")
+  await sql('analyze wide')
+  const untilBalanced = () => until(async () => (await sql('select balanced from alopex_sharding'))[0] === true)
+  await untilBalanced()
+  // Distances stand for their rows: some are equal.
+  const distance = "v <-> array_fill(0.1, '{256}')::vector"
+  const first = (limit: number, what = distance): string =>
+    `select ${what} from wide order by ${distance} limit ${limit}`
+  const doomed = await exactly(first(100, 'id'))
+  const parts = async (): Promise<number> => rangesIn(await planOf(first(10))).length
+  const truth = await exactly(first(1_000_000))
+  const before = rangesIn(await untilServed(first(10))).length
+  const reader = await connect(nodes[0]!)
+  await sql('begin isolation level repeatable read', reader)
+  expect(await sql(first(10), reader)).toEqual(truth.slice(0, 10))
+  await sql('alter system set alopex.balance_delay = 0')
+  let gone = 0
+  do {
+    if (gone < doomed.length) await sql(`delete from wide where id = ${doomed[gone++]}`)
+    expect(await sql(first(10))).toEqual(truth.slice(gone, gone + 10))
+    expect(await sql('select state from alopex_vector_indexes')).not.toContain('failed')
+  } while ((await parts()) === before)
+  await untilBalanced()
+  expect(rangesIn(await untilServed(first(10))).length).toBeLessThan(before)
+  expect(await sql(first(truth.length))).toEqual(truth.slice(gone))
+  expect(await sql(first(10), reader)).toEqual(truth.slice(0, 10))
+  await sql('commit', reader)
+  await sql('alter system set alopex.balance = off')
 })
 
 test('a silent holder, and a dead one, are made up for; so is the coordinator', SLOW, async () => {

@@ -141,18 +141,20 @@ function* nearest(site: Site, x: Execution): Steps {
   if (plan.others && (plan.nulls === 'first' || plan.nans === 'first')) {
     yield* site.exact(run, { rows: yield* leftOut(site, x, tenant), firstOnly: true })
   }
-  const mayWait = x.kept.get(MUST_NOT_WAIT) !== true
-  if (mayWait) {
+  if (mayWait(x)) {
     if (fits && index.coming !== undefined) yield* settled(index.coming)
     if (x.crowded()) yield SLICE_OVER
   }
-  if (fits && (mayWait || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
+  if (fits && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
     const isComplete = yield* searched(site, run, index, tenant)
     if (isComplete) return
   }
   note(run, 'Search Method', 'exact scan')
   yield* site.exact(run)
 }
+
+/** In a subquery or a function that has to answer at once, a wait would have the statement begin anew, and wait again, for ever. */
+const mayWait = (x: Execution): boolean => x.kept.get(MUST_NOT_WAIT) !== true && x.context.mustAnswer !== true
 
 /** Keys of the rows whose vectors the index leaves out. */
 function* leftOut(site: Site, x: Execution, tenant: Key | undefined): Generator<Pause, RowList, undefined> {
@@ -245,7 +247,7 @@ function* searched(
   try {
     for (let answers = 0; !ended; answers++) {
       const next = search.next()
-      if (next instanceof Promise && x.kept.get(MUST_NOT_WAIT) === true) return false
+      if (next instanceof Promise && !mayWait(x)) return false
       const answer: Hits | undefined = next instanceof Promise ? yield* settled(next) : next
       if (answer === undefined) break
       const hits = seen === undefined ? answer : without(answer, seen)

@@ -55,6 +55,8 @@ export interface GraphSpec {
 export interface GraphLimits {
   /** What the graph may take, all included; at most 4 GiB are used. Beyond it `append` throws 53200. */
   readonly bytesMax: number
+  /** Bytes that the process can spare: `append` throws 53200 too when it would grow by more. */
+  readonly memoryLeft?: (() => number) | undefined
 }
 
 export interface GraphSearchOptions {
@@ -114,6 +116,7 @@ export class Graph {
   readonly #inside: Inside
   readonly #layout: Layout
   readonly #bytesMax: number
+  readonly #memoryLeft: GraphLimits['memoryLeft']
   #upperUsed = 0
   /** Of the present buffer: made anew when the memory grows. */
   #bytes = new Uint8Array(0)
@@ -163,9 +166,10 @@ export class Graph {
     }
   }
 
-  private constructor(spec: GraphSpec, { bytesMax }: GraphLimits, pool: GraphPool | undefined) {
+  private constructor(spec: GraphSpec, { bytesMax, memoryLeft }: GraphLimits, pool: GraphPool | undefined) {
     this.spec = spec
     this.#bytesMax = bytesMax
+    this.#memoryLeft = memoryLeft
     const layout = layoutOf(spec, bytesMax, 1 + (pool?.size ?? 0))
     this.#layout = layout
     let memory: WebAssembly.Memory
@@ -574,10 +578,13 @@ export class Graph {
       this.#layout.pagesMax,
       Math.max(Math.ceil(end / PAGE), pages + 16, Math.ceil(pages * 1.125)),
     )
+    const refusal = () =>
+      sqlError('53200', 'out of memory', { detail: `Failed on request of ${wanted - pages} pages for a graph.` })
+    if ((this.#memoryLeft?.() ?? Infinity) < (wanted - pages) * PAGE) throw refusal()
     try {
       memory.grow(wanted - pages)
     } catch {
-      throw sqlError('53200', 'out of memory', { detail: `Failed on request of ${wanted - pages} pages for a graph.` })
+      throw refusal()
     }
     this.#look()
   }
