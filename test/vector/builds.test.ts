@@ -1,6 +1,10 @@
 /** Builds of vector indexes beside others' work: progress, cancel, CONCURRENTLY under writers, memory; large commits; VACUUM. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Embedded, openEmbedded } from '../session/embedded.ts'
+import { isCluster } from '../support/target.ts'
+
+/** In a cluster the holders build graphs when they will, and no statement waits for them (docs/ranges.md). */
+const alone = test.skipIf(isCluster)
 
 let db: Embedded
 beforeEach(async () => {
@@ -54,7 +58,7 @@ test('pg_stat_progress_create_index tells how far a build is', async () => {
   await bothWays()
 })
 
-test('a build that is cancelled leaves nothing, a REINDEX that is leaves the index as it was', async () => {
+alone('a build that is cancelled leaves nothing, a REINDEX that is leaves the index as it was', async () => {
   await db.ask(fill(1, 8000))
   const cancelled = 'ERROR 57014: canceling statement due to user request'
   const session = await db.session()
@@ -80,7 +84,7 @@ test('a build that is cancelled leaves nothing, a REINDEX that is leaves the ind
   }
 })
 
-test('CREATE INDEX CONCURRENTLY while others write: ready and whole when it ends', async () => {
+alone('CREATE INDEX CONCURRENTLY while others write: ready and whole when it ends', async () => {
   await db.ask(fill(1, 5000))
   let going = true
   let seed = 1
@@ -129,7 +133,7 @@ test('CREATE INDEX CONCURRENTLY while others write: ready and whole when it ends
   }
 })
 
-test('what stops CREATE INDEX CONCURRENTLY leaves an index that is not valid, and no graph', async () => {
+alone('what stops CREATE INDEX CONCURRENTLY leaves an index that is not valid, and no graph', async () => {
   await db.ask(fill(1, 9000))
   await db.ask(`set maintenance_work_mem = '1MB'`)
   expect(await db.ask('create index concurrently i on t using hnsw (v vector_l2_ops)')).toContain('ERROR 53200')
@@ -170,7 +174,7 @@ test('a table that is filled after its index is measured too', async () => {
     .toBe('0|t|t\nSELECT 1')
 })
 
-test('VACUUM builds a graph anew that has some dead slots', async () => {
+alone('VACUUM builds a graph anew that has some dead slots', async () => {
   await db.ask(fill(1, 900))
   await db.ask('create index i on t using hnsw (v vector_l2_ops)')
   await db.ask('delete from t where id % 10 = 0')
