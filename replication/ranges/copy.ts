@@ -1,4 +1,8 @@
-/** One attempt to fetch a range's pages (pages.ts) from another node. Each is asked for when the one before it is written. */
+/**
+ * One attempt to fetch a range's pages (pages.ts) from another node. Each is asked for when the one before it is written.
+ *
+ * A copy gives way to commits. Each page waits for the disk as they do, and then as long again: the slower they get, the slower it goes.
+ */
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { RangeEntry } from '../../storage/router/directory.ts'
@@ -9,6 +13,7 @@ import type { CopiedPage, Cursor, PageWanted } from './messages.ts'
 const AGAIN_LOOKS = 3
 /** The giver may be dead, behind, or without rows itself. */
 const PATIENT_LOOKS = 10
+const REST_MS_MAX = 200
 
 export interface Copied {
   readonly snapshot: Snapshot
@@ -37,10 +42,14 @@ export class Copy {
     const first = await this.#fetch(undefined)
     if (first === undefined) return undefined
     await clear()
+    const { clock, engine } = this.#host
     for (let page: CopiedPage | undefined = first; !this.#isCancelled && page?.making === first.making; ) {
       const next: Promise<CopiedPage | undefined> | undefined = page.next && this.#fetch(page.next)
-      await this.#host.engine.write(WriteBatch.over(page.data), 'buffered')
+      const began = clock.now()
+      await engine.write(WriteBatch.over(page.data), next === undefined ? 'buffered' : 'synced')
       if (next === undefined) return this.#isCancelled ? undefined : { snapshot: first.snapshot!, term: page.term }
+      const restMs = Math.max(0, Math.min(clock.now() - began, REST_MS_MAX))
+      if (!this.#isCancelled) await new Promise<void>((resolve) => clock.after(restMs, resolve))
       page = await next
     }
     return undefined
