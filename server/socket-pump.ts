@@ -40,6 +40,10 @@ interface NativePump {
   arrived?(): boolean
   readNow?(): boolean
   linger?(): void
+  sendSoon?(): void
+  useSender?(onCrowded: () => void): void
+  /** Peer, bytes, peer, bytes … */
+  unsent?(): readonly (number | Buffer)[]
   avoidHugePages?(): void
 }
 interface NativeModule extends Partial<TextMemory> {
@@ -60,6 +64,9 @@ const LOOP_BYTES_MAX = 192
  * this. Fewer: more changes between server and clients.
  */
 const TOGETHER_MAX = 8
+/** The sender starts when so much of a core is free, and stops below that: without one it costs a tenth instead of gaining it. */
+const SENDER_CORES = { start: 0.3, stop: 0.15 }
+const CORES_LOOK_MS = 200
 
 /** Words of the control buffer, as in native/pump.cc. */
 const SLAB_USED = 0
@@ -67,6 +74,9 @@ const READS = 1
 const OUTBOX_USED = 2
 const ENTRIES = 3
 const LEFT_OVER = 4
+const HANDED_OVER = 5
+const UNSENT = 6
+const HAS_CORE = 7
 const READS_AT = 8
 const OUT_AT = READS_AT + 3 * 256
 const CONTROL_WORDS = OUT_AT + 3 * 256
@@ -174,7 +184,7 @@ class SocketPump {
     let at = words[OUTBOX_USED]!
     if (entries === 0) this.#outboxes++
     else if (pumped.outbox === this.#outboxes || at + length > OUTBOX_BYTES) {
-      this.send()
+      this.#sendSoon()
       if (pumped.socket.writableLength > 0) {
         pumped.socket.write(Buffer.from(bytes.subarray(0, length)))
         return
@@ -192,7 +202,7 @@ class SocketPump {
     words[entry + 2] = length
     words[OUTBOX_USED] = at + length
     words[ENTRIES] = entries + 1
-    if (entries + 1 >= this.#together) this.send()
+    if (entries + 1 >= this.#together) this.#sendSoon()
   }
 
   sendNow(pumped: PumpedSocket, bytes: Buffer, length: number): boolean {
@@ -204,15 +214,40 @@ class SocketPump {
     return socket.writableLength === 0
   }
 
+  /** Afterwards every answer is with the kernel or with its socket. */
   send(): void {
-    if (this.#words[ENTRIES] === 0) return
+    if (this.#words[ENTRIES] === 0 && this.#words[HANDED_OVER] === 0) return
     this.native.send()
-    if (this.#words[LEFT_OVER]! > 0) this.#onLeftOver()
+    this.#onLeftOver()
+  }
+
+  /** Or with the sender. */
+  #sendSoon(): void {
+    if (this.#words[ENTRIES] === 0) return
+    if (this.native.sendSoon === undefined) this.native.send()
+    else this.native.sendSoon()
+    this.#onLeftOver()
+  }
+
+  useSender(freeCores: () => number): void {
+    let lookedAt = 0
+    this.native.useSender?.(() => {
+      const now = performance.now()
+      if (now - lookedAt < CORES_LOOK_MS) return
+      lookedAt = now
+      this.#words[HAS_CORE] = Number(freeCores() >= SENDER_CORES[this.#words[HAS_CORE] === 0 ? 'start' : 'stop'])
+    })
   }
 
   #onLeftOver(): void {
     const words = this.#words
+    if (words[UNSENT]! > 0) {
+      const unsent = this.native.unsent!()
+      for (let at = 0; at < unsent.length; at += 2)
+        this.#sockets[unsent[at] as number]!.socket.write(unsent[at + 1] as Buffer)
+    }
     const entries = words[LEFT_OVER]!
+    if (entries === 0) return
     words[LEFT_OVER] = 0
     for (let i = 0; i < entries; i++) {
       const entry = OUT_AT + 3 * i
@@ -236,7 +271,7 @@ class SocketPump {
       this.#take()
       this.#deliver()
     }
-    this.send()
+    this.#sendSoon()
   }
 
   #take(): void {
@@ -292,8 +327,14 @@ export const hasArrivals = (): boolean => loadPump()?.arrived === true
 /** Answers what clients have sent from the middle of another's work; who has to wait goes on when that is over. */
 export const serveArrivals = (): void => loadPump()?.serveNow()
 
-/** There is a core to spare: the thread stays awake a moment for a lone client that keeps asking (native/lingering.h). */
-export const lingerForLoneClients = (): void => loadPump()?.native.linger?.()
+/**
+ * There is more than one core. This thread stays awake a moment for a lone client that keeps asking (native/lingering.h), and while
+ * several keep it busy, another one sends their answers (native/sender.h).
+ */
+export function useSpareCore(freeCores: () => number): void {
+  loadPump()?.native.linger?.()
+  loadPump()?.useSender(freeCores)
+}
 
 /** From now on the process gets none: not for its heap, nor for the store (native/heap_pages.cc). */
 export const avoidHugePages = (): void => loadPump()?.native.avoidHugePages?.()

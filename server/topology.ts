@@ -45,7 +45,8 @@ import { limitLog } from './log-limit.ts'
 import { memoryLeft } from './memory.ts'
 import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
-import { hasArrivals, lingerForLoneClients, serveArrivals } from './socket-pump.ts'
+import { hasArrivals, serveArrivals, useSpareCore } from './socket-pump.ts'
+import { freeCoresMeter } from './threads/cores.ts'
 import { workerThreads } from './threads/workers.ts'
 import { PASSING, writingTeller } from './writing.ts'
 
@@ -60,7 +61,7 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     nodeOptions: () => nodeOptions(config, log, configuration, steering),
     openAlone: () => openSingleNode(config, log, configuration, steering),
   })
-  if (config.threads > 1) lingerForLoneClients()
+  if (config.threads > 1) useSpareCore(freeCoresMeter())
   // A folder remembers its cluster, whatever it is started with.
   const identity = readIdentity(resolve(config.data))
   steering.name = identity?.name

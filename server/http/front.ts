@@ -83,7 +83,7 @@ export class Front extends Duplex implements Pumped {
   readonly #repeated = (answer: string): void => {
     if (this.destroyed || !this.#socket.writable) return
     const bytes = Buffer.from(answer)
-    if (this.#pumped === undefined) this.#socket.write(bytes)
+    if (this.#pumped === undefined || this.#socket.writableLength > 0) this.#socket.write(bytes)
     else this.#pumped.send(bytes, bytes.length)
     this.#hasRepeated = true
     this.#state = 'between requests'

@@ -4,25 +4,24 @@
 //     check    one call: JavaScript answers all of them; the answers lie in the outbox, entries of `control` too; they are sent
 //     prepare  what came into the outbox since (from promises, timers) is sent before the loop waits
 //
-// Several answers are sent by one system call (see Submission): each one wakes a client, and a client that is woken on this
+// Several answers are sent by one system call (submission.h): each one wakes a client, and a client that is woken on this
 // processor would take it from the server at once, in the middle of the turn. What the kernel does not take goes back to
-// JavaScript, which gives it to Node's own stream; so do errors and the end of input.
+// JavaScript, which gives it to Node's own stream; so do errors and the end of input. A busy thread may leave the sending to
+// another one (sender.h).
 //
 // Sockets are duplicates of the descriptors that Node owns: one that Node has closed can never be another file's here.
 //
 //     control, u32 each:  0 slab bytes used   1 reads   2 outbox bytes used   3 outbox entries   4 entries left over
+//                         5 the sender has been given answers since it last finished   6 peers of which it has left bytes over
+//                         7 a core is free for it
 //     from kReadsAt       reads: peer, start in the slab, bytes (0: the end of its input, or an error)
 //     from kOutAt         outbox: peer, start, bytes; after sending the entries left over, from the first on
 #define NAPI_VERSION 8
 #include <errno.h>
 #include <fcntl.h>
-#ifdef __linux__
-#include <linux/aio_abi.h>
-#endif
 #include <node_api.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -33,12 +32,17 @@
 
 #include "heap_pages.h"
 #include "lingering.h"
+#include "sender.h"
+#include "submission.h"
 #include "text.h"
 
 namespace {
 
-enum Word { kSlabUsed, kReads, kOutboxUsed, kEntries, kLeftOver };
-constexpr uint32_t kReadsMax = 256, kEntriesMax = 256;
+using alopex::SendNow;
+using alopex::Submission;
+
+enum Word { kSlabUsed, kReads, kOutboxUsed, kEntries, kLeftOver, kHandedOver, kUnsent, kHasCore };
+constexpr uint32_t kReadsMax = 256, kEntriesMax = Submission::kWritesMax;
 constexpr uint32_t kReadsAt = 8, kOutAt = kReadsAt + 3 * kReadsMax;
 constexpr uint32_t kControlWords = kOutAt + 3 * kEntriesMax;
 constexpr size_t kReadBytesMax = 64 * 1024;  // of one socket in a turn
@@ -55,98 +59,32 @@ struct Peer {
   int fd;
 };
 
-// Several writes in one system call. Linux runs the writes of io_submit one after the other before it returns when the
-// descriptors do not block (which is why it is not used for files here); the results lie in memory that is shared with
-// the kernel. Where it cannot be had, the answers are sent one by one.
-class Submission {
- public:
-#ifdef __linux__
-  ~Submission() {
-    if (context_) syscall(SYS_io_destroy, context_);
-  }
-  bool Usable() {
-    if (!tried_) {
-      tried_ = true;
-      if (syscall(SYS_io_setup, kEntriesMax, &context_) != 0) context_ = 0;
-      if (context_ && Ring()->magic != kMagic) usable_ = false;
-    }
-    return context_ && usable_;
-  }
-  void Add(int fd, const char* bytes, uint32_t size) {
-    iocb* write = &writes_[count_];
-    memset(write, 0, sizeof *write);
-    write->aio_data = count_;
-    write->aio_lio_opcode = IOCB_CMD_PWRITE;
-    write->aio_fildes = static_cast<uint32_t>(fd);
-    write->aio_buf = reinterpret_cast<uint64_t>(bytes);
-    write->aio_nbytes = size;
-    list_[count_] = write;
-    results_[count_++] = 0;
-  }
-  // Runs what was added; then Sent(i) is what the kernel took of the i-th: 0 also for an error.
-  void Run() {
-    const long run = syscall(SYS_io_submit, context_, count_, list_);
-    if (run < 0) usable_ = false;
-    Header* ring = Ring();
-    long seen = 0;
-    uint32_t head = ring->head;
-    const uint32_t tail = __atomic_load_n(&ring->tail, __ATOMIC_ACQUIRE);
-    for (; head != tail; head = (head + 1) % ring->entries, seen++) Take(ring->events[head]);
-    __atomic_store_n(&ring->head, head, __ATOMIC_RELEASE);
-    for (io_event event; seen < run; seen++) {  // nothing, as long as the kernel does as said above
-      while (syscall(SYS_io_getevents, context_, 1, 1, &event, nullptr) < 0 && errno == EINTR);
-      Take(event);
-      usable_ = false;
-    }
-    count_ = 0;
-  }
-  uint32_t Sent(uint32_t i) const { return results_[i]; }
-
- private:
-  // The kernel's completion ring (struct aio_ring in its fs/aio.c; liburing's predecessor libaio reads it the same way).
-  struct Header {
-    uint32_t id, entries, head, tail, magic, compatible, incompatible, bytes;
-    io_event events[1];
-  };
-  static constexpr uint32_t kMagic = 0xa10a10a1;
-  void Take(const io_event& event) { results_[event.data] = event.res < 0 ? 0 : static_cast<uint32_t>(event.res); }
-  Header* Ring() const { return reinterpret_cast<Header*>(context_); }
-
-  aio_context_t context_ = 0;
-  bool tried_ = false, usable_ = true;
-  uint32_t count_ = 0;
-  iocb writes_[kEntriesMax];
-  iocb* list_[kEntriesMax];
-  uint32_t results_[kEntriesMax];
-#else
-  bool Usable() { return false; }
-  void Add(int, const char*, uint32_t) {}
-  void Run() {}
-  uint32_t Sent(uint32_t) const { return 0; }
-#endif
-};
-
 struct Pump {
   napi_env env;
   uv_loop_t* loop;
   uv_check_t check;
   uv_prepare_t prepare;
+  uv_async_t has_unsent;
   napi_async_cleanup_hook_handle cleanup = nullptr;
   uint32_t* control = nullptr;
   char* outbox = nullptr;
   char* slab = nullptr;
   size_t slab_bytes = 0;
   napi_ref keep_control = nullptr, keep_outbox = nullptr, keep_slab = nullptr, on_reads = nullptr, on_left_over = nullptr;
+  napi_ref on_crowded = nullptr;
   std::vector<Peer*> peers;
   std::vector<uint32_t> free_ids;
   const char* stack = nullptr;  // where the event loop's own frames lie
   std::vector<pollfd> readable;
-  uint32_t handles = 2;  // of libuv, not closed yet
+  uint32_t handles = 3;  // of libuv, not closed yet
   bool closing = false;
   Submission submission;
   uint64_t turns = 0;  // that have read something
   bool may_linger = false;
   alopex::Lingering lingering;
+  alopex::Crowding crowding;
+  alopex::Sender sender;
+  alopex::Sender::Unsent unsent;
 };
 
 bool IsClosing(const Peer* peer) { return uv_is_closing(reinterpret_cast<const uv_handle_t*>(&peer->poll)); }
@@ -168,14 +106,6 @@ void ReadFrom(uv_poll_t* handle, int status, int) {
   entry[1] = control[kSlabUsed];
   entry[2] = static_cast<uint32_t>(got);
   control[kSlabUsed] += static_cast<uint32_t>(got);
-}
-
-// Node ignores SIGPIPE, so that a write to a client that has gone is an error like any other.
-uint32_t SendNow(int fd, const char* bytes, size_t size) {
-  ssize_t sent;
-  do sent = send(fd, bytes, size, MSG_DONTWAIT);
-  while (sent < 0 && errno == EINTR);
-  return sent < 0 ? 0 : static_cast<uint32_t>(sent);
 }
 
 // Sends the outbox, which has one entry for a peer at most; true when something is left over for JavaScript.
@@ -223,8 +153,41 @@ void Call(Pump* pump, napi_ref function) {
   napi_close_handle_scope(env, scope);
 }
 
+// False: it is time to finish.
+bool HandOver(Pump* pump) {
+  uint32_t* control = pump->control;
+  const bool has_room = pump->sender.Give(control[kEntries], [&](uint32_t i) {
+    const uint32_t* entry = control + kOutAt + 3 * i;
+    return alopex::Sender::Answer{entry[0], pump->peers[entry[0]]->fd, pump->outbox + entry[1], entry[2]};
+  });
+  control[kEntries] = control[kOutboxUsed] = 0;
+  control[kHandedOver] = 1;
+  return has_room;
+}
+
+// As SendOutbox, behind what the sender has; what is left over is then in `unsent`.
+bool SendAll(Pump* pump) {
+  if (pump->control[kHandedOver] == 0) return SendOutbox(pump);
+  HandOver(pump);
+  pump->unsent = pump->sender.Finish();
+  pump->control[kHandedOver] = 0;
+  pump->control[kUnsent] = static_cast<uint32_t>(pump->unsent.size());
+  return !pump->unsent.empty();
+}
+
+// The same, or by the sender.
+bool SendSoon(Pump* pump) {
+  const bool is_for_sender = pump->control[kHasCore] != 0 && pump->crowding.IsCrowded() && pump->sender.Start(&pump->has_unsent);
+  return is_for_sender && HandOver(pump) ? false : SendAll(pump);
+}
+
 void SendAndTell(Pump* pump) {
-  if (pump->control[kEntries] > 0 && SendOutbox(pump)) Call(pump, pump->on_left_over);
+  if (pump->control[kEntries] > 0 && SendSoon(pump)) Call(pump, pump->on_left_over);
+}
+
+void SenderHasUnsent(uv_async_t* handle) {
+  auto* pump = static_cast<Pump*>(handle->data);
+  if (SendAll(pump)) Call(pump, pump->on_left_over);
 }
 
 void AfterPoll(uv_check_t* handle) {
@@ -232,7 +195,9 @@ void AfterPoll(uv_check_t* handle) {
   if (pump->control[kReads] == 0) return;
   if (++pump->turns == kBusyTurns) NoteBusyHeap();
   if (pump->may_linger) pump->lingering.Read(pump->control[kReads], pump->control[kReadsAt]);
+  const bool is_crowded = pump->on_crowded && pump->crowding.Read(pump->loop, pump->control[kReads], pump->control[kReadsAt]);
   Call(pump, pump->on_reads);
+  if (is_crowded) Call(pump, pump->on_crowded);
   SendAndTell(pump);
 }
 
@@ -286,6 +251,13 @@ struct Arguments {
     return peer && !IsClosing(peer) ? peer : nullptr;
   }
 };
+
+// For a function without arguments.
+Pump* PumpOf(napi_env env, napi_callback_info info) {
+  void* data = nullptr;
+  napi_get_cb_info(env, info, nullptr, nullptr, nullptr, &data);
+  return static_cast<Pump*>(data);
+}
 
 void Keep(napi_env env, napi_ref* reference, napi_value value) {
   if (*reference) napi_delete_reference(env, *reference);
@@ -344,7 +316,7 @@ void Release(Peer* peer) {
   });
 }
 
-// detach(peer): lets the socket go. The number is another's only in a later turn. The outbox must have nothing for it.
+// detach(peer): lets the socket go. The number is another's only in a later turn. Outbox and sender must have nothing for it.
 napi_value Detach(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   Peer* peer = in.PeerAt(0);
@@ -369,11 +341,38 @@ napi_value Read(napi_env env, napi_callback_info info) {
 
 // send(): the outbox; the left-over entries are then in `control`.
 napi_value Send(napi_env env, napi_callback_info info) {
-  void* data = nullptr;
-  size_t count = 0;
-  napi_get_cb_info(env, info, &count, nullptr, nullptr, &data);
-  SendOutbox(static_cast<Pump*>(data));
+  SendAll(PumpOf(env, info));
   return nullptr;
+}
+
+// sendSoon(): the same, but the answers may not have left when it returns.
+napi_value MaySendLater(napi_env env, napi_callback_info info) {
+  SendSoon(PumpOf(env, info));
+  return nullptr;
+}
+
+// useSender(onCrowded): from now on another thread may send (sender.h). The function says in `control` whether a core is free.
+napi_value UseSender(napi_env env, napi_callback_info info) {
+  Arguments in(env, info);
+  Keep(env, &in.pump->on_crowded, in.values[0]);
+  return nullptr;
+}
+
+// unsent(): what the sender has left over: peer, bytes, peer, bytes …
+napi_value TakeUnsent(napi_env env, napi_callback_info info) {
+  Pump* pump = PumpOf(env, info);
+  napi_value list, value;
+  napi_create_array(env, &list);
+  uint32_t at = 0;
+  for (const auto& [peer, bytes] : pump->unsent) {
+    napi_create_uint32(env, peer, &value);
+    napi_set_element(env, list, at++, value);
+    napi_create_buffer_copy(env, bytes.size(), bytes.data(), nullptr, &value);
+    napi_set_element(env, list, at++, value);
+  }
+  pump->unsent.clear();
+  pump->control[kUnsent] = 0;
+  return list;
 }
 
 // sendBytes(peer, buffer, bytes): how many the kernel took.
@@ -410,22 +409,16 @@ napi_value MayLinger(napi_env env, napi_callback_info info) {
 
 // arrived(): whether the event loop would have something to serve now.
 napi_value Arrived(napi_env env, napi_callback_info info) {
-  void* data = nullptr;
-  size_t count = 0;
-  napi_get_cb_info(env, info, &count, nullptr, nullptr, &data);
   napi_value result;
-  napi_get_boolean(env, HasArrivals(static_cast<Pump*>(data)), &result);
+  napi_get_boolean(env, HasArrivals(PumpOf(env, info)), &result);
   return result;
 }
 
 // readNow(): what sockets have is read in the middle of a turn, as the event loop would; whether there was anything. Nothing is
 // read where much of the stack is in use: whoever is answered there needs some.
 napi_value ReadNow(napi_env env, napi_callback_info info) {
-  void* data = nullptr;
-  size_t count = 0;
-  napi_get_cb_info(env, info, &count, nullptr, nullptr, &data);
-  auto* pump = static_cast<Pump*>(data);
-  const ptrdiff_t used = pump->stack - reinterpret_cast<const char*>(&count);
+  Pump* pump = PumpOf(env, info);
+  const ptrdiff_t used = pump->stack - reinterpret_cast<const char*>(&pump);
   if (pump->stack && used < kStackMax) {
     pump->readable.clear();
     for (Peer* peer : pump->peers) {
@@ -447,11 +440,13 @@ napi_value ReadNow(napi_env env, napi_callback_info info) {
 void CleanUp(napi_async_cleanup_hook_handle, void* data) {
   auto* pump = static_cast<Pump*>(data);
   pump->closing = true;
+  pump->sender.Stop();
   for (Peer* peer : pump->peers) {
     if (peer && !IsClosing(peer)) Release(peer);
   }
   uv_close(reinterpret_cast<uv_handle_t*>(&pump->check), [](uv_handle_t* h) { Forget(static_cast<Pump*>(h->data)); });
   uv_close(reinterpret_cast<uv_handle_t*>(&pump->prepare), [](uv_handle_t* h) { Forget(static_cast<Pump*>(h->data)); });
+  uv_close(reinterpret_cast<uv_handle_t*>(&pump->has_unsent), [](uv_handle_t* h) { Forget(static_cast<Pump*>(h->data)); });
 }
 
 // open(control, outbox, onReads, onLeftOver): an object of functions.
@@ -469,11 +464,13 @@ napi_value Open(napi_env env, napi_callback_info info) {
   napi_get_uv_event_loop(env, &pump->loop);
   uv_check_init(pump->loop, &pump->check);
   uv_prepare_init(pump->loop, &pump->prepare);
-  pump->check.data = pump->prepare.data = pump;
+  uv_async_init(pump->loop, &pump->has_unsent, SenderHasUnsent);
+  pump->check.data = pump->prepare.data = pump->has_unsent.data = pump;
   uv_check_start(&pump->check, AfterPoll);
   uv_prepare_start(&pump->prepare, BeforePoll);
   uv_unref(reinterpret_cast<uv_handle_t*>(&pump->check));
   uv_unref(reinterpret_cast<uv_handle_t*>(&pump->prepare));
+  uv_unref(reinterpret_cast<uv_handle_t*>(&pump->has_unsent));
   napi_add_async_cleanup_hook(env, CleanUp, pump, &pump->cleanup);
 
   napi_value result;
@@ -484,6 +481,7 @@ napi_value Open(napi_env env, napi_callback_info info) {
   } functions[] = {{"attach", Attach}, {"detach", Detach},       {"read", Read},
                    {"send", Send},     {"sendBytes", SendBytes}, {"slab", Slab},
                    {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger},
+                   {"sendSoon", MaySendLater}, {"useSender", UseSender}, {"unsent", TakeUnsent},
                    {"avoidHugePages", NoHugePages}};
   for (const auto& f : functions) {
     napi_value function;

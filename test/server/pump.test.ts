@@ -1,7 +1,9 @@
-/** Whoever reads and writes the sockets, the pump or Node's streams: nothing is lost, doubled or out of order. */
+/** Whoever reads and writes the sockets, the pump, its sender or Node's streams: nothing is lost, doubled or out of order. */
 import { once } from 'node:events'
+import { readdirSync, readFileSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { pumpIsBuilt } from '../../server/socket-pump.ts'
+import { pumpIsBuilt, useSpareCore } from '../../server/socket-pump.ts'
 import { eventually, type Served, serveFake } from './fixture.ts'
 import * as raw from './raw-client.ts'
 import { RawClient } from './raw-client.ts'
@@ -30,10 +32,37 @@ async function lines(client: RawClient, count: number): Promise<string[]> {
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
-describe.each([{ pump: true }, { pump: false }])('pump: $pump', ({ pump }) => {
+/** Clients of another listener keep this thread busy, so that its answers go to the sender. Gives what ends that. */
+async function crowd(): Promise<() => Promise<void>> {
+  useSpareCore(() => 1)
+  const { port, listener } = await serveFake({ pump: true })
+  let isOver = false
+  const asking = Array.from({ length: 4 }, async () => {
+    const client = await echoClient(port)
+    for (let i = 0; !isOver; i++) {
+      client.send(asked(`${i}`))
+      expect(await lines(client, 4)).toEqual(answered(`${i}`))
+    }
+    client.close()
+  })
+  const names = () => readdirSync('/proc/self/task').map((id) => readFileSync(`/proc/self/task/${id}/comm`, 'utf8'))
+  if (process.platform === 'linux') await eventually(() => names().includes('alopex-sender\n'))
+  return async () => {
+    isOver = true
+    await Promise.all(asking)
+    await listener.close(0)
+  }
+}
+
+describe.each([
+  { pump: true, isCrowded: false },
+  { pump: false, isCrowded: false },
+  { pump: true, isCrowded: true },
+])('pump: $pump, crowded: $isCrowded', ({ pump, isCrowded }) => {
   let served: Served
   beforeAll(async () => {
     served = await serveFake({ pump })
+    return isCrowded ? crowd() : undefined
   })
   afterAll(() => served.listener.close(0))
 
@@ -92,6 +121,19 @@ describe.each([{ pump: true }, { pump: false }])('pump: $pump', ({ pump }) => {
     await sending
     expect(sent).toBe(texts.length)
     for (const client of [slow, other]) client.close()
+  })
+
+  test('so do short ones, when it fills up one by one', async () => {
+    const slow = await echoClient(served.port)
+    slow.socket.pause()
+    const texts = Array.from({ length: 3000 }, (_, i) => `${i}:`.padEnd(3900, 'x'))
+    for (const text of texts) {
+      slow.send(asked(text))
+      await setImmediate()
+    }
+    slow.socket.resume()
+    for (const text of texts) expect(await lines(slow, 4)).toEqual(answered(text))
+    slow.close()
   })
 
   test('several answers to one client in one turn', async () => {
