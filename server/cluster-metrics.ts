@@ -3,9 +3,9 @@
  * names of nodes and kinds of jobs: never a range's number, of which there is no end.
  */
 import { Counter, Gauge, type Registry } from 'prom-client'
-import type { ClusterFigures, ClusterNode } from '../sql/session/cluster.ts'
+import type { ClusterFigures, ClusterNode } from '../sql/session/nodes/cluster.ts'
+import type { JobCounts, NodeShare, Overview } from '../sql/session/nodes/sharding.ts'
 import type { Database } from '../sql/session/session.ts'
-import type { JobCounts, NodeShare, Overview } from '../sql/session/sharding.ts'
 
 type Sample = readonly [labels: Readonly<Record<string, string>>, value: number | boolean | undefined]
 interface Samples {

@@ -8,8 +8,8 @@
  *                    auto_rebalance         alopex.balance: whether a new distributed cluster balances itself
  */
 import { SERVER_TIMING, type Timing, ticksOf } from '../replication/raft/timing.ts'
-import type { ReplicationPolicy } from '../sql/session/cluster.ts'
-import { KV_SHARDS, KV_SHARDS_MAX, SHARDING } from '../sql/session/settings-cluster.ts'
+import type { ReplicationPolicy } from '../sql/session/nodes/cluster.ts'
+import { KV_SHARDS, KV_SHARDS_MAX, SHARDING } from '../sql/session/settings/cluster.ts'
 
 export const POLICY_OF_LEVEL: Readonly<Record<string, ReplicationPolicy>> = {
   one: 'async',

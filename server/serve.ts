@@ -7,7 +7,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { Database } from '../sql/session/session.ts'
-import { SessionSettings } from '../sql/session/settings.ts'
+import { SessionSettings } from '../sql/session/settings/settings.ts'
 import { zoneRules } from '../sql/types/datetime/zones.ts'
 import { listenAll, listenForMetrics } from './addresses.ts'
 import { defaultRules, HbaError, type HbaRule, parseHba } from './auth/hba.ts'

@@ -11,7 +11,7 @@ import {
 } from '../../server/transfer/changes/change.ts'
 import type { Table } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
-import { MOVED_TO, MOVING } from '../../sql/session/settings-cluster.ts'
+import { MOVED_TO, MOVING } from '../../sql/session/settings/cluster.ts'
 import { APPLICATION, column } from './connections.ts'
 import type { Definitions } from './definitions.ts'
 import { redefined, type Source } from './source.ts'

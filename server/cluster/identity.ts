@@ -1,7 +1,7 @@
 /** Who a data folder's node is: a folder remembers its cluster, whatever the server is started with. */
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type { ReplicationPolicy } from '../../sql/session/nodes/cluster.ts'
 import type { Contact } from './contact.ts'
 
 export interface Identity {

@@ -1,7 +1,7 @@
 /** Sessions on other nodes, for clients of this one: what only the primary can do, and queries that a replica answers. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PLACES_VERSION, SESSIONS_VERSION } from '../../replication/transport/version.ts'
-import type { Caller, Line } from '../../sql/session/cluster.ts'
+import type { Caller, Line } from '../../sql/session/nodes/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Log } from '../log.ts'

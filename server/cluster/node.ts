@@ -28,8 +28,8 @@ import type {
   LostChange,
   ReplicationPolicy,
   Signal,
-} from '../../sql/session/cluster.ts'
-import { changingShape, cutStore } from '../../sql/session/cluster.ts'
+} from '../../sql/session/nodes/cluster.ts'
+import { changingShape, cutStore } from '../../sql/session/nodes/cluster.ts'
 import { toSqlError } from '../../sql/session/sqlstate-of.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
 import { type Engine, EngineError } from '../../storage/engine/engine.ts'

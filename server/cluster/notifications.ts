@@ -1,7 +1,7 @@
 /**
  * Tells the other nodes what commits have notified. It goes where the log goes, so in small parts and at a pace.
  */
-import type { Notified } from '../../sql/session/cluster.ts'
+import type { Notified } from '../../sql/session/nodes/cluster.ts'
 
 /** Sent in a millisecond, about. */
 const PART_BYTES = 128 << 10

@@ -1,7 +1,7 @@
 /** What a node is started with, and what it needs of the server around it. */
 import type { Timing } from '../../replication/raft/timing.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
-import type { Cluster, ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type { Cluster, ReplicationPolicy } from '../../sql/session/nodes/cluster.ts'
 import type { Graphs } from '../../sql/vector/index-graph.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { Kv } from '../../storage/kv/kv.ts'

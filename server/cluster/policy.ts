@@ -11,7 +11,7 @@
  * it, and of the policy, by the log.
  */
 import type { Members } from '../../replication/raft/message.ts'
-import type { ReplicationPolicy } from '../../sql/session/cluster.ts'
+import type { ReplicationPolicy } from '../../sql/session/nodes/cluster.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Apart } from './identity.ts'
 

@@ -5,7 +5,7 @@
  * Openings and closings come one after the other, and so does whatever else takes the store away from under it (`inTurn`).
  */
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
-import type { Cluster } from '../../sql/session/cluster.ts'
+import type { Cluster } from '../../sql/session/nodes/cluster.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { Batch } from '../../storage/engine/engine.ts'
 import { type Exchangeable, exchangeable } from '../../storage/engine/exchangeable.ts'

@@ -5,7 +5,7 @@
 import type { Mesh } from '../../replication/transport/mesh.ts'
 import { SESSIONS_VERSION } from '../../replication/transport/version.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
-import { type Activity, PIDS_PER_NODE, type Signal } from '../../sql/session/cluster.ts'
+import { type Activity, PIDS_PER_NODE, type Signal } from '../../sql/session/nodes/cluster.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { Notifier } from './notifications.ts'
 import { firstPidOf, type Roster, SILENCE_MS } from './roster.ts'

@@ -5,7 +5,7 @@
  *
  * This much is always there. What changes a shape (shapes/) is loaded when somebody asks.
  */
-import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../sql/session/cluster.ts'
+import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../sql/session/nodes/cluster.ts'
 import type { Log } from '../log.ts'
 import type { NodeOptions } from './options.ts'
 import type { Card } from './roster.ts'

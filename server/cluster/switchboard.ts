@@ -11,7 +11,7 @@ import type {
   Role,
   Session,
 } from '../../sql/session/session.ts'
-import { MOVED_TO } from '../../sql/session/settings-cluster.ts'
+import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
 import { CLIENT_PID, CLIENT_USER, type Entrance } from './entrance.ts'
 

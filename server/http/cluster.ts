@@ -1,5 +1,5 @@
 /** The nodes of a cluster, as the view alopex_nodes has them. A server on its own is a cluster of one. */
-import { consistencyRequest } from '../../sql/session/cluster.ts'
+import { consistencyRequest } from '../../sql/session/nodes/cluster.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import type { StoreFile } from '../cluster/pieces.ts'
 import type { Invitation } from '../cluster/shapes/divide.ts'

@@ -11,7 +11,7 @@
  */
 
 import type { Socket } from 'node:net'
-import type { Passage } from '../../sql/session/passage.ts'
+import type { Passage } from '../../sql/session/nodes/passage.ts'
 import { type Format, type Lendable, type MaybePromise, type Session, wrongCount } from '../../sql/session/session.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { oid } from '../../storage/keys/brand.ts'

@@ -1,5 +1,5 @@
 /**
- * A node's own tables (sql/ddl/sync-schema.ts), and the transactions in which they change. Those run one at a time, also among
+ * A node's own tables (sql/ddl/tables/sync-schema.ts), and the transactions in which they change. Those run one at a time, also among
  * processes, at REPEATABLE READ: the outbox and the program's tables are seen as of one moment. They wait for no lock of the program's
  * long enough to be part of a deadlock.
  */
@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RetryPolicy } from '../../replication/sync/delivery.ts'
-import { SYNC_SCHEMA, SYNC_VERSION, syncSchema, TEXT_FORMS } from '../../sql/ddl/sync-schema.ts'
+import { SYNC_SCHEMA, SYNC_VERSION, syncSchema, TEXT_FORMS } from '../../sql/ddl/tables/sync-schema.ts'
 import type { Database } from '../library/alopex.ts'
 import type { Runner } from '../library/runner.ts'
 import { MEMORY } from './options.ts'

@@ -4,7 +4,7 @@
  */
 import type { Rules } from '../../replication/sync/copy.ts'
 import type { Rule, Values } from '../../replication/sync/values.ts'
-import { type Declaration, SYNC_TRIGGER } from '../../sql/ddl/sync-schema.ts'
+import { type Declaration, SYNC_TRIGGER } from '../../sql/ddl/tables/sync-schema.ts'
 import type { Runner } from '../library/runner.ts'
 import { SyncError } from './result.ts'
 

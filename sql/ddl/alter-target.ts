@@ -3,7 +3,7 @@ import type { RangeVar } from '@pgsql/types'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
 import { type Ddl, forbidSystemCatalog, noRelation, notice, shownName } from './context.ts'
-import { findColumn } from './index-make.ts'
+import { findColumn } from './indexes/index-make.ts'
 
 const TAGS: Readonly<Record<string, string>> = {
   OBJECT_TABLE: 'ALTER TABLE',

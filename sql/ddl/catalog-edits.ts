@@ -17,12 +17,12 @@ import { OID } from '../types/oids.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
 import { withColumn } from './alter-target.ts'
-import { nextvalOf } from './columns.ts'
 import { binder, current, type Ddl, defineDdl, forbidSystemCatalog, lockRelation, notice, update } from './context.ts'
-import { changeLabel } from './enum-labels.ts'
-import { requireNotInUse } from './in-use.ts'
 import { eachRow, firstRow, fullName, ownQuery, quoted } from './query.ts'
 import { sequenceOptions } from './sequence-options.ts'
+import { nextvalOf } from './tables/columns.ts'
+import { requireNotInUse } from './tables/in-use.ts'
+import { changeLabel } from './types/enum-labels.ts'
 
 interface Editing {
   /** Columns that tell which object a row stands for; a new value follows them, as this type. */

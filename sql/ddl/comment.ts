@@ -5,8 +5,6 @@ import { findType, namesOf, resolveTypeName, typeName } from '../binder/binder.t
 import type { RelationRow } from '../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../catalog/classes.ts'
 import { notSupported, sqlError } from '../types/error.ts'
-import { requireCast } from './casts.ts'
-import { ownCollation } from './collations.ts'
 import {
   binder,
   type Ddl,
@@ -22,15 +20,17 @@ import {
   shownName,
   stringNode,
 } from './context.ts'
-import { requireEventTrigger } from './event-triggers.ts'
-import { findColumn } from './index-make.ts'
+import { requireEventTrigger } from './events/event-triggers.ts'
+import { ownPublication } from './foreign/publications.ts'
+import { findColumn } from './indexes/index-make.ts'
 import { objectNumber, requireObjectOwner } from './large-objects.ts'
 import { NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
-import { ownOperator } from './operators.ts'
-import { ownPublication } from './publications.ts'
-import { requireRoutine } from './routine-names.ts'
-import { requireRule } from './rules.ts'
+import { ownOperator } from './routines/operators.ts'
+import { requireRoutine } from './routines/routine-names.ts'
 import { ownStatistics } from './statistics.ts'
+import { requireCast } from './types/casts.ts'
+import { ownCollation } from './types/collations.ts'
+import { requireRule } from './views/rules.ts'
 
 export function setComment(ddl: Ddl, classOid: Oid, object: Oid, sub: number, text: string): void {
   ddl.editor.put('comment', { oid: ddl.editor.nextOid(), classOid, object, subobject: sub, text })

@@ -23,11 +23,11 @@ import { bindContext, type Statement } from '../session/statement.ts'
 import { define, type UtilityCall } from '../session/utility.ts'
 import { type ErrorFields, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
-import { grantDefaults } from './default-acl.ts'
-import { committedCatalog, lockDependencies } from './dependency-locks.ts'
-import { lockLabels } from './enum-labels.ts'
-import { commandEnds, commandStarts } from './event-firing.ts'
+import { committedCatalog, lockDependencies } from './drop/dependency-locks.ts'
+import { commandEnds, commandStarts } from './events/event-firing.ts'
 import { holdTexts } from './kept-texts.ts'
+import { grantDefaults } from './privileges/default-acl.ts'
+import { lockLabels } from './types/enum-labels.ts'
 
 export interface Ddl {
   readonly session: Backend

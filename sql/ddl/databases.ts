@@ -24,7 +24,7 @@ import {
   requireRole,
   roleOf,
 } from './context.ts'
-import { changeSettings, requireDatabase } from './roles.ts'
+import { changeSettings, requireDatabase } from './privileges/roles.ts'
 
 const me = (ddl: Ddl) => ddl.editor.role(roleOf(ddl))!
 

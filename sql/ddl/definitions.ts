@@ -1,11 +1,11 @@
 /** CREATE … (name = value, …): statements that share one node, by the kind of object that they define. */
 import type { DefineStmt } from '@pgsql/types'
-import { createAggregate } from './aggregates.ts'
-import { createCollation } from './collations.ts'
 import { type Ddl, defineDdl } from './context.ts'
-import { createOperator } from './operators.ts'
-import { createConfiguration, createDictionary } from './text-search.ts'
-import { createShellType } from './types.ts'
+import { createAggregate } from './routines/aggregates.ts'
+import { createOperator } from './routines/operators.ts'
+import { createCollation } from './types/collations.ts'
+import { createConfiguration, createDictionary } from './types/text-search.ts'
+import { createShellType } from './types/types.ts'
 import { refusedDefinition } from './unsupported.ts'
 
 const KINDS: Readonly<

@@ -5,7 +5,7 @@ import { type LargeObject, objectKey, objects, putObject, readObject, removeObje
 import { memberships } from '../catalog/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { type Ddl, roleOf } from './context.ts'
-import { owned } from './owned-rows.ts'
+import { owned } from './privileges/owned-rows.ts'
 
 export function objectNumber(node: Node): number {
   const text = 'Integer' in node ? String(node.Integer.ival ?? 0) : 'Float' in node ? (node.Float.fval ?? '') : ''

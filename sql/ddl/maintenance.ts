@@ -16,7 +16,7 @@ import { ownedBy } from '../catalog/privileges.ts'
 import type { Backend } from '../session/backend.ts'
 import { clockMicros } from '../session/call-context.ts'
 import { preventInBlock } from '../session/control.ts'
-import { type Progress, reporting } from '../session/progress.ts'
+import { type Progress, reporting } from '../session/statistics/progress.ts'
 import { define } from '../session/utility.ts'
 import { sqlError } from '../types/error.ts'
 import { analyzeTable } from './analyze.ts'
@@ -35,9 +35,9 @@ import {
   update,
   warning,
 } from './context.ts'
-import { requireNotInUse } from './in-use.ts'
-import { checkClusterable, findColumn } from './index-make.ts'
-import { refillIndex } from './storage.ts'
+import { checkClusterable, findColumn } from './indexes/index-make.ts'
+import { requireNotInUse } from './tables/in-use.ts'
+import { refillIndex } from './tables/storage.ts'
 
 export function registerMaintenance(): void {
   define('VacuumStmt', async (session, node, call, statement) => {

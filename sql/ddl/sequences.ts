@@ -16,10 +16,10 @@ import {
   stringNode,
   update,
 } from './context.ts'
-import { findColumn } from './index-make.ts'
+import { findColumn } from './indexes/index-make.ts'
 import { putSequence, type SequenceOptions, sequenceOptions } from './sequence-options.ts'
-import { removeSequenceState } from './storage.ts'
-import { prepareTemporary } from './temporary.ts'
+import { removeSequenceState } from './tables/storage.ts'
+import { prepareTemporary } from './tables/temporary.ts'
 
 export function registerSequences(): void {
   defineDdl('CreateSeqStmt', 'CREATE SEQUENCE', async (ddl, node) => {

@@ -16,8 +16,8 @@ import type { Counters } from '../executor/counters.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { silentSink } from '../routines/silent-sink.ts'
 import type { ClientSession } from '../session/client-session.ts'
-import type { Cluster } from '../session/cluster.ts'
-import type { SessionSettings } from '../session/settings.ts'
+import type { Cluster } from '../session/nodes/cluster.ts'
+import type { SessionSettings } from '../session/settings/settings.ts'
 import { SqlError } from '../types/error.ts'
 
 export interface AnalyzedServer {

@@ -35,6 +35,9 @@ import type { Backend, CountedSizes, Identity, Server } from '../session/backend
 import { type BackupPlace, Backups } from '../session/backups.ts'
 import { clockMicros } from '../session/call-context.ts'
 import { ClientSession } from '../session/client-session.ts'
+import { registerControl, setByName } from '../session/control.ts'
+import { activityOf, obey } from '../session/functions/activity-functions.ts'
+import { installSessionFunctions } from '../session/functions/functions.ts'
 import {
   type Activity,
   alone,
@@ -42,20 +45,24 @@ import {
   type ClusterFigures,
   type Signal,
   type Steering,
-} from '../session/cluster.ts'
-import type { Configuration } from '../session/configuration.ts'
-import { registerControl, setByName } from '../session/control.ts'
-import { activityOf, obey } from '../session/functions/activity-functions.ts'
-import { installSessionFunctions } from '../session/functions/functions.ts'
-import { Lending } from '../session/lending.ts'
+} from '../session/nodes/cluster.ts'
 import { PreparedTransactions } from '../session/prepared-transactions.ts'
 import { watchArrivals } from '../session/scheduler.ts'
 import { makeScramVerifier } from '../session/scram-verifier.ts'
 import { settleSequences } from '../session/sequences.ts'
 import type { ConnectOptions, Database, DatabaseFigures, MaybePromise, Role, Session } from '../session/session.ts'
-import { checkContext, type Layer, type Place, SessionSettings, settingDefinition, shown } from '../session/settings.ts'
-import { MOVED_TO, MOVING } from '../session/settings-cluster.ts'
-import { StatementStatistics } from '../session/statement-statistics.ts'
+import { MOVED_TO, MOVING } from '../session/settings/cluster.ts'
+import type { Configuration } from '../session/settings/configuration.ts'
+import {
+  checkContext,
+  type Layer,
+  type Place,
+  SessionSettings,
+  settingDefinition,
+  shown,
+} from '../session/settings/settings.ts'
+import { StatementStatistics } from '../session/statistics/statement-statistics.ts'
+import { Lending } from '../session/threads/lending.ts'
 import { hearFromElsewhere } from '../session/utilities/notify.ts'
 import { registerSessionUtilities } from '../session/utilities/utilities.ts'
 import { YoungIndexes } from '../session/young-indexes.ts'

@@ -18,7 +18,7 @@ import type { Transitions, TriggerEvent } from '../types/trigger.ts'
 import type { NameLookup, Type } from '../types/type.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
 
-import { EXTENSION_PATH } from './own-parameter.ts'
+import { EXTENSION_PATH } from './settings/own-parameter.ts'
 
 const EPOCH_MS = Date.UTC(2000, 0, 1)
 /** What the monotonic clock has to be given to show the time of day, in milliseconds since 2000. */

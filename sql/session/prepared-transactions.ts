@@ -8,7 +8,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
 import { clockMicros } from './call-context.ts'
-import type { SessionSettings } from './settings.ts'
+import type { SessionSettings } from './settings/settings.ts'
 import { toSqlError } from './sqlstate-of.ts'
 import type { Transaction } from './transaction.ts'
 

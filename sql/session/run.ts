@@ -32,7 +32,6 @@ import { checkHeap } from '../types/heap.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend, Runs } from './backend.ts'
 import { currentRow } from './current-row.ts'
-import { overThreads } from './parallel.ts'
 import { PointExecution, type PointRead } from './point.ts'
 import { newPortal, type Portal } from './portal.ts'
 import { crowded, sliceOver } from './scheduler.ts'
@@ -51,6 +50,7 @@ import {
   withParameterTypes,
 } from './statement.ts'
 import { Suspensions } from './suspend.ts'
+import { overThreads } from './threads/parallel.ts'
 import type { Level } from './transaction.ts'
 import { utilityFor } from './utility.ts'
 

@@ -6,7 +6,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
 import { PG_CATALOG } from '../types/oids.ts'
-import type { SessionSettings } from './settings.ts'
+import type { SessionSettings } from './settings/settings.ts'
 import { type StatementCache, statementCache } from './statement.ts'
 
 const EARLIER_PATHS_MAX = 8

@@ -11,8 +11,8 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Notice } from '../types/error.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row } from '../types/value.ts'
-import type { ClusterFigures } from './cluster.ts'
-import type { Passage } from './passage.ts'
+import type { ClusterFigures } from './nodes/cluster.ts'
+import type { Passage } from './nodes/passage.ts'
 
 export type MaybePromise<T> = T | Promise<T>
 /** 0 text, 1 binary. */

@@ -42,8 +42,8 @@ import { ShapeCache } from './lift.ts'
 import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
-import type { SessionSettings } from './settings.ts'
-import { DISABLED_RULES, rulesIn } from './settings-planner.ts'
+import { DISABLED_RULES, rulesIn } from './settings/planner.ts'
+import type { SessionSettings } from './settings/settings.ts'
 import { type Peek, peeksOf, variantOf } from './variants.ts'
 
 /** Plans a statement may have by its parameters' values. */

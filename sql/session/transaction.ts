@@ -12,7 +12,7 @@ import type { CatalogStore } from '../catalog/store.ts'
 import type { CatalogView } from '../catalog/view.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { LastingEffects } from './lasting.ts'
-import type { SessionSettings } from './settings.ts'
+import type { SessionSettings } from './settings/settings.ts'
 import { toSqlError } from './sqlstate-of.ts'
 import { CatalogAtSnapshot, type YoungIndexes } from './young-indexes.ts'
 

@@ -9,7 +9,7 @@ import type { Limits, NodeFacts, Picture, RangeFacts } from '../../../replicatio
 import { everyone } from '../../../replication/raft/members.ts'
 import type { EmbeddedDatabase } from '../../../sql/embedded/database.ts'
 import type { TableExtent } from '../../../sql/embedded/extents.ts'
-import type { Job } from '../../../sql/session/sharding.ts'
+import type { Job } from '../../../sql/session/nodes/sharding.ts'
 import type { Key, NodeId, RangeId } from '../../../storage/keys/brand.ts'
 import type { KeySpan } from '../../../storage/keys/map.ts'
 import type { Kv, RangeState } from '../../../storage/kv/kv.ts'

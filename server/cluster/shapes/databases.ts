@@ -6,7 +6,7 @@
  *     restore   as before, but for the rows and the conflicts
  */
 import type { RetryPolicy } from '../../../replication/sync/delivery.ts'
-import { SYNC_TRIGGER, syncSchema } from '../../../sql/ddl/sync-schema.ts'
+import { SYNC_TRIGGER, syncSchema } from '../../../sql/ddl/tables/sync-schema.ts'
 import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
 import { sqlError } from '../../../sql/types/error.ts'
 import { Config } from '../../library/config.ts'

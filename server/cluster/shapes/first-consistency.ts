@@ -3,7 +3,7 @@
  * It holds only while nobody has set the consistency: what was set at run time is stronger, also after a restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { consistencyRequest } from '../../../sql/session/cluster.ts'
+import { consistencyRequest } from '../../../sql/session/nodes/cluster.ts'
 import { SqlError } from '../../../sql/types/error.ts'
 import type { Steering } from '../steering.ts'
 

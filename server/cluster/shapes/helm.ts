@@ -9,7 +9,7 @@
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { alone, changingShape, type SteeringRequest } from '../../../sql/session/cluster.ts'
+import { alone, changingShape, type SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../contact.ts'
 import { connectAsMember, copyAnew, freePort, isUnfinished, joinCluster, PIECE_MS } from '../copy.ts'

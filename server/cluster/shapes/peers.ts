@@ -5,7 +5,7 @@
 import { createHmac } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isNodeId } from '../../../replication/sync/message.ts'
-import type { ClusterNode } from '../../../sql/session/cluster.ts'
+import type { ClusterNode } from '../../../sql/session/nodes/cluster.ts'
 import { sqlError } from '../../../sql/types/error.ts'
 import { waitForPeers } from '../../sync/barrier.ts'
 import { Exchange } from '../../sync/exchange.ts'

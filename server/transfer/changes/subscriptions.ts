@@ -1,5 +1,5 @@
 /**
- * Runs the subscriptions that statements have noted (sql/ddl/subscriptions.ts). The node that takes writes looks every second which
+ * Runs the subscriptions that statements have noted (sql/ddl/foreign/subscriptions.ts). The node that takes writes looks every second which
  * there are, and has a subscriber for each:
  *
  *     a temporary slot's snapshot ─▶ the tables' rows, and its position, in one commit

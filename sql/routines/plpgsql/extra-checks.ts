@@ -1,6 +1,6 @@
 /** What `plpgsql.extra_errors` and `plpgsql.extra_warnings` object to (PostgreSQL 15 manual, 43.12.2). */
 import type { Backend } from '../../session/backend.ts'
-import type { ExtraCheck } from '../../session/settings-plpgsql.ts'
+import type { ExtraCheck } from '../../session/settings/plpgsql.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 
 const LEVELS = ['extra_errors', 'extra_warnings'] as const

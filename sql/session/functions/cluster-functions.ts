@@ -1,4 +1,4 @@
-/** Functions about the nodes of a cluster (../cluster.ts): `alopex-cli replication` and joining nodes call them. */
+/** Functions about the nodes of a cluster (../nodes/cluster.ts): `alopex-cli replication` and joining nodes call them. */
 import { createHash } from 'node:crypto'
 import { millisecondsOf } from '../../../storage/keys/clock.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
@@ -12,7 +12,7 @@ import {
   consistencyRequest,
   cutStore,
   type SteeringRequest,
-} from '../cluster.ts'
+} from '../nodes/cluster.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)

@@ -14,7 +14,7 @@ import { bound, type CallInfo, type FunctionTable } from '../../types/function.t
 import { ArrayValue, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import type { SessionCallContext } from '../call-context.ts'
-import type { Cluster } from '../cluster.ts'
+import type { Cluster } from '../nodes/cluster.ts'
 import { rowsOfSession } from './session-function.ts'
 
 /** Each has a log, and every split looks at all of them. */

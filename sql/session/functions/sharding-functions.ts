@@ -1,9 +1,9 @@
-/** Moving ranges and draining nodes of a distributed cluster, and what it does by itself (../sharding.ts). */
+/** Moving ranges and draining nodes of a distributed cluster, and what it does by itself (../nodes/sharding.ts). */
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { ArrayValue } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
-import type { Sharding } from '../sharding.ts'
+import type { Sharding } from '../nodes/sharding.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1)

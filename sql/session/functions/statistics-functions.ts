@@ -12,7 +12,7 @@ import { type FunctionBody, type FunctionTable, scalar } from '../../types/funct
 import { type Int64, Numeric, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
-import type { StatementCounts } from '../statement-statistics.ts'
+import type { StatementCounts } from '../statistics/statement-statistics.ts'
 import { ofSession, rowOfSession, rowsOfSession } from './session-function.ts'
 
 const named = (body: FunctionBody, prefix: string, names: string): Record<string, FunctionBody> =>

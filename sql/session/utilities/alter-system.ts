@@ -2,11 +2,11 @@
 
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { Backend } from '../backend.ts'
-import { alone, type Cluster, type ReplicationPolicy } from '../cluster.ts'
-import type { Configuration } from '../configuration.ts'
 import { listText, preventInBlock } from '../control.ts'
-import { checkSystemSetting, SessionSettings } from '../settings.ts'
-import { AGREED_PARAMETER, SHARDING_NAMES } from '../settings-cluster.ts'
+import { alone, type Cluster, type ReplicationPolicy } from '../nodes/cluster.ts'
+import { AGREED_PARAMETER, SHARDING_NAMES } from '../settings/cluster.ts'
+import type { Configuration } from '../settings/configuration.ts'
+import { checkSystemSetting, SessionSettings } from '../settings/settings.ts'
 import { define } from '../utility.ts'
 
 const ONE_NODE_ALONE = {

@@ -8,7 +8,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Backend, Server } from '../backend.ts'
-import type { Notified } from '../cluster.ts'
+import type { Notified } from '../nodes/cluster.ts'
 import type { Marked } from '../transaction.ts'
 import { define } from '../utility.ts'
 

@@ -78,7 +78,7 @@ export const FUNCTION_EXTENSIONS: readonly FunctionExtension[] = [
     functions: ['system_rows(internal) tsm_handler v = tsm_system_rows_handler'],
   },
   {
-    // The functions only mark its wrapper (sql/ddl/foreign-servers.ts); the work is done in sql/foreign.
+    // The functions only mark its wrapper (sql/ddl/foreign/foreign-servers.ts); the work is done in sql/foreign.
     name: 'postgres_fdw',
     version: '1.1',
     comment: 'foreign-data wrapper for remote PostgreSQL servers',

@@ -1,0 +1,114 @@
+/**
+ * ALTER EXTENSION … ADD and DROP: which objects go with an extension and are left out of dumps.
+ * https://www.postgresql.org/docs/15/sql-alterextension.html
+ */
+import type { AlterExtensionContentsStmt } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
+import type { ExtensionRow } from '../../catalog/catalog.ts'
+import { CLASS } from '../../catalog/classes.ts'
+import type { Change } from '../../catalog/editor.ts'
+import { membersOf } from '../../catalog/extension-home.ts'
+import { notSupported, sqlError } from '../../types/error.ts'
+import { ownedObject } from '../comment.ts'
+import { type Ddl, describe } from '../context.ts'
+
+const NO_MEMBERS = /^OBJECT_(DATABASE|EXTENSION|INDEX|PUBLICATION|ROLE|STATISTIC_EXT|SUBSCRIPTION|TABLESPACE)$/
+const ADD = 1
+
+type Members = NonNullable<ExtensionRow['members']>
+
+/** An extension whose scripts are running. What they make is its own at once, and is written into its row at their end. */
+interface Gathering {
+  readonly extension: Oid
+  /** Where their changes of the catalog begin. */
+  readonly mark: number
+  /** What they have taken out of it. */
+  readonly released: Set<Oid>
+}
+const gatherings = new WeakMap<Ddl['editor'], Gathering>()
+
+const rowOf = ({ editor }: Ddl, oid: Oid): ExtensionRow => [...editor.extensions()].find((each) => each.oid === oid)!
+
+/** What `work` makes becomes the extension's. */
+export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promise<void>): Promise<void> {
+  const { editor } = ddl
+  const outer = gatherings.get(editor)
+  gatherings.set(editor, { extension, mark: editor.mark(), released: new Set() })
+  try {
+    await work()
+    const row = rowOf(ddl, extension)
+    editor.put('extension', { ...row, members: [...(row.members ?? []), ...gathered(ddl, extension)] })
+  } finally {
+    if (outer === undefined) gatherings.delete(editor)
+    else gatherings.set(editor, outer)
+  }
+}
+
+/** `only`: of this object alone. */
+function gathered(ddl: Ddl, extension: Oid, only?: Oid): Members {
+  const gathering = gatherings.get(ddl.editor)
+  if (gathering?.extension !== extension) return []
+  const changes = ddl.editor.changes.slice(gathering.mark).filter(({ oid }) => only === undefined || oid === only)
+  const gone = new Set(changes.filter(({ kind, row }) => kind in CLASSES && row === undefined).map(({ oid }) => oid))
+  return changes
+    .filter(({ oid }) => !gone.has(oid) && !gathering.released.has(oid))
+    .flatMap((change) => memberOf(ddl, change))
+}
+
+export const isMember = (ddl: Ddl, extension: Oid, classOid: Oid, object: Oid): boolean =>
+  holds(ddl, rowOf(ddl, extension), classOid, object)
+
+export async function changeMembers(ddl: Ddl, { oid }: ExtensionRow, node: AlterExtensionContentsStmt): Promise<void> {
+  if (NO_MEMBERS.test(node.objtype!)) throw sqlError('42P17', 'cannot add an object of this type to an extension')
+  const [classOid, object] = await ownedObject(ddl, node)
+  const what = describe(ddl, classOid, object)
+  const holder = [...ddl.editor.extensions()].find((each) => holds(ddl, each, classOid, object))
+  if (node.action === ADD && holder !== undefined)
+    throw sqlError('55000', `${what} is already a member of extension "${holder.name}"`)
+  const { members = [], ...extension } = rowOf(ddl, oid)
+  if (node.action !== ADD && holder?.oid !== oid)
+    throw sqlError('55000', `${what} is not a member of extension "${extension.name}"`)
+  if (classOid === CLASS.namespace && object === extension.namespace && node.action === ADD)
+    throw sqlError(
+      '55000',
+      `cannot add schema "${ddl.editor.namespace(object)!.name}" to extension "${extension.name}" because the schema contains the extension`,
+    )
+  if (object < FIRST_USER_OID || oid < FIRST_USER_OID)
+    throw notSupported(`ALTER EXTENSION ${extension.name} with ${what}`, { detail: 'What is built in stays as it is.' })
+  if (node.action !== ADD) gatherings.get(ddl.editor)?.released.add(object)
+  const others = members.filter((each) => each.classOid !== classOid || each.object !== object)
+  const next = node.action === ADD ? [...others, { classOid, object }] : others
+  ddl.editor.put('extension', next.length === 0 ? extension : { ...extension, members: next })
+  const fn = classOid === CLASS.function ? ddl.editor.function(object) : undefined
+  if (fn?.extension === undefined) return
+  const { extension: _, ...free } = fn
+  ddl.editor.put('function', free)
+}
+
+const holds = (ddl: Ddl, extension: ExtensionRow, classOid: Oid, object: Oid): boolean =>
+  [...(extension.members ?? []), ...gathered(ddl, extension.oid, object)].some(
+    (each) => each.classOid === classOid && each.object === object,
+  ) ||
+  membersOf(extension.name).some((each) => each[0] === classOid && each[1] === object) ||
+  (classOid === CLASS.function && ddl.editor.function(object)?.extension === extension.oid)
+
+const CLASSES: Partial<Record<Change['kind'], (typeof CLASS)[keyof typeof CLASS]>> = {
+  relation: CLASS.relation,
+  type: CLASS.type,
+  function: CLASS.function,
+  operator: CLASS.operator,
+  cast: CLASS.cast,
+  collation: CLASS.collation,
+  namespace: CLASS.namespace,
+}
+
+/** What stands by itself: neither an index, nor the type of a table's rows. */
+function memberOf({ editor }: Ddl, { kind, oid, old, row }: Change): Members {
+  const classOid = CLASSES[kind]
+  if (classOid === undefined || old !== undefined || row === undefined) return []
+  if ('isArray' in row && (row.isArray || (row.relation !== 0 && editor.relation(row.relation)?.kind !== 'c')))
+    return []
+  if ('persistence' in row && ['i', 't', 'c'].includes(row.kind)) return []
+  return [{ classOid, object: oid }]
+}

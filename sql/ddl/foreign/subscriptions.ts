@@ -1,0 +1,273 @@
+/**
+ * Subscriptions to publications of PostgreSQL. The statements look at the publisher, make or drop the slot there, and keep a row
+ * (catalog/subscription-schema.ts); the server sees the row, and does the rest (server/transfer/changes/subscriptions.ts).
+ */
+import type { AlterSubscriptionStmt, CreateSubscriptionStmt, DefElem, DropSubscriptionStmt, Node } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { defaultAcl } from '../../catalog/acl.ts'
+import { quoteQualified } from '../../catalog/names.ts'
+import {
+  SUBSCRIPTION_DEFINITIONS,
+  SUBSCRIPTION_SCHEMA,
+  SUBSCRIPTION_TABLE,
+  SUBSCRIPTIONS,
+} from '../../catalog/subscription-schema.ts'
+import { connectionOptions } from '../../foreign/connection-string.ts'
+import { type Link, openLink } from '../../foreign/remote.ts'
+import { parseQuery } from '../../parser/parser.ts'
+import { silentSink } from '../../routines/silent-sink.ts'
+import { preventInBlock } from '../../session/control.ts'
+import { makeStatement } from '../../session/statement.ts'
+import { notSupported, SqlError, sqlError } from '../../types/error.ts'
+import { quoteLiteral } from '../../types/text/quote.ts'
+import type { Row } from '../../types/value.ts'
+import { truthOf } from '../attributes.ts'
+import { type Ddl, defineDdl, lockName } from '../context.ts'
+import { textOf } from '../tables/options.ts'
+
+/** PostgreSQL's options that are taken only as they are by default. */
+const FIXED: Readonly<Record<string, boolean>> = {
+  create_slot: true,
+  binary: false,
+  streaming: false,
+  two_phase: false,
+  disable_on_error: false,
+  synchronous_commit: true,
+}
+/** Making a slot waits for the publisher's open transactions. */
+const PATIENCE = "SET statement_timeout = '60s'"
+
+export function registerSubscriptions(): void {
+  defineDdl('CreateSubscriptionStmt', 'CREATE SUBSCRIPTION', create)
+  defineDdl('AlterSubscriptionStmt', 'ALTER SUBSCRIPTION', alter)
+  defineDdl('DropSubscriptionStmt', 'DROP SUBSCRIPTION', drop)
+}
+
+async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
+  const [name, connection] = [node.subname!, node.conninfo ?? '']
+  const { isEnabled = true, copies = true, slot = name, connects = true } = optionsOf(node.options)
+  if (!connects) return await restore(ddl, node, slot)
+  preventInBlock(ddl.session, ddl.call, 'CREATE SUBSCRIPTION ... WITH (create_slot = true)')
+  if (!ddl.session.isSuperuser) throw sqlError('42501', 'must be superuser to create subscriptions')
+  if (slot === null) throw notSupported('a new subscription without a slot')
+  if ((await find(ddl, name)) !== undefined) throw sqlError('42710', `subscription "${name}" already exists`)
+  if (ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA) === undefined) await makeTable(ddl)
+  const publications = node.publication!.map(textOf)
+  await atPublisher(connection, async (link) => {
+    const tables = await publishedTables(ddl, link, publications)
+    const texts = [name, `${isEnabled}`, connection, JSON.stringify(publications), slot, JSON.stringify(tables)]
+    await run(ddl, `INSERT INTO ${SUBSCRIPTIONS} VALUES (${texts.map(quoteLiteral).join(', ')})`)
+    const made = await link.query(
+      `SELECT lsn FROM pg_create_logical_replication_slot(${quoteLiteral(slot)}, 'pgoutput')`,
+    )
+    if (!copies) await update(ddl, name, `position = ${quoteLiteral(made.rows[0]![0]!)}`)
+  })
+  notice(ddl, `created replication slot "${slot}" on publisher`)
+  return 'CREATE SUBSCRIPTION'
+}
+
+/** What pg_dump writes for a subscription, after the row that has all about it. As in PostgreSQL, it then waits to be enabled. */
+async function restore(ddl: Ddl, node: CreateSubscriptionStmt, slot: string | null): Promise<string> {
+  const [name, connection] = [node.subname!, node.conninfo ?? '']
+  connectionOptions(connection)
+  if (!ddl.session.isSuperuser) throw sqlError('42501', 'must be superuser to create subscriptions')
+  const found = await find(ddl, name)
+  if (found === undefined) {
+    // A dump of definitions has no rows.
+    if (ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA) === undefined) await makeTable(ddl)
+    const texts = [name, 'false', connection, JSON.stringify(node.publication!.map(textOf))].map(quoteLiteral)
+    await run(
+      ddl,
+      `INSERT INTO ${SUBSCRIPTIONS} VALUES (${texts.join(', ')}, ${slot === null ? 'NULL' : quoteLiteral(slot)}, 'null')`,
+    )
+  } else if (found.connection === connection) await update(ddl, name, 'enabled = false')
+  else throw sqlError('42710', `subscription "${name}" already exists`)
+  return 'CREATE SUBSCRIPTION'
+}
+
+/** All of a database's belong to the owner of their table: pg_dump names that one. */
+export async function keepSubscriptionOwner(ddl: Ddl, name: string, owner: Oid): Promise<void> {
+  if ((await find(ddl, name)) === undefined) throw missing(name)
+  const { editor } = ddl
+  if (editor.relationByName(editor.namespaceByName(SUBSCRIPTION_SCHEMA)!.oid, SUBSCRIPTION_TABLE)!.owner !== owner)
+    throw notSupported('giving a subscription another owner')
+}
+
+/** Without default privileges: it has passwords, and a trigger on it would run as a superuser. */
+async function makeTable(ddl: Ddl): Promise<void> {
+  await run(ddl, SUBSCRIPTION_DEFINITIONS)
+  const { editor } = ddl
+  const schema = editor.namespaceByName(SUBSCRIPTION_SCHEMA)!
+  const table = editor.relationByName(schema.oid, SUBSCRIPTION_TABLE)!
+  editor.put('namespace', { ...schema, acl: defaultAcl('namespace', schema.owner) })
+  editor.put('relation', { ...table, acl: defaultAcl('relation', table.owner) })
+}
+
+interface Options {
+  isEnabled?: boolean
+  copies?: boolean
+  connects?: boolean
+  /** null: NONE. */
+  slot?: string | null
+}
+
+function optionsOf(nodes: readonly Node[] = []): Options {
+  const options: Options = {}
+  for (const element of nodes.map((node) => (node as { DefElem: DefElem }).DefElem)) {
+    const name = element.defname!
+    if (name === 'enabled')
+      options.isEnabled = element.arg && 'Boolean' in element.arg ? textOf(element.arg) === 'true' : truthOf(element)
+    else if (name === 'copy_data') options.copies = truthOf(element)
+    else if (name === 'connect') options.connects = truthOf(element)
+    else if (name === 'slot_name') options.slot = textOf(element.arg) === 'none' ? null : textOf(element.arg)
+    else if (!Object.hasOwn(FIXED, name)) throw sqlError('42601', `unrecognized subscription parameter: "${name}"`)
+    else if (truthOf(element) !== FIXED[name]) throw notSupported(`a subscription with ${name} = ${!FIXED[name]}`)
+  }
+  return options
+}
+
+/** As [schema, name, the publisher's oid]. Each is a table here too. */
+async function publishedTables(ddl: Ddl, link: Link, publications: readonly string[]): Promise<readonly unknown[]> {
+  const list = publications.map(quoteLiteral).join(', ')
+  const { rows: kinds } = await link.query("SELECT to_regproc('pg_catalog.alopex_node_list') IS NOT NULL")
+  if (kinds[0]![0] === 't')
+    throw notSupported('a subscription to an Alopex server', { hint: 'alopex-cluster migrate --live follows one.' })
+  const { rows: known } = await link.query(`SELECT pubname FROM pg_publication WHERE pubname IN (${list})`)
+  const unknown = publications.find((name) => !known.some(([there]) => there === name))
+  if (unknown !== undefined) throw sqlError('42704', `publication "${unknown}" does not exist on the publisher`)
+  const { rows } = await link.query(`SELECT DISTINCT schemaname, tablename, relkind = 'r' AND rowfilter IS NULL
+      AND cardinality(attnames) = (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped), c.oid
+    FROM pg_publication_tables JOIN pg_class c ON c.oid = format('%I.%I', schemaname, tablename)::regclass WHERE pubname IN (${list})`)
+  return rows.map(([schema, name, isWhole, oid]) => {
+    const namespace = ddl.editor.namespaceByName(schema!)
+    const table = namespace && ddl.editor.relationByName(namespace.oid, name!)
+    const full = quoteQualified(schema!, name!)
+    if (table === undefined) throw sqlError('42P01', `relation "${schema}.${name}" does not exist`)
+    if (isWhole !== 't')
+      throw notSupported(`subscribing to ${full} by a row filter, a column list or a partition's root`)
+    if (table.kind !== 'r' || table.partitioning !== undefined)
+      throw notSupported(`a subscription into ${full}, which has no rows of its own,`)
+    return [schema, name, Number(oid)]
+  })
+}
+
+async function alter(ddl: Ddl, { kind, subname, conninfo = '', options }: AlterSubscriptionStmt): Promise<string> {
+  const name = subname!
+  const found = await find(ddl, name)
+  if (found === undefined) throw missing(name)
+  const { isEnabled, slot, ...others } = optionsOf(options)
+  const drops = slot === null && isEnabled === undefined && Object.keys(others).length === 0
+  if (kind === 'ALTER_SUBSCRIPTION_ENABLED') {
+    if (isEnabled && found.slot === null)
+      throw sqlError('55000', 'cannot enable subscription that does not have a slot name')
+    // It would pass over all changes, and the publisher would forget them.
+    if (isEnabled && found.isUnconnected)
+      throw notSupported('enabling a subscription that was made with connect = false', {
+        hint: 'Drop it, and create it anew.',
+      })
+    await update(ddl, name, `enabled = ${isEnabled}`)
+  } else if (kind === 'ALTER_SUBSCRIPTION_CONNECTION') {
+    connectionOptions(conninfo)
+    await update(ddl, name, `connection = ${quoteLiteral(conninfo)}`)
+  } else if (kind === 'ALTER_SUBSCRIPTION_OPTIONS' && drops) {
+    if (found.isEnabled) throw sqlError('55000', 'cannot set slot_name = NONE for enabled subscription')
+    await update(ddl, name, 'slot = NULL')
+  } else throw notSupported('ALTER SUBSCRIPTION other than ENABLE, DISABLE, CONNECTION and SET (slot_name = NONE)')
+  return 'ALTER SUBSCRIPTION'
+}
+
+async function drop(ddl: Ddl, { subname, missing_ok: mayLack }: DropSubscriptionStmt): Promise<string> {
+  const name = subname!
+  const found = await find(ddl, name)
+  if (found === undefined) {
+    if (mayLack !== true) throw missing(name)
+    notice(ddl, `subscription "${name}" does not exist, skipping`)
+    return 'DROP SUBSCRIPTION'
+  }
+  const { slot, connection } = found
+  if (slot !== null) preventInBlock(ddl.session, ddl.call, 'DROP SUBSCRIPTION')
+  // Before the row: a subscriber that waits for that would keep the table from being dropped.
+  await run(ddl, `LOCK TABLE ${SUBSCRIPTIONS}; DELETE FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`)
+  if ((await run(ddl, `SELECT FROM ${SUBSCRIPTIONS}`)).length === 0)
+    await run(ddl, `DROP TABLE ${SUBSCRIPTIONS}; DROP SCHEMA ${SUBSCRIPTION_SCHEMA}`)
+  if (slot === null) return 'DROP SUBSCRIPTION'
+  const own = `FROM pg_replication_slots WHERE slot_name = ${quoteLiteral(slot)} AND database = current_database()`
+  const hint =
+    'Use ALTER SUBSCRIPTION ... DISABLE, and ALTER SUBSCRIPTION ... SET (slot_name = NONE), to leave the slot there.'
+  const dropped = await atPublisher(
+    connection,
+    (link) =>
+      link.query(
+        `SELECT pg_terminate_backend(active_pid, 10000) ${own}; SELECT pg_drop_replication_slot(slot_name) ${own}`,
+      ),
+    hint,
+  )
+  if (dropped.rows.length > 0) notice(ddl, `dropped replication slot "${slot}" on publisher`)
+  return 'DROP SUBSCRIPTION'
+}
+
+const missing = (name: string): SqlError => sqlError('42704', `subscription "${name}" does not exist`)
+const notice = ({ session }: Ddl, message: string): void =>
+  session.notice({ severity: 'NOTICE', code: '00000', message, fields: {} })
+
+interface Found {
+  readonly isEnabled: boolean
+  readonly connection: string
+  readonly slot: string | null
+  /** It has never asked the publisher for its tables. */
+  readonly isUnconnected: boolean
+}
+
+/** No other statement about a subscription runs until the transaction ends. */
+async function find(ddl: Ddl, name: string): Promise<Found | undefined> {
+  await lockName(ddl, 'namespace', { name: SUBSCRIPTION_SCHEMA })
+  const schema = ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA)
+  if (schema === undefined) return undefined
+  if (!ddl.session.isSuperuser) throw sqlError('42501', `must be owner of subscription ${name}`)
+  // Its owner could have a superuser run anything.
+  if (ddl.editor.role(schema.owner)?.superuser !== true)
+    throw sqlError('42501', `the schema "${SUBSCRIPTION_SCHEMA}" does not belong to a superuser`)
+  const [row] = await run(
+    ddl,
+    `SELECT enabled, connection, slot, tables::text = 'null' FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`,
+  )
+  return (
+    row && {
+      isEnabled: row[0] as boolean,
+      connection: row[1] as string,
+      slot: row[2] as string | null,
+      isUnconnected: row[3] as boolean,
+    }
+  )
+}
+
+/** Whoever applies changes finds another revision, and commits none any more. */
+const update = (ddl: Ddl, name: string, change: string): Promise<unknown> =>
+  run(ddl, `UPDATE ${SUBSCRIPTIONS} SET ${change}, revision = DEFAULT WHERE name = ${quoteLiteral(name)}`)
+
+async function run({ session }: Ddl, source: string): Promise<readonly Row[]> {
+  const rows: Row[] = []
+  const sink = { ...silentSink(session, 'a subscription'), row: (values: Row) => void rows.push([...values]) }
+  const leave = session.settings.enter(new Map([['search_path', 'pg_catalog, pg_temp']]))
+  try {
+    for (const { node, text } of await parseQuery(source))
+      await session.runner.runInside(makeStatement(node, text, source, []), [], sink)
+  } finally {
+    leave(true)
+  }
+  return rows
+}
+
+async function atPublisher<T>(connection: string, work: (link: Link) => Promise<T>, hint?: string): Promise<T> {
+  const given = new Map([['connect_timeout', '30'], ['user', 'postgres'], ...connectionOptions(connection)])
+  const link = openLink('publisher', given, false)
+  try {
+    await link.query(`${PATIENCE}; SET search_path = pg_catalog`).catch((error: unknown) => {
+      const why = (error instanceof SqlError && error.fields.detail) || (error as Error).message
+      throw sqlError('08006', `could not connect to the publisher: ${why}`, { hint })
+    })
+    return await work(link)
+  } finally {
+    link.close()
+  }
+}

@@ -1,0 +1,514 @@
+/** ALTER TABLE … ADD COLUMN, DROP COLUMN, ALTER COLUMN TYPE: what touches the rows that are there. */
+import type { AlterTableCmd, Node } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
+import type { Catalog, ColumnRow, ConstraintRow, IndexKey, RelationRow } from '../../catalog/catalog.ts'
+import { naturalCollation } from '../../catalog/collations.ts'
+import { domainDefault, hasDomainRules } from '../../catalog/domains.ts'
+import type { IndexMethod } from '../../catalog/index-methods.ts'
+import { columnsIn, isReferencedPart } from '../../catalog/partitions.ts'
+import { expressionText, systemScope } from '../../catalog/print/deparse.ts'
+import { compileEnv } from '../../executor/executor.ts'
+import { compileExpression } from '../../executor/expression/compile.ts'
+import { constantFold } from '../../executor/expression/evaluate.ts'
+import type { Execution, MutableRow } from '../../executor/operator.ts'
+import type { Expression } from '../../plan/expression.ts'
+import { rewrite, withoutImplicit } from '../../plan/walk.ts'
+import { bindContext } from '../../session/statement.ts'
+import { sqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
+import type { Row, Value } from '../../types/value.ts'
+import { requireColumn, withColumn } from '../alter-target.ts'
+import { binder, CLASS, current, type Ddl, describe, lockRelation, notice, update } from '../context.ts'
+import { dependencyGraph } from '../drop/dependency-graph.ts'
+import { drop } from '../drop/drop.ts'
+import { REWRITTEN, tableRewritten } from '../events/event-firing.ts'
+import { defaultOpclass, findColumn, mayCluster, withFolding } from '../indexes/index-make.ts'
+import { isVectorMethod } from '../indexes/index-vector.ts'
+import { parseOne, quoted } from '../query.ts'
+import { sequenceOptions } from '../sequence-options.ts'
+import { changeSequence } from '../sequences.ts'
+import { refuseRowUses } from '../types/type-uses.ts'
+import { isVolatile } from '../volatility.ts'
+import { addConstraintToAll, childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
+import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
+import { keyOperators, usedColumns } from './constraints.ts'
+import { exclusionOperator } from './exclusion.ts'
+import { inChild } from './inherit.ts'
+import { reorderTable, rewriteTable } from './storage.ts'
+import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
+
+// ── ADD COLUMN ─────────────────────────────────────────────────────────────────────────────────────────────────
+
+export async function addColumn(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<void> {
+  if (command.def === undefined || !('ColumnDef' in command.def)) return
+  const def = command.def.ColumnDef
+  if (findColumn(table, def.colname!) !== undefined) {
+    const message = `column "${def.colname}" of relation "${table.name}" already exists`
+    if (command.missing_ok !== true) throw sqlError('42701', message)
+    return notice(ddl, `${message}, skipping`, '42701')
+  }
+  if (['tableoid', 'cmax', 'xmax', 'cmin', 'xmin', 'ctid'].includes(def.colname!))
+    throw sqlError('42701', `column name "${def.colname}" conflicts with a system column name`)
+  if (table.columns.length >= 1600) throw sqlError('54011', 'tables can have at most 1600 columns')
+  const draft = draftColumn(ddl, table.name, def, table.columns.length + 1, table.rowType)
+  await putColumn(ddl, table, draft)
+  if (table.kind === 'c') return
+  await addBelow(ddl, table.oid, draft.row.name)
+  const order = { CONSTR_CHECK: 1, CONSTR_PRIMARY: 0, CONSTR_UNIQUE: 0, CONSTR_FOREIGN: 2 } as Record<string, number>
+  for (const each of [...draft.constraints].sort((a, b) => (order[a.contype!] ?? 3) - (order[b.contype!] ?? 3)))
+    await addConstraintToAll(ddl, current(ddl, table.oid), each, { fresh: false, column: draft.row.name }, false)
+}
+
+/** Those that inherit from the table get the column too, with its default. */
+async function addBelow(ddl: Ddl, parentOid: Oid, name: string): Promise<void> {
+  for (const child of await childrenOf(ddl, current(ddl, parentOid))) {
+    const parent = current(ddl, parentOid)
+    const column = findColumn(parent, name)!
+    const table = current(ddl, child.oid)
+    const own = findColumn(table, name)
+    if (own !== undefined) {
+      update(ddl, mergeColumn(ddl, table, own, column))
+      continue
+    }
+    const { missing: _, default: value, identity: __, acl: ___, ...rest } = column
+    const number = table.columns.length + 1
+    const columns = columnsIn(parent, { ...table, columns: [...table.columns, { ...rest, number }] })
+    await putColumn(ddl, table, {
+      row: { ...rest, number, inheritance: { count: 1, local: false } },
+      default: undefined,
+      bound: column.identity === undefined ? value && inChild(value, columns) : undefined,
+      generated: undefined,
+      identity: undefined,
+      serial: false,
+      constraints: [],
+    })
+    await addBelow(ddl, child.oid, name)
+  }
+}
+
+/** The column with its value in the rows that are there. */
+async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Promise<void> {
+  let row = update(ddl, { ...table, columns: [...table.columns, { ...draft.row, notNull: false }] })
+  const column = await finishColumn(ddl, row, draft)
+  row = update(ddl, withColumn(current(ddl, table.oid), { ...column, notNull: false }))
+  if (table.kind === 'c') return
+  const expression = column.default ?? domainDefault(ddl.editor, column.type)
+  if (expression !== undefined) refuseRowUses(ddl, table)
+  const ruled = hasDomainRules(ddl.editor, column.type)
+  if (column.generated !== undefined || (expression !== undefined && (ruled || isVolatile(ddl, expression)))) {
+    const x = ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
+    // A generated column's value is filled in by the rewrite itself.
+    const value = column.generated !== undefined ? (): Value => null : bound(ddl, expression!)
+    await tableRewritten(ddl, 'ALTER TABLE', table.oid, REWRITTEN.default)
+    row = await rewriteTable(ddl, table, row, (old) => [...old, value([], x)])
+  } else if (expression !== undefined) {
+    const x = ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
+    const folded = constantFold(expression, ddl.editor, ddl.session.context)
+    const value = folded.kind === 'const' ? folded.value : bound(ddl, expression)([], x)
+    if (value !== null) row = update(ddl, withColumn(row, { ...column, notNull: false, missing: { value } }))
+  }
+  if (column.notNull && !draft.constraints.some((each) => each.contype === 'CONSTR_PRIMARY')) {
+    await validateNotNull(ddl, row, column)
+    row = update(
+      ddl,
+      withColumn(current(ddl, table.oid), { ...findColumn(current(ddl, table.oid), column.name)!, notNull: true }),
+    )
+  }
+}
+
+const bound = (ddl: Ddl, e: Expression): ((row: Row, x: Execution) => Value) =>
+  compileExpression(e, compileEnv(ddl.editor, 'often'))
+
+// ── DROP COLUMN ────────────────────────────────────────────────────────────────────────────────────────────────
+
+export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTableCmd, only: boolean): Promise<void> {
+  const column = findColumn(table, command.name!)
+  if (column === undefined) {
+    if (['tableoid', 'cmax', 'xmax', 'cmin', 'xmin', 'ctid'].includes(command.name!))
+      throw sqlError('0A000', `cannot drop system column "${command.name}"`)
+    const message = `column "${command.name}" of relation "${table.name}" does not exist`
+    if (command.missing_ok !== true) throw sqlError('42703', message)
+    return notice(ddl, `${message}, skipping`)
+  }
+  await drop(
+    ddl,
+    [{ classOid: CLASS.relation, object: table.oid, sub: column.number }],
+    command.behavior === 'DROP_CASCADE',
+  )
+  for (const { oid: child } of await childrenOf(ddl, table)) {
+    const below = current(ddl, child)
+    const own = findColumn(below, command.name!)
+    if (own === undefined) continue
+    const { inheritance: _, ...rest } = own
+    const kept = withoutParent(own, only)
+    if (kept !== undefined) update(ddl, withColumn(below, kept))
+    else {
+      refuseKeyColumn(below, own.name, 'drop')
+      update(ddl, withColumn(below, rest))
+      await dropColumn(ddl, current(ddl, child), command, false)
+    }
+  }
+}
+
+// ── ALTER COLUMN TYPE ──────────────────────────────────────────────────────────────────────────────────────────
+
+/** A column's new type, and its value for a row as it was before the statement. */
+interface Retyping {
+  readonly number: number
+  readonly target: Pick<ColumnRow, 'type' | 'typmod' | 'collation' | 'dimensions'>
+  readonly conversion: Expression
+}
+
+/** In a table and those below it. Foreign keys, from and to them, are checked once all have their new values. */
+export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: readonly AlterTableCmd[]): Promise<void> {
+  const converted = new Map<Oid, readonly number[]>()
+  for (const oid of family) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands))
+  const isConverted = (table: Oid, columns: readonly number[]): boolean =>
+    columns.some((number) => converted.get(table)?.includes(number) === true)
+  const holders = [...converted.keys()].flatMap((oid) => [
+    oid,
+    ...ddl.editor.referencing(oid).map(({ table }) => table.oid),
+  ])
+  for (const oid of new Set(holders)) {
+    const table = current(ddl, oid)
+    for (const constraint of table.constraints) {
+      const { foreignKey: key, validated, columns } = constraint
+      if (key === undefined || !validated || isReferencedPart(table, constraint)) continue
+      if (isConverted(oid, columns) || isConverted(key.table, key.columns))
+        await validateForeignKey(ddl, table, constraint)
+    }
+  }
+}
+
+/**
+ * All such changes of one statement: each USING reads the row as it was before any of them, and rows are written once. Gives the
+ * columns that were written.
+ */
+async function alterTypesIn(ddl: Ddl, table: RelationRow, commands: readonly AlterTableCmd[]): Promise<number[]> {
+  const changes: Retyping[] = []
+  for (const command of commands) {
+    const change = retyping(ddl, table, command)
+    if (changes.some(({ number }) => number === change.number))
+      throw sqlError('0A000', `cannot alter type of column "${command.name}" twice`)
+    changes.push(change)
+  }
+  for (const { table: other, constraint } of ddl.editor.referencing(table.oid))
+    if (changes.some(({ number }) => constraint.foreignKey!.columns.includes(number)))
+      await lockRelation(ddl, other.oid, 'access-exclusive')
+  const rewritten: Retyping[] = []
+  for (const change of changes) {
+    const now = current(ddl, table.oid)
+    await changeType(ddl, now, now.columns[change.number - 1]!, change.target)
+    if (table.kind === 'c') continue
+    const after = current(ddl, table.oid)
+    const [before, next] = [table.columns[change.number - 1]!, after.columns[change.number - 1]!]
+    if (changesValues(ddl.editor, before, change.conversion) || before.collation !== next.collation)
+      rewritten.push(change)
+    // Rows from before the column was added still lack it.
+    else if (before.missing !== undefined) update(ddl, withColumn(after, { ...next, missing: before.missing }))
+  }
+  if (rewritten.length > 0) await convertRows(ddl, table, rewritten)
+  return rewritten.map(({ number }) => number)
+}
+
+function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retyping {
+  const column = requireColumn(table, command.name!)
+  if (command.def === undefined || !('ColumnDef' in command.def))
+    throw sqlError('XX000', 'a type change names its type')
+  const def = command.def.ColumnDef
+  const target = columnType(ddl, column.name, def.typeName!, def.collClause, table.rowType)
+  if (column.generated !== undefined && def.raw_default !== undefined) {
+    throw sqlError('42611', 'cannot specify USING when altering type of generated column', {
+      detail: `Column "${column.name}" is a generated column.`,
+    })
+  }
+  // A composite type has no rows to convert.
+  const from = table.kind === 'c' ? { ...column, ...target } : column
+  return { number: column.number, target, conversion: using(ddl, table, from, target, def.raw_default) }
+}
+
+/** In the catalog: the column, its default, and what was bound to its old type. */
+async function changeType(ddl: Ddl, table: RelationRow, column: ColumnRow, target: Retyping['target']): Promise<void> {
+  if (column.identity !== undefined) await retypeIdentity(ddl, table, column, target.type)
+  forbidDependents(ddl, table, column)
+  refuseRowUses(ddl, table)
+  if (table.kind === 'c') {
+    update(ddl, withColumn(table, { ...column, ...target }))
+    return
+  }
+  const b = binder(ddl)
+  const { default: oldDefault, missing: _, ...rest } = column
+  let next: ColumnRow = { ...rest, ...target }
+  if (oldDefault !== undefined) {
+    const stripped = column.generated === undefined ? withoutImplicit(oldDefault) : oldDefault
+    if (stripped.type !== target.type && !canCoerce(b, [stripped.type], [target.type], 'assignment')) {
+      throw sqlError(
+        '42804',
+        `${column.generated === undefined ? 'default' : 'generation expression'} for column "${column.name}" cannot be cast automatically to type ${typeName(b, target.type, target.typmod)}`,
+      )
+    }
+    next = { ...next, default: coerceTo(b, stripped, target.type, target.typmod, 'assignment', 'implicit') }
+  }
+  const after = retypeOthers(ddl, table, update(ddl, withColumn(table, next)), next)
+  // Indexes on the column follow its type.
+  for (const each of after.indexes) retypeIndex(ddl, table, after, each, next)
+  const statistics = ddl.editor.statistics(table.oid)
+  if (statistics !== undefined)
+    ddl.editor.put('statistics', {
+      ...statistics,
+      columns: statistics.columns.filter((each) => each.column !== column.number),
+    })
+}
+
+async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyping[]): Promise<void> {
+  const x = ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
+  const live = table.columns.filter((each) => !each.dropped)
+  const conversions = changes.map(({ number, conversion }) => ({
+    at: live.findIndex((each) => each.number === number),
+    convert: bound(ddl, toPositions(conversion, live)),
+  }))
+  await tableRewritten(ddl, 'ALTER TABLE', table.oid, REWRITTEN.type)
+  const isInPlaceThere = changes.every(({ number, target, conversion }) => {
+    const before = table.columns[number - 1]!
+    const isOfZone = [before.type, target.type].every((type) => type === OID.timestamp || type === OID.timestamptz)
+    return isOfZone || !changesValues(ddl.editor, before, conversion)
+  })
+  await (isInPlaceThere ? reorderTable : rewriteTable)(ddl, table, current(ddl, table.oid), (old): MutableRow => {
+    const row = [...old]
+    for (const { at, convert } of conversions) row[at] = convert(old, x)
+    return row
+  })
+  const now = current(ddl, table.oid)
+  const changed = (number: number): boolean => changes.some((each) => each.number === number)
+  for (const column of now.columns)
+    if (column.notNull && changed(column.number)) await validateNotNull(ddl, now, column)
+  for (const constraint of now.constraints) {
+    if (constraint.type === 'c' && constraint.validated && usedColumns(constraint.check!).some(changed))
+      await validateCheck(ddl, now, constraint)
+  }
+}
+
+/** An identity column's sequence counts in its column's type. */
+async function retypeIdentity(ddl: Ddl, table: RelationRow, column: ColumnRow, type: Oid): Promise<void> {
+  if (type === column.type) return
+  for (const row of [...ddl.editor.ownAll('relation')]) {
+    const owner = row.sequence?.ownedBy
+    if (owner?.identity !== true || owner.table !== table.oid || owner.column !== column.number) continue
+    const options = sequenceOptions(ddl, [], { before: row.sequence!, type, identity: true })
+    changeSequence(ddl, row, options)
+  }
+}
+
+/** Vars of relation 0 as positions in a row of live columns. */
+const toPositions = (e: Expression, live: readonly ColumnRow[]): Expression =>
+  rewrite(e, (node) => {
+    if (node.kind !== 'var' || node.level !== 0) return node
+    if (node.column === 0) throw sqlError('0A000', 'cannot convert whole-row table reference')
+    return {
+      kind: 'column',
+      index: live.findIndex((each) => each.number === node.column),
+      type: node.type,
+      typmod: node.typmod,
+      ...(node.collation === undefined ? {} : { collation: node.collation }),
+    }
+  })
+
+function using(
+  ddl: Ddl,
+  table: RelationRow,
+  column: ColumnRow,
+  target: Pick<ColumnRow, 'type' | 'typmod'>,
+  node: Node | undefined,
+): Expression {
+  const b = binder(ddl)
+  const e: Expression =
+    node === undefined
+      ? { kind: 'var', level: 0, relation: 0, column: column.number, type: column.type, typmod: column.typmod }
+      : bindTableExpression(b, table, node, 'alter using')
+  if (e.type !== target.type && !canCoerce(b, [e.type], [target.type], 'assignment')) {
+    if (node === undefined) {
+      throw sqlError(
+        '42804',
+        `column "${column.name}" cannot be cast automatically to type ${typeName(b, target.type, -1)}`,
+        {
+          hint: `You might need to specify "USING ${quoted(column.name)}::${typeName(b, target.type, target.typmod)}".`,
+        },
+      )
+    }
+    throw sqlError(
+      '42804',
+      `result of USING clause for column "${column.name}" cannot be cast automatically to type ${typeName(b, target.type, -1)}`,
+      { hint: 'You might need to add an explicit cast.' },
+    )
+  }
+  return coerceTo(b, e, target.type, target.typmod, 'assignment', 'implicit')
+}
+
+/** False when rows need not change: the same value under another type or a wider limit. */
+function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expression): boolean {
+  let e = conversion
+  for (;;) {
+    if (e.kind === 'relabel' && !hasDomainRules(catalog, e.type)) e = e.arg
+    else if (e.kind === 'call' && isWidening(e)) e = e.args[0]!
+    else break
+  }
+  const same = e.kind === 'var' && e.column === before.number
+  // Entries of indexes on the column are the same too: the type's bytes and order are.
+  return !same
+}
+
+const isLonger = (from: number, to: number): boolean => to >= from
+/** The functions that apply a type's modifier, by pg_proc.oid: whether a change of it leaves each value as it is. */
+const WIDENS: ReadonlyMap<number, (from: number, to: number) => boolean> = new Map([
+  [669, isLonger], // varchar
+  [1687, isLonger], // varbit
+  [1961, isLonger], // timestamp
+  [1967, isLonger], // timestamptz
+  [1968, isLonger], // time
+  [1969, isLonger], // timetz
+  [1703, (from, to) => to >= from && (to - from) % 2 ** 16 === 0], // numeric: more digits, the same scale
+])
+
+function isWidening({ function: applied, args: [value], typmod }: Extract<Expression, { kind: 'call' }>): boolean {
+  return value !== undefined && value.typmod >= 0 && WIDENS.get(applied)?.(value.typmod, typmod) === true
+}
+
+const FIXED_USES: ReadonlyMap<Oid, string> = new Map([
+  [CLASS.rewrite, 'by a view or rule'],
+  [CLASS.policy, 'in a policy definition'],
+  [CLASS.trigger, 'in a trigger definition'],
+  [CLASS.function, 'by a function or procedure'],
+  [CLASS.publicationTable, 'by a publication WHERE clause'],
+])
+
+/** 0A000 for what cannot follow: views, generated columns, and the like that were bound to the old type. */
+function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void {
+  const graph = dependencyGraph(ddl)
+  for (const edge of graph.dependents.get(`${CLASS.relation} ${table.oid}`) ?? []) {
+    if (edge.to.sub !== column.number) continue
+    const { from } = edge
+    const use = FIXED_USES.get(from.classOid)
+    if (use !== undefined) {
+      throw sqlError('0A000', `cannot alter type of a column used ${use}`, {
+        detail: `${describe(ddl, from.classOid, from.object)} depends on column "${column.name}"`,
+      })
+    }
+    if (from.classOid === CLASS.attrdef) {
+      const at = graph.defaults.get(from.object)
+      if (at === undefined || at.sub === column.number) continue
+      throw sqlError('0A000', 'cannot alter type of a column used by a generated column', {
+        detail: `Column "${column.name}" is used by generated column "${table.columns[at.sub - 1]!.name}".`,
+      })
+    }
+  }
+}
+
+/** Checks and statistics over the column read it by its new type from now on, and foreign keys compare it so. */
+function retypeOthers(ddl: Ddl, before: RelationRow, table: RelationRow, column: ColumnRow): RelationRow {
+  const constraints = table.constraints.map((constraint): ConstraintRow => {
+    if (constraint.check !== undefined && usedColumns(constraint.check).includes(column.number))
+      return { ...constraint, check: rebound(ddl, before, table, constraint.check) }
+    if (constraint.foreignKey !== undefined && constraint.columns.includes(column.number)) {
+      const other = constraint.foreignKey.table === table.oid ? table : current(ddl, constraint.foreignKey.table)
+      return {
+        ...constraint,
+        foreignKey: { ...constraint.foreignKey, operators: keyOperators(ddl, table, constraint, other) },
+      }
+    }
+    return constraint
+  })
+  const statisticsObjects = table.statisticsObjects?.map((object) => ({
+    ...object,
+    expressions: object.expressions.map((e) =>
+      usedColumns(e).includes(column.number) ? rebound(ddl, before, table, e) : e,
+    ),
+  }))
+  const row = update(ddl, { ...table, constraints, ...(statisticsObjects && { statisticsObjects }) })
+  for (const { table: other, constraint } of ddl.editor.referencing(table.oid)) {
+    if (other.oid === table.oid || !constraint.foreignKey!.columns.includes(column.number)) continue
+    const changed = {
+      ...constraint,
+      foreignKey: { ...constraint.foreignKey!, operators: keyOperators(ddl, other, constraint, row) },
+    }
+    const now = current(ddl, other.oid)
+    update(ddl, { ...now, constraints: now.constraints.map((each) => (each.oid === constraint.oid ? changed : each)) })
+  }
+  return row
+}
+
+/** An expression over the table as it was, printed and bound again over the table as it is. */
+function rebound(ddl: Ddl, before: RelationRow, after: RelationRow, e: Expression): Expression {
+  const text = expressionText(systemScope(ddl.editor), e, before)
+  const node = parseOne(`SELECT ${text}`)
+  const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
+  if (target === undefined || !('ResTarget' in target)) throw sqlError('XX000', `cannot read the expression ${text}`)
+  const b = bindContext(ddl.session, text, [], true)
+  return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
+}
+
+function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid: Oid, column: ColumnRow): void {
+  const row = current(ddl, indexOid)
+  const index = row.index!
+  const uses = (e: Expression | undefined): boolean => e !== undefined && usedColumns(e).includes(column.number)
+  const keys = index.keys.map((key, i): IndexKey => {
+    // Before a vector stand columns of b-tree classes.
+    const isBefore = isVectorMethod(index.method) && i < index.keys.length - 1
+    const method = isBefore ? 'btree' : (index.method as IndexMethod)
+    if (key.expression === undefined ? key.column !== column.number : !uses(key.expression)) return key
+    const expression = key.expression && rebound(ddl, before, table, key.expression)
+    const { type, typmod } = expression ?? column
+    const retyped = { ...key, ...(expression && { expression }), type, typmod }
+    const natural = naturalCollation(ddl.editor, table, retyped)
+    // One that was written for the index alone stays.
+    const isOwn = natural !== 0 && key.collation !== naturalCollation(ddl.editor, before, key)
+    const next = {
+      ...retyped,
+      collation: isOwn ? key.collation : natural,
+      opclass: retypedOpclass(ddl, key, type, method),
+    }
+    // Entries that are not written anew keep their form.
+    const stays = next.collation === key.collation && key.folded !== true
+    return stays ? next : withFolding(ddl, next, index.method)
+  })
+  const predicate = uses(index.predicate) ? rebound(ddl, before, table, index.predicate!) : index.predicate
+  const columns = row.columns.map((each, i) => {
+    const key = keys[i]
+    if (key !== undefined) return { ...each, type: key.type, typmod: key.typmod, collation: key.collation }
+    return index.include[i - keys.length] === column.number
+      ? { ...each, type: column.type, typmod: column.typmod, collation: column.collation }
+      : each
+  })
+  const clustered = index.clustered && mayCluster(keys)
+  const storageId = clustered === index.clustered ? row.storageId : ddl.editor.nextStorageId()
+  update(ddl, {
+    ...row,
+    columns,
+    storageId,
+    index: { ...index, keys, clustered, ...(predicate === undefined ? {} : { predicate }) },
+  })
+  retypeExclusion(ddl, table.oid, indexOid, keys)
+}
+
+/** An exclusion constraint compares the new type. */
+function retypeExclusion(ddl: Ddl, tableOid: Oid, index: Oid, keys: readonly IndexKey[]): void {
+  const table = current(ddl, tableOid)
+  const constraints = table.constraints.map((constraint): ConstraintRow => {
+    if (constraint.exclusion === undefined || constraint.index !== index) return constraint
+    const exclusion = constraint.exclusion.map((operator, i) => {
+      const { name, namespace } = ddl.editor.operator(operator)!
+      return exclusionOperator(ddl, keys[i]!, { schema: ddl.editor.namespace(namespace)!.name, name })
+    })
+    return { ...constraint, exclusion }
+  })
+  update(ddl, { ...table, constraints })
+}
+
+/** The class that was named stays; the one that comes with the type goes with it. */
+function retypedOpclass(ddl: Ddl, key: IndexKey, type: Oid, method: IndexMethod): Oid {
+  if (key.type === type) return key.opclass
+  const before = ddl.editor.opclass(key.opclass)
+  if (before === undefined || before.isDefault) return defaultOpclass(ddl, type, method)
+  if (ddl.editor.binaryCoercible(type, before.inputType)) return before.oid
+  throw sqlError('42804', `operator class "${before.name}" does not accept data type ${typeName(binder(ddl), type)}`)
+}

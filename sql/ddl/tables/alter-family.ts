@@ -1,0 +1,220 @@
+/**
+ * ALTER TABLE of a table that others inherit from: the change reaches them too, unless ONLY was said. What a table has from a
+ * parent it cannot change or lose by itself; it counts how many parents give it each column and constraint.
+ */
+
+import type { AlterTableCmd, Constraint } from '@pgsql/types'
+import { typeName } from '../../binder/binder.ts'
+import type { ColumnRow, ConstraintRow, Inheritance, RelationRow } from '../../catalog/catalog.ts'
+import { columnsIn, membersOf } from '../../catalog/partitions.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { sqlError } from '../../types/error.ts'
+import { withColumn } from '../alter-target.ts'
+import { binder, current, type Ddl, lockRelation, notice, update } from '../context.ts'
+import { findColumn } from '../indexes/index-make.ts'
+import { type Adding, append, constraintNamed } from './constraint-rows.ts'
+import { addConstraint } from './constraints.ts'
+import { requireNotInUse } from './in-use.ts'
+import { inChild, replaceConstraint, withParent } from './inherit.ts'
+import { copyForeignKey, shareIndex } from './partitions.ts'
+import { validateCheck, validateNotNull } from './validate.ts'
+
+type Subtype = NonNullable<AlterTableCmd['subtype']>
+
+/** The same command for each child, by the column's or constraint's name. */
+export const REACHES_CHILDREN: ReadonlySet<Subtype> = new Set([
+  'AT_ColumnDefault',
+  'AT_SetStatistics',
+  'AT_SetStorage',
+  'AT_SetNotNull',
+  'AT_DropNotNull',
+  'AT_DropExpression',
+  'AT_ValidateConstraint',
+])
+
+export async function childrenOf(ddl: Ddl, table: RelationRow): Promise<readonly RelationRow[]> {
+  for (const child of ddl.editor.children(table.oid)) await lockRelation(ddl, child.oid, 'access-exclusive')
+  const children = ddl.editor.children(table.oid)
+  for (const child of children) requireNotInUse(ddl, child, 'ALTER TABLE')
+  return children
+}
+
+/** The table and all below it, each once. */
+export async function lockFamily(ddl: Ddl, { oid }: RelationRow): Promise<ReadonlySet<RelationRow['oid']>> {
+  const family = new Set([oid])
+  for (const each of family) for (const child of await childrenOf(ddl, current(ddl, each))) family.add(child.oid)
+  return family
+}
+
+/** Throws 42P16 for a change that only the parent may make, or that must not be made to the parent alone. */
+export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: AlterTableCmd, only: boolean): void {
+  const column = name === undefined ? undefined : findColumn(table, name)
+  const refuse = (message: string, hint?: string) => sqlError('42P16', message, hint === undefined ? {} : { hint })
+  const hasChildren = ddl.editor.children(table.oid).length > 0
+  const isInherited = (column?.inheritance?.count ?? 0) > 0
+  switch (subtype) {
+    case 'AT_AddColumn':
+      if (table.bound !== undefined) throw sqlError('42809', 'cannot add column to a partition')
+      if (only && hasChildren) throw refuse('column must be added to child tables too')
+      return
+    case 'AT_DropColumn':
+      if (isInherited) throw refuse(`cannot drop inherited column "${name}"`)
+      refuseKeyColumn(table, name!, 'drop')
+      if (only && hasChildren && table.partitioning !== undefined)
+        throw refuse(
+          'cannot drop column from only the partitioned table when partitions exist',
+          'Do not specify the ONLY keyword.',
+        )
+      return
+    case 'AT_AlterColumnType':
+      if (isInherited) throw refuse(`cannot alter inherited column "${name}"`)
+      refuseKeyColumn(table, name!, 'alter')
+      if (only && hasChildren) throw refuse(`type of inherited column "${name}" must be changed in child tables too`)
+      return
+    case 'AT_DropNotNull': {
+      const parent = table.bound === undefined ? undefined : ddl.editor.relation(table.parents![0]!)
+      if (column !== undefined && parent !== undefined && findColumn(parent, name!)?.notNull === true)
+        throw refuse(`column "${name}" is marked NOT NULL in parent table`)
+      return
+    }
+    case 'AT_DropConstraint': {
+      const constraint = constraintNamed(table, name!)
+      if ((constraint?.inheritance?.count ?? 0) > 0)
+        throw refuse(`cannot drop inherited constraint "${name}" of relation "${table.name}"`)
+      return
+    }
+    default:
+  }
+}
+
+/** Throws 42P16 for a column that the table is partitioned by. */
+export function refuseKeyColumn(table: RelationRow, name: string, verb: 'alter' | 'drop'): void {
+  const column = findColumn(table, name)
+  const isKey = table.partitioning?.keys.some(
+    ({ column: number, expression }) =>
+      column !== undefined && (number === column.number || (expression !== undefined && uses(expression, column))),
+  )
+  if (isKey === true)
+    throw sqlError(
+      '42P16',
+      `cannot ${verb} column "${name}" because it is part of the partition key of relation "${table.name}"`,
+    )
+}
+
+const uses = (tree: unknown, column: ColumnRow): boolean => {
+  if (typeof tree !== 'object' || tree === null) return false
+  const node = tree as { kind?: string; column?: number }
+  return (
+    (node.kind === 'var' && node.column === column.number) || Object.values(tree).some((each) => uses(each, column))
+  )
+}
+
+/** A table below this one that also has the column from an unrelated parent: the two would no longer agree. */
+export function inheritedFromOutside({ editor }: Ddl, table: RelationRow, column: string): RelationRow | undefined {
+  if (table.partitioning !== undefined) return undefined
+  const family = membersOf(editor, table).map((member) => member.table)
+  const isOutside = (parent: RelationRow['oid']): boolean =>
+    !family.some(({ oid }) => oid === parent) && findColumn(editor.relation(parent)!, column) !== undefined
+  return family.slice(1).find((child) => child.parents!.some(isOutside))
+}
+
+/** A column or constraint with a parent less; undefined: it goes too. */
+export function withoutParent<T extends { readonly inheritance?: Inheritance }>(part: T, stays = false): T | undefined {
+  const { inheritance, ...rest } = part
+  if (inheritance === undefined) return part
+  const count = inheritance.count - 1
+  if (count > 0) return { ...part, inheritance: { ...inheritance, count } }
+  return inheritance.local || stays ? (rest as T) : undefined
+}
+
+/** A child that has the column already, from elsewhere. Throws 42804. */
+export function mergeColumn(ddl: Ddl, child: RelationRow, own: ColumnRow, parent: ColumnRow): RelationRow {
+  const b = binder(ddl)
+  if (own.type !== parent.type || own.typmod !== parent.typmod)
+    throw sqlError('42804', `child table "${child.name}" has different type for column "${own.name}"`, {
+      detail: `${typeName(b, own.type, own.typmod)} versus ${typeName(b, parent.type, parent.typmod)}`,
+    })
+  notice(ddl, `merging definition of column "${own.name}" for child "${child.name}"`)
+  return withColumn(child, { ...own, inheritance: withParent(own) })
+}
+
+/** A constraint of the table, and its share in those below it. */
+export async function addConstraintToAll(
+  ddl: Ddl,
+  table: RelationRow,
+  node: Constraint,
+  adding: Adding,
+  only: boolean,
+): Promise<void> {
+  const children = ddl.editor.children(table.oid)
+  if (node.contype === 'CONSTR_CHECK' && node.is_no_inherit !== true && only && children.length > 0)
+    throw sqlError('42P16', 'constraint must be added to child tables too')
+  if (node.contype === 'CONSTR_FOREIGN' && table.partitioning !== undefined && only && children.length > 0)
+    throw sqlError(
+      '42809',
+      `cannot use ONLY for foreign key on partitioned table "${table.name}" referencing relation "${node.pktable!.relname}"`,
+    )
+  const row = await addConstraint(ddl, table.oid, node, adding)
+  if (row.type === 'p' && !only && table.partitioning === undefined) await shareNotNull(ddl, table.oid, row.columns)
+  // One that was merged with an inherited one is below already.
+  if (row.inheritance === undefined) await shareConstraint(ddl, table.oid, row, only)
+}
+
+/** Children inherit no primary key, but that its columns hold no NULLs. */
+async function shareNotNull(ddl: Ddl, oid: RelationRow['oid'], key: readonly number[]): Promise<void> {
+  const parent = current(ddl, oid)
+  for (const member of await lockFamily(ddl, parent))
+    for (const number of key) {
+      const table = current(ddl, member)
+      const column = findColumn(table, parent.columns[number - 1]!.name)!
+      if (column.notNull) continue
+      await validateNotNull(ddl, table, column)
+      update(ddl, withColumn(table, { ...column, notNull: true }))
+    }
+}
+
+async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: ConstraintRow, only: boolean): Promise<void> {
+  const table = current(ddl, oid)
+  if (only || (row.type !== 'c' && table.partitioning === undefined) || row.noInherit === true) return
+  for (const { oid: child } of await childrenOf(ddl, table)) {
+    if (row.type === 'c') await shareConstraint(ddl, child, await shareCheck(ddl, table, child, row), false)
+    else if (row.type === 'f') await copyForeignKey(ddl, table, row, child)
+    else await shareIndex(ddl, row.index!, child)
+  }
+}
+
+async function shareCheck(
+  ddl: Ddl,
+  parent: RelationRow,
+  child: RelationRow['oid'],
+  row: ConstraintRow,
+): Promise<ConstraintRow> {
+  const table = current(ddl, child)
+  const columns = columnsIn(parent, table)
+  const check = inChild(row.check!, columns)
+  const known = constraintNamed(table, row.name)
+  if (known !== undefined) {
+    if (known.type !== 'c' || !sameExpression(known.check!, check))
+      throw sqlError('42710', `constraint "${row.name}" for relation "${table.name}" already exists`)
+    if (known.noInherit === true || (row.validated && !known.validated))
+      throw sqlError(
+        '42P17',
+        `constraint "${row.name}" conflicts with ${known.noInherit ? 'non-inherited' : 'NOT VALID'} constraint on relation "${table.name}"`,
+      )
+    notice(ddl, `merging constraint "${row.name}" with inherited definition`)
+    const merged = { ...known, inheritance: withParent(known) }
+    replaceConstraint(ddl, table, merged)
+    return merged
+  }
+  const { oid: _, parent: __, ...rest } = row
+  const own: ConstraintRow = {
+    ...rest,
+    oid: ddl.editor.nextOid(),
+    columns: row.columns.map((number) => columns[number]!),
+    check,
+    inheritance: { count: 1, local: false },
+  }
+  if (own.validated) await validateCheck(ddl, table, own)
+  append(ddl, child, own)
+  return own
+}

@@ -1,0 +1,86 @@
+/**
+ * DETACH PARTITION … CONCURRENTLY: readers and writers of the partitioned table go on. It takes two transactions:
+ *
+ *     1  the partition is marked as pending: new statements leave it out
+ *        … until transactions that have used the partitioned table have ended
+ *     2  it is detached
+ *
+ * After a cancel or a crash in between, DETACH PARTITION … FINALIZE does the second.
+ */
+import type { AlterTableCmd } from '@pgsql/types'
+import type { RelationRow } from '../../catalog/catalog.ts'
+import { partitionConstraint } from '../../catalog/partition-constraint.ts'
+import { ancestorsOf, partitionsOf } from '../../catalog/partitions.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { preventInBlock } from '../../session/control.ts'
+import { sqlError } from '../../types/error.ts'
+import { beginDdl, current, type Ddl, lockRelation, update } from '../context.ts'
+import { nextTransaction, untilUnseen, untilUnused } from '../indexes/index-concurrently.ts'
+import { detach, requirePartition } from './attach.ts'
+import { append } from './constraint-rows.ts'
+import { checkName, usedColumns } from './constraints.ts'
+import { releasePartition } from './foreign-parts.ts'
+
+export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
+  preventInBlock(ddl.session, ddl.call, 'ALTER TABLE ... DETACH CONCURRENTLY')
+  const child = await requirePartition(ddl, parent, command, 'share-update-exclusive')
+  if (partitionsOf(ddl.editor, parent).fallback !== undefined)
+    throw sqlError('55000', 'cannot detach partitions concurrently when a default partition exists')
+  const pending = ddl.editor.children(parent.oid).find((each) => each.detaching)
+  if (pending !== undefined) {
+    const table = `${ddl.editor.namespace(parent.namespace)!.name}.${parent.name}`
+    throw sqlError('55000', `partition "${pending.name}" already pending detach in partitioned table "${table}"`, {
+      hint: 'Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.',
+    })
+  }
+  await releasePartition(ddl, child)
+  keepBound(ddl, child)
+  update(ddl, { ...current(ddl, child.oid), detaching: true })
+  update(ddl, { ...current(ddl, parent.oid) })
+  const { hooks, server, kv } = ddl.session
+  hooks.ended.push((committed) => {
+    if (committed) server.young.filled(`detach ${child.oid}`, kv.now(), kv.watermark())
+  })
+  await nextTransaction(ddl)
+  await untilUnused(ddl.session, parent.oid)
+  const last = beginDdl(ddl.session, ddl.call, ddl.statement)
+  await lockRelation(last, parent.oid, 'share-update-exclusive')
+  await lockRelation(last, child.oid, 'access-exclusive')
+  for (const { table } of last.editor.referencing(parent.oid))
+    if (table.oid !== parent.oid) await lockRelation(last, table.oid, 'access-exclusive')
+  if (last.editor.relation(child.oid)?.detaching !== true)
+    throw sqlError('55000', `partition "${child.name}" was removed concurrently`)
+  await detach(last, current(last, parent.oid), current(last, child.oid))
+  await last.editor.settled()
+}
+
+export async function finalizeDetach(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
+  const child = await requirePartition(ddl, parent, command, 'access-exclusive')
+  if (child.detaching !== true)
+    throw sqlError('55000', `cannot complete detaching partition "${child.name}"`, {
+      detail: "There's no pending concurrent detach.",
+    })
+  await untilUnseen(ddl.session)
+  await detach(ddl, parent, child)
+}
+
+/** The bound stays as a CHECK constraint, unless it is a hash, which would name the partitioned table. */
+function keepBound(ddl: Ddl, child: RelationRow): void {
+  if ([child, ...ancestorsOf(ddl.editor, child)].some(({ bound }) => bound?.kind === 'hash')) return
+  const check = partitionConstraint(ddl.editor, child)
+  if (
+    check === undefined ||
+    child.constraints.some((each) => each.check !== undefined && sameExpression(each.check, check))
+  )
+    return
+  append(ddl, child.oid, {
+    oid: ddl.editor.nextOid(),
+    name: checkName(ddl, child, check),
+    type: 'c',
+    columns: usedColumns(check),
+    check,
+    deferrable: false,
+    initiallyDeferred: false,
+    validated: true,
+  })
+}

@@ -1,0 +1,71 @@
+/**
+ * Which commits the nodes around this one allow. While they write apart only rows of tables that sync reach the others; anything
+ * else would be answered here, and be gone when the nodes have one history again.
+ */
+import type { Txn } from '../../../storage/kv/kv.ts'
+import { relationSpan } from '../../access/keys.ts'
+import { objectsSpan } from '../../access/large-objects.ts'
+import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import type { Change } from '../../catalog/editor.ts'
+import { sqlError } from '../../types/error.ts'
+import type { Transaction } from '../transaction.ts'
+import { changingShape, type Steering } from './cluster.ts'
+
+const HINT = "SELECT alopex_set_consistency('cp') ends that."
+
+/** Of a transaction that has written. Throws 57P03, 55000. */
+export function checkCommit({ writes }: Steering, transaction: Transaction): void {
+  if (writes === 'none') throw changingShape()
+  if (writes === 'all') return
+  const { catalog, txn } = transaction
+  if (transaction.hasCatalogChanges && !transaction.edit().changes.every((change) => isTemporary(catalog, change)))
+    throw refused('definitions cannot be changed', 'Only rows reach the other nodes; TRUNCATE is no change of rows.')
+  if (txn!.countOwn(objectsSpan(catalog.databaseOid)) > 0)
+    throw refused('large objects cannot be changed', 'They do not reach the other nodes.')
+  const table = unsyncedOf(catalog).find((each) => hasWritten(txn!, catalog, each))
+  if (table !== undefined)
+    throw refused(
+      `"${table.name}" cannot be changed`,
+      'It does not sync. That takes a primary key, and a superuser who owns it or has set alopex.sync.',
+    )
+}
+
+/** No commit covers a sequence, so this is asked beforehand. Throws 57P03, 55000. */
+export function checkSetval({ writes }: Steering): void {
+  if (writes === 'none') throw changingShape()
+  if (writes !== 'all')
+    throw refused(
+      'sequences cannot be set',
+      'Each node has values of its own; this one would give out those of another.',
+    )
+}
+
+const refused = (what: string, detail: string) =>
+  sqlError('55000', `${what} while the consistency is "ap"`, { detail, hint: HINT })
+
+const hasWritten = (txn: Txn, catalog: Catalog, table: RelationRow): boolean =>
+  txn.countOwn(relationSpan(catalog.databaseOid, table)) > 0
+
+function isTemporary(catalog: Catalog, { kind, row, old }: Change): boolean {
+  const { name = '', namespace } = (row ?? old ?? {}) as Partial<RelationRow>
+  const schema = kind === 'namespace' ? name : namespace && catalog.namespace(namespace)?.name
+  return kind === 'statistics' || /^pg_(?:toast_)?temp_/.test(schema || '')
+}
+
+const known = new WeakMap<Catalog, { readonly version: number; readonly tables: readonly RelationRow[] }>()
+
+function unsyncedOf(catalog: Catalog): readonly RelationRow[] {
+  if (known.get(catalog)?.version !== catalog.version) {
+    const ofSync = catalog.namespaceByName('alopex_sync')?.oid
+    const tables = [...catalog.ownAll('relation')].filter(
+      ({ kind, persistence, storageId, namespace, triggers = [] }) =>
+        (kind === 'r' || kind === 'm') &&
+        persistence !== 't' &&
+        storageId !== 0 &&
+        namespace !== ofSync &&
+        !triggers.some(({ name, enabled }) => name === 'alopex_sync' && enabled === 'A'),
+    )
+    known.set(catalog, { version: catalog.version, tables })
+  }
+  return known.get(catalog)!.tables
+}

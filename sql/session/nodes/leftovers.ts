@@ -1,0 +1,40 @@
+/**
+ * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors. A function
+ * or trigger may do that without the statement's text showing it. The replica is told, by a parameter that it keeps from the client,
+ * and passes everything on from then on; otherwise its own answers would go by the wrong role or tenant.
+ */
+import type { Sink } from '../session.ts'
+import type { SessionSettings } from '../settings/settings.ts'
+
+export const LEFTOVERS = 'alopex.leftovers'
+
+interface Watched {
+  readonly settings: SessionSettings
+  readonly tempNamespace: number
+  readonly portals: { readonly named: ReadonlyMap<string, unknown> }
+}
+
+export class Leftovers {
+  readonly #session: Watched
+  #known = ''
+  /** As of the last look, if that found no cursors. */
+  #seen: { readonly changes: number; readonly tempNamespace: number } | undefined
+
+  constructor(session: Watched) {
+    this.#session = session
+  }
+
+  /** Between transactions. */
+  tell(sink: Sink | undefined): void {
+    const { settings, tempNamespace, portals } = this.#session
+    const { changes } = settings
+    const hasCursors = portals.named.size > 0
+    if (this.#seen?.changes === changes && this.#seen.tempNamespace === tempNamespace && !hasCursors) return
+    this.#seen = hasCursors ? undefined : { changes, tempNamespace }
+    // SET LOCAL of a custom setting leaves an empty one.
+    const lasting = [...settings.ofSession()].filter(([name, value]) => value !== '' || !name.includes('.'))
+    const state = JSON.stringify([lasting, tempNamespace, [...portals.named.keys()]])
+    if (state !== this.#known) sink?.parameterStatus(LEFTOVERS, 'on')
+    this.#known = state
+  }
+}

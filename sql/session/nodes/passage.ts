@@ -1,0 +1,195 @@
+/**
+ * What another node answers for a session. The statement says so (reach.ts).
+ *
+ * A replica passes on to the primary what it cannot do itself: whatever writes, and transactions that may. Where a statement leaves
+ * something behind in its session (a temporary table, a setting inside of a transaction), everything after it goes there too.
+ *
+ *     select …              here                   begin … commit     there, unless READ ONLY
+ *     insert, create, call  there                  listen, prepare    there, and all that follows
+ *
+ * In a distributed cluster it passes on everything.
+ *
+ * The primary has a replica answer queries outside of transactions where alopex.read_from says so.
+ */
+import type { Node } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Kv } from '../../../storage/kv/kv.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+import { parseQuery } from '../../parser/parser.ts'
+import { sqlError } from '../../types/error.ts'
+import type { MaybePromise } from '../session.ts'
+import type { SessionSettings } from '../settings/settings.ts'
+import type { Caller, Cluster, Line } from './cluster.ts'
+import { ANYWHERE, type Reach, reachOf } from './reach.ts'
+
+const KEPT_MAX = 1000
+/** Begins what the other node is told for the session's sake: it is no statement of the client's. */
+export const PREPARATION = '/* preparation */ '
+
+interface PassageHost {
+  watchIdling(isIdle: boolean): void
+  readonly transaction: { rollback(): void }
+  readonly pid: number
+  readonly kv: Pick<Kv, 'now'>
+  /** 0 as long as the session has made no temporary object. */
+  readonly tempNamespace: Oid
+  readonly catalog: Catalog
+  readonly settings: SessionSettings
+  readonly identity: {
+    readonly options: Omit<Caller, 'pid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
+  }
+}
+
+export class Passage {
+  readonly #host: PassageHost
+  readonly #cluster: Cluster
+  /** This node is the primary: what is passed on are queries, and each leaves nothing behind. A session ends with its node's role. */
+  readonly isOfPrimary: boolean
+  /** By text, for one version of the catalog. */
+  readonly #known = new Map<string, Reach>()
+  #version = 0
+  /** The session has seen, or written, what may not be here yet. */
+  isBehind = false
+  /** Ends what runs on the primary for this session. */
+  cancel: (() => void) | undefined
+
+  constructor(host: PassageHost, cluster: Cluster) {
+    this.#host = host
+    this.#cluster = cluster
+    this.isOfPrimary = !cluster.isReplica
+  }
+
+  /** Nothing is answered here. Another node that calls for its client only asks whether this one is the primary. */
+  get passesAll(): boolean {
+    return (
+      !this.isOfPrimary && this.#cluster.distribution !== undefined && this.#host.identity.options.isPassedOn !== true
+    )
+  }
+
+  get #readsFrom(): string {
+    if (this.#cluster.distribution !== undefined) return this.passesAll ? 'primary' : 'nearest'
+    return this.#host.settings.get('alopex.read_from')
+  }
+  /** There is something to decide. */
+  get isOpen(): boolean {
+    return !this.isOfPrimary || this.#readsFrom === 'replica'
+  }
+  get passesWrites(): boolean {
+    if (this.#cluster.distribution !== undefined) return this.passesAll
+    return !this.isOfPrimary && !this.#cluster.isForReads && this.#host.settings.bool('alopex.pass_writes')
+  }
+
+  /** A replica that passes on writes, and nothing else. */
+  get readsHere(): boolean {
+    return this.passesWrites && this.#readsFrom !== 'primary'
+  }
+
+  /** Outside of a transaction. `isForGood`: something of the session is there that is not here. */
+  leaves({ isForPrimary, isQuery }: Reach, isForGood: boolean): boolean {
+    if (this.isOfPrimary) return isQuery && this.#readsFrom === 'replica' && this.#host.tempNamespace === 0
+    return this.passesWrites && (isForPrimary || isForGood || this.#readsFrom === 'primary')
+  }
+
+  reach(sql: string): MaybePromise<Reach> {
+    const { catalog } = this.#host
+    if (this.#version !== catalog.version || this.#known.size >= KEPT_MAX) {
+      this.#known.clear()
+      this.#version = catalog.version
+    }
+    const known = this.#known.get(sql)
+    if (known !== undefined) return known
+    const keep = (nodes: readonly { readonly node: Node }[]): Reach => {
+      const reach = reachOf(
+        nodes.map(({ node }) => node),
+        catalog,
+      )
+      this.#known.set(sql, reach)
+      return reach
+    }
+    try {
+      const parsed = parseQuery(sql)
+      return parsed instanceof Promise ? parsed.then(keep, () => ANYWHERE) : keep(parsed)
+    } catch {
+      return ANYWHERE // the session says what is wrong with it
+    }
+  }
+
+  /** Statements that give another session the settings of this one. */
+  get settings(): string {
+    const calls = [...this.#host.settings.ofSession()].map(
+      ([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`,
+    )
+    return `reset session authorization; reset role; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
+  }
+
+  /** The newest commit that the session may have seen: the replica that answers has it too. */
+  get token(): string | undefined {
+    return this.isOfPrimary ? String(this.#host.kv.now()) : undefined
+  }
+
+  /** undefined: no replica can be asked, and the primary answers itself. */
+  connect(): Promise<Line | undefined> {
+    const { pid, settings, identity } = this.#host
+    const { user, database, clientAddress, clientPort } = identity.options
+    const caller = { user, database, clientAddress, clientPort, pid, settings: [...settings.ofStart()] }
+    return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
+  }
+
+  /** Another node takes the session's work over, and with it a transaction that has done nothing yet. */
+  leave(isBegun: boolean): void {
+    if (isBegun) this.#host.transaction.rollback()
+    this.#host.watchIdling(false)
+  }
+
+  /** The primary has answered, maybe with a commit that is not here yet. */
+  told(): void {
+    this.#host.watchIdling(true)
+    this.isBehind = true
+    this.#cluster.toldAt = performance.now()
+  }
+
+  /** Before what is here is shown: a promise when it is older than this session may see. */
+  refresh(): Promise<void> | undefined {
+    if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
+    // Where nothing is passed on, the primary's answer is the one from its newest commit.
+    const standsIn = this.#readsFrom === 'primary' && !this.passesWrites
+    const oldest = standsIn ? 0 : this.#host.settings.number('alopex.max_staleness')
+    const isFresh = !this.isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
+    return isFresh ? undefined : this.#catchUp()
+  }
+
+  /** It may take as long as applying a large commit does; a cancel and statement_timeout end it. */
+  async #catchUp(): Promise<void> {
+    const timeoutMs = this.#host.settings.quick.statementTimeoutMs
+    const { cancel } = this
+    let timer: NodeJS.Timeout | undefined
+    // What the session hears of meanwhile is newer than what it waits for.
+    const wasBehind = this.isBehind
+    this.isBehind = false
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.cancel = () => reject(sqlError('57014', 'canceling statement due to user request'))
+        if (timeoutMs > 0)
+          timer = setTimeout(() => reject(sqlError('57014', 'canceling statement due to statement timeout')), timeoutMs)
+        this.#cluster.catchUp().then(resolve, () =>
+          reject(
+            sqlError('57P03', 'this node cannot tell whether it has the newest commits', {
+              hint: 'No primary answers. With alopex.max_staleness = -1 new sessions read what is here.',
+            }),
+          ),
+        )
+      })
+    } catch (error) {
+      this.isBehind ||= wasBehind
+      throw error
+    } finally {
+      clearTimeout(timer)
+      this.cancel = cancel
+    }
+  }
+}
+
+const literal = (text: string): string => {
+  const quoted = text.replaceAll("'", "''")
+  return quoted.includes('\\') ? `E'${quoted.replaceAll('\\', '\\\\')}'` : `'${quoted}'`
+}

@@ -1,0 +1,179 @@
+/**
+ * How far a statement reaches, told before it is bound: by its text, the functions that it calls and the views that it reads. Names
+ * count in whatever schema they stand, since a needless way to the primary costs only time.
+ */
+import type { FuncCall, Node } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+
+export interface Reach {
+  readonly isForPrimary: boolean
+  /** The session is another one afterwards. */
+  readonly leavesState: boolean
+  /** SET: its effect is wanted wherever the next statement runs. */
+  readonly sets: boolean
+  /** Any node that has the data can answer it. */
+  readonly isQuery: boolean
+  /** Prepared statements that are gone afterwards. */
+  readonly deallocates?: 'all' | readonly string[] | undefined
+}
+export const ANYWHERE: Reach = { isForPrimary: false, leavesState: false, sets: false, isQuery: false }
+
+/** Statements that a replica runs; of SELECT and the like it depends on what is in them. */
+const HERE: ReadonlySet<string> = new Set([
+  'VariableSetStmt',
+  'VariableShowStmt',
+  'DeallocateStmt',
+  'DiscardStmt',
+  'CheckPointStmt',
+  'FetchStmt',
+  'ClosePortalStmt',
+  'LoadStmt',
+])
+const DEPENDS: ReadonlySet<string> = new Set(['SelectStmt', 'ExplainStmt', 'DeclareCursorStmt', 'CopyStmt'])
+const WRITES: ReadonlySet<string> = new Set(['InsertStmt', 'UpdateStmt', 'DeleteStmt', 'MergeStmt', 'intoClause'])
+const SETS: ReadonlySet<string> = new Set(['VariableSetStmt', 'DiscardStmt'])
+const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 'UnlistenStmt'])
+
+/** PostgreSQL's own functions that a replica refuses, or that count for all nodes. */
+const PRIMARY_FUNCTIONS =
+  /^(?:nextval|setval|currval|lastval|pg_notify|txid_current|txid_current_if_assigned|pg_current_xact_id|pg_(?:try_)?advisory_\w+|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_move|alopex_(?:un)?drain|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
+const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
+/** They tell of this server or session, or change it: another node's would be the wrong ones. */
+const OWN_FUNCTIONS =
+  /^(?:alopex_\w+|random|pg_(?:backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
+const OWN_RELATIONS =
+  /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
+const FIRST_USER_OID = 16_384
+const WITH_HOLD = 0x20
+
+class Found {
+  isForPrimary = false
+  leavesState = false
+  sets = false
+  isOwn = false
+}
+
+export function reachOf(nodes: readonly Node[], catalog: Catalog): Reach {
+  const found = new Found()
+  let writes = false
+  for (const node of nodes) {
+    found.isForPrimary = false
+    lookAt(node, catalog, found)
+    writes ||= found.isForPrimary
+  }
+  const { leavesState, sets, isOwn } = found
+  const isForPrimary = writes || leavesState
+  const isQuery = !isForPrimary && !sets && !isOwn && nodes.length > 0 && nodes.every(reads)
+  return { isForPrimary, leavesState, sets, isQuery, deallocates: deallocatedBy(nodes) }
+}
+
+function deallocatedBy(nodes: readonly Node[]): Reach['deallocates'] {
+  const names: string[] = []
+  for (const node of nodes) {
+    if ('DiscardStmt' in node && node.DiscardStmt.target === 'DISCARD_ALL') return 'all'
+    if (!('DeallocateStmt' in node)) continue
+    const { name = '' } = node.DeallocateStmt
+    if (name === '') return 'all'
+    names.push(name)
+  }
+  return names.length === 0 ? undefined : names
+}
+
+/** Looks at everything in a tree: at any depth there may be a writing WITH, a locking clause, a function. */
+function search(value: unknown, catalog: Catalog, found: Found): void {
+  if (typeof value !== 'object' || value === null) return
+  if (Array.isArray(value)) {
+    for (const each of value) search(each, catalog, found)
+    return
+  }
+  for (const [key, inner] of Object.entries(value)) {
+    if (WRITES.has(key) || (key === 'lockingClause' && (inner as unknown[]).length > 0)) found.isForPrimary = true
+    if (key === 'relpersistence' && inner === 't') found.leavesState = true
+    if (key === 'relname' && OWN_RELATIONS.test(String(inner))) found.isOwn = true
+    if (key === 'relname' && viewsForPrimary(catalog).has(String(inner))) found.isForPrimary = true
+    if (key === 'FuncCall') called(inner as FuncCall, catalog, found)
+    search(inner, catalog, found)
+  }
+}
+
+function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog, found: Found): void {
+  const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
+  const name = last?.String?.sval ?? ''
+  if (name === 'set_config') found.sets = true
+  // It holds to the end of its transaction, in which a write may follow.
+  if (name === 'set_config' && !isFalse(args[2])) found.isForPrimary = true
+  if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
+  if (OWN_FUNCTIONS.test(name)) found.isOwn = true
+  if (mayWrite(name, catalog)) found.isForPrimary = true
+}
+
+const isFalse = (node: Node | undefined): boolean =>
+  node !== undefined && 'A_Const' in node && node.A_Const.boolval !== undefined && node.A_Const.boolval.boolval !== true
+
+const mayWrite = (name: string, catalog: Catalog): boolean =>
+  PRIMARY_FUNCTIONS.test(name) ||
+  catalog.functionsByName(name).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
+
+const knownViews = new WeakMap<Catalog, { readonly version: number; readonly names: ReadonlySet<string> }>()
+
+/** The names of views that lock rows or call what may write, also through other views. */
+function viewsForPrimary(catalog: Catalog): ReadonlySet<string> {
+  const known = knownViews.get(catalog)
+  if (known?.version === catalog.version) return known.names
+  const answers = new Map<Oid, boolean>()
+  const isForPrimary = (relation: Oid): boolean => {
+    if (!answers.has(relation)) {
+      const row = catalog.relation(relation)
+      answers.set(relation, false) // views can be made to refer to each other
+      answers.set(relation, row?.kind === 'v' && holdsWrite(row.view))
+    }
+    return answers.get(relation) === true
+  }
+  const holdsWrite = (value: unknown): boolean => {
+    if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
+    const part = value as { kind?: string; function?: Oid; oid?: Oid; rowLocks?: readonly unknown[] }
+    if (part.kind === 'call' && mayWrite(catalog.function(part.function!)?.name ?? '', catalog)) return true
+    if (part.kind === 'table' && isForPrimary(part.oid!)) return true
+    return (part.rowLocks?.length ?? 0) > 0 || Object.values(value).some(holdsWrite)
+  }
+  const names = new Set<string>()
+  for (const { oid, name } of catalog.relations()) if (oid >= FIRST_USER_OID && isForPrimary(oid)) names.add(name)
+  knownViews.set(catalog, { version: catalog.version, names })
+  return names
+}
+
+function lookAt(node: Node, catalog: Catalog, found: Found): void {
+  const [tag, body] = Object.entries(node)[0]!
+  if (SETS.has(tag)) found.sets = true
+  if ('VariableSetStmt' in node && node.VariableSetStmt.is_local === true) found.isForPrimary = true
+  if (LEAVES_STATE.has(tag)) found.leavesState = true
+  if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
+  search(body, catalog, found)
+  if ('TransactionStmt' in node) {
+    const { kind, options = [] } = node.TransactionStmt
+    const isReadOnly = options.some(
+      (option) =>
+        'DefElem' in option &&
+        option.DefElem.defname === 'transaction_read_only' &&
+        JSON.stringify(option.DefElem.arg).includes('"ival":1'),
+    )
+    if ((kind === 'TRANS_STMT_BEGIN' || kind === 'TRANS_STMT_START') && !isReadOnly) found.isForPrimary = true
+    if (kind === 'TRANS_STMT_COMMIT_PREPARED' || kind === 'TRANS_STMT_ROLLBACK_PREPARED') found.isForPrimary = true
+  } else if ('CopyStmt' in node) found.isForPrimary ||= node.CopyStmt.is_from === true
+  else if ('ExplainStmt' in node) {
+    // Without ANALYZE nothing is carried out.
+    const runs = (node.ExplainStmt.options ?? []).some(
+      (option) => 'DefElem' in option && option.DefElem.defname === 'analyze',
+    )
+    found.isForPrimary &&= runs
+  } else if ('AlterSystemStmt' in node) {
+    // Each node has its own settings, but for what all have agreed on.
+    found.isForPrimary = node.AlterSystemStmt.setstmt?.name?.toLowerCase() === 'alopex.replication'
+  } else if (!HERE.has(tag) && !DEPENDS.has(tag)) found.isForPrimary = true
+}
+
+/** SELECT, VALUES, TABLE, and COPY to the client. */
+const reads = (node: Node): boolean =>
+  'SelectStmt' in node ||
+  ('CopyStmt' in node && node.CopyStmt.is_from !== true && (node.CopyStmt.filename ?? '') === '')

@@ -1,0 +1,180 @@
+/**
+ * Lends connections to other threads (loan.ts), as their loads ask for it (balance.ts), and takes all of them back before anything
+ * happens that they would have to notice: a change of the catalog or of the settings, a lock that readers wait for, the end of a session
+ * or of a primary's lease.
+ *
+ *     a connection that keeps asking → offer → the next look: lent, or forgotten       no offers and no loans: no timer
+ */
+import type { Kv, OtherThreads } from '../../../storage/kv/kv.ts'
+import type { CatalogStore } from '../../catalog/store.ts'
+import { Gate } from '../../executor/exchange/loans.ts'
+import type { Thread, Threads } from '../../executor/exchange/threads.ts'
+import { sqlError } from '../../types/error.ts'
+import type { Backend, Lender } from '../backend.ts'
+import { clockMicros } from '../call-context.ts'
+import type { Lendable } from '../session.ts'
+import { balance } from './balance.ts'
+import { isLendable, Loan } from './loan.ts'
+import { factsOf } from './parallel.ts'
+
+const LOOK_MS = 100
+/** A connection is offered after so many transactions. A loan that has answered fewer than WORTHWHILE doubles that. */
+const PATIENCE_MIN = 16
+const PATIENCE_MAX = 1 << 16
+const WORTHWHILE = 64
+/** Long queries avoid a thread that is so busy with connections. */
+const ANSWERING = 0.25
+
+export class Lending implements Lender, OtherThreads {
+  readonly #threads: Threads
+  readonly #kv: Kv
+  readonly #catalogs: CatalogStore
+  readonly #gate: Gate
+  readonly #leadsForMs: () => number | undefined
+  readonly #offers = new Map<Backend, Lendable>()
+  readonly #patience = new WeakMap<Backend, number>()
+  #loans = 0
+  /** Those of them that force_parallel_mode has made: while there are some, loads bring none back. */
+  #forced = 0
+  /** What the gate and the loans of its epoch are of. */
+  #visible = 0
+  #catalogVersion = 0
+  #isPublishing = false
+  #timer: NodeJS.Timeout | undefined
+
+  /** `leadsForMs`: of a cluster's primary; undefined on a server of its own. */
+  constructor(threads: Threads, kv: Kv, catalogs: CatalogStore, leadsForMs: () => number | undefined) {
+    this.#leadsForMs = leadsForMs
+    this.#threads = threads
+    this.#kv = kv
+    this.#catalogs = catalogs
+    this.#gate = Gate.of(threads.count)
+  }
+
+  offer(session: Backend, connection: Lendable): number {
+    if (session.settings.quick.forcesGather) {
+      if (isLendable(session)) setTimeout(() => this.#force(session, connection)).unref()
+      return 1
+    }
+    this.#offers.set(session, connection)
+    this.#lookSoon()
+    return this.#patience.get(session) ?? PATIENCE_MIN
+  }
+
+  /** force_parallel_mode: however busy the threads are. */
+  #force(session: Backend, connection: Lendable): void {
+    const [thread] = this.#threads.all.filter(({ isAvailable }) => isAvailable).sort((a, b) => a.loans - b.loans)
+    if (thread?.wake() === true && !this.#kv.excludesReaders()) this.#lend(session, connection, thread)
+    if (this.#loans > 0 && session.server.cluster !== undefined) this.#lookSoon()
+  }
+
+  #lookSoon(): void {
+    if (this.#timer !== undefined) return
+    const busy = this.#threads.measure()
+    this.#timer = setTimeout(() => this.#look(busy()), LOOK_MS).unref()
+  }
+
+  #look([own, ...others]: readonly number[]): void {
+    this.#timer = undefined
+    this.#gate.openFor(this.#leadsForMs)
+    const threads = this.#threads.all
+    const loads = threads.map(({ loans, isRunning, isAvailable }, i) => ({
+      busy: others[i]!,
+      loans,
+      isRunning,
+      isAvailable,
+    }))
+    const { recalled, lent } = balance(own!, this.#offers.size, loads, this.#threads.freeCores)
+    threads.forEach((thread, i) => {
+      thread.isAnswering = others[i]! > ANSWERING
+      if (this.#forced === 0) thread.recall(recalled[i]!)
+    })
+    if (lent !== undefined) this.#lendSome(threads[lent.to]!, lent.count)
+    this.#offers.clear()
+    if (this.#loans > 0) this.#lookSoon()
+  }
+
+  #lendSome(thread: Thread, count: number): void {
+    const offers = [...this.#offers].filter(([session]) => this.#isLendable(session))
+    if (offers.length === 0 || !thread.wake() || this.#kv.excludesReaders()) return
+    const wanted = this.#loans + count
+    for (const [session, connection] of offers) if (this.#loans < wanted) this.#lend(session, connection, thread)
+  }
+
+  #isLendable(session: Backend): boolean {
+    return session.server.backends.get(session.pid) === session && isLendable(session)
+  }
+
+  #lend(session: Backend, connection: Lendable, thread: Thread): void {
+    const descriptor = this.#isLendable(session) ? connection.leave(() => this.recall()) : undefined
+    if (descriptor === undefined) return
+    this.#publish()
+    this.#gate.openFor(this.#leadsForMs)
+    const forced = Number(session.settings.quick.forcesGather)
+    this.#loans++
+    this.#forced += forced
+    this.#kv.otherThreads = this
+    session.lentTo = thread.number
+    const loan = new Loan(session)
+    const ended = (): void => {
+      session.lentTo = undefined
+      this.#forced -= forced
+      if (--this.#loans === 0) this.#kv.otherThreads = undefined
+      const patience = 2 * (this.#patience.get(session) ?? PATIENCE_MIN)
+      this.#patience.set(session, loan.transactions < WORTHWHILE ? Math.min(patience, PATIENCE_MAX) : PATIENCE_MIN)
+    }
+    const terms = {
+      descriptor,
+      gate: this.#gate.memory,
+      epoch: this.#gate.epoch,
+      thread: thread.number,
+      database: session.databaseOid,
+      catalogVersion: loan.catalog.version,
+      session: factsOf(session),
+      workMemBytes: session.settings.quick.workMemBytes,
+    }
+    thread.lend(terms, {
+      answer: (question) => loan.answer(question),
+      count: (tally) => loan.count(tally),
+      returned(unread, unsent) {
+        ended()
+        connection.comeBack(unread, unsent)
+      },
+      lost: (why) => {
+        ended()
+        this.#gate.leave(thread.number)
+        const detail = `Thread ${thread.number} has ended: ${why}`
+        connection.lose(sqlError('XX000', 'terminating connection because its thread has ended', { detail }))
+      },
+    })
+  }
+
+  recall(): void {
+    this.#offers.clear()
+    if (this.#loans === 0) return
+    this.#gate.newEpoch()
+    for (const thread of this.#threads.all) thread.recall(thread.loans)
+  }
+
+  /** What the commit has changed in the catalog is known a moment later, and its client is told after that. */
+  committed(): void {
+    if (this.#isPublishing || this.#kv.now() === this.#visible) return
+    this.#isPublishing = true
+    queueMicrotask(() => {
+      this.#isPublishing = false
+      this.#publish()
+    })
+  }
+
+  #publish(): void {
+    if (this.#catalogs.version !== this.#catalogVersion) this.recall()
+    this.#catalogVersion = this.#catalogs.version
+    const visible = this.#kv.now()
+    this.#gate.publish(visible, clockMicros())
+    this.#visible = visible
+  }
+
+  oldest(): number {
+    return this.#gate.oldest()
+  }
+}
