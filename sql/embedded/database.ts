@@ -53,14 +53,9 @@ import { settleSequences } from '../session/sequences.ts'
 import type { ConnectOptions, Database, DatabaseFigures, MaybePromise, Role, Session } from '../session/session.ts'
 import { MOVED_TO, MOVING } from '../session/settings/cluster.ts'
 import type { Configuration } from '../session/settings/configuration.ts'
-import {
-  checkContext,
-  type Layer,
-  type Place,
-  SessionSettings,
-  settingDefinition,
-  shown,
-} from '../session/settings/settings.ts'
+import { settingDefinition } from '../session/settings/definitions.ts'
+import { checkContext, type Layer, type Place, SessionSettings } from '../session/settings/settings.ts'
+import { shown } from '../session/settings/values.ts'
 import { StatementStatistics } from '../session/statistics/statement-statistics.ts'
 import { Lending } from '../session/threads/lending.ts'
 import { hearFromElsewhere } from '../session/utilities/notify.ts'

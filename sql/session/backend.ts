@@ -8,7 +8,7 @@
  */
 
 import { type Oid, oid } from '../../storage/keys/brand.ts'
-import type { Kv, ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
+import type { Kv } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
@@ -17,7 +17,7 @@ import type { CatalogStore } from '../catalog/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
-import type { Execution, Instruments, MutableRow, Pause } from '../executor/operator.ts'
+import type { Pause } from '../executor/operator.ts'
 import { unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
@@ -36,24 +36,24 @@ import type { Cluster, Steering } from './nodes/cluster.ts'
 import { checkCommit, checkSetval } from './nodes/commit-gate.ts'
 import { Leftovers } from './nodes/leftovers.ts'
 import { Passage } from './nodes/passage.ts'
-import type { PointRead } from './point.ts'
-import { type Portal, Portals } from './portal.ts'
+import { Portals } from './portal.ts'
 import type { PreparedTransactions } from './prepared-transactions.ts'
+import type { Named, NamedQueries, Runs } from './runs.ts'
 import { startStatement } from './scheduler.ts'
 import { type Path, SearchPaths } from './search-path.ts'
 import { SequenceCache } from './sequences.ts'
-import type { ConnectOptions, Field, Lendable, LoggedSession, MaybePromise, Sink } from './session.ts'
+import type { ConnectOptions, Lendable, LoggedSession, MaybePromise, Sink } from './session.ts'
 import { AGREED_PARAMETER, SESSION_TOKEN, SHARDING_NAMES } from './settings/cluster.ts'
 import type { Configuration } from './settings/configuration.ts'
-import type { SessionSettings, SettingContext } from './settings/settings.ts'
+import type { SettingContext } from './settings/definitions.ts'
+import type { SessionSettings } from './settings/settings.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
-import type { PreparedQuery, Statement, StatementCache } from './statement.ts'
+import type { PreparedQuery, Statement } from './statement.ts'
 import { FunctionCalls } from './statistics/function-calls.ts'
 import type { Progress } from './statistics/progress.ts'
 import { StatementLog } from './statistics/statement-log.ts'
 import { rowsOfTag, type StatementStatistics } from './statistics/statement-statistics.ts'
 import { StatisticsSeen } from './statistics/statistics-seen.ts'
-import type { Suspensions } from './suspend.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
 import { Waits } from './waits.ts'
@@ -137,92 +137,6 @@ export interface Identity {
 }
 
 export type ActivityState = 'active' | 'idle' | 'idle in transaction' | 'idle in transaction (aborted)'
-
-/** A prepared statement of this session. */
-export interface Named {
-  /** Shared with others while `cache` is the session's; after a change of search_path one of its own. */
-  statement: Statement
-  cache: StatementCache
-  /** What the client was told its rows are. */
-  fields: readonly Field[] | undefined
-  /** And what its parameters are. */
-  readonly types: readonly Oid[]
-  readonly fromSql: boolean
-  /** Microseconds since 2000-01-01 UTC. */
-  readonly at: number
-  readonly text: string
-}
-
-/** Runs statements: run.ts. */
-export interface Runs {
-  /** Counts what was done outside of the transaction and would be done twice: a statement cannot begin anew after it. */
-  doneOutside: number
-  /** Runs one statement whole; gives its command tag. `simple`: fields are sent before the rows. `nested`: inside of another statement. */
-  runStatement(
-    statement: Statement,
-    parameters: readonly Value[],
-    sink: Sink,
-    simple: boolean,
-    nested?: boolean,
-  ): MaybePromise<string>
-  /** Runs a utility statement of a function inside the statement that calls it. */
-  runInside(statement: Statement, parameters: readonly Value[], sink: Sink): MaybePromise<string>
-  /** Runs a planned query to its end, rows to the sink. */
-  runQuery(
-    statement: Statement,
-    prepared: PreparedQuery,
-    parameters: readonly Value[],
-    sink: Sink,
-    simple: boolean,
-  ): MaybePromise<string>
-  /**
-   * Gives up to maxRows rows (0: all); the tag when the statement is complete, undefined when there may be more.
-   * `announce`: its fields are sent first; what writes tells them when it has ended, and not at all when it fails.
-   */
-  runPortal(portal: Portal, maxRows: number, sink: Sink, announce?: boolean): MaybePromise<string | undefined>
-  /**
-   * Only begins a query: `runPortal` then reads it row by row, also what locks them. Gives what it reads, which whoever runs it later
-   * has to go back to.
-   */
-  openPortal(portal: Portal): MaybePromise<ReadView>
-  /** A look-up by a whole key inside of a transaction. */
-  lookUp(point: PointRead, txn: Txn, parameters: readonly Value[]): MutableRow | undefined
-  newExecution(txn: Txn, outerSlots: number, parameters: readonly Value[], instruments?: Instruments): Execution
-  suspend(start: () => unknown, wait: Wait): unknown
-  /** What `suspend` has waited for in the present statement. */
-  readonly suspensions: Suspensions
-  /**
-   * Does work in which a function may throw Suspend: then it waits, takes back what was written, and does the work again. `writes`: the
-   * work writes by itself; else only what functions wrote is taken back, and no transaction is begun for it.
-   */
-  restartable<T>(work: () => MaybePromise<T>, writes?: boolean): MaybePromise<T>
-  /** Runs statements within another one, which afterwards still knows what it has waited for. */
-  apart<T>(work: () => MaybePromise<T>): MaybePromise<T>
-  /** A function that may throw Suspend is about to be called. */
-  beforeCall(): void
-  /** Whether the present restartable work has called one. */
-  readonly hasCalled: boolean
-  /**
-   * For functions that lock a relation. When somebody is in the way it throws: the row is evaluated again, or the statement run
-   * again, once the lock is there.
-   */
-  lockNow(relation: Oid, mode: TableLockMode): void
-}
-
-/** Prepared statements and portals by their names: extended-query.ts. */
-export interface NamedQueries {
-  keepPrepared(
-    name: string,
-    statement: Statement,
-    fields: readonly Field[] | undefined,
-    fromSql: boolean,
-    text: string,
-  ): void
-  /** A prepared query, bound to the catalog as it is now. Throws 26000, and 0A000 when its rows are others than the client was told. */
-  preparedQuery(name: string): PreparedQuery
-  preparedStatement(name: string): Statement
-  closePortalNow(portal: Portal): void
-}
 
 /** Nobody reads them. */
 const UNTRACKED = new Counters(() => false)

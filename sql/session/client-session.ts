@@ -7,9 +7,10 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import { sqlError } from '../types/error.ts'
 import { quoteIdent } from '../types/text/quote.ts'
-import { Backend, type Runs } from './backend.ts'
+import { Backend } from './backend.ts'
 import { ExtendedQuery } from './extended-query.ts'
 import { Runner } from './run.ts'
+import type { Runs } from './runs.ts'
 import type { Field, Format, Lendable, MaybePromise, Session, Sink } from './session.ts'
 import { SimpleQuery } from './simple-query.ts'
 

@@ -7,9 +7,10 @@ import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
-import type { Backend, Named, NamedQueries } from './backend.ts'
+import type { Backend } from './backend.ts'
 import { clockMicros } from './call-context.ts'
 import { newPortal, type Portal } from './portal.ts'
+import type { Named, NamedQueries } from './runs.ts'
 import { type Field, type Format, type MaybePromise, type Sink, wrongCount } from './session.ts'
 import {
   changedResult,

@@ -17,7 +17,7 @@ import type { SerialTxn } from '../mvcc/dependencies.ts'
 import { Depths } from '../mvcc/depths.ts'
 import { type Footprint, writtenBy } from '../mvcc/footprint.ts'
 import { ONLOOKER, STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
-import { BULK_FROM, BULK_FROM_NEW, type Bulk, LockOwner, type LocksMark, type LockTable } from '../mvcc/locks.ts'
+import { BULK_FROM, BULK_FROM_NEW, LockOwner, type LocksMark } from '../mvcc/locks.ts'
 import { OTHER_PARTITION, OwnMoves } from '../mvcc/moves.ts'
 import { MergedPage, OWN_WRITE, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import type { Reads } from '../mvcc/reads.ts'
@@ -25,6 +25,7 @@ import { SnapshotHolder } from '../mvcc/snapshots.ts'
 import type { WriteBuffer, WritesMark } from '../mvcc/write-buffer.ts'
 import { isOutOfReach, KvError, type KvReason } from '../range/errors.ts'
 import { eachWrite } from '../range/feed.ts'
+import { BulkLocks } from './bulk-locks.ts'
 import type {
   BeginOptions,
   Isolation,
@@ -854,57 +855,6 @@ class OpenScan implements Scanner {
     this.#scans = undefined
     scans.open--
     scans.txn.scanEnded(scans)
-  }
-}
-
-/**
- * A transaction with thousands of row locks: its buffered writes stand for the rest. A key is locked just before it is
- * written; in between it is the pending one.
- */
-class BulkLocks implements Bulk {
-  readonly owner: LockOwner
-  readonly #writes: WriteBuffer
-  readonly #table: LockTable
-  #pending: Key | undefined
-
-  constructor(owner: LockOwner, writes: WriteBuffer, table: LockTable) {
-    this.owner = owner
-    this.#writes = writes
-    this.#table = table
-  }
-
-  holds(key: Key): boolean {
-    return key === this.#pending || this.#writes.has(key)
-  }
-
-  /** True when the key is locked, in the strongest mode, by having been written. */
-  covers(key: Key): boolean {
-    return this.#writes.has(key) && this.#table.isFree(this.owner, key)
-  }
-
-  /** True when the lock needs no entry. Share locks and contended keys go the ordinary way. */
-  acquire(key: Key, mode: number): boolean {
-    if (mode < STRENGTH_NUMBER['no-key-update'] || !this.#table.isFree(this.owner, key)) return false
-    this.enterPending()
-    this.#pending = key
-    this.#table.raiseBulkTop(key)
-    return true
-  }
-
-  written(key: Key): void {
-    if (key === this.#pending) this.#pending = undefined
-    else this.#table.raiseBulkTop(key)
-  }
-
-  /** The pending key was not written after all: its lock gets an entry. */
-  enterPending(): void {
-    const key = this.#pending
-    this.#pending = undefined
-    if (key !== undefined && !this.#writes.has(key)) this.#table.hold(this.owner, key)
-  }
-
-  forgetPending(): void {
-    this.#pending = undefined
   }
 }
 

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../server/config.ts'
+import { allSettings } from '../../sql/session/settings/definitions.ts'
 import { settingEffect } from '../../sql/session/settings/effects.ts'
-import { allSettings } from '../../sql/session/settings/settings.ts'
 
 const ROOT = new URL('../../', import.meta.url).pathname
 const pages = [

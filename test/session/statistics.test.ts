@@ -1,6 +1,6 @@
 /** The pg_stat views count what statements did: the same statements in PostgreSQL 15 gave these figures. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { allSettings } from '../../sql/session/settings/settings.ts'
+import { allSettings } from '../../sql/session/settings/definitions.ts'
 import { collect } from './collect.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 

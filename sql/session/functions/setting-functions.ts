@@ -6,7 +6,7 @@ import { ArrayValue, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { mayExamine, setByName, settingsShown, showByName } from '../control.ts'
 import { settingEffect } from '../settings/effects.ts'
-import { printed } from '../settings/settings.ts'
+import { printed } from '../settings/values.ts'
 import { cursorRows } from '../utilities/cursors.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 

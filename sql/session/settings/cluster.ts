@@ -1,7 +1,7 @@
 /** The parameters of a server that has others around it. */
 import { REPLICAS_MAX, REPLICAS_USUAL } from '../../catalog/placement-options.ts'
+import type { SettingDefinition } from './definitions.ts'
 import { ownParameter } from './own-parameter.ts'
-import type { SettingDefinition } from './settings.ts'
 
 /** All nodes have agreed on it: ALTER SYSTEM asks the primary, and no file says otherwise. */
 export const AGREED_PARAMETER = 'alopex.replication'

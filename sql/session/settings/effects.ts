@@ -2,7 +2,7 @@
  * Which of PostgreSQL's settings work here, and why the others are accepted without effect: programs set them, dumps contain
  * them, and refusing them would help nobody. The view alopex_settings and the table in the documentation read this.
  */
-import type { SettingDefinition } from './settings.ts'
+import type { SettingDefinition } from './definitions.ts'
 
 export interface SettingEffect {
   /** works: it does what PostgreSQL's manual says. fixed: it tells something. accepted: it changes nothing. */

@@ -1,5 +1,5 @@
 /** A parameter that PostgreSQL does not have, or has from an extension: sessions may set it unless `rest` says otherwise. */
-import type { SettingDefinition } from './settings.ts'
+import type { SettingDefinition } from './definitions.ts'
 
 export const ownParameter = (
   name: string,

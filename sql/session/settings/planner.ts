@@ -1,8 +1,8 @@
 /** The planner's own parameter: which of its rules (sql/planner/rules.ts) are switched off. */
 import { RULES } from '../../planner/rules.ts'
 import { sqlError } from '../../types/error.ts'
+import type { SettingDefinition } from './definitions.ts'
 import { ownParameter } from './own-parameter.ts'
-import type { SettingDefinition } from './settings.ts'
 
 export const DISABLED_RULES = 'alopex.disabled_planner_rules'
 

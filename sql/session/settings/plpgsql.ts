@@ -1,6 +1,6 @@
 /** The parameters of PL/pgSQL (PostgreSQL 15 manual, 43.11 and 43.12). */
 import { sqlError } from '../../types/error.ts'
-import type { SettingDefinition } from './settings.ts'
+import type { SettingDefinition } from './definitions.ts'
 
 const EXTRA_CHECKS = ['shadowed_variables', 'too_many_rows', 'strict_multi_assignment'] as const
 export type ExtraCheck = (typeof EXTRA_CHECKS)[number]

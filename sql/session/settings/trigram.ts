@@ -1,6 +1,6 @@
 /** The parameters of pg_trgm: from which similarity on its operators hold (manual, appendix F.35). */
 import type { Settings } from '../../types/settings.ts'
-import type { SettingDefinition } from './settings.ts'
+import type { SettingDefinition } from './definitions.ts'
 
 const threshold = (name: string, boot: string, description: string): SettingDefinition => ({
   name: `pg_trgm.${name}`,

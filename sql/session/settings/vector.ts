@@ -1,7 +1,7 @@
 /** The parameters of vector searches: pgvector's, in its words (https://github.com/pgvector/pgvector), and alopex.min_recall. */
 import type { VectorSettings } from '../../vector/settings.ts'
+import type { SettingDefinition } from './definitions.ts'
 import { ownParameter as parameter } from './own-parameter.ts'
-import type { SettingDefinition } from './settings.ts'
 
 export const VECTOR_PARAMETERS: readonly SettingDefinition[] = [
   parameter(

@@ -1,0 +1,55 @@
+/**
+ * A transaction with thousands of row locks: its buffered writes stand for the rest. A key is locked just before it is
+ * written; in between it is the pending one.
+ */
+import type { Key } from '../keys/brand.ts'
+import { STRENGTH_NUMBER } from '../mvcc/lock-modes.ts'
+import type { Bulk, LockOwner, LockTable } from '../mvcc/locks.ts'
+import type { WriteBuffer } from '../mvcc/write-buffer.ts'
+
+export class BulkLocks implements Bulk {
+  readonly owner: LockOwner
+  readonly #writes: WriteBuffer
+  readonly #table: LockTable
+  #pending: Key | undefined
+
+  constructor(owner: LockOwner, writes: WriteBuffer, table: LockTable) {
+    this.owner = owner
+    this.#writes = writes
+    this.#table = table
+  }
+
+  holds(key: Key): boolean {
+    return key === this.#pending || this.#writes.has(key)
+  }
+
+  /** True when the key is locked, in the strongest mode, by having been written. */
+  covers(key: Key): boolean {
+    return this.#writes.has(key) && this.#table.isFree(this.owner, key)
+  }
+
+  /** True when the lock needs no entry. Share locks and contended keys go the ordinary way. */
+  acquire(key: Key, mode: number): boolean {
+    if (mode < STRENGTH_NUMBER['no-key-update'] || !this.#table.isFree(this.owner, key)) return false
+    this.enterPending()
+    this.#pending = key
+    this.#table.raiseBulkTop(key)
+    return true
+  }
+
+  written(key: Key): void {
+    if (key === this.#pending) this.#pending = undefined
+    else this.#table.raiseBulkTop(key)
+  }
+
+  /** The pending key was not written after all: its lock gets an entry. */
+  enterPending(): void {
+    const key = this.#pending
+    this.#pending = undefined
+    if (key !== undefined && !this.#writes.has(key)) this.#table.hold(this.owner, key)
+  }
+
+  forgetPending(): void {
+    this.#pending = undefined
+  }
+}
