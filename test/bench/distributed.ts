@@ -17,6 +17,7 @@ import { type Row, writeResults } from './results.ts'
 import { sql, timed, tps } from './steps.ts'
 
 const RANGES = 4
+const AGGREGATES_A_ROUND = 10
 const ARGS = ['--threads', '1', '--log-level', 'error']
 const AGGREGATE = 'select branch, count(*), sum(balance) from accounts group by branch'
 
@@ -72,8 +73,8 @@ export async function benchDistributed(words: readonly string[]): Promise<void> 
         beside: 'one node',
         floor: 0.8,
         aim: 1.2,
-        other: async () => 1000 / (await timed(alone, AGGREGATE)),
-        own: async () => 1000 / (await timed(third, AGGREGATE)),
+        other: () => aggregatesASecond(alone),
+        own: () => aggregatesASecond(third),
       },
       {
         work: 'transfers between two ranges, 16 clients of the leader',
@@ -99,6 +100,13 @@ export async function benchDistributed(words: readonly string[]): Promise<void> 
     for (const server of servers.reverse()) await server.dispose()
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+/** One takes some 25 ms: too little for a round. */
+async function aggregatesASecond(server: TestServer): Promise<number> {
+  let ms = 0
+  for (let i = 0; i < AGGREGATES_A_ROUND; i++) ms += await timed(server, AGGREGATE)
+  return (1000 * AGGREGATES_A_ROUND) / ms
 }
 
 const fill = (server: TestServer, accounts: number): Promise<string> =>
