@@ -15,7 +15,10 @@ export interface Origin {
   readonly unpacked?: readonly string[]
 }
 
-const DEBIAN = '[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bookworm main'
+const RELEASE = 'bookworm'
+const KEYS = '/usr/share/keyrings/debian-archive-keyring.gpg'
+/** Where apt has no lists of that release. */
+const ARCHIVE = 'http://deb.debian.org/debian'
 
 /** Returns the folder of its files. */
 export function obtain(cache: string, { needs, source, unpacked = [] }: Origin): string {
@@ -47,9 +50,17 @@ function ownLists(cache: string): string[] {
   ].flatMap((option) => ['-o', option])
   if (existsSync(join(folder, 'pkgcache.bin'))) return options
   mkdirSync(join(folder, 'lists/partial'), { recursive: true })
-  writeFileSync(join(folder, 'sources.list'), `deb ${DEBIAN}\ndeb-src ${DEBIAN}\n`)
+  const debian = `[signed-by=${KEYS}] ${mirror()} ${RELEASE} main`
+  writeFileSync(join(folder, 'sources.list'), `deb ${debian}\ndeb-src ${debian}\n`)
   run(folder, 'apt-get', ...options, 'update')
   return options
+}
+
+/** The one that apt is set up with. */
+function mirror(): string {
+  const wanted = ['Created-By: Packages', 'Origin: Debian', `Codename: ${RELEASE}`, 'Component: main']
+  const found = execFileSync('apt-get', ['indextargets', '--format', '$(REPO_URI)', ...wanted], { encoding: 'utf8' })
+  return found.split('\n')[0] || ARCHIVE
 }
 
 function run(cwd: string, program: string, ...args: string[]): void {
