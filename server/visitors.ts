@@ -6,9 +6,21 @@
  *     visitors/knock        touched by who wants in
  *     visitors/door         where the socket is (empty: beside it), told when it listens; what a dead process has left is found shut
  *     visitors/leave        touched by a server that wants the store
+ *     visitors/stays        why the program does not leave it
+ *     visitors/program      a program has it: as which user, and where it sees it
  *     visitors/server-PID   a server has it, and will not leave
  */
-import { type FSWatcher, mkdirSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs'
+import {
+  type FSWatcher,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  watch,
+  writeFileSync,
+} from 'node:fs'
 import { mkdtemp } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -16,9 +28,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Database } from '../sql/session/session.ts'
 import { parseHba } from './auth/hba.ts'
+import { VISITORS } from './cluster/pieces.ts'
 import { StoreLockedError } from './config.ts'
 import { createListener, type Listener } from './listener.ts'
 import type { Log } from './log.ts'
+import { isAnotherProcess } from './processes.ts'
 
 /** Part of a socket's name, as clients want it. */
 export const DOOR_PORT = 5432
@@ -30,7 +44,16 @@ const ASK_AGAIN_MS = 50
 const LEAVING_MS = 15_000
 const SERVER = 'server-'
 
-const visitorsOf = (store: string): string => join(store, 'visitors')
+const visitorsOf = (store: string): string => join(store, VISITORS)
+const holdsSocket = (folder: string): boolean => Buffer.byteLength(join(folder, SOCKET)) <= PATH_BYTES_MAX
+
+/** A program can only be the guest of a server that has the same. */
+interface Standpoint {
+  readonly user: number | undefined
+  readonly path: string
+  /** Which file systems it sees, where the socket has to lie outside the folder. */
+  readonly mounts: string | undefined
+}
 
 export interface Host {
   /** Those that were let in are sent away; a statement that runs has so long to finish. */
@@ -58,6 +81,7 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
     })
     watcher.on('error', () => {})
     if (leave === undefined) writeFileSync(join(folder, `${SERVER}${process.pid}`), '')
+    else writeFileSync(join(folder, 'program'), JSON.stringify(standpointAt(store)))
   } catch (error) {
     log.info(`other processes cannot be let into ${store}: ${(error as Error).message}`)
   }
@@ -73,8 +97,8 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
 }
 
 async function openDoor(folder: string, database: Database, log: Log): Promise<Listener> {
-  const place =
-    Buffer.byteLength(join(folder, SOCKET)) <= PATH_BYTES_MAX ? folder : await mkdtemp(join(tmpdir(), 'alopex-'))
+  const real = realpathSync(folder)
+  const place = holdsSocket(real) ? real : await mkdtemp(join(tmpdir(), 'alopex-'))
   const hba = parseHba('local all all trust', folder)
   const listener = createListener({ database, log, hba, isBackground: true })
   await listener.listen({ path: join(place, SOCKET) })
@@ -82,7 +106,7 @@ async function openDoor(folder: string, database: Database, log: Log): Promise<L
     writeFileSync(join(folder, 'door'), place)
   } catch (error) {
     // On a full disk: the file is there and empty, which says the same.
-    if (place === folder) return listener
+    if (place === real) return listener
     await listener.close(0)
     throw error
   }
@@ -103,32 +127,51 @@ export async function visit(store: string, patienceMs: number): Promise<string |
 /** For a server: `open`, and again while a program that has the store is asked to leave it. */
 export async function takeOver<T>(store: string, log: Log, open: () => Promise<T>): Promise<T> {
   const folder = visitorsOf(store)
+  const read = (name: string): string | undefined => ifThere(() => readFileSync(join(folder, name), 'utf8'))
+  let hasAsked = false
   for (let end: number | undefined; ; await sleep(ASK_AGAIN_MS)) {
     try {
       return await open()
     } catch (error) {
       if (!(error instanceof StoreLockedError) || hasServer(folder)) throw error
-      if (end === undefined) log.info(`${error.message}: asking it to leave the store to this server`)
+      const refusal = (why: string): Error => new StoreLockedError(`${error.message}, which does not let go${why}`)
       end ??= performance.now() + LEAVING_MS
-      if (performance.now() > end)
-        throw new StoreLockedError(
-          `${error.message}, which does not let go: it may be in a transaction, or hold a session`,
-        )
+      if (performance.now() > end) throw refusal('')
+      const program = read('program')
+      // It is still opening the store, or closing it.
+      if (!program) continue
+      const reason = difference(JSON.parse(program) as Standpoint, standpointAt(store)) ?? (hasAsked && read('stays'))
+      if (reason) throw refusal(`: ${reason}`)
+      if (!hasAsked) {
+        log.info(`${error.message}: asking it to leave the store to this server`)
+        rmSync(join(folder, 'stays'), { force: true })
+      }
+      hasAsked = true
       ifThere(() => writeFileSync(join(folder, 'leave'), ''))
     }
   }
 }
 
+/** For a program: the server that has asked for the store gives up, with this reason. */
+export function decline(store: string, reason: string): void {
+  ifThere(() => writeFileSync(join(visitorsOf(store), 'stays'), reason))
+}
+
+function standpointAt(store: string): Standpoint {
+  const path = realpathSync(store)
+  const mounts = holdsSocket(visitorsOf(path)) ? undefined : ifThere(() => readlinkSync('/proc/self/ns/mnt'))
+  return { user: process.geteuid?.(), path, mounts }
+}
+
+function difference(program: Standpoint, server: Standpoint): string | undefined {
+  if (program.user !== server.user) return `it is run by another user (${program.user})`
+  if (program.path !== server.path) return `it sees the folder under another path (${program.path})`
+  return program.mounts === server.mounts ? undefined : 'it sees other file systems than this server'
+}
+
 function hasServer(folder: string): boolean {
   const name = ifThere(() => readdirSync(folder))?.find((each) => each.startsWith(SERVER))
-  const pid = Number(name?.slice(SERVER.length))
-  // In a container each start has the same number.
-  if (!(pid > 0) || pid === process.pid) return false
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
+  return isAnotherProcess(Number(name?.slice(SERVER.length)))
 }
 
 /** Who has the store may not have come so far, or have just ended. */

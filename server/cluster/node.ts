@@ -99,6 +99,8 @@ export class Node implements Cluster {
   readonly confirm: Cluster['confirm']
   #distribution: Distribution | undefined
   #hasMetLeader = false
+  /** To whom this node has last offered the lead. */
+  #offeredTo: NodeId | undefined
   /** As of the last change of the members. */
   #agreement = FIRST_AGREEMENT
   #looking: NodeJS.Timeout | undefined
@@ -410,16 +412,21 @@ export class Node implements Cluster {
 
   /**
    * A witness is elected where it alone has what others lack of the log: it leads until one that has rows has that too. What
-   * clients have seen since the last primary is nothing. A program hands over too: the others' clients could not reach it.
+   * clients have seen since the last primary is nothing. A program hands over too: the others' clients could not reach it. It goes
+   * round, since the next node may be a program as well.
    */
   #handOver(): void {
     if (this.#group.logRole.kind !== 'leader') return
     const progress = this.#group.progress()
     const matchOf = (node: NodeId): number => progress.get(node)?.match ?? 0
-    const [next] = [...this.#roster.holders.voters]
+    const others = [...this.#roster.holders.voters]
       .filter((node) => node !== this.#self && progress.get(node)?.isActive === true)
-      .sort((a, b) => matchOf(b) - matchOf(a))
-    if (next !== undefined) this.#group.transfer(next)
+      .sort((a, b) => (this.#isWitness ? matchOf(b) - matchOf(a) : a - b))
+    const inTurn = this.#isWitness ? undefined : others.find((node) => node > (this.#offeredTo ?? this.#self))
+    const next = inTurn ?? others[0]
+    if (next === undefined) return
+    this.#offeredTo = next
+    this.#group.transfer(next)
   }
 
   /** A store that was pushed here is older than this node's coming: numbers only grow, and it knows none as high. */

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config.ts'
+import { checkUnclaimed, whileClaimed } from './claim.ts'
 import { type Address, clientsAddress, copyAnew, isUnfinished, type Joined, joinCluster } from './copy.ts'
 import { type Identity, readIdentity } from './identity.ts'
 import { Node } from './node.ts'
@@ -57,6 +58,7 @@ export async function foundAround(options: NodeOptions, engine: Engine, running:
 export async function openClusterNode(options: NodeOptions): Promise<Node> {
   const { folder, token } = options
   const known = readIdentity(folder)
+  if (known !== undefined) checkUnclaimed(folder)
   const name = known?.name ?? options.name
   // The last node of a cluster begins a new one, whatever it once joined as.
   const primary = known?.isAlone === true ? undefined : options.primary
@@ -83,7 +85,8 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
       throw new ConfigError(
         `the copy of the primary in ${folder} is not whole: start this node with --mode replica --primary`,
       )
-    await finishCopy(options, primary, Buffer.from(identity.secret, 'hex'))
+    const secret = Buffer.from(identity.secret, 'hex')
+    await whileClaimed(folder, () => finishCopy(options, primary, secret))
     isCopy = true
   }
   if (isCopy) options.takeCopiedSettings()

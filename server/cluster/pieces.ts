@@ -20,8 +20,12 @@ export const UNFINISHED = 'unfinished-copy'
 /** Before a time: a store whose last commits the others have not. */
 export const ASIDE = 'replaced-'
 export const SETTINGS = 'alopex.auto.toml'
+/** Says which process has the folder while the store is closed for a copy (claim.ts). */
+export const CLAIM = 'claimed-by'
+/** Where other processes ask for the store (server/visitors.ts). */
+export const VISITORS = 'visitors'
 /** Of the node, not of its store. */
-const STAYS: ReadonlySet<string> = new Set(['node.json', UNFINISHED, SETTINGS])
+const STAYS: ReadonlySet<string> = new Set(['node.json', UNFINISHED, SETTINGS, CLAIM, VISITORS])
 
 export const isOfStore = (name: string): boolean => !STAYS.has(name) && !name.startsWith(ASIDE)
 export const storeFiles = async (folder: string): Promise<readonly string[]> =>

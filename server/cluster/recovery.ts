@@ -15,6 +15,7 @@ import { EngineError } from '../../storage/engine/engine.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { ConfigError } from '../config.ts'
 import { PASSING } from '../writing.ts'
+import { whileClaimed } from './claim.ts'
 import { addressOf, type Contact } from './contact.ts'
 import { copyAnew, isPrimary } from './copy.ts'
 import { reportLost, unreported } from './lost.ts'
@@ -166,18 +167,20 @@ export class Recovery {
     // A witness that leads has nothing to copy: another node has to come back, or a person to decide.
     if (primary === undefined || primary.isWitness === true) return
     state.isCopying = true
-    const { log, openEngine } = this.#options
+    const { folder, log, openEngine } = this.#options
     log.warn(`this node takes a new copy from ${primary.name}: ${why}`)
     // Commits that are under way are not to be answered any more.
     roster.closeGroups()
     this.#orExit('could not copy the primary: start this node again', async () => {
-      await serving.close()
-      roster.closeGroups()
-      await state.courier?.close()
-      state.courier = undefined
-      await state.engine.close()
-      await this.#copyFrom(primary, asideIn)
-      state.engine = openEngine()
+      await whileClaimed(folder, async () => {
+        await serving.close()
+        roster.closeGroups()
+        await state.courier?.close()
+        state.courier = undefined
+        await state.engine.close()
+        await this.#copyFrom(primary, asideIn)
+        state.engine = openEngine()
+      })
       await openGroup()
       await roster.group.readBarrier()
       state.isCopying = false

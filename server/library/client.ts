@@ -52,6 +52,16 @@ export class Client extends pg.Client implements Target {
     } else this.host = way.socket
   }
 
+  get isInTransaction(): boolean {
+    // Direct calls go past node-postgres.
+    const status = this.#local?.session?.transactionStatus ?? this.getTransactionStatus()
+    return status === 'T' || status === 'E'
+  }
+  /** As `Session.holds`, of an idle session in this process. */
+  get holds(): string | undefined {
+    return this.#local?.isIdle === true && !this.isInTransaction ? this.#local.session?.holds?.() : undefined
+  }
+
   run(name: string, text: string, values: Values): Promise<Outcome> {
     const local = this.#local
     const mayBeSeveral = name === '' && values.length === 0

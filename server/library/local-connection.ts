@@ -182,6 +182,9 @@ export class LocalConnection extends EventEmitter implements Sink {
   ref(): void {}
   unref(): void {}
 
+  get session(): Pick<Session, 'transactionStatus' | 'holds'> | undefined {
+    return this.#session
+  }
   get isIdle(): boolean {
     return !this.#isBusy && this.#session !== undefined
   }

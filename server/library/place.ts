@@ -6,7 +6,7 @@
 import { resolve } from 'node:path'
 import { StoreLockedError } from '../config.ts'
 import type { Topology } from '../serve.ts'
-import { visit } from '../visitors.ts'
+import { decline, visit } from '../visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { openStore } from './store.ts'
 
@@ -21,6 +21,9 @@ const GRACE_MS = 1000
 /** The store, or the folder of the socket of who has it. */
 export type Way = { readonly store: Topology } | { readonly socket: string }
 
+/** Does the work if the program soon has no session that it would miss, and gives it none meanwhile. Otherwise says why not. */
+type WhenIdle = (work: () => Promise<void>) => Promise<string | undefined>
+
 export class Place {
   readonly #options: DatabaseOptions
   #store: Topology | undefined
@@ -28,10 +31,9 @@ export class Place {
   #leaving: Promise<void> | undefined
   #hasLeft = false
   #isClosed = false
-  readonly #whenIdle: (work: () => Promise<void>) => Promise<void>
+  readonly #whenIdle: WhenIdle
 
-  /** `whenIdle` does the work if the program soon has no session in use, and gives it none meanwhile. */
-  constructor(options: DatabaseOptions, whenIdle: (work: () => Promise<void>) => Promise<void>) {
+  constructor(options: DatabaseOptions, whenIdle: WhenIdle) {
     this.#options = options
     this.#whenIdle = whenIdle
   }
@@ -73,6 +75,9 @@ export class Place {
       await store.close(GRACE_MS)
       this.#hasLeft = true
     })
+      .then((reason) => {
+        if (reason !== undefined) decline(resolve(this.#options.path), reason)
+      })
       .catch((error: Error) => process.emitWarning(`the store could not be left to a server: ${error.message}`))
       .finally(() => {
         this.#leaving = undefined

@@ -13,12 +13,16 @@ type Connected = Parameters<pg.Pool['connect']>[0]
 
 /** So long the program's new queries wait for those that run to end, at a time. */
 const PAUSE_MS = 1000
+/** After a pause in vain, there is none for so long. */
+const UNPAUSED_MS = 15_000
 const LOOK_AGAIN_MS = 2
 
 export class Pool extends pg.Pool implements Target {
   #atHand: Client | undefined
   #isDraining = false
+  readonly #sessions = new Set<Client>()
   readonly #taken = new Set<Client>()
+  #mayPauseAt = 0
   /** Nobody gets a session before it is over. */
   #pause: Promise<void> | undefined
 
@@ -26,18 +30,21 @@ export class Pool extends pg.Pool implements Target {
     super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
     // An idle session that was ended is replaced by another one.
     this.on('error', () => {})
+    this.on('connect', (client) => this.#sessions.add(client as Client))
+    this.on('remove', (client) => this.#sessions.delete(client as Client))
     this.on('acquire', (client) => this.#taken.add(client as Client))
     this.on('release', (_, client) => this.#taken.delete(client as Client))
   }
 
   async run(name: string, text: string, values: Values): Promise<Outcome> {
     let client = this.#atHand
-    if (client === undefined || client.hasEnded) client = await this.connect()
+    // The statement fails where its transaction has ended with the session: in another one it would be committed on its own.
+    if (client === undefined || (client.hasEnded && !client.isInTransaction)) client = await this.connect()
     else this.#atHand = undefined
     try {
       const outcome = await client.run(name, text, values)
-      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && this.#pause === undefined)
-        this.#atHand = client
+      const goesOn = this.#pause === undefined || client.isInTransaction
+      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && goesOn) this.#atHand = client
       else client.release()
       return outcome
     } catch (error) {
@@ -57,19 +64,28 @@ export class Pool extends pg.Pool implements Target {
     return callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})
   }
 
-  /** Does the work as soon as no session is in use whose end the program would notice; not at all if that takes too long. */
-  async whenIdle(work: () => Promise<void>): Promise<void> {
+  /** Does the work as soon as there is no session whose end the program would notice. Otherwise says why not. */
+  async whenIdle(work: () => Promise<void>): Promise<string | undefined> {
     let goOn = (): void => {}
     this.#pause = new Promise((resolve) => {
       goOn = resolve
     })
     try {
-      this.#putBack()
-      for (const end = performance.now() + PAUSE_MS; performance.now() < end; ) {
+      if (this.#atHand?.isInTransaction !== true) this.#putBack()
+      const mayPause = performance.now() >= this.#mayPauseAt
+      const end = performance.now() + (mayPause ? PAUSE_MS : 0)
+      do {
         await sleep(LOOK_AGAIN_MS)
+        const noticed = [...this.#sessions].filter((client) => !client.hasEnded && !client.isReplaceable)
         const unnoticed = [...this.#taken].filter((client) => client.hasEnded || client.isReplaceable).length
-        if (this.totalCount - this.idleCount <= unnoticed) return await work()
-      }
+        if (this.totalCount - this.idleCount > unnoticed || noticed.some((client) => client.isInTransaction)) continue
+        const held = noticed.map((client) => client.holds).find((what) => what !== undefined)
+        if (held !== undefined) return `one of its sessions has ${held}`
+        await work()
+        return undefined
+      } while (performance.now() < end)
+      if (mayPause) this.#mayPauseAt = performance.now() + UNPAUSED_MS
+      return 'it is in a transaction, or keeps a session in use'
     } finally {
       this.#pause = undefined
       goOn()

@@ -40,6 +40,16 @@ export class ClientSession extends Backend implements Session {
     return true
   }
 
+  holds(): string | undefined {
+    const { tempNamespace } = this
+    if (this.settings.hasOwnValues) return 'changed settings'
+    if (this.portals.named.size > 0) return 'an open cursor'
+    if (this.onDiscard.length > 0) return 'a LISTEN'
+    if (tempNamespace !== 0 && [...this.catalog.relations()].some(({ namespace }) => namespace === tempNamespace))
+      return 'a temporary table'
+    return this.kv.locks().some(({ pid }) => pid === this.pid) ? 'an advisory lock' : undefined
+  }
+
   offer(connection: Lendable): number {
     return this.server.cluster?.isReplica === true ? 0 : (this.server.lender?.offer(this, connection) ?? 0)
   }

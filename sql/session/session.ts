@@ -96,6 +96,8 @@ export interface Session {
    * values. True: nothing else tells it from a session that begins now.
    */
   renew(): boolean
+  /** Between transactions: what would be lost with this session, in words for a person. undefined: nothing. */
+  holds?(): string | undefined
 
   /**
    * Its connection keeps asking, and another thread may take it over for a while. Gives after how many more transactions it is to be

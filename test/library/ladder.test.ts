@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
+import { whileClaimed } from '../../server/cluster/claim.ts'
+import { Switchboard } from '../../server/cluster/switchboard.ts'
 import { Config, Database } from '../../server/library/alopex.ts'
+import { createLog } from '../../server/log.ts'
+import { receiveVisitors } from '../../server/visitors.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -42,6 +46,39 @@ test('a program stands in for a node, at the address that it had, and does not s
   expect(await ask(next, "SELECT address FROM alopex_nodes WHERE name = 'a'")).toEqual([[`127.0.0.1:${a.port}`]])
   await a.start()
   await expect.poll(() => db.query('SELECT 1').catch(() => undefined)).toHaveLength(1)
+})
+
+test('programs on two nodes hand the lead on to the server on the third', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const c = await start('c', '--mode', 'replica', ...following(a))
+  await untilAnswer(a, 'SELECT count(*)::int FROM alopex_nodes WHERE votes', [[3]])
+  for (const node of [b, a]) {
+    await node.stop()
+    const db = await Database.open(node.folder)
+    onTestFinished(() => db.close())
+  }
+  await primaryOf([c])
+  const before = await ask(c, "SELECT name FROM alopex_nodes WHERE role = 'primary'")
+  await untilAnswer(c, "SELECT alopex_switchover('a') IS NULL OR true", [[true]])
+  await untilAnswer(c, "SELECT name FROM alopex_nodes WHERE role = 'primary'", before)
+})
+
+test('a folder is not opened while another process copies it anew', { timeout: LIMIT_MS }, async () => {
+  const a = await nodeStarter()('a', '--mode', 'primary')
+  await a.stop()
+  let starting!: Promise<number>
+  await whileClaimed(a.folder, async () => {
+    // As a program says it: the server asks for the folder only when it has found it taken.
+    let isAsked = false
+    const visitors = receiveVisitors(a.folder, new Switchboard(() => ''), createLog('error'), () => (isAsked = true))
+    starting = a.start()
+    await expect.poll(() => isAsked, { timeout: LIMIT_MS }).toBe(true)
+    await visitors.close(0)
+  })
+  await starting
+  expect(await ask(a, 'SELECT 1')).toEqual([[1]])
 })
 
 test('embedded, server, replicated, and embedded again', { timeout: LIMIT_MS }, async () => {

@@ -1,7 +1,7 @@
 /** The database inside a program: its API, values as node-postgres gives them, and what is built on that. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eq } from 'drizzle-orm'
@@ -11,7 +11,10 @@ import knex from 'knex'
 import { Kysely, PostgresDialect } from 'kysely'
 import pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
+import { StoreLockedError } from '../../server/config.ts'
 import { Config, Database } from '../../server/library/alopex.ts'
+import { createLog } from '../../server/log.ts'
+import { takeOver } from '../../server/visitors.ts'
 import { sql } from '../support/doors.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -239,6 +242,35 @@ test('a server takes the folder over between transactions of a program, and agai
   await writeUntil(server.start())
   expect(await sql(server, 'SELECT count(*)::int FROM t')).toEqual([[written]])
   await expect.poll(async () => (await counts.next()).value).toEqual([{ count: written }])
+})
+
+test('a server is refused where the program would lose something, or could not reach it', async () => {
+  const folder = temporaryFolder()
+  const db = await open(folder)
+  const log = createLog('error')
+  const locked = () => Promise.reject(new StoreLockedError('locked'))
+  const refused = (why: string) => expect(takeOver(folder, log, locked)).rejects.toThrow(why)
+  for (const [take, why, giveUp] of [
+    ['SELECT pg_advisory_lock(1)', 'an advisory lock', 'SELECT pg_advisory_unlock(1)'],
+    ['CREATE TEMP TABLE mine (n int)', 'a temporary table', 'DROP TABLE mine'],
+    ["SET app.tenant = 'a'", 'changed settings', 'RESET app.tenant'],
+    ['CREATE TABLE t (n int); COMMIT; BEGIN; INSERT INTO t VALUES (1)', 'in a transaction', 'COMMIT'],
+  ] as const) {
+    await db.execute(take)
+    await refused(why)
+    await db.execute(giveUp)
+  }
+  const mark = join(folder, 'visitors/program')
+  const own = readFileSync(mark, 'utf8')
+  writeFileSync(mark, JSON.stringify({ ...JSON.parse(own), user: 54_321 }))
+  await refused('another user')
+  writeFileSync(mark, JSON.stringify({ ...JSON.parse(own), path: '/elsewhere' }))
+  await refused('another path')
+  writeFileSync(mark, own)
+
+  const server = await startAlopex({ folder })
+  onTestFinished(() => server.dispose())
+  expect(await db.query('SELECT n FROM t')).toEqual([{ n: 1 }])
 })
 
 test('drizzle, kysely and knex work over its pool', async () => {

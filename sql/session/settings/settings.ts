@@ -215,6 +215,13 @@ export class SessionSettings {
     for (const [name, value] of this.#custom) if (this.#base.get(name)?.value !== value) return false
     return true
   }
+  /** A SET is in force. The traces that SET LOCAL and RESET leave do not count. */
+  get hasOwnValues(): boolean {
+    return (
+      [...this.#values.keys()].some((name) => name !== 'is_superuser') ||
+      [...this.#custom].some(([name, value]) => value !== (this.#base.get(name)?.value ?? ''))
+    )
+  }
   /** What the client asked for when it connected: RESET goes back to it. */
   *ofStart(): Iterable<readonly [name: string, value: string]> {
     for (const [name, { value, place }] of this.#base) if (place.source === 'client') yield [name, value]
