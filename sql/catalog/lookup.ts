@@ -124,7 +124,11 @@ const INTERVAL =
 
 /** The catalog's name of a type that SQL has words for. */
 function spelled(words: string, args: string | undefined): string | undefined {
-  if (INTERVAL.test(words)) return 'interval'
+  if (INTERVAL.test(words)) {
+    // Only seconds have a precision.
+    if (args === undefined || (/^\d+$/.test(args) && /^interval$|second$/.test(words))) return 'interval'
+    throw sqlError('42601', `invalid type name "${words}(${args})"`)
+  }
   if (words !== 'float') return TYPE_WORDS.get(words)
   if (args === undefined) return 'float8'
   if (!/^\d+$/.test(args)) throw sqlError('42601', `invalid type name "float(${args})"`)

@@ -34,8 +34,9 @@ export class Top {
     this.#placed = (a, b) => order(a.row, b.row) || a.number - b.number
   }
 
-  get isFull(): boolean {
-    return this.#heap.length === this.#wanted
+  /** The row that a better one would push out. Undefined while there is room. */
+  get last(): MutableRow | undefined {
+    return this.#heap.length === this.#wanted ? this.#heap[0]?.row : undefined
   }
 
   /** Takes the row if it is among the best; answers the new bound. */

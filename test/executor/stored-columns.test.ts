@@ -179,6 +179,36 @@ test('the first partners of many rows come by one pass, and those of few by sear
   }
 })
 
+test('a cursor gets the first partners of the rows before one that fails', async () => {
+  await database.ask(`create table hosts as select generate_series(1, 3000) as id;
+    create table stays as select i % 3000 as host, i as at from generate_series(1, 6000) i; analyze hosts, stays`)
+  await database.ask(`begin; declare k cursor for select h.id, s.at from hosts h,
+    lateral (select at from stays where host = h.id order by at desc limit 1) s where 1 / (h.id - 2500) <> 7`)
+  const answers = [await database.ask('fetch 1 from k'), await database.ask('move all in k')]
+  await database.ask('rollback')
+  expect(answers).toEqual(['1|3001\nFETCH 1', 'ERROR 22012: division by zero'])
+})
+
+test('first partners are searched for where they outgrow work_mem, or an index has them nearly in order', async () => {
+  await database.ask(`create table letters (id int, sender int, body text);
+    insert into letters select i, i % 200, case when i > 3800 then repeat('z', 1500) else 'a' end from generate_series(1, 4000) i;
+    create index on letters (sender, id); analyze letters; set enable_seqscan = off; set enable_bitmapscan = off`)
+  const scans = async () =>
+    Number.parseInt(await database.ask(`select idx_scan from pg_stat_user_tables where relname = 'letters'`), 10)
+  const searches = async (memory: string, order: string) => {
+    const before = await scans()
+    await database.ask(`set work_mem = '${memory}'`)
+    const answer = await database.ask(`select sum(length(body)) from generate_series(0, 199) g,
+      lateral (select body from letters where sender = g order by ${order} limit 1) l`)
+    expect(answer).toBe('300000\nSELECT 1')
+    return (await scans()) - before
+  }
+  expect(await searches('4MB', 'body desc')).toBe(0)
+  expect(await searches('64kB', 'body desc')).toBe(200)
+  expect(await searches('4MB', 'id desc, body')).toBe(200)
+  await database.ask('reset all')
+})
+
 test.each(['id int primary key', 'id bigint primary key', 'id text primary key', 'id int'])(
   'rows that an index names side by side, or nearly: %s',
   async (id) => {

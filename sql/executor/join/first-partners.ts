@@ -114,7 +114,7 @@ function searchOf(loop: Of<'nested-loop'>, { catalog }: CompileEnv): Search | un
   return { sort, scan: whole, key, slot: value.slot, column: given.index }
 }
 
-/** One that runs whenever the plan does. Adds to `params` the slots that are filled on the way down to it. */
+/** One that reads all its input, whenever the plan runs. Adds to `params` the slots that are filled on the way down to it. */
 function limitedSort(plan: Plan, params: Of<'nested-loop'>['params'][number][]): Of<'sort'> | undefined {
   if (plan.kind === 'project' || plan.kind === 'filter' || plan.kind === 'aggregate')
     return limitedSort(plan.input, params)
@@ -125,7 +125,7 @@ function limitedSort(plan: Plan, params: Of<'nested-loop'>['params'][number][]):
     return limitedSort(plan.inner, params)
   }
   const sort = plan.kind === 'limit' && plan.ties === undefined ? plan.input : undefined
-  return sort?.kind === 'sort' && sort.limit !== undefined ? sort : undefined
+  return sort?.kind === 'sort' && sort.limit !== undefined && sort.presorted === 0 ? sort : undefined
 }
 
 interface Equality {
@@ -186,7 +186,7 @@ function gathering(search: Search, outer: Operator, env: CompileEnv): Operator {
     const pass = isOpen ? (choose ??= compilePasses(search, env))(values.size, wanted) : undefined
     const answers = pass && (yield* pass(x, values, wanted))
     x.kept.set(search, answers)
-    yield* batches.splice(0)
+    yield* batches
     return pass === undefined || answers !== undefined
   }
 
@@ -205,10 +205,14 @@ function gathering(search: Search, outer: Operator, env: CompileEnv): Operator {
         batches.push(step)
         bytes += batchBytes(step) + step.length * wanted * search.scan.columns.length * VALUE_BYTES
         if (bytes < x.workMemBytes) continue
-        gathers = yield* handOn(x, batches, wanted)
+        gathers = yield* handOn(x, batches.splice(0), wanted)
         bytes = 0
       }
-      if (wanted !== undefined) yield* handOn(x, batches, wanted)
+      if (wanted !== undefined) yield* handOn(x, batches.splice(0), wanted)
+    } catch (error) {
+      // A cursor gets the rows that came before the outer side failed.
+      if (batches.length > 0) yield* handOn(x, batches, wanted!)
+      throw error
     } finally {
       x.kept.delete(search)
     }
@@ -276,8 +280,10 @@ class Heaps {
 
   offer(number: number, row: Value[]): void {
     const top = this.tops[number]!
-    if (!top.isFull) this.bytes += rowBytes(row)
+    const { last } = top
     top.offer(row)
+    if (last === undefined) this.bytes += rowBytes(row)
+    else if (top.last !== last) this.bytes += rowBytes(row) - rowBytes(last)
   }
 }
 
