@@ -330,11 +330,11 @@ function commands(): Command {
   return program
 }
 
-const connectionOf = (server: Server): pg.ClientConfig => ({
+const connectionOf = (server: Server, database = server.dbname ?? process.env.PGDATABASE): pg.ClientConfig => ({
   host: server.host ?? process.env.PGHOST ?? 'localhost',
   ...(server.port === undefined ? {} : { port: server.port }),
   user: server.username ?? process.env.PGUSER ?? 'postgres',
-  database: server.dbname ?? process.env.PGDATABASE ?? 'postgres',
+  ...(database !== undefined && { database }),
 })
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`)

@@ -1,7 +1,9 @@
 /** The commands of `alopex-cluster` that start, stop and ask the nodes of a distributed cluster. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type pg from 'pg'
+import { MAINTENANCE_DATABASE } from '../server/maintenance-database.ts'
 import { restoring } from './backup/restore.ts'
 import { check, printVerdict } from './check/check.ts'
 import { distribute, LARGE_ROWS } from './distribute.ts'
@@ -249,9 +251,8 @@ function addMigrate(program: Command): void {
       const named = readFrom(options.from, options.username ?? process.env.PGUSER ?? 'postgres')
       const from = { ...(options.dbname && { database: options.dbname }), ...named }
       if (options.undo) return await undo(from, say)
-      const { database: _, ...node } = await ofAnyNode({ ...options, dbname: 'postgres' }, 'postgres', (at) =>
-        connected(at, async ({ port }) => ({ ...at, port })),
-      )
+      const at = await anyNode(options, undefined)
+      const node = await connected(at, async ({ port }) => ({ ...at, port }))
       const stopping = new AbortController()
       for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.abort())
       await migrate({
@@ -281,18 +282,24 @@ function localClusterOf({ data, host, port }: Place): LocalCluster | undefined {
 }
 let hasNamedVariable = false
 
-/** Of a folder's nodes, the first that answers is asked. */
+/** `database`: where nobody names another. */
 async function ofAnyNode<T>(place: Place, database: string, ask: (at: pg.ClientConfig) => Promise<T>): Promise<T> {
-  const { PGHOST, PGUSER = 'postgres', PGDATABASE = database } = process.env
-  const as = { user: place.username ?? PGUSER, database: place.dbname ?? PGDATABASE }
+  const usual = database === MAINTENANCE_DATABASE ? undefined : database
+  return await ask(await anyNode(place, place.dbname ?? process.env.PGDATABASE ?? usual))
+}
+
+/** Of a folder's nodes, the first that answers. */
+async function anyNode(place: Place, database: string | undefined): Promise<pg.ClientConfig> {
+  const { PGHOST, PGUSER = 'postgres' } = process.env
+  const as = { user: place.username ?? PGUSER, ...(database !== undefined && { database }) }
   const cluster = localClusterOf(place)
   if (cluster === undefined) {
     const named = { ...as, host: place.host ?? (PGHOST || 'localhost'), ...(place.port && { port: place.port }) }
-    return await ask(await firstAnswering([named]))
+    return await firstAnswering([named])
   }
   const noneRuns = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)
   const nodes = cluster.nodes.map((node) => ({ ...as, ...cluster.addressOf(node) }))
-  return await ask(await firstAnswering(nodes, noneRuns))
+  return await firstAnswering(nodes, noneRuns)
 }
 
 /** The same for what may be asked twice: it outlasts a change of the coordinator. */

@@ -17,7 +17,7 @@ const TABLES = `select format('%I.%I', nspname, relname) as name, array(
  where relkind = 'r' and relpersistence <> 't' and c.oid >= 16384 order by pg_relation_size(c.oid) desc, c.oid`
 
 export async function distribute(at: pg.ClientConfig, shards: number, say: (line: string) => void): Promise<void> {
-  const databases = await connected({ ...at, database: at.database ?? 'postgres' }, async (client) => {
+  const databases = await connected(at, async (client) => {
     const { rows } = await client.query<{ isAlopex: boolean }>(
       `select to_regproc('pg_catalog.alopex_node_ask') is not null as "isAlopex"`,
     )

@@ -29,7 +29,6 @@ async function freePortAbove({ host, port: seed }: { readonly host: string; read
     host,
     port,
     user: process.env.PGUSER ?? 'postgres',
-    database: 'postgres',
   }).then(
     (status) => status.nodes,
     () => [],

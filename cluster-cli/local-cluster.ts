@@ -163,7 +163,6 @@ export class LocalCluster {
     const at = (node: LocalNode): pg.ClientConfig => ({
       ...this.addressOf(node),
       user: process.env.PGUSER ?? 'postgres',
-      database: 'postgres',
     })
     let removed: readonly LocalNode[] = []
     const whatLacks = async (): Promise<string | undefined> => {

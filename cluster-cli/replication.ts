@@ -1,5 +1,7 @@
 /** What `alopex-cli replication` asks of a node: who is in the cluster, and who is to lead it. */
+
 import pg from 'pg'
+import { inMaintenanceDatabase } from '../server/maintenance-database.ts'
 import { freePortFrom } from './free-port.ts'
 import { printTable } from './printing.ts'
 
@@ -31,7 +33,11 @@ export async function connected<T>(connection: pg.ClientConfig, use: (client: pg
   }
 }
 
-export function opened(connection: pg.ClientConfig): Promise<pg.Client> {
+/** Without a database: for matters of the whole server. */
+export const opened = (connection: pg.ClientConfig): Promise<pg.Client> =>
+  inMaintenanceDatabase((database) => openedIn({ ...connection, database }), connection.database)
+
+function openedIn(connection: pg.ClientConfig): Promise<pg.Client> {
   const open = async (options: pg.ClientConfig): Promise<pg.Client> => {
     const client = new pg.Client({ application_name: 'alopex-cli replication', ...connection, ...options })
     client.on('error', () => {}) // the query that runs throws it too

@@ -2,6 +2,7 @@
  * Makes a snapshot file of a data folder that nobody else needs: what is not wanted is dropped there first, then all that is left is
  * written in the order of its keys. Such a file may be put on a web site, so passwords and old versions stay out of it.
  */
+
 import { open } from 'node:fs/promises'
 import { crc32, deflateRawSync } from 'node:zlib'
 import type { Engine } from '../storage/engine/engine.ts'
@@ -14,6 +15,7 @@ import { removalsOf } from '../storage/kv/vacuum.ts'
 import { clockMark } from '../storage/range/range.ts'
 import { Config } from './library/config.ts'
 import { Database } from './library/database.ts'
+import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from './maintenance-database.ts'
 import { dividedIndexes, type Instead } from './snapshot-cells.ts'
 import { type Progress, QUIET } from './transfer/progress.ts'
 
@@ -54,15 +56,16 @@ async function forgetPrepared(folder: string): Promise<void> {
 const UNHINDERED = `set default_transaction_read_only = off; set statement_timeout = 0;
   set session_replication_role = replica`
 
-async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
-  const others = await Database.open(Config.default().path(folder).database('postgres').sessions(1))
+/** Other databases, and passwords. The session is in `home`, which cannot be dropped. */
+async function dropOthers(folder: string, home: string, database: string): Promise<void> {
+  const others = await Database.open(Config.default().path(folder).database(home).sessions(1))
   try {
     await others.execute(UNHINDERED)
     const all = await others.query<{ datname: string }>('select datname from pg_database where not datistemplate')
     if (!all.some(({ datname }) => datname === database)) throw new Error(`database "${database}" does not exist`)
     for (const { datname } of all)
-      if (datname !== database && datname !== 'postgres') await others.execute(`drop database ${identifier(datname)}`)
-    if (database !== 'postgres') {
+      if (datname !== database && datname !== home) await others.execute(`drop database ${identifier(datname)}`)
+    if (home === MAINTENANCE_DATABASE && database !== home) {
       await dropSchemas(others)
       await dropLargeObjects(others)
       await forgetConnections(others)
@@ -74,6 +77,10 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   } finally {
     await others.close()
   }
+}
+
+async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
+  await inMaintenanceDatabase((home) => dropOthers(folder, home, database))
   const chosen = await Database.open(Config.default().path(folder).database(database).sessions(1))
   try {
     await chosen.execute(UNHINDERED)

@@ -3,7 +3,9 @@
  * started at any time, and so may the server: where the copy left off the server goes on, for an hour. After a longer break it
  * begins with a new backup, and times in between cannot be restored.
  */
+
 import pg from 'pg'
+import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
@@ -18,11 +20,14 @@ const RETRY_MS = 1000
 const EMPTY_BYTES = 16 + 12
 
 /** Goes on until there is an error that waiting does not mend. */
-export async function followServer(
+export const followServer = (
   archive: Archive,
   connection: pg.ClientConfig,
   say: (line: string) => void,
-): Promise<never> {
+): Promise<never> =>
+  inMaintenanceDatabase((database) => followIn(archive, { ...connection, database }, say), connection.database)
+
+async function followIn(archive: Archive, connection: pg.ClientConfig, say: (line: string) => void): Promise<never> {
   let wasThere = false
   for (let isAway = false; ; ) {
     const client = new pg.Client({ ...connection, application_name: 'alopex-cli backup --follow' })

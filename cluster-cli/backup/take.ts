@@ -2,7 +2,9 @@
  * Takes a backup of a running server into an archive: its files are read through a connection like any other. Data files
  * never change, so those that the last backup of the same store has are not read again.
  */
+
 import pg from 'pg'
+import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
@@ -34,11 +36,14 @@ export async function takeBackup(
   connection: pg.ClientConfig,
   progress: Progress = QUIET,
 ): Promise<Taken> {
-  const client = new pg.Client({ ...connection, application_name: 'alopex-cli backup' })
-  // What breaks the connection is also thrown by the query that runs.
-  client.on('error', () => {})
-  client.on('notice', ({ message }) => process.stderr.write(`alopex-cli: ${message}\n`))
-  await client.connect()
+  const client = await inMaintenanceDatabase(async (database) => {
+    const client = new pg.Client({ ...connection, database, application_name: 'alopex-cli backup' })
+    // What breaks the connection is also thrown by the query that runs.
+    client.on('error', () => {})
+    client.on('notice', ({ message }) => process.stderr.write(`alopex-cli: ${message}\n`))
+    await client.connect()
+    return client
+  }, connection.database)
   try {
     return await takeFrom(archive, client, progress)
   } finally {

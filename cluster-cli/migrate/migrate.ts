@@ -72,7 +72,7 @@ export async function undo(from: pg.ClientConfig, say: (line: string) => void): 
 
 async function databasesOf(connections: Connections, from: pg.ClientConfig): Promise<readonly string[]> {
   if (from.database !== undefined) return [from.database]
-  const client = await connections.openSource({ ...from, database: 'postgres' })
+  const client = await connections.openSource(from)
   return await column(client, 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY oid')
 }
 
@@ -97,7 +97,8 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
     }
   }
   if (client === undefined || routes.length === 0) return { routes, empty }
-  const target = await connections.open({ ...plan.to, database: 'postgres' })
+  const { database: _, ...server } = plan.to
+  const target = await connections.open(server)
   const [isSuperuser] = await column(target, 'SHOW is_superuser')
   if (isSuperuser !== 'on') throw new Error('it takes a superuser of the target: triggers have to be kept from firing')
   const made = await copyRoles(client, target)

@@ -2,8 +2,10 @@
  * What a recovery has found, in tables' names. A table's rows and its index entries may lie in ranges of different age, so the indexes
  * of such a table are built anew from its rows.
  */
+
 import { Config } from '../../server/library/config.ts'
 import { Database } from '../../server/library/database.ts'
+import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
 import { tableSpan } from '../../storage/keys/map.ts'
@@ -29,8 +31,10 @@ export async function mendAndReport(store: string, ranges: readonly Recovered[])
     return `all ${ranges.length} ranges are complete: no commit that was answered is missing`
   const names = new Map(ranges.map((range): [Recovered, string[]] => [range, []]))
   const troubles: string[] = []
-  const databases = await within(store, 'postgres', (database) =>
-    database.query<{ oid: number; datname: string }>('select oid, datname from pg_database where datallowconn'),
+  const databases = await inMaintenanceDatabase((name) =>
+    within(store, name, (database) =>
+      database.query<{ oid: number; datname: string }>('select oid, datname from pg_database where datallowconn'),
+    ),
   )
   for (const { oid, datname } of databases)
     await within(store, datname, async (database) => {

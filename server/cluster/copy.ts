@@ -18,6 +18,7 @@ import { decodeFrame, encodeFrame } from '../../replication/transport/frames.ts'
 import type { Caller, Line } from '../../sql/session/nodes/cluster.ts'
 import { ConfigError } from '../config.ts'
 import type { TlsFiles } from '../listener.ts'
+import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { BUNDLE, Bundle } from '../pgwire/bundle.ts'
 import { pumpIsBuilt } from '../socket-pump.ts'
 import { addressOf } from './contact.ts'
@@ -197,8 +198,11 @@ export const connectAsMember = (
 /** Loaded when there is another node to talk to: a start is quicker without it. */
 const driver = async (): Promise<typeof pg> => (await import('pg')).default
 
-async function connect({ host, port }: Address, way: Way): Promise<pg.Client> {
-  const { login, isEncrypted, keys, database = 'postgres', options, timeoutMs = PIECE_MS } = way
+const connect = (node: Address, way: Way): Promise<pg.Client> =>
+  inMaintenanceDatabase((database) => connectTo(node, database, way), way.database)
+
+async function connectTo({ host, port }: Address, database: string, way: Way): Promise<pg.Client> {
+  const { login, isEncrypted, keys, options, timeoutMs = PIECE_MS } = way
   const bindsChannel = isEncrypted && keys === undefined
   const { Client } = await driver()
   const client = new Client({

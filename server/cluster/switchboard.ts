@@ -2,6 +2,7 @@
  * The database that clients see while the one behind it is opened anew: then they are told to come again. Other nodes come in as
  * one of its superusers.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type {
   ConnectOptions,
@@ -13,6 +14,7 @@ import type {
 } from '../../sql/session/session.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
+import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../maintenance-database.ts'
 import { CLIENT_PID, CLIENT_USER, type Entrance } from './entrance.ts'
 
 const EXPECT_MS = 2000
@@ -57,13 +59,13 @@ export class Switchboard implements Database {
     if (user === undefined) throw sqlError('28000', 'there is no superuser that may log in', { severity: 'FATAL' })
     this.entrance.admit(options.user)
     const client = options.parameters.get(CLIENT_USER)
-    // Nodes ask each other in a database that may have moved away.
-    if (client === undefined)
-      return this.#ready.connect({
-        ...options,
-        user: user.name,
-        parameters: new Map(options.parameters).set(MOVED_TO, ''),
-      })
+    if (client === undefined) {
+      // Nodes ask each other in a database that may have moved away, or been dropped. They cannot always come again for
+      // another: a token is spent, and the rules of --hba may name only this one.
+      const own = { ...options, user: user.name, parameters: new Map(options.parameters).set(MOVED_TO, '') }
+      const named = options.database === MAINTENANCE_DATABASE ? undefined : options.database
+      return inMaintenanceDatabase((database) => this.#ready.connect({ ...own, database }), named)
+    }
     const parameters = new Map([...options.parameters].filter(([name]) => name !== CLIENT_USER && name !== CLIENT_PID))
     const pid = options.parameters.get(CLIENT_PID)
     return this.#ready.connect({

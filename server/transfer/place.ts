@@ -2,11 +2,13 @@
  * Where a database is that is moved: a store's folder, opened here or joined where another process has it open, or a server.
  * Either way a client of node-postgres speaks to it.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
 import { ConfigError } from '../config.ts'
 import { Config, Database } from '../library/alopex.ts'
+import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { quoted } from './formats.ts'
 
 export type Where = { readonly folder: string; readonly database: string } | { readonly server: pg.ClientConfig }
@@ -33,12 +35,13 @@ export async function withClient<T>(where: Where, work: (client: pg.ClientBase) 
 /** Makes the database where there is none of that name. */
 export async function makeDatabase(where: Where): Promise<void> {
   const name = 'server' in where ? where.server.database! : where.database
-  const home =
-    'server' in where ? { server: { ...where.server, database: 'postgres' } } : { ...where, database: 'postgres' }
-  await reached(home, async (client) => {
+  const make = async (client: pg.ClientBase): Promise<void> => {
     const { rows } = await client.query('SELECT 1 FROM pg_database WHERE datname = $1', [name])
     if (rows.length === 0) await client.query(`CREATE DATABASE ${quoted(name)}`)
-  })
+  }
+  await inMaintenanceDatabase((database) =>
+    reached('server' in where ? { server: { ...where.server, database } } : { ...where, database }, make),
+  )
 }
 
 const connected = <T>(where: Where, work: (client: pg.ClientBase) => Promise<T>): Promise<T> =>

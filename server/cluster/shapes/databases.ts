@@ -5,6 +5,7 @@
  *     deal      on each peer: it gets its name, and of every sequence each n-th value
  *     restore   as before, but for the rows and the conflicts
  */
+
 import type { RetryPolicy } from '../../../replication/sync/delivery.ts'
 import { SYNC_TRIGGER, syncSchema } from '../../../sql/ddl/tables/sync-schema.ts'
 import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
@@ -13,6 +14,7 @@ import { Config } from '../../library/config.ts'
 import { Pool } from '../../library/pool.ts'
 import { Runner } from '../../library/runner.ts'
 import { inTransaction } from '../../library/transaction.ts'
+import { inMaintenanceDatabase } from '../../maintenance-database.ts'
 import type { Topology } from '../../serve.ts'
 import { hasSchema, type Identity, Ledger } from '../../sync/ledger.ts'
 import { recordLocal, retryBlocked } from '../../sync/merging.ts'
@@ -81,11 +83,11 @@ export class OwnDatabase {
 
   /** Those that take connections. */
   static async all(server: Database): Promise<readonly OwnDatabase[]> {
-    const first = new OwnDatabase(server, 'postgres', 0)
     const text = 'SELECT datname, oid FROM pg_database WHERE datallowconn ORDER BY oid'
-    const rows = await first
-      .#run((sql) => sql.query<{ datname: string; oid: number }>(text))
-      .finally(() => first.close())
+    const rows = await inMaintenanceDatabase((name) => {
+      const first = new OwnDatabase(server, name, 0)
+      return first.#run((sql) => sql.query<{ datname: string; oid: number }>(text)).finally(() => first.close())
+    })
     return rows.map(({ datname, oid }) => new OwnDatabase(server, datname, oid))
   }
 
