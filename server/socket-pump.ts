@@ -234,10 +234,8 @@ class SocketPump {
     this.native.useSender?.(() => {
       const now = performance.now()
       if (now - lookedAt < CORES_LOOK_MS) return
-      const isFree = freeCores() >= SENDER_CORES[this.#words[HAS_CORE] === 0 ? 'start' : 'stop']
-      // After a calm nothing is known yet.
-      this.#words[HAS_CORE] = Number(isFree || now - lookedAt > 2 * CORES_LOOK_MS)
       lookedAt = now
+      this.#words[HAS_CORE] = Number(freeCores() >= SENDER_CORES[this.#words[HAS_CORE] === 0 ? 'start' : 'stop'])
     })
   }
 

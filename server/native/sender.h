@@ -8,8 +8,6 @@
 // follow for that peer are kept too, and the pump is called to finish.
 #pragma once
 #ifdef __linux__
-#include <pthread.h>
-#include <sched.h>
 #include <sys/prctl.h>
 #endif
 #include <uv.h>
@@ -66,7 +64,6 @@ class Sender {
     }
     const bool has_room = given_.bytes.size() < kBytesMax;
     lock.unlock();
-    KeepApart();
     if (count > 0) has_work_.notify_one();
     return has_room;
   }
@@ -94,20 +91,6 @@ class Sender {
     std::vector<Entry> entries;
     std::string bytes;
   };
-
-  // The kernel likes to wake a thread on the core of the one that wakes it, where it would be of no use. If it does not let us
-  // choose, that is all that is lost.
-  void KeepApart() {
-#ifdef __linux__
-    const int core = sched_getcpu();
-    if (core == avoided_core_) return;
-    avoided_core_ = core;
-    cpu_set_t cores;
-    if (sched_getaffinity(0, sizeof cores, &cores) != 0) return;
-    if (CPU_COUNT(&cores) > 1) CPU_CLR(core, &cores);
-    pthread_setaffinity_np(thread_, sizeof cores, &cores);
-#endif
-  }
 
   void Run() {
 #ifdef __linux__
@@ -143,7 +126,6 @@ class Sender {
   uv_thread_t thread_;
   uv_async_t* on_unsent_ = nullptr;
   bool is_started_ = false;
-  int avoided_core_ = -1;
   std::mutex mutex_;
   std::condition_variable has_work_, has_sent_;
   Batch given_;
