@@ -88,6 +88,18 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
     await untilTrue(`${AT_REST} and ${copies(3)}`)
   })
 
+  test('gives a range that was moved by hand the copies that its table asks for later', async () => {
+    const copies = (count: number) => `(select bool_and(cardinality(members) = ${count}) from alopex_ranges('lone'))`
+    await sql('create table lone (id int primary key) with (alopex.replicas = 1); insert into lone values (1)')
+    await untilTrue(`${AT_REST} and ${copies(1)}`)
+    await sql("select alopex_move(range, 'b') from alopex_ranges('lone')")
+    await sql('alter table lone set (alopex.replicas = 3)')
+    await untilTrue(`${AT_REST} and ${copies(3)}`)
+    expect(await sql('select * from lone')).toEqual([[1]])
+    await sql('drop table lone')
+    await untilTrue(AT_REST)
+  })
+
   test('moves a range where a person wants it, and refuses what cannot be', async () => {
     const [[range]] = (await sql("select range from alopex_ranges('days') offset 1 limit 1")) as [[string]]
     expect(await run('alopex-cluster', node('b'), 'move', range, '--to', 'd,b,c')).toEqual({

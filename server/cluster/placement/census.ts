@@ -5,7 +5,13 @@
  * Writes are counted for each range. Reads are counted for each table, and shared out evenly among its ranges: no read pays for this.
  */
 import { contentsOf } from '../../../replication/placement/extents.ts'
-import type { Limits, NodeFacts, Picture, RangeFacts } from '../../../replication/placement/picture.ts'
+import {
+  type Limits,
+  type NodeFacts,
+  type Picture,
+  type RangeFacts,
+  USUAL_WISH,
+} from '../../../replication/placement/picture.ts'
 import { everyone } from '../../../replication/raft/members.ts'
 import type { EmbeddedDatabase } from '../../../sql/embedded/database.ts'
 import type { TableExtent } from '../../../sql/embedded/extents.ts'
@@ -19,7 +25,7 @@ import type { Survey } from './survey.ts'
 
 /** A rate has forgotten two thirds of its past after so long. */
 const RATE_MS = 10_000
-/** For so long a range stays where a person has put it. */
+/** For so long a range stays where a person has put it, unless it comes to want more copies. */
 const PINNED_MS = 3_600_000
 
 export interface Settings {
@@ -69,6 +75,9 @@ interface Known {
   changedAt: number
   wholeUntil: number
   bytes: number | undefined
+  /** How many copies it wanted when last seen, and when that last grew, by Date.now(). */
+  replicas?: number
+  raisedAt?: number
   reads: number
   readonly writes: Rate
   readonly waited: Rate
@@ -183,6 +192,10 @@ export class Census {
       const placement = steps.get(id)?.wish ?? state.placement
       const { extents, wish, border } = contents[place]!
       const known = this.#knownOf(state)
+      const { replicas } = wish ?? USUAL_WISH
+      if (replicas > (known.replicas ?? replicas)) known.raisedAt = Date.now()
+      known.replicas = replicas
+      const byHandAt = placement?.byHandAt ?? Number.NEGATIVE_INFINITY
       const { members, leader, isSettled } = roster.placeOf(state)
       const holders = placement?.holders ?? everyone(roster.group.members)
       const meant = placement?.leader ?? roster.self
@@ -198,7 +211,7 @@ export class Census {
         isLed: leader !== undefined,
         arriving: holders.filter((node) => !members.includes(node)),
         isBusy: !isSettled || steps.has(id) || known.bytes === undefined,
-        isPinned: Date.now() < (placement?.byHandAt ?? Number.NEGATIVE_INFINITY) + PINNED_MS,
+        isPinned: Date.now() < byHandAt + PINNED_MS && byHandAt >= (known.raisedAt ?? 0),
         isYoung: now - known.changedAt < youngMs,
         bytes: known.bytes ?? 0,
         writes: known.writes.perSecond,
