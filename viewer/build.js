@@ -41,7 +41,7 @@ const REPLACED = {
   'sql/vector/keepers.ts': 'graphs.ts',
 }
 
-const filesOf = (folder) => readdirSync(join(ROOT, folder)).filter((name) => /\.[jt]s$/.test(name))
+const filesOf = (folder) => readdirSync(join(ROOT, folder), { recursive: true }).filter((name) => /\.[jt]s$/.test(name))
 /** Names that hosts want to know. */
 const NAMES = {
   data: () => dataNames,
