@@ -6,7 +6,7 @@ export const ownParameter = (
   type: SettingDefinition['type'],
   boot: string,
   description: string,
-  rest: Partial<Pick<SettingDefinition, 'min' | 'max' | 'values' | 'extra' | 'unit' | 'context'>>,
+  rest: Partial<Pick<SettingDefinition, 'min' | 'max' | 'values' | 'extra' | 'unit' | 'context'>> = {},
 ): SettingDefinition => ({
   name,
   type,

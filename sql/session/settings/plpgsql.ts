@@ -1,6 +1,7 @@
 /** The parameters of PL/pgSQL (PostgreSQL 15 manual, 43.11 and 43.12). */
 import { sqlError } from '../../types/error.ts'
 import type { SettingDefinition } from './definitions.ts'
+import { ownParameter } from './own-parameter.ts'
 
 const EXTRA_CHECKS = ['shadowed_variables', 'too_many_rows', 'strict_multi_assignment'] as const
 export type ExtraCheck = (typeof EXTRA_CHECKS)[number]
@@ -22,27 +23,7 @@ export const extraChecks =
     return value
   }
 
-const parameter = (
-  name: string,
-  type: SettingDefinition['type'],
-  boot: string,
-  description: string,
-  more: Partial<SettingDefinition> = {},
-): SettingDefinition => ({
-  name: `plpgsql.${name}`,
-  type,
-  unit: undefined,
-  category: 'Customized Options',
-  description,
-  extra: undefined,
-  context: 'user',
-  min: undefined,
-  max: undefined,
-  values: [],
-  boot,
-  reported: false,
-  ...more,
-})
+const parameter: typeof ownParameter = (name, ...rest) => ownParameter(`plpgsql.${name}`, ...rest)
 
 export const PLPGSQL_PARAMETERS: readonly SettingDefinition[] = [
   parameter('check_asserts', 'bool', 'on', 'Perform checks given in ASSERT statements.'),
