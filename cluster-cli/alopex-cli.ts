@@ -27,9 +27,10 @@ import { Archive, BackupError } from './backup/archive.ts'
 import { forgetChanges } from './backup/changes.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
 import { takeBackup } from './backup/take.ts'
-import { enableReplicas } from './enable.ts'
+import { addSharding } from './distributed/sharding.ts'
 import { verifyLedger } from './ledger.ts'
 import { explained, size } from './printing.ts'
+import { enableReplicas } from './replication/enable.ts'
 import {
   addNode,
   lostChanges,
@@ -39,11 +40,10 @@ import {
   removeNode,
   replicationStatus,
   switchOver,
-} from './replication.ts'
-import { addSharding } from './sharding.ts'
+} from './replication/replication.ts'
 import { addSync } from './sync.ts'
 import { addTokens } from './tokens.ts'
-import { addTransfer } from './transfer.ts'
+import { addTransfer } from './transfer/transfer.ts'
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string }
 
@@ -234,7 +234,7 @@ function commands(): Command {
     .argument('<file>')
     .option('-p, --port <port>', 'where the page is served, for this machine only (a free one)', count)
     .action(async (file: string, { port = 0 }: { readonly port?: number }) => {
-      const { viewSnapshot } = await import('./view.ts')
+      const { viewSnapshot } = await import('./snapshot/view.ts')
       const { address } = await viewSnapshot(file, port)
       say(`${address}  (Ctrl+C ends it)`)
     })
@@ -244,7 +244,7 @@ function commands(): Command {
     .option('--tables <names...>', 'only these, as name or schema.name; * stands for any letters')
     .option('--from <folder>', 'of a data folder instead of a running server')
     .action(async ({ out, tables = [], from, ...server }: Server & SnapshotOptions) => {
-      const { createSnapshot } = await import('./snapshot.ts')
+      const { createSnapshot } = await import('./snapshot/snapshot.ts')
       const connection = { ...connectionOf(server), database: server.dbname ?? process.env.PGDATABASE ?? 'alopex' }
       const made = await createSnapshot({ out, tables, from: from ?? connection, database: connection.database })
       say(

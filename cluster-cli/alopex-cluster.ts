@@ -16,7 +16,7 @@
 import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError } from 'commander'
 import { createAuthority, createCertificate } from './certificates.ts'
-import { addClusterCommands } from './cluster-commands.ts'
+import { addClusterCommands } from './distributed/cluster-commands.ts'
 import { explained } from './printing.ts'
 import { addRecoveryCommands } from './recover/commands.ts'
 

@@ -1,6 +1,6 @@
 /** What `alopex-cli config check` finds: what the server would say at its start, without starting it. */
-import { ConfigError, readWhatIsRight } from '../server/config.ts'
-import { wrongSettings } from '../server/configuration.ts'
+import { ConfigError, readWhatIsRight } from '../server/config/config.ts'
+import { wrongSettings } from '../server/config/configuration.ts'
 
 /** Throws ConfigError, which names every wrong line, the first one first. */
 export function checkFile(file: string, version: string): void {

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
-import { connected } from './replication.ts'
+import { connected } from './replication/replication.ts'
 
 const PAGE = 200
 

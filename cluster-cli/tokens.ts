@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import type pg from 'pg'
 import { makeToken, TOKEN_SETTING, type TokenRecord, tokensOf } from '../server/auth/token.ts'
 import type { Server } from './alopex-cli.ts'
-import { connected } from './replication.ts'
+import { connected } from './replication/replication.ts'
 
 interface Wanted {
   readonly role: string

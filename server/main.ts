@@ -1,7 +1,7 @@
 /** The command `alopex-server`: options in, a serving process out. What the user can put right is one line on stderr and exit code 1. */
 import { createRequire } from 'node:module'
 import { SqlError } from '../sql/types/error.ts'
-import { ConfigError, readConfig } from './config.ts'
+import { ConfigError, readConfig } from './config/config.ts'
 import { serve } from './serve.ts'
 import { avoidHugePages } from './socket-pump.ts'
 

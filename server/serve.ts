@@ -9,16 +9,10 @@ import { dirname, resolve } from 'node:path'
 import type { Database } from '../sql/session/session.ts'
 import { SessionSettings } from '../sql/session/settings/settings.ts'
 import { zoneRules } from '../sql/types/datetime/zones.ts'
-import { listenAll, listenForMetrics } from './addresses.ts'
 import { defaultRules, HbaError, type HbaRule, parseHba } from './auth/hba.ts'
-import type { Steering } from './cluster/steering.ts'
-import { type Config, ConfigError, hostsOf } from './config.ts'
-import { ServerConfiguration } from './configuration.ts'
-import { openDoors } from './doors/doors.ts'
-import { createListener, type ListenAddress, type Listener, type TlsFiles } from './listener.ts'
-import { beginLinesWith, createLog, type Log } from './log.ts'
-import { watchSubscriptions } from './transfer/changes/watch.ts'
-import { type Host, receiveVisitors, takeOver } from './visitors.ts'
+import type { Steering } from './cluster/shapes/steering.ts'
+import { type Config, ConfigError, hostsOf } from './config/config.ts'
+import { ServerConfiguration } from './config/configuration.ts'
 import {
   clientsMax,
   doorSocketsMax,
@@ -28,7 +22,13 @@ import {
   warnOfSettings,
   warnOfSurroundings,
   warnOfVariables,
-} from './warnings.ts'
+} from './config/warnings.ts'
+import { openDoors } from './doors/doors.ts'
+import { listenAll, listenForMetrics } from './listening/addresses.ts'
+import { createListener, type ListenAddress, type Listener, type TlsFiles } from './listening/listener.ts'
+import { type Host, receiveVisitors, takeOver } from './listening/visitors.ts'
+import { beginLinesWith, createLog, type Log } from './monitoring/log.ts'
+import { watchSubscriptions } from './transfer/changes/watch.ts'
 
 /** How long running statements have to finish. */
 const GRACE_MS = 10_000

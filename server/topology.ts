@@ -30,25 +30,25 @@ import type { Kv } from '../storage/kv/kv.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
 import type { ThreadLine } from './cluster/far/messages.ts'
-import { readIdentity } from './cluster/identity.ts'
+import { readIdentity } from './cluster/members/identity.ts'
 import type { Node } from './cluster/node.ts'
 import { foundAround, isClusterFolder, openClusterNode } from './cluster/open-node.ts'
 import type { NodeOptions } from './cluster/options.ts'
-import { type Shape, shapeOf } from './cluster/shape.ts'
-import { Steering } from './cluster/steering.ts'
-import { Switchboard } from './cluster/switchboard.ts'
-import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config.ts'
-import type { ServerConfiguration } from './configuration.ts'
+import { type Shape, shapeOf } from './cluster/shapes/shape.ts'
+import { Steering } from './cluster/shapes/steering.ts'
+import { Switchboard } from './cluster/shapes/switchboard.ts'
+import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config/config.ts'
+import type { ServerConfiguration } from './config/configuration.ts'
 import { connectForeign } from './foreign-link.ts'
-import type { Log } from './log.ts'
-import { limitLog } from './log-limit.ts'
-import { memoryLeft } from './memory.ts'
+import { limitLog } from './limits/log-limit.ts'
+import { memoryLeft } from './limits/memory.ts'
+import type { Log } from './monitoring/log.ts'
+import { PASSING, writingTeller } from './monitoring/writing.ts'
 import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
 import { hasArrivals, serveArrivals, useSpareCore } from './socket-pump.ts'
 import { freeCoresMeter } from './threads/cores.ts'
 import { workerThreads } from './threads/workers.ts'
-import { PASSING, writingTeller } from './writing.ts'
 
 export async function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
   registerForeignTables(connectForeign)
@@ -225,7 +225,7 @@ async function openSingleNode(
   // A member of a cluster has other nodes to listen to.
   const engine = openStore(path, config, log, () => founding === undefined && isAlone())
   try {
-    if (hasDirectory(engine)) (await import('./cluster/whole.ts')).checkWhole(engine, path)
+    if (hasDirectory(engine)) (await import('./cluster/store/whole.ts')).checkWhole(engine, path)
     const store = exchangeable(engine)
     const kv = await openKv(store.engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
     const { switchboard } = steering.options

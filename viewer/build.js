@@ -35,10 +35,10 @@ const REPLACED = {
   'sql/routines/routines.ts': 'routines.ts',
   'sql/routines/procedures.ts': 'routines.ts',
   'sql/vector/graphs.ts': 'graphs.ts',
-  'sql/vector/live-index.ts': 'graphs.ts',
-  'sql/vector/tenant-index.ts': 'graphs.ts',
-  'sql/vector/spread-index.ts': 'graphs.ts',
-  'sql/vector/keepers.ts': 'graphs.ts',
+  'sql/vector/live/live-index.ts': 'graphs.ts',
+  'sql/vector/live/tenant-index.ts': 'graphs.ts',
+  'sql/vector/spread/spread-index.ts': 'graphs.ts',
+  'sql/vector/spread/keepers.ts': 'graphs.ts',
 }
 
 const filesOf = (folder) => readdirSync(join(ROOT, folder), { recursive: true }).filter((name) => /\.[jt]s$/.test(name))

@@ -11,13 +11,13 @@ import { dirname, join, relative } from 'node:path'
 
 /** Beginnings of paths. None of their functions may be needed to open a snapshot. */
 const DEFERRED = [
-  'sql/binder/merge.ts',
-  'sql/binder/modify.ts',
-  'sql/binder/rules.ts',
+  'sql/binder/modify/merge.ts',
+  'sql/binder/modify/modify.ts',
+  'sql/binder/rewrite/rules.ts',
   'sql/catalog/functions/functions-',
   'sql/catalog/print/',
   'sql/catalog/system-tables/virtual',
-  'sql/planner/explain',
+  'sql/planner/explain/',
   'sql/planner/modify.ts',
   'sql/types/datetime/from-char.ts',
   'sql/types/datetime/to-char.ts',

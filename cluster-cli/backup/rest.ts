@@ -1,5 +1,5 @@
 /** One node's checkpoint and the rows of the others (sql/session/rest-of-backup.ts) become one store, as it was at one snapshot. */
-import { putWhole } from '../../server/cluster/whole.ts'
+import { putWhole } from '../../server/cluster/store/whole.ts'
 import { LENGTH_BYTES, type RestHead } from '../../sql/session/rest-of-backup.ts'
 import { type Batch, type Engine, PAGE_HEADER_BYTES } from '../../storage/engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, u32, valueBytes } from '../../storage/engine/page.ts'

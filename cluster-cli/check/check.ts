@@ -7,7 +7,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { addressOf, connected, opened } from '../replication.ts'
+import { addressOf, connected, opened } from '../replication/replication.ts'
 import { type Anomaly, anomalies, type Level, type Transaction } from './list-append.ts'
 import { type Chance, FORMS, isLost, Lists, settings, TABLES } from './lists.ts'
 

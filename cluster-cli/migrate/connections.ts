@@ -4,7 +4,7 @@ import { tlsOf } from '../../server/foreign-link.ts'
 import { SETTINGS } from '../../server/transfer/changes/change.ts'
 import { connectionOptions } from '../../sql/foreign/connection-string.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
-import { opened } from '../replication.ts'
+import { opened } from '../replication/replication.ts'
 
 export const APPLICATION = 'alopex-cluster migrate'
 

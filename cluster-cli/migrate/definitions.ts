@@ -7,7 +7,7 @@ import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../serv
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { NOT_OF_EXTENSION, schemaOf } from '../../server/transfer/schema.ts'
-import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/subscription-schema.ts'
+import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { column } from './connections.ts'
 
 export interface Definitions {

@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import { OWN_SCHEMA } from '../../server/transfer/changes/tables.ts'
-import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/subscription-schema.ts'
+import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 
 interface Foreign {
   readonly schema: string

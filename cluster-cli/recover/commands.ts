@@ -2,9 +2,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Command, Option } from 'commander'
-import { sayStarted, upTo } from '../cluster-commands.ts'
-import { LocalCluster, NODES_MAX } from '../local-cluster.ts'
-import { inNewFolder } from '../new-folder.ts'
+import { sayStarted, upTo } from '../distributed/cluster-commands.ts'
+import { LocalCluster, NODES_MAX } from '../distributed/local-cluster.ts'
+import { inNewFolder } from '../distributed/new-folder.ts'
 
 interface RecoverOptions {
   readonly data: string

@@ -5,13 +5,13 @@ import type { Cluster, ReplicationPolicy } from '../../sql/session/nodes/cluster
 import type { Graphs } from '../../sql/vector/index-graph.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
-import type { TlsFiles } from '../listener.ts'
-import type { Log } from '../log.ts'
-import type { Address } from './copy.ts'
+import type { TlsFiles } from '../listening/listener.ts'
+import type { Log } from '../monitoring/log.ts'
 import type { Courier } from './far/courier.ts'
 import type { ThreadLine } from './far/messages.ts'
-import type { Apart, Identity } from './identity.ts'
-import type { Switchboard } from './switchboard.ts'
+import type { Apart, Identity } from './members/identity.ts'
+import type { Switchboard } from './shapes/switchboard.ts'
+import type { Address } from './store/copy.ts'
 
 export interface NodeOptions {
   readonly folder: string

@@ -11,11 +11,11 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import type { Database } from '../../sql/session/session.ts'
-import { onWhatThereIs } from '../addresses.ts'
-import type { Steering } from '../cluster/steering.ts'
-import { type Config, hostsOf, isLoopback } from '../config.ts'
-import type { ListenAddress, Listener } from '../listener.ts'
-import type { Log } from '../log.ts'
+import type { Steering } from '../cluster/shapes/steering.ts'
+import { type Config, hostsOf, isLoopback } from '../config/config.ts'
+import { onWhatThereIs } from '../listening/addresses.ts'
+import type { ListenAddress, Listener } from '../listening/listener.ts'
+import type { Log } from '../monitoring/log.ts'
 import type { House } from './house.ts'
 
 const TLS_HANDSHAKE = 0x16

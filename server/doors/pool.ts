@@ -6,7 +6,7 @@
 import { FEATURE } from '../../sql/catalog/own-routines/owners.ts'
 import type { ConnectOptions } from '../../sql/session/session.ts'
 import { SqlError } from '../../sql/types/error.ts'
-import type { Listener } from '../listener.ts'
+import type { Listener } from '../listening/listener.ts'
 import { Link } from './link.ts'
 
 /** An idle session ends after one or two of these. */

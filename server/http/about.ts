@@ -1,6 +1,6 @@
 /** What the door tells of the server and of itself: health, figures, its routes as OpenAPI, and a page to try them. */
 import { sqlError } from '../../sql/types/error.ts'
-import { registryOf } from '../metrics.ts'
+import { registryOf } from '../monitoring/metrics.ts'
 import { PAGE, PAGE_POLICY } from './page.ts'
 import { inSession, objectOf, type Route } from './route.ts'
 

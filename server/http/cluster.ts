@@ -1,9 +1,9 @@
 /** The nodes of a cluster, as the view alopex_nodes has them. A server on its own is a cluster of one. */
 import { consistencyRequest } from '../../sql/session/nodes/cluster.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
-import type { StoreFile } from '../cluster/pieces.ts'
 import type { Invitation } from '../cluster/shapes/divide.ts'
 import type { Helm, Switched } from '../cluster/shapes/helm.ts'
+import type { StoreFile } from '../cluster/store/pieces.ts'
 import type { Link } from '../doors/link.ts'
 import { HttpError } from './errors.ts'
 import { type Call, inOwnSession, inSession, objectOf, type Route } from './route.ts'

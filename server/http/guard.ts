@@ -10,7 +10,7 @@ import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
-import { type Config, hostsOf } from '../config.ts'
+import { type Config, hostsOf } from '../config/config.ts'
 import { PROXY_HEADERS } from '../doors/admission.ts'
 import { HttpError } from './errors.ts'
 

@@ -1,6 +1,6 @@
 /** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
 import pg from 'pg'
-import { DOOR_PORT } from '../visitors.ts'
+import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
 import { LocalConnection } from './local-connection.ts'

@@ -4,9 +4,9 @@
  * program's transactions.
  */
 import { resolve } from 'node:path'
-import { StoreLockedError } from '../config.ts'
+import { StoreLockedError } from '../config/config.ts'
+import { decline, visit } from '../listening/visitors.ts'
 import type { Topology } from '../serve.ts'
-import { decline, visit } from '../visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { openStore } from './store.ts'
 

@@ -12,7 +12,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Link } from '../doors/link.ts'
 import { type Caller, withSettings } from '../doors/pool.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../monitoring/log.ts'
 import { deliver, type Target } from './deliver.ts'
 import { packed, parseExactly } from './payload.ts'
 

@@ -1,6 +1,6 @@
 /** `alopex-server import --from FILE`: tables into the store that a server has, or will have. It ends when they are there. */
 import { Command, CommanderError } from 'commander'
-import { ConfigError } from '../config.ts'
+import { ConfigError } from '../config/config.ts'
 import { importTables } from './import.ts'
 import { withClient } from './place.ts'
 import { progressOn } from './progress.ts'

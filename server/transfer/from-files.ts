@@ -5,7 +5,7 @@
 import type { Node } from '@pgsql/types'
 import type pg from 'pg'
 import { parse, parserReady } from '../../sql/parser/parser.ts'
-import { ConfigError } from '../config.ts'
+import { ConfigError } from '../config/config.ts'
 import type { Schema } from './schema.ts'
 
 /** In the extended protocol a message has one statement: text that is quoted in another way than it seems is an error, not several. */

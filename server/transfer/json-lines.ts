@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Described } from '../../sql/transfer/parquet/describe.ts'
 import { NAME_BYTES_MAX } from '../../sql/types/text/string-types.ts'
-import { ConfigError } from '../config.ts'
+import { ConfigError } from '../config/config.ts'
 
 export async function describeJsonLines(file: string): Promise<Described> {
   const types = new Map<string, string | undefined>()

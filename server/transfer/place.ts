@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
-import { ConfigError } from '../config.ts'
+import { ConfigError } from '../config/config.ts'
 import { Config, Database } from '../library/alopex.ts'
 import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { quoted } from './formats.ts'

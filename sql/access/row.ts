@@ -13,7 +13,7 @@
  * what its filter needs, and the rest only of rows that pass. Numbers are little-endian.
  */
 import { invariant } from '../../storage/keys/invariant.ts'
-import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
 import { readAscii } from '../types/short-text.ts'

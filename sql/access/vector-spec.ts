@@ -1,9 +1,9 @@
 /** What makes a vector index, from its catalog row: its entries' place, what lies in them, what it measures, its options. */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
-import { NO_DATABASE } from '../catalog/bootstrap.ts'
+import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, IndexKey, RelationRow } from '../catalog/catalog.ts'
-import type { CatalogStore } from '../catalog/store.ts'
+import type { CatalogStore } from '../catalog/store/store.ts'
 import { functionBodies } from '../types/function.ts'
 import { roundHalfEven } from '../types/number/int.ts'
 import { elementOfType, type VectorElement } from '../types/vector/packed.ts'

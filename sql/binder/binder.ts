@@ -4,39 +4,39 @@
  */
 import type { Node } from '@pgsql/types'
 import type { RelationRow } from '../catalog/catalog.ts'
-import { withPresentColumns } from '../catalog/stored-query.ts'
+import { withPresentColumns } from '../catalog/descriptors/stored-query.ts'
 import { parse } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { ColumnInfo, Query } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
-import { bindCall, bindMethod } from './call.ts'
-import { coerceToBoolean, settleUnknown } from './coerce.ts'
-import { checkCollations, checkQueryCollations } from './collations.ts'
 import { provideContainers } from './containers.ts'
 import type { BindContext } from './context.ts'
-import { bindExpression } from './expression.ts'
-import { columnsOf } from './from.ts'
-import { bindMerge } from './merge.ts'
-import { assignTo, bindDelete, bindInsert, bindPart, bindUpdate } from './modify.ts'
-import type { OwnQuery } from './rule-context.ts'
-import { type Assign, withRules } from './rules.ts'
+import { bindCall, bindMethod } from './expression/call.ts'
+import { coerceToBoolean, settleUnknown } from './expression/coerce.ts'
+import { checkCollations, checkQueryCollations } from './expression/collations.ts'
+import { bindExpression } from './expression/expression.ts'
+import { bindMerge } from './modify/merge.ts'
+import { assignTo, bindDelete, bindInsert, bindPart, bindUpdate } from './modify/modify.ts'
+import type { OwnQuery } from './rewrite/rule-context.ts'
+import { type Assign, withRules } from './rewrite/rules.ts'
+import { readThrough } from './rewrite/view-options.ts'
 import { type Clause, createScope, itemOf, type Scope } from './scope.ts'
-import { bindQuery, provideQueryBinders } from './select.ts'
-import { readThrough } from './view-options.ts'
+import { columnsOf } from './select/from.ts'
+import { bindQuery, provideQueryBinders } from './select/select.ts'
 
 provideContainers({ subquery: (b, scope, node) => bindQuery(b, scope, node), call: bindCall, method: bindMethod })
 provideQueryBinders({ modify: bindModify, view: bindView })
 
-export { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './coerce.ts'
 export type { BindContext, MeantColumn, Mention, Sense, Variables, ViewAccess } from './context.ts'
 export { baseType, errorAt, findRelation, typeName } from './context.ts'
-export { findCollation } from './expression.ts'
-export { outputColumns, requireRelation } from './from.ts'
-export { findBinaryOperator, findFunction, type OperatorName, operatorMissing } from './resolve.ts'
+export { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './expression/coerce.ts'
+export { findCollation } from './expression/expression.ts'
+export { findBinaryOperator, findFunction, type OperatorName, operatorMissing } from './expression/resolve.ts'
+export { findType, namesOf, resolveTypeName } from './expression/typename.ts'
 export { bindProcedureCall, bindRoutineResult, parameterTypesOf, type RoutineResult } from './routine.ts'
-export { columnName } from './select.ts'
-export { findType, namesOf, resolveTypeName } from './typename.ts'
+export { outputColumns, requireRelation } from './select/from.ts'
+export { columnName } from './select/select.ts'
 export { bindPart }
 
 const BINDABLE = ['SelectStmt', 'InsertStmt', 'UpdateStmt', 'DeleteStmt', 'MergeStmt'] as const
@@ -195,6 +195,6 @@ export function bindConstantExpression(b: BindContext, node: Node, clause: Claus
 }
 export const settle = (b: BindContext, e: Expression): Expression => (e.type === OID.unknown ? settleUnknown(b, e) : e)
 
-export { isGoverned, type Reader, secured } from './row-security.ts'
-export { notUpdatable } from './updatable.ts'
+export { isGoverned, type Reader, secured } from './rewrite/row-security.ts'
+export { notUpdatable } from './rewrite/updatable.ts'
 export type { ColumnInfo }

@@ -5,8 +5,8 @@
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { BindContext, MeantColumn } from './context.ts'
+import { relationOf } from './rewrite/view-options.ts'
 import type { Scope } from './scope.ts'
-import { relationOf } from './view-options.ts'
 
 export function meantColumn(scope: Scope, name: string, e: Expression): MeantColumn {
   if (e.kind !== 'var') return { name, source: e.kind, number: 'index' in e ? e.index : 0 }

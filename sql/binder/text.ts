@@ -3,9 +3,9 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { parse } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
 import { sqlError } from '../types/error.ts'
-import { coerceTo } from './coerce.ts'
 import type { BindContext } from './context.ts'
-import { bindExpression } from './expression.ts'
+import { coerceTo } from './expression/coerce.ts'
+import { bindExpression } from './expression/expression.ts'
 import { createScope } from './scope.ts'
 
 export function bindText(b: BindContext, text: string, type: Oid): Expression {

@@ -12,9 +12,9 @@ import type { Query } from '../plan/query.ts'
 import type { CollationLocale } from '../types/text/collator.ts'
 import type { RowStorage, Type, TypeLookup } from '../types/type.ts'
 import type { Int64, Value } from '../types/value.ts'
-import type { Options, ServerRow, UserMappingRow, WrapperRow } from './foreign.ts'
-import type { RowOf } from './objects.ts'
-import type { ConfigurationRow, DictionaryRow } from './text-search.ts'
+import type { Options, ServerRow, UserMappingRow, WrapperRow } from './descriptors/foreign.ts'
+import type { RowOf } from './store/objects.ts'
+import type { ConfigurationRow, DictionaryRow } from './types/text-search.ts'
 
 export interface Catalog extends TypeLookup {
   /** Grows with every committed change; plans remember the version they were made with. */
@@ -219,7 +219,7 @@ export interface NamespaceRow {
   readonly oid: Oid
   readonly name: string
   readonly owner: Oid
-  /** Items as sql/catalog/acl.ts has them: roles by oid. Absent: the defaults of the kind. Everywhere the same. */
+  /** Items as sql/catalog/privileges/acl.ts has them: roles by oid. Absent: the defaults of the kind. Everywhere the same. */
   readonly acl?: readonly string[]
 }
 

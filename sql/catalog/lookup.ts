@@ -6,7 +6,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { sqlError } from '../types/error.ts'
 import type { NameLookup } from '../types/type.ts'
 import type { FunctionRow, OperatorRow } from './catalog.ts'
-import { NAMED, type NamedKind, namedByOid, namedIn, shownNamed } from './named-objects.ts'
+import { NAMED, type NamedKind, namedByOid, namedIn, shownNamed } from './descriptors/named-objects.ts'
 import {
   collationName,
   formatType,

@@ -2,7 +2,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type LargeObject, objectKey, objects, putObject, readObject, removeObject } from '../access/large-objects.ts'
-import { memberships } from '../catalog/privileges.ts'
+import { memberships } from '../catalog/privileges/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { type Ddl, roleOf } from './context.ts'
 import { owned } from './privileges/owned-rows.ts'

@@ -1,10 +1,10 @@
-/** What statements share for the kinds of catalog/named-objects.ts: finding one, checking its owner, and giving it a name. */
+/** What statements share for the kinds of catalog/descriptors/named-objects.ts: finding one, checking its owner, and giving it a name. */
 import type { Node } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { namesOf } from '../binder/binder.ts'
-import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
-import { NAMED, type NamedKind, namedIn } from '../catalog/named-objects.ts'
-import type { RowOf } from '../catalog/objects.ts'
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
+import { NAMED, type NamedKind, namedIn } from '../catalog/descriptors/named-objects.ts'
+import type { RowOf } from '../catalog/store/objects.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { binder, type Ddl, itemsOf, qualifiedName, requireOwner, requireRight, schemaNamed } from './context.ts'
 

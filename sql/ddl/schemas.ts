@@ -1,6 +1,6 @@
 /** CREATE SCHEMA with its elements, and what ALTER does to a schema. */
 import type { Node } from '@pgsql/types'
-import { ownedBy } from '../catalog/privileges.ts'
+import { ownedBy } from '../catalog/privileges/privileges.ts'
 import { tagOf } from '../parser/parser.ts'
 import { makeStatement } from '../session/statement.ts'
 import { utilityFor } from '../session/utility.ts'

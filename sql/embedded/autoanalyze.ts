@@ -9,9 +9,9 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
-import { NO_DATABASE } from '../catalog/bootstrap.ts'
+import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
-import type { CatalogStore } from '../catalog/store.ts'
+import type { CatalogStore } from '../catalog/store/store.ts'
 import type { Counters } from '../executor/counters.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { silentSink } from '../routines/silent-sink.ts'

@@ -15,8 +15,8 @@ import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { KIND_OF } from '../catalog/classes.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { valueText } from '../catalog/print/deparse-expression.ts'
-import { openCatalogStore } from '../catalog/store.ts'
-import type { CatalogView } from '../catalog/view.ts'
+import { openCatalogStore } from '../catalog/store/store.ts'
+import type { CatalogView } from '../catalog/store/view.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 
 /** Of one commit; an empty value: the row was removed. */

@@ -9,7 +9,7 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { hasByteEquality, orderOfText } from '../catalog/collations.ts'
+import { hasByteEquality, orderOfText } from '../catalog/types/collations.ts'
 import { CONFLICT } from '../plan/collation.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'

@@ -7,7 +7,7 @@ import type { Int64, Row } from '../types/value.ts'
 import type { CompileEnv, ExpressionEnv } from './env.ts'
 import { compileRow, compileValue } from './expression/compile.ts'
 import { type Execution, type Operator, Pause, type RowBatch, type Steps } from './operator.ts'
-import { rowOrder, sortColumns } from './order.ts'
+import { rowOrder, sortColumns } from './sort/order.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 

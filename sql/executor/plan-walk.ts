@@ -1,6 +1,6 @@
 /** What a plan's nodes hold: their expressions, and which outer slots a whole plan reads but does not set. */
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
-import { valuesIn } from '../catalog/prune.ts'
+import { valuesIn } from '../catalog/partitions/prune.ts'
 import type { Expression, SortKey } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { BitmapSource, IndexBounds, IndexQuestion, Plan, PlanSortKey } from '../plan/plan.ts'

@@ -1,5 +1,5 @@
 /** Whether two rows are alike in some columns or expressions: NULLs alike, values by their types' equality. */
-import { collatedType, hasByteEquality } from '../catalog/collations.ts'
+import { collatedType, hasByteEquality } from '../catalog/types/collations.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { ExpressionEnv } from './env.ts'

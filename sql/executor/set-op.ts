@@ -7,7 +7,8 @@ import type { Row } from '../types/value.ts'
 import type { CompileEnv } from './env.ts'
 import { keyTable } from './hashing.ts'
 import { partOf } from './join/hash-join.ts'
-import { batchBytes } from './memory.ts'
+import { batchBytes } from './memory/memory.ts'
+import { SpillFile } from './memory/spill.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -19,7 +20,6 @@ import {
   type Step,
   type Steps,
 } from './operator.ts'
-import { SpillFile } from './spill.ts'
 
 type SetOp = Extract<Plan, { kind: 'set-op' }>
 const PARTS = 16

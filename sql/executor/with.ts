@@ -13,11 +13,11 @@ import type { Row, Value } from '../types/value.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import { keyTable } from './hashing.ts'
+import { Replay, RowStore } from './memory/row-store.ts'
 import { collectEndings, runEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
 import { newStretch, Pace, paced } from './pace.ts'
 import { freeSlots } from './plan-walk.ts'
-import { Replay, RowStore } from './row-store.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 

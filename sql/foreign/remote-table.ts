@@ -1,8 +1,8 @@
 /** A foreign table as its server knows it: its names there, and values and conditions as text. */
 import type { Oid } from '../../storage/keys/brand.ts'
+import { systemColumn } from '../catalog/builtin/system-columns.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
-import { optionMap } from '../catalog/foreign.ts'
-import { systemColumn } from '../catalog/system-columns.ts'
+import { optionMap } from '../catalog/descriptors/foreign.ts'
 import type { Execution } from '../executor/operator.ts'
 import type { Expression } from '../plan/expression.ts'
 import { OID } from '../types/oids.ts'

@@ -7,7 +7,7 @@
  *     commit                       COMMIT, just before the session's own; there is no two-phase commit
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import { optionMap } from '../catalog/foreign.ts'
+import { optionMap } from '../catalog/descriptors/foreign.ts'
 import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Marked } from '../session/transaction.ts'

@@ -5,7 +5,7 @@
  *     Limit ── Sort ── HashJoin ┬─ SeqScan orders            a join's row: the outer input's columns, then the inner's
  *                               └─ IndexScan customers
  *
- * sql/executor has one file an operator; sql/planner makes the trees; sql/planner/explain.ts prints them.
+ * sql/executor has one file an operator; sql/planner makes the trees; sql/planner/explain/explain.ts prints them.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { LockTarget, TableLockMode } from '../../storage/kv/kv.ts'

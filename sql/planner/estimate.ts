@@ -13,7 +13,7 @@ import { quickDouble } from '../types/number/numeric.ts'
 import { Numeric, type Value } from '../types/value.ts'
 import { relationsIn } from './conditions.ts'
 import type { TableSizes } from './level.ts'
-import { rowsWhenNew } from './new-table.ts'
+import { rowsWhenNew } from './scan/new-table.ts'
 
 export const COST = { page: 1, randomPage: 1.1, row: 0.01, indexRow: 0.005, operator: 0.0025, seek: 0.4 } as const
 

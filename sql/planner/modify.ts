@@ -1,21 +1,21 @@
 /** INSERT, UPDATE, DELETE and MERGE: the plan that finds or makes the rows, with the modifying operator on top. */
 import { invariant } from '../../storage/keys/invariant.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
-import { domainDefault } from '../catalog/domains.ts'
-import { hasFamily, membersOf } from '../catalog/partitions.ts'
+import { hasFamily, membersOf } from '../catalog/partitions/partitions.ts'
+import { domainDefault } from '../catalog/types/domains.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { InsertPlan, MergePlan, Plan, PlanNode, ViewCheck } from '../plan/plan.ts'
 import type { Modify, PolicyCheck, Query } from '../plan/query.ts'
 import { notSupported } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { COST } from './estimate.ts'
-import { cheapest } from './join-pair.ts'
+import { cheapest } from './join/join-pair.ts'
 import { infoOf, layoutOf, ROW_KEY } from './layout.ts'
 import type { Level, QueryPlanner } from './level.ts'
 import { partnersOf, planRecheck } from './recheck.ts'
-import { expandSets, planRows } from './select.ts'
+import { expandSets, planRows } from './select/select.ts'
+import { planCtes, withCtes } from './select/with.ts'
 import { liveColumns, readsVersion, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
-import { planCtes, withCtes } from './with.ts'
 
 export function planModify(level: Level, query: Query, planQuery: QueryPlanner): Plan {
   const modify = query.modify

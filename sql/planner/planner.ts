@@ -9,7 +9,7 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../storage/kv/kv.ts'
-import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan, PlannedStatement, TableLock } from '../plan/plan.ts'
@@ -18,7 +18,7 @@ import type { CallContext } from '../types/function.ts'
 import type { Peek, Tester } from './estimate.ts'
 import { Level, type Shared, type TableSizes } from './level.ts'
 import { planModify } from './modify.ts'
-import { planSelect } from './select.ts'
+import { planSelect } from './select/select.ts'
 
 export interface PlannerOptions {
   readonly sizes: TableSizes

@@ -1,6 +1,7 @@
 /** A table's columns as expressions of a query, one by one or together as its row. */
+
+import { isVersionColumn, VERSION_COLUMNS } from '../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
-import { isVersionColumn, VERSION_COLUMNS } from '../catalog/system-columns.ts'
 import type { Expression } from '../plan/expression.ts'
 import { replaceVars } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'

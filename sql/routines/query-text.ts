@@ -7,8 +7,9 @@
  *       for (const row of answer.rows()) yield …
  *     })
  */
+
+import { RowStore } from '../executor/memory/row-store.ts'
 import { Pause } from '../executor/operator.ts'
-import { RowStore } from '../executor/row-store.ts'
 import type { Backend } from '../session/backend.ts'
 import type { SessionCallContext } from '../session/call-context.ts'
 import type { Field } from '../session/session.ts'

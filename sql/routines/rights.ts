@@ -1,7 +1,7 @@
 /** As whom, and with which settings, a routine runs: SECURITY DEFINER and SET; and who may run it. */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
-import { allows, securable } from '../catalog/privileges.ts'
+import { allows, securable } from '../catalog/privileges/privileges.ts'
 import type { Backend } from '../session/backend.ts'
 import { checkIdentity } from '../session/control.ts'
 import { sqlError } from '../types/error.ts'

@@ -5,7 +5,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ViewAccess } from '../binder/binder.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog/catalog.ts'
-import { allows, columnAllows, isSuperuser, type Securable, securable } from '../catalog/privileges.ts'
+import { allows, columnAllows, isSuperuser, type Securable, securable } from '../catalog/privileges/privileges.ts'
 import type { Query } from '../plan/query.ts'
 import { sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'

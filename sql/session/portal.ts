@@ -2,8 +2,8 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView } from '../../storage/kv/kv.ts'
+import type { RowStore } from '../executor/memory/row-store.ts'
 import type { Execution, Instruments, MutableRow, Steps } from '../executor/operator.ts'
-import type { RowStore } from '../executor/row-store.ts'
 import type { SqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
 import type { Field, Format } from './session.ts'

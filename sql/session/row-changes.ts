@@ -14,7 +14,7 @@ import type { ChangeReader, Span } from '../../storage/kv/kv.ts'
 import { layoutOf, wholeRowReader } from '../access/row.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { CLASS_OF } from '../catalog/classes.ts'
-import { decodeDescriptor } from '../catalog/codec.ts'
+import { decodeDescriptor } from '../catalog/store/codec.ts'
 import { sqlError } from '../types/error.ts'
 import type { Backend } from './backend.ts'
 

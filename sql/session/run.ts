@@ -10,8 +10,9 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
-import { refuseRestricted } from '../catalog/privileges.ts'
+import { refuseRestricted } from '../catalog/privileges/privileges.ts'
 import { runPlan } from '../executor/executor.ts'
+import { RowStore } from '../executor/memory/row-store.ts'
 import {
   type Execution,
   type Instruments,
@@ -21,7 +22,6 @@ import {
   type Step,
   type Steps,
 } from '../executor/operator.ts'
-import { RowStore } from '../executor/row-store.ts'
 import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { shownBy } from '../executor/with.ts'
 import type { TableLock } from '../plan/plan.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { SharedSnapshot } from '../../storage/kv/kv.ts'
-import type { CatalogView } from '../catalog/view.ts'
+import type { CatalogView } from '../catalog/store/view.ts'
 import { sqlError } from '../types/error.ts'
 import type { Backend, Server } from './backend.ts'
 

@@ -10,8 +10,8 @@ import { LRUCache } from 'lru-cache'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { jsonCastsBehind } from '../catalog/json-casts.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
+import { jsonCastsBehind } from '../catalog/types/json-casts.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import {
   constantError,

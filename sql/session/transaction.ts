@@ -7,9 +7,9 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { BeginOptions, Isolation, Kv, LongWait, Savepoint, Txn } from '../../storage/kv/kv.ts'
-import type { Editor } from '../catalog/editor.ts'
-import type { CatalogStore } from '../catalog/store.ts'
-import type { CatalogView } from '../catalog/view.ts'
+import type { Editor } from '../catalog/store/editor.ts'
+import type { CatalogStore } from '../catalog/store/store.ts'
+import type { CatalogView } from '../catalog/store/view.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { LastingEffects } from './lasting.ts'
 import type { SessionSettings } from './settings/settings.ts'

@@ -12,7 +12,7 @@
 import type { Timestamp } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
-import type { CatalogView, Unseen } from '../catalog/view.ts'
+import type { CatalogView, Unseen } from '../catalog/store/view.ts'
 import { sqlError } from '../types/error.ts'
 
 export class YoungIndexes {

@@ -18,8 +18,8 @@ import {
   requireRelation,
 } from '../binder/binder.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
-import { membersOf } from '../catalog/partitions.ts'
-import { columnAllows, memberships, securable } from '../catalog/privileges.ts'
+import { membersOf } from '../catalog/partitions/partitions.ts'
+import { columnAllows, memberships, securable } from '../catalog/privileges/privileges.ts'
 import { compileEnv } from '../executor/executor.ts'
 import { type BulkInserter, createBulkInserter } from '../executor/modify/copy.ts'
 import type { MutableRow } from '../executor/operator.ts'

@@ -4,10 +4,10 @@
  */
 
 import { type BindContext, bind, bindTableExpression, outputColumns } from '../../sql/binder/binder.ts'
-import { bootstrapLocal, bootstrapShared, POSTGRES_DATABASE } from '../../sql/catalog/bootstrap.ts'
+import { bootstrapLocal, bootstrapShared, POSTGRES_DATABASE } from '../../sql/catalog/builtin/bootstrap.ts'
 import type { ColumnRow, ConstraintRow, ForeignKeyAction, IndexKey, RelationRow } from '../../sql/catalog/catalog.ts'
-import { nextVersion, type Objects } from '../../sql/catalog/objects.ts'
-import { CatalogView } from '../../sql/catalog/view.ts'
+import { nextVersion, type Objects } from '../../sql/catalog/store/objects.ts'
+import { CatalogView } from '../../sql/catalog/store/view.ts'
 import { compileEnv, compilePlan, runPlan } from '../../sql/executor/executor.ts'
 import { constantFold, constantTester } from '../../sql/executor/expression/evaluate.ts'
 import { DeferredChecks } from '../../sql/executor/modify/deferred.ts'

@@ -12,10 +12,10 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
+import { Trio } from './cluster/trio.ts'
 import { median, type Step, show } from './contest.ts'
 import { writeResults } from './results.ts'
 import { type Plan, steps, vectorSteps } from './steps.ts'
-import { Trio } from './trio.ts'
 
 const ROUNDS = 9
 /** Of a step that takes seconds and that the other benchmark runs once. */

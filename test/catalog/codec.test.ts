@@ -1,7 +1,7 @@
 /** Descriptors survive being written as JSON, whatever values their expressions hold. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fromJson, toJson } from '../../sql/catalog/codec.ts'
+import { fromJson, toJson } from '../../sql/catalog/store/codec.ts'
 import { ArrayValue, BitString, Interval, Jsonb, Numeric, RecordValue, TimeTz } from '../../sql/types/value.ts'
 
 const roundTrip = (value: unknown): unknown => fromJson(JSON.parse(JSON.stringify(toJson(value))) as never)

@@ -4,7 +4,7 @@
  */
 import { beforeAll, expect, test } from 'vitest'
 import { type BindContext, bind } from '../../sql/binder/binder.ts'
-import { builtinCatalog } from '../../sql/catalog/bootstrap.ts'
+import { builtinCatalog } from '../../sql/catalog/builtin/bootstrap.ts'
 import { nameLookup } from '../../sql/catalog/lookup.ts'
 import { queryText, systemScope } from '../../sql/catalog/print/deparse.ts'
 import { parse } from '../../sql/parser/parser.ts'

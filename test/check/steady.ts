@@ -1,6 +1,7 @@
 /** Three healthy nodes under full load must hold no election, and end with equal sums: `npx tsx test/check/steady.ts [MINUTES]`. */
+
+import { Trio } from '../bench/cluster/trio.ts'
 import { sql, tps } from '../bench/steps.ts'
-import { Trio } from '../bench/trio.ts'
 import { pgbench } from '../support/psql.ts'
 
 const minutes = Number(process.argv[2] ?? 30)

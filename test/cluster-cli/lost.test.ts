@@ -1,6 +1,6 @@
 /** What `alopex-cli replication lost` prints goes into psql, whatever databases and tables are called. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { printLost } from '../../cluster-cli/replication.ts'
+import { printLost } from '../../cluster-cli/replication/replication.ts'
 import { psql } from '../support/psql.ts'
 import { clientProgram, type TestServer } from '../support/server.ts'
 import { startTarget } from '../support/target.ts'

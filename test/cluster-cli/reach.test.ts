@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { firstAnswering, overFailovers } from '../../cluster-cli/reach.ts'
+import { firstAnswering, overFailovers } from '../../cluster-cli/distributed/reach.ts'
 import { freePort } from '../support/server.ts'
 
 test('a silent node is named after its last turn, and is not taken for one that does not run', async () => {

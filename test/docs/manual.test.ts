@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readConfig } from '../../server/config.ts'
+import { readConfig } from '../../server/config/config.ts'
 import { allSettings } from '../../sql/session/settings/definitions.ts'
 import { settingEffect } from '../../sql/session/settings/effects.ts'
 

@@ -1,7 +1,7 @@
 /** Plans and expressions by hand, over the built-in catalog, and a way to run them. */
 
-import { builtinCatalog } from '../../sql/catalog/bootstrap.ts'
-import { registerCatalogTypes } from '../../sql/catalog/catalog-types.ts'
+import { builtinCatalog } from '../../sql/catalog/builtin/bootstrap.ts'
+import { registerCatalogTypes } from '../../sql/catalog/types/catalog-types.ts'
 import { Counters, RowChanges } from '../../sql/executor/counters.ts'
 import type { CompileEnv } from '../../sql/executor/env.ts'
 import { compileEnv, compilePlan, runPlan } from '../../sql/executor/executor.ts'

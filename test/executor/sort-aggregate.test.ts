@@ -1,7 +1,7 @@
 /** Sorting, grouping, set operations: against plain models, over and under work_mem. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { rowOrder } from '../../sql/executor/order.ts'
+import { rowOrder } from '../../sql/executor/sort/order.ts'
 import { ArrayValue, type Row, type Value } from '../../sql/types/value.ts'
 import { aggregate, catalog, column, constant, node, OID, op, run, sortKey, values } from './fixture.ts'
 

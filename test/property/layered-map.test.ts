@@ -1,7 +1,7 @@
 /** A layered map does as a map does, and copies do not touch one another. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { LayeredMap } from '../../sql/catalog/layered-map.ts'
+import { LayeredMap } from '../../sql/catalog/store/layered-map.ts'
 
 const key = fc.integer({ min: 0, max: 12 })
 const step = fc.oneof(

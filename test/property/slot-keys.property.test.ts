@@ -1,8 +1,8 @@
 /** SlotKeys behaves as a list of keys and a Map from key to newest slot. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { GROUP_SLOTS, SlotKeys } from '../../sql/vector/live/slot-keys.ts'
 import { RowList } from '../../sql/vector/row-list.ts'
-import { GROUP_SLOTS, SlotKeys } from '../../sql/vector/slot-keys.ts'
 import type { Key } from '../../storage/keys/brand.ts'
 
 test('as a list and a Map', () => {

@@ -1,7 +1,7 @@
 /** A sort of packed rows gives what a stable sort by comparisons gives: in memory, by files, and when a late value does not fit. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { rowOrder } from '../../sql/executor/order.ts'
+import { rowOrder } from '../../sql/executor/sort/order.ts'
 import { Numeric, type Row, type Value } from '../../sql/types/value.ts'
 import { catalog, column, node, OID, run, sortKey, values } from '../executor/fixture.ts'
 

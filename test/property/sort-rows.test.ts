@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Catalog } from '../../sql/catalog/catalog.ts'
-import { rowOrder } from '../../sql/executor/order.ts'
-import { sortNow } from '../../sql/executor/sort-rows.ts'
+import { rowOrder } from '../../sql/executor/sort/order.ts'
+import { sortNow } from '../../sql/executor/sort/sort-rows.ts'
 import { OID } from '../../sql/types/oids.ts'
 
 /** Integers are ordered without one. */

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { vectorEntry } from '../../sql/vector/entry.ts'
-import { exactHits } from '../../sql/vector/exact-search.ts'
+import { exactHits } from '../../sql/vector/exact/exact-search.ts'
 import { openGraphs } from '../../sql/vector/graphs.ts'
 import type { Graphs } from '../../sql/vector/index-graph.ts'
 import { RowList } from '../../sql/vector/row-list.ts'

@@ -4,7 +4,7 @@ import { USUAL_WISH } from '../../replication/placement/picture.ts'
 import { PLACES_VERSION } from '../../replication/transport/version.ts'
 import { Balancer, type BalancerOptions } from '../../server/cluster/placement/balancer.ts'
 import { Jobs } from '../../server/cluster/placement/jobs.ts'
-import type { Log } from '../../server/log.ts'
+import type { Log } from '../../server/monitoring/log.ts'
 
 const ALL = [1, 2, 3]
 const RANGES = [...' abcdefgm'].map((from, at, starts) => ({

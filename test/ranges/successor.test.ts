@@ -1,6 +1,6 @@
 /** A coordinator that hands over does not insist on a node that fails to take over. */
 import { expect, test } from 'vitest'
-import { Membership, type MembershipOptions } from '../../server/cluster/membership.ts'
+import { Membership, type MembershipOptions } from '../../server/cluster/members/membership.ts'
 
 test('each node is asked before any is asked again', async () => {
   const asked: number[] = []

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { SHAPES_VERSION } from '../../replication/transport/version.ts'
 import { Helm } from '../../server/cluster/shapes/helm.ts'
-import type { Steering } from '../../server/cluster/steering.ts'
+import type { Steering } from '../../server/cluster/shapes/steering.ts'
 
 const members = [
   { id: 1, name: 'newer', version: SHAPES_VERSION },

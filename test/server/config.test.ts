@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { type Config, readConfig } from '../../server/config.ts'
-import { beginLinesWith, createLog } from '../../server/log.ts'
+import { type Config, readConfig } from '../../server/config/config.ts'
+import { beginLinesWith, createLog } from '../../server/monitoring/log.ts'
 import { coresOfQuota } from '../../server/threads/cores.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'alopex-config-'))

@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { readConfig } from '../../server/config.ts'
-import { ServerConfiguration } from '../../server/configuration.ts'
-import { createLog } from '../../server/log.ts'
+import { readConfig } from '../../server/config/config.ts'
+import { ServerConfiguration } from '../../server/config/configuration.ts'
+import { createLog } from '../../server/monitoring/log.ts'
 import { openTopology } from '../../server/topology.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'alopex-folder-'))

@@ -1,6 +1,6 @@
 /** log_line_prefix: PostgreSQL's escapes, with and without a session. */
 import { expect, test } from 'vitest'
-import { linePrefix } from '../../server/log-prefix.ts'
+import { linePrefix } from '../../server/monitoring/log-prefix.ts'
 
 const time = Date.UTC(2026, 0, 31, 8, 15, 0, 123)
 const session = {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { serveMetrics } from '../../server/metrics.ts'
+import { serveMetrics } from '../../server/monitoring/metrics.ts'
 import { type Embedded, openEmbedded } from '../session/embedded.ts'
 
 let db: Embedded

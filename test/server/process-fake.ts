@@ -1,5 +1,5 @@
 /** The server's process over the fake database: what process.test.ts starts and signals. */
-import { ConfigError, readConfig } from '../../server/config.ts'
+import { ConfigError, readConfig } from '../../server/config/config.ts'
 import { serve } from '../../server/serve.ts'
 import { FakeDatabase } from './fake-session.ts'
 

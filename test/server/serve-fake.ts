@@ -1,7 +1,7 @@
 /** Serves the fake database, for trying clients and measuring: `tsx test/server/serve-fake.ts [port]`. */
 import { defaultRules } from '../../server/auth/hba.ts'
-import { createListener } from '../../server/listener.ts'
-import { createLog } from '../../server/log.ts'
+import { createListener } from '../../server/listening/listener.ts'
+import { createLog } from '../../server/monitoring/log.ts'
 import { FakeDatabase } from './fake-session.ts'
 
 const listener = createListener({ database: new FakeDatabase(), log: createLog('info'), hba: defaultRules(false) })

@@ -8,7 +8,7 @@ import {
   warnOfSettings,
   warnOfSurroundings,
   warnOfVariables,
-} from '../../server/warnings.ts'
+} from '../../server/config/warnings.ts'
 import type { Role } from '../../sql/session/session.ts'
 import { oid } from '../../storage/keys/brand.ts'
 

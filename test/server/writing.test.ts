@@ -1,6 +1,6 @@
 /** What the log says of a full disk, told by a fake disk and clock. */
 import { expect, test } from 'vitest'
-import { writingTeller } from '../../server/writing.ts'
+import { writingTeller } from '../../server/monitoring/writing.ts'
 import { EngineError } from '../../storage/engine/engine.ts'
 
 function told() {

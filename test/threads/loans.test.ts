@@ -1,8 +1,8 @@
 /** Connections that another thread answers: their clients cannot tell. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { defaultRules } from '../../server/auth/hba.ts'
-import { createListener, type Listener } from '../../server/listener.ts'
-import { createLog } from '../../server/log.ts'
+import { createListener, type Listener } from '../../server/listening/listener.ts'
+import { createLog } from '../../server/monitoring/log.ts'
 import { Gate } from '../../sql/executor/exchange/loans.ts'
 import type { Link } from '../../sql/executor/exchange/threads.ts'
 import { balance } from '../../sql/session/threads/balance.ts'

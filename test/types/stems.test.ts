@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Catalog } from '../../sql/catalog/catalog.ts'
-import { builtinDictionaries } from '../../sql/catalog/text-search.ts'
+import { builtinDictionaries } from '../../sql/catalog/types/text-search.ts'
 import { makeDictionary } from '../../sql/types/tsearch/dictionaries.ts'
 
 const lines = readFileSync(new URL('./stems.txt', import.meta.url), 'utf8')

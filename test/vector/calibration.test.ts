@@ -1,8 +1,8 @@
 /** What a calibration asks for finds what was promised, of queries that are not stored. */
 import { describe, expect, test } from 'vitest'
-import { Calibration } from '../../sql/vector/calibration.ts'
 import { Graph } from '../../sql/vector/graph/graph.ts'
-import { random } from '../bench/vector-data.ts'
+import { Calibration } from '../../sql/vector/live/calibration.ts'
+import { random } from '../bench/vector/vector-data.ts'
 import { openDatabaseOver } from './database.ts'
 
 const QUERIES = 250

@@ -20,7 +20,7 @@ import type { Key, NodeId, RangeId } from '../../../storage/keys/brand.ts'
 import type { KeySpan } from '../../../storage/keys/map.ts'
 import type { Kv, RangeState } from '../../../storage/kv/kv.ts'
 import type { Wish } from '../../../storage/router/reshaping.ts'
-import type { Roster } from '../roster.ts'
+import type { Roster } from '../members/roster.ts'
 import type { Survey } from './survey.ts'
 
 /** A rate has forgotten two thirds of its past after so long. */

@@ -1,6 +1,6 @@
 /** The steps that this node has taken as the coordinator: those under way, and the last that have ended. Each is told in its log too. */
 import type { Job, JobCounts } from '../../../sql/session/nodes/sharding.ts'
-import type { Log } from '../../log.ts'
+import type { Log } from '../../monitoring/log.ts'
 
 const KEPT = 500
 

@@ -8,8 +8,8 @@ import type { Engine } from '../../../storage/engine/engine.ts'
 import { nextRow, rowKey } from '../../../storage/engine/page.ts'
 import { type Key, type NodeId, timestamp } from '../../../storage/keys/brand.ts'
 import { between, type KeySpan } from '../../../storage/keys/map.ts'
-import type { Log } from '../../log.ts'
-import type { Roster } from '../roster.ts'
+import type { Log } from '../../monitoring/log.ts'
+import type { Roster } from '../members/roster.ts'
 
 const ANSWER_MS = 3000
 /** Estimates of less are too rough: so much of a range is read before they are trusted. */

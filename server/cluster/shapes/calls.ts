@@ -2,8 +2,8 @@
 import type pg from 'pg'
 import { SHAPES_VERSION, versionOf } from '../../../replication/transport/version.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
-import { addressOf, type Contact } from '../contact.ts'
-import { connectAsMember } from '../copy.ts'
+import { addressOf, type Contact } from '../members/contact.ts'
+import { connectAsMember } from '../store/copy.ts'
 import type { Answers, Request } from './helm.ts'
 
 /** The longest request lets peers exchange all that they have written. */

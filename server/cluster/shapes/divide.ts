@@ -4,7 +4,7 @@
  *
  *     {}                              would you?
  *     {files}                         a transfer begins (intake.ts); this answer and the next say which block is wanted
- *     {transfer, block, sum, data}    in order (../pieces.ts)
+ *     {transfer, block, sum, data}    in order (../store/pieces.ts)
  *     {transfer, primary, token}      it joins, follows the log from where the store ends, and answers when it can be read
  *
  * Before the last of them the cluster knows nothing of the newcomer, so a failure leaves no member behind.
@@ -12,9 +12,9 @@
 import { request as plainRequest } from 'node:http'
 import { request as secureRequest } from 'node:https'
 import { sqlError } from '../../../sql/types/error.ts'
-import { isLoopback } from '../../config.ts'
-import { PIECE_MS } from '../copy.ts'
-import { PIECE_BYTES, type Taker, type Wanted } from '../pieces.ts'
+import { isLoopback } from '../../config/config.ts'
+import { PIECE_MS } from '../store/copy.ts'
+import { PIECE_BYTES, type Taker, type Wanted } from '../store/pieces.ts'
 
 const WILLING_MS = 10_000
 const ANSWER_BYTES_MAX = 64 * 1024

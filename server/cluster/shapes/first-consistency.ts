@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { consistencyRequest } from '../../../sql/session/nodes/cluster.ts'
 import { SqlError } from '../../../sql/types/error.ts'
-import type { Steering } from '../steering.ts'
+import type { Steering } from './steering.ts'
 
 const LOOK_MS = 250
 /** A node is not ready yet, or another change is under way. */

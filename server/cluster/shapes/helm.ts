@@ -1,5 +1,5 @@
 /**
- * Changes the shape of this node (../steering.ts), together with the others. No node writes while they do.
+ * Changes the shape of this node (./steering.ts), together with the others. No node writes while they do.
  *
  *     ap   primary: tables sync ─▶ no commits ─▶ all have all ─▶ agreed in the log ─▶ each leaves the group, and is a peer
  *     cp   first peer: all stop commits ─▶ it gets all rows ─▶ noted in its folder ─▶ it begins a group ─▶ the others copy it
@@ -11,22 +11,22 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { alone, changingShape, type SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
-import { addressOf, type Contact } from '../contact.ts'
-import { connectAsMember, copyAnew, freePort, isUnfinished, joinCluster, PIECE_MS } from '../copy.ts'
-import { Entrance } from '../entrance.ts'
-import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../identity.ts'
+import { addressOf, type Contact } from '../members/contact.ts'
+import { Entrance } from '../members/entrance.ts'
+import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../members/identity.ts'
+import { type Card, SILENCE_MS } from '../members/roster.ts'
 import { credentialsOf, Node } from '../node.ts'
 import { newcomerOf } from '../open-node.ts'
 import type { NodeOptions } from '../options.ts'
-import { giveStore, type Piece, type StoreFile } from '../pieces.ts'
-import { type Card, SILENCE_MS } from '../roster.ts'
-import { type Shape, shapeOf } from '../shape.ts'
-import type { Steering } from '../steering.ts'
+import { connectAsMember, copyAnew, freePort, isUnfinished, joinCluster, PIECE_MS } from '../store/copy.ts'
+import { giveStore, type Piece, type StoreFile } from '../store/pieces.ts'
 import { askOnce, outOfReach, refuseOlder } from './calls.ts'
 import { type LastValues, OwnDatabase } from './databases.ts'
 import { type Division, divide, type Invitation, type Parent } from './divide.ts'
 import { Intake, type Progress } from './intake.ts'
 import { Peers, peerIdOf } from './peers.ts'
+import { type Shape, shapeOf } from './shape.ts'
+import type { Steering } from './steering.ts'
 
 /** Who has asked for a change is answered before the sessions end. */
 const FAREWELL_MS = 200

@@ -7,8 +7,8 @@ import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { fileErrorWords } from '../../../sql/types/file-error.ts'
-import { INCOMING } from '../copy.ts'
-import { FolderTaker, isOfStore, type Piece, SETTINGS, type StoreFile, type Wanted } from '../pieces.ts'
+import { INCOMING } from '../store/copy.ts'
+import { FolderTaker, isOfStore, type Piece, SETTINGS, type StoreFile, type Wanted } from '../store/pieces.ts'
 
 export interface Progress {
   readonly transfer: string

@@ -1,6 +1,6 @@
 /** What has to be known of a table to tell, and to apply, changes of its rows. */
 import type pg from 'pg'
-import { SUBSCRIPTION_SCHEMA } from '../../../sql/catalog/subscription-schema.ts'
+import { SUBSCRIPTION_SCHEMA } from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import { NOT_OF_EXTENSION, OWN } from '../schema.ts'
 
 export interface Table {

@@ -1,7 +1,7 @@
 /** Looks for subscriptions every second. What runs them is loaded with the first one. */
-import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../../../sql/catalog/subscription-schema.ts'
+import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import type { Database } from '../../../sql/session/session.ts'
-import type { Log } from '../../log.ts'
+import type { Log } from '../../monitoring/log.ts'
 import type { Subscriptions } from './subscriptions.ts'
 
 const LOOK_MS = 1000

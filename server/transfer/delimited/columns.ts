@@ -2,7 +2,7 @@
  * Finds what each column holds, from all of its cells: the narrowest type that takes every one. A cell that only text can hold is
  * remembered, because it is often a slip.
  */
-import { ConfigError } from '../../config.ts'
+import { ConfigError } from '../../config/config.ts'
 import { type Conventions, type DayOrder, type Decimal, isNothing, momentOf, numberOf, truthOf } from './cells.ts'
 
 export interface Cell {

@@ -1,5 +1,5 @@
 /** How a table lies in a text file: what separates its cells, where its header is, and how wide it is. */
-import { ConfigError } from '../../config.ts'
+import { ConfigError } from '../../config/config.ts'
 import { RecordReader, type TextRecord } from './records.ts'
 
 export interface Layout {

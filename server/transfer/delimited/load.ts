@@ -6,7 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import pg from 'pg'
-import { ConfigError } from '../../config.ts'
+import { ConfigError } from '../../config/config.ts'
 import { copyIn } from '../copy-streams.ts'
 import { literal, nameOf, quoted } from '../formats.ts'
 import type { Progress } from '../progress.ts'

@@ -3,7 +3,7 @@
  *
  *     Ann;"said ""no""";3,5        →  ['Ann', 'said "no"', '3,5'] of line 1
  */
-import { ConfigError } from '../../config.ts'
+import { ConfigError } from '../../config/config.ts'
 
 export interface TextRecord {
   readonly fields: string[]

@@ -3,7 +3,7 @@
  *
  *     (1,'it\'s',NULL,_binary '\0'),(2,…)  →  1⇥it's⇥\N⇥\\x00⏎ …
  */
-import { ConfigError } from '../../config.ts'
+import { ConfigError } from '../../config/config.ts'
 import { endOfQuoted } from './statements.ts'
 
 export type ValueKind = 'plain' | 'bytes' | 'bits' | 'boolean' | 'date' | 'instant' | 'enum'

@@ -3,7 +3,7 @@
  * brin are the same structure as gin here, with classes of their own.
  */
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
-import { hasKeyOrder } from '../../catalog/collations.ts'
+import { hasKeyOrder } from '../../catalog/types/collations.ts'
 import { OID } from '../../types/oids.ts'
 import { CUBES } from './cubes.ts'
 import { FIGURES, POINTS } from './figures.ts'

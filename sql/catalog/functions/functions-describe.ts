@@ -3,10 +3,11 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Value } from '../../types/value.ts'
+import { columnOf, dataTable, type FieldReader, fields, reader } from '../builtin/tsv.ts'
 import type { ColumnRow, RelationRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
-import { seenSchema } from '../extension-home.ts'
-import { NAMED, NAMED_KINDS, namedByOid, shownNamed } from '../named-objects.ts'
+import { NAMED, NAMED_KINDS, namedByOid, shownNamed } from '../descriptors/named-objects.ts'
+import { seenSchema } from '../extensions/extension-home.ts'
 import {
   formatType,
   functionSignature,
@@ -17,7 +18,6 @@ import {
   relationName,
 } from '../names.ts'
 import { defaultOid } from '../system-tables/virtual-relations.ts'
-import { columnOf, dataTable, type FieldReader, fields, reader } from '../tsv.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
 import {
   findConstraint,

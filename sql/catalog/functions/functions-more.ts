@@ -6,9 +6,9 @@ import { OID } from '../../types/oids.ts'
 import { currentConfiguration, dictionary } from '../../types/tsearch/dictionaries.ts'
 import { TokenParser } from '../../types/tsearch/token-parser.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
+import { dataTable, fields } from '../builtin/tsv.ts'
 import { formatType } from '../names.ts'
-import { DEFAULT_PARSER } from '../text-search.ts'
-import { dataTable, fields } from '../tsv.ts'
+import { DEFAULT_PARSER } from '../types/text-search.ts'
 import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
 
 /** PostgreSQL's default text search parser: its token types, numbered from 1. */

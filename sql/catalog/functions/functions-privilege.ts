@@ -7,6 +7,10 @@ import { sqlError } from '../../types/error.ts'
 import { type FunctionBody, type FunctionTable, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
+import { dataTable, fields } from '../builtin/tsv.ts'
+import type { ColumnRow } from '../catalog.ts'
+import { NAMED, type NamedKind, namedIn } from '../descriptors/named-objects.ts'
+import { nameLookup } from '../lookup.ts'
 import {
   ACL_LETTERS,
   type AclObject,
@@ -15,13 +19,9 @@ import {
   PRIVILEGE_NAMES,
   parseAclItem,
   printAclItem,
-} from '../acl.ts'
-import type { ColumnRow } from '../catalog.ts'
-import { nameLookup } from '../lookup.ts'
-import { NAMED, type NamedKind, namedIn } from '../named-objects.ts'
-import { allows, columnAllows, isSuperuser, memberships, type Securable, securable } from '../privileges.ts'
+} from '../privileges/acl.ts'
+import { allows, columnAllows, isSuperuser, memberships, type Securable, securable } from '../privileges/privileges.ts'
 import { aclItemText } from '../system-tables/virtual-source.ts'
-import { dataTable, fields } from '../tsv.ts'
 import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
 
 const PUBLIC = oid(0)

@@ -1,9 +1,9 @@
 /** pg_table_is_visible and its kin: would the name alone, without a schema, find this object? */
 import { oid } from '../../../storage/keys/brand.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
-import { isNamedVisible, type NamedKind, namedByOid } from '../named-objects.ts'
+import { columnOf, dataTable, fields } from '../builtin/tsv.ts'
+import { isNamedVisible, type NamedKind, namedByOid } from '../descriptors/named-objects.ts'
 import { collationVisible, functionVisible, operatorVisible, relationVisible, typeVisible } from '../names.ts'
-import { columnOf, dataTable, fields } from '../tsv.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
 import { familyOf } from './functions-describe.ts'
 import { statisticsObject } from './functions-show.ts'

@@ -3,7 +3,7 @@
  * user. `installCatalogFunctions()` puts them among the other function bodies.
  */
 import { install } from '../../types/function.ts'
-import { registerCatalogTypes } from '../catalog-types.ts'
+import { registerCatalogTypes } from '../types/catalog-types.ts'
 import { ADDRESS_FUNCTIONS } from './functions-address.ts'
 import { DESCRIBE_FUNCTIONS } from './functions-describe.ts'
 import { MORE_FUNCTIONS } from './functions-more.ts'

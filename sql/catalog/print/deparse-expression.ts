@@ -12,6 +12,7 @@ import { DEFAULT_SETTINGS } from '../../types/settings.ts'
 import type { TypeContext } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
 import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
+import { systemColumn } from '../builtin/system-columns.ts'
 import { nameLookup } from '../lookup.ts'
 import {
   collationName,
@@ -23,7 +24,6 @@ import {
   quoteIdentifier,
   quoteQualified,
 } from '../names.ts'
-import { systemColumn } from '../system-columns.ts'
 import type { Printer } from './printer.ts'
 import { type Pieces, xmlPieces } from './xml-text.ts'
 

@@ -6,9 +6,9 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
-import { prettyViewSql } from '../builtin.ts'
+import { prettyViewSql } from '../builtin/builtin.ts'
 import type { ConstraintRow, ForeignKeyAction, IndexKey, RelationRow, TypeRow } from '../catalog.ts'
-import { naturalCollation } from '../collations.ts'
+import { withPresentColumns } from '../descriptors/stored-query.ts'
 import {
   collationName,
   type NameScope,
@@ -19,7 +19,7 @@ import {
   relationName,
   SYSTEM_PATH,
 } from '../names.ts'
-import { withPresentColumns } from '../stored-query.ts'
+import { naturalCollation } from '../types/collations.ts'
 import { operatorText, printExpression } from './deparse-expression.ts'
 import { outputNames, printQuery } from './deparse-query.ts'
 import { type Level, Printer, type PrintOptions } from './printer.ts'

@@ -4,8 +4,8 @@
  */
 import type { Query } from '../../plan/query.ts'
 import type { FunctionRow } from '../catalog.ts'
+import { withPresentColumns } from '../descriptors/stored-query.ts'
 import { type NameScope, quoteIdentifier } from '../names.ts'
-import { withPresentColumns } from '../stored-query.ts'
 import { printExpression } from './deparse-expression.ts'
 import { printQuery } from './deparse-query.ts'
 import { Printer, type PrintOptions } from './printer.ts'

@@ -1,6 +1,6 @@
 /** The catalogs of foreign data. */
 import { ArrayValue, type Value } from '../../types/value.ts'
-import type { Options } from '../foreign.ts'
+import type { Options } from '../descriptors/foreign.ts'
 import { aclValue, type RowSource } from './virtual-source.ts'
 
 export const optionsValue = (options: Options = []): Value => (options.length === 0 ? null : ArrayValue.of(options))

@@ -2,10 +2,10 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { quoteIdent } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
-import { parseAclItem, printAclItem } from '../acl.ts'
 import type { Catalog, DescriptorKind } from '../catalog.ts'
-import type { RowOf } from '../objects.ts'
-import type { CatalogView } from '../view.ts'
+import { parseAclItem, printAclItem } from '../privileges/acl.ts'
+import type { RowOf } from '../store/objects.ts'
+import type { CatalogView } from '../store/view.ts'
 
 export type RowRecord = Readonly<Record<string, Value>>
 export interface NamedLookup {

@@ -7,10 +7,10 @@
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Value } from '../../types/value.ts'
+import { dataTable, decodeRow } from '../builtin/tsv.ts'
 import type { DescriptorKind, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
-import { extensionOf, HOMED_TABLES } from '../extension-home.ts'
-import { dataTable, decodeRow } from '../tsv.ts'
-import type { CatalogView } from '../view.ts'
+import { extensionOf, HOMED_TABLES } from '../extensions/extension-home.ts'
+import type { CatalogView } from '../store/view.ts'
 import { DEPENDENCY_ROWS } from './virtual-depend.ts'
 import { OBJECT_ROWS } from './virtual-objects.ts'
 import { attributeRows, RELATION_ROWS } from './virtual-relations.ts'

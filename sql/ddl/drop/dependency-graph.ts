@@ -8,9 +8,10 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Descriptor } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import { membersOf as extensionMembers } from '../../catalog/extension-home.ts'
-import { changedKeys, type MapState } from '../../catalog/layered-map.ts'
-import type { RowOf } from '../../catalog/objects.ts'
+import { membersOf as extensionMembers } from '../../catalog/extensions/extension-home.ts'
+import { changedKeys, type MapState } from '../../catalog/store/layered-map.ts'
+import type { RowOf } from '../../catalog/store/objects.ts'
+import type { CatalogView } from '../../catalog/store/view.ts'
 import {
   DEPENDENT_KINDS,
   type Dependency,
@@ -18,7 +19,6 @@ import {
   needsOf,
   type ObjectAddress,
 } from '../../catalog/system-tables/virtual-depend.ts'
-import type { CatalogView } from '../../catalog/view.ts'
 import type { Ddl } from '../context.ts'
 
 export interface Graph {

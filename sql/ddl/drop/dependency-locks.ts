@@ -6,11 +6,12 @@
  *     DROP first      CREATE waits, then finds the object gone
  */
 import type { TableLockMode, WaitPolicy } from '../../../storage/kv/kv.ts'
-import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Descriptor, DescriptorKind } from '../../catalog/catalog.ts'
 import { CLASS, KIND_OF } from '../../catalog/classes.ts'
-import { Busy } from '../../catalog/editor.ts'
-import { membersOf } from '../../catalog/extension-home.ts'
+import { membersOf } from '../../catalog/extensions/extension-home.ts'
+import { Busy } from '../../catalog/store/editor.ts'
+import type { CatalogView } from '../../catalog/store/view.ts'
 import {
   DEPENDENT_KINDS,
   type Dependency,
@@ -18,7 +19,6 @@ import {
   needsOf,
   type ObjectAddress,
 } from '../../catalog/system-tables/virtual-depend.ts'
-import type { CatalogView } from '../../catalog/view.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { exact, whole } from './dependency-graph.ts'

@@ -4,7 +4,7 @@
  */
 import type { DropStmt, Node } from '@pgsql/types'
 import { findType, namesOf, typeName } from '../../binder/binder.ts'
-import { dataTable, fields } from '../../catalog/tsv.ts'
+import { dataTable, fields } from '../../catalog/builtin/tsv.ts'
 import { define } from '../../session/utility.ts'
 import { notSupported, type SqlError, sqlError } from '../../types/error.ts'
 import { binder, type Ddl, itemsOf, qualifiedName, schemaNamed, stringNode } from '../context.ts'

@@ -18,9 +18,9 @@ import type {
   TypeRow,
 } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
-import type { Change, Editor } from '../../catalog/editor.ts'
-import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../../catalog/named-objects.ts'
+import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../../catalog/descriptors/named-objects.ts'
 import { formatType, functionSignature, namespaceNamed, quoteIdentifier, quoteQualified } from '../../catalog/names.ts'
+import type { Change, Editor } from '../../catalog/store/editor.ts'
 import type { Backend } from '../../session/backend.ts'
 import type { ChangedObject, DroppedObject } from '../../session/ddl-event.ts'
 

@@ -7,7 +7,7 @@
  * for each that is gone, parts too. Commands about databases, roles and event triggers themselves tell nobody.
  */
 import type { EventTriggerRow } from '../../catalog/catalog.ts'
-import type { Editor } from '../../catalog/editor.ts'
+import type { Editor } from '../../catalog/store/editor.ts'
 import type { Backend } from '../../session/backend.ts'
 import type { DdlEvent } from '../../session/ddl-event.ts'
 import { addressesOf, droppedBy } from './changed-objects.ts'

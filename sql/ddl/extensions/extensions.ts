@@ -1,16 +1,21 @@
 /**
- * CREATE EXTENSION and ALTER EXTENSION. What an extension brings is built in and seen once its row is there (catalog/extension-home.ts);
+ * CREATE EXTENSION and ALTER EXTENSION. What an extension brings is built in and seen once its row is there (catalog/extensions/extension-home.ts);
  * of pgcrypto and uuid-ossp each function becomes one of the schema that belongs to the extension. Others are scripts
- * (catalog/extension-files.ts).
+ * (catalog/extensions/extension-files.ts).
  */
 
 import type { Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
-import { availableExtensions } from '../../catalog/available-extensions.ts'
 import type { ExtensionRow, NamespaceRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import { type ExtensionFiles, extensionFiles, needsLibrary, scriptsTo } from '../../catalog/extension-files.ts'
+import { availableExtensions } from '../../catalog/extensions/available-extensions.ts'
+import {
+  type ExtensionFiles,
+  extensionFiles,
+  needsLibrary,
+  scriptsTo,
+} from '../../catalog/extensions/extension-files.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { FUNCTION_EXTENSIONS } from '../../types/extension/extensions.ts'
 import { PG_CATALOG } from '../../types/oids.ts'

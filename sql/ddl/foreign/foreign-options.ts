@@ -1,6 +1,6 @@
 /** OPTIONS (ADD | SET | DROP name 'value', …) of foreign objects, and which of them postgres_fdw takes where. */
 import type { Node } from '@pgsql/types'
-import { type Options, optionMap, type WrapperRow } from '../../catalog/foreign.ts'
+import { type Options, optionMap, type WrapperRow } from '../../catalog/descriptors/foreign.ts'
 import { sqlError } from '../../types/error.ts'
 import { type Ddl, stringNode } from '../context.ts'
 

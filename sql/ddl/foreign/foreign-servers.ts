@@ -3,8 +3,8 @@ import type { Node, RoleSpec } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { ExtensionRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import type { ServerRow, UserMappingRow, WrapperRow } from '../../catalog/foreign.ts'
-import { ownedBy } from '../../catalog/privileges.ts'
+import type { ServerRow, UserMappingRow, WrapperRow } from '../../catalog/descriptors/foreign.ts'
+import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import {
   type Ddl,

@@ -1,7 +1,7 @@
 /** CREATE FOREIGN TABLE and IMPORT FOREIGN SCHEMA. A foreign table is a table without rows of its own that names a server. */
 import type { CreateForeignTableStmt, ImportForeignSchemaStmt, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { optionMap } from '../../catalog/foreign.ts'
+import { optionMap } from '../../catalog/descriptors/foreign.ts'
 import { quoteIdentifier, quoteQualified } from '../../catalog/names.ts'
 import { isOn, remoteOf } from '../../foreign/remote.ts'
 import { parseQuery } from '../../parser/parser.ts'

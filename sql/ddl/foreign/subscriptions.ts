@@ -1,17 +1,17 @@
 /**
  * Subscriptions to publications of PostgreSQL. The statements look at the publisher, make or drop the slot there, and keep a row
- * (catalog/subscription-schema.ts); the server sees the row, and does the rest (server/transfer/changes/subscriptions.ts).
+ * (catalog/descriptors/subscription-schema.ts); the server sees the row, and does the rest (server/transfer/changes/subscriptions.ts).
  */
 import type { AlterSubscriptionStmt, CreateSubscriptionStmt, DefElem, DropSubscriptionStmt, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { defaultAcl } from '../../catalog/acl.ts'
-import { quoteQualified } from '../../catalog/names.ts'
 import {
   SUBSCRIPTION_DEFINITIONS,
   SUBSCRIPTION_SCHEMA,
   SUBSCRIPTION_TABLE,
   SUBSCRIPTIONS,
-} from '../../catalog/subscription-schema.ts'
+} from '../../catalog/descriptors/subscription-schema.ts'
+import { quoteQualified } from '../../catalog/names.ts'
+import { defaultAcl } from '../../catalog/privileges/acl.ts'
 import { connectionOptions } from '../../foreign/connection-string.ts'
 import { type Link, openLink } from '../../foreign/remote.ts'
 import { parseQuery } from '../../parser/parser.ts'

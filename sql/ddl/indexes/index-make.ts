@@ -15,9 +15,9 @@ import {
   settle,
   typeName,
 } from '../../binder/binder.ts'
+import { type IndexMethod, METHOD_PROPERTIES } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
-import { collatorOf, hasByteEquality } from '../../catalog/collations.ts'
-import { type IndexMethod, METHOD_PROPERTIES } from '../../catalog/index-methods.ts'
+import { collatorOf, hasByteEquality } from '../../catalog/types/collations.ts'
 import { CONFLICT, collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
@@ -213,7 +213,7 @@ function checkPartitionKey(
     const meets = (each: IndexKey) =>
       each.collation === key.collation || hasByteEquality(catalog, each.collation || undefined)
     const meeting = keys.filter((each) => each.column === key.column && meets(each))
-    // Hash partitions go by bytes (catalog/partition-hash.ts).
+    // Hash partitions go by bytes (catalog/partitions/partition-hash.ts).
     const isLoose = (each: IndexKey) => !hasByteEquality(catalog, each.collation || undefined)
     if (partitioning!.strategy === 'hash' && meeting.length > 0 && meeting.every(isLoose))
       throw notSupported(

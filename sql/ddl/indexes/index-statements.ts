@@ -2,9 +2,9 @@
 
 import type { IndexStmt, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { isIndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { isIndexMethod } from '../../catalog/index-methods.ts'
-import { partitionsBelow } from '../../catalog/partitions.ts'
+import { partitionsBelow } from '../../catalog/partitions/partitions.ts'
 import { preventInBlock } from '../../session/control.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import {

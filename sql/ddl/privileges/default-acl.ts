@@ -7,9 +7,9 @@
  * Objects get it at the end of the statement that made them, whatever the statement was.
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { type AclObject, defaultAcl, grantAcl, parseAclItem } from '../../catalog/acl.ts'
 import type { DefaultAclRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
-import type { Editor } from '../../catalog/editor.ts'
+import { type AclObject, defaultAcl, grantAcl, parseAclItem } from '../../catalog/privileges/acl.ts'
+import type { Editor } from '../../catalog/store/editor.ts'
 
 type ObjectLetter = DefaultAclRow['objects']
 export const KINDS: Readonly<

@@ -1,7 +1,7 @@
 /** ALTER DEFAULT PRIVILEGES: what objects that a role will make are granted (PostgreSQL 15 manual). */
 import type { AlterDefaultPrivilegesStmt, GrantStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { ACL_RIGHTS, defaultAcl, grantAcl, PRIVILEGE_NAMES, revokeAcl } from '../../catalog/acl.ts'
+import { ACL_RIGHTS, defaultAcl, grantAcl, PRIVILEGE_NAMES, revokeAcl } from '../../catalog/privileges/acl.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type Ddl, requireMember, requireRight, requireSchema, roleFrom, roleOf, stringNode } from '../context.ts'
 import { ANYWHERE, find, KINDS, same } from './default-acl.ts'

@@ -1,6 +1,7 @@
 /** GRANT and REVOKE of privileges on tables, columns, sequences, schemas, databases, types and functions. */
 import type { GrantStmt, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import {
   ACL_RIGHTS,
   type AclObject,
@@ -10,9 +11,8 @@ import {
   PRIVILEGE_NAMES,
   parseAclItem,
   revokeAcl,
-} from '../../catalog/acl.ts'
-import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
-import { memberships } from '../../catalog/privileges.ts'
+} from '../../catalog/privileges/acl.ts'
+import { memberships } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'
 import {

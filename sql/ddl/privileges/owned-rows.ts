@@ -1,6 +1,6 @@
 /** Rows of the catalog under another owner. */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { parseAclItem, printAclItem } from '../../catalog/acl.ts'
+import { parseAclItem, printAclItem } from '../../catalog/privileges/acl.ts'
 
 /** What has an owner, and no privileges to grant. */
 export const ONLY_OWNED = ['collation', 'operator', 'publication', 'event-trigger', 'extension'] as const

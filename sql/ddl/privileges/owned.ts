@@ -3,12 +3,12 @@
  * https://www.postgresql.org/docs/15/sql-drop-owned.html, https://www.postgresql.org/docs/15/sql-reassign-owned.html
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { parseAclItem } from '../../catalog/acl.ts'
 import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
-import { NAMED_KINDS, type NamedKind } from '../../catalog/named-objects.ts'
-import type { RowOf } from '../../catalog/objects.ts'
-import { memberships } from '../../catalog/privileges.ts'
+import { NAMED_KINDS, type NamedKind } from '../../catalog/descriptors/named-objects.ts'
+import { parseAclItem } from '../../catalog/privileges/acl.ts'
+import { memberships } from '../../catalog/privileges/privileges.ts'
+import type { RowOf } from '../../catalog/store/objects.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl, defineDdl, lockRelation, roleFrom, roleOf, update } from '../context.ts'
 import type { ObjectAddress } from '../drop/depend.ts'

@@ -15,7 +15,7 @@ import {
   typeName,
 } from '../../binder/binder.ts'
 import type { AggregateDefinition, FunctionRow, Transitions } from '../../catalog/catalog.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { LANGUAGE } from '../../routines/languages.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'

@@ -5,8 +5,9 @@
  *     LANGUAGE internal AS 'array_to_text'
  *     LANGUAGE C AS '$libdir/unaccent', 'unaccent_dict'
  */
+
+import { extensionTable, reader } from '../../catalog/builtin/tsv.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
-import { extensionTable, reader } from '../../catalog/tsv.ts'
 import { sqlError } from '../../types/error.ts'
 import { FUNCTION_EXTENSIONS } from '../../types/extension/extensions.ts'
 import { functionBodies } from '../../types/function.ts'

@@ -25,7 +25,7 @@ import {
 } from '../../binder/binder.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { isPrintable } from '../../catalog/print/routine-text.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { references } from '../../catalog/system-tables/virtual-depend.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'

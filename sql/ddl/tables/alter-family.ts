@@ -6,7 +6,7 @@
 import type { AlterTableCmd, Constraint } from '@pgsql/types'
 import { typeName } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, Inheritance, RelationRow } from '../../catalog/catalog.ts'
-import { columnsIn, membersOf } from '../../catalog/partitions.ts'
+import { columnsIn, membersOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'

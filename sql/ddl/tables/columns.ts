@@ -17,7 +17,7 @@ import {
   resolveTypeName,
   typeName,
 } from '../../binder/binder.ts'
-import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { some } from '../../plan/walk.ts'

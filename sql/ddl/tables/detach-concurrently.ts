@@ -9,8 +9,8 @@
  */
 import type { AlterTableCmd } from '@pgsql/types'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { partitionConstraint } from '../../catalog/partition-constraint.ts'
-import { ancestorsOf, partitionsOf } from '../../catalog/partitions.ts'
+import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
+import { ancestorsOf, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { preventInBlock } from '../../session/control.ts'
 import { sqlError } from '../../types/error.ts'

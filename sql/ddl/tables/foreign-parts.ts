@@ -8,7 +8,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
-import { columnsIn, isReferencedPart } from '../../catalog/partitions.ts'
+import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
 import { chooseConstraintName, nameAddition } from '../names.ts'

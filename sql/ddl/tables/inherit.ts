@@ -5,7 +5,7 @@
 import type { Node, RangeVar } from '@pgsql/types'
 import { errorAt, typeName } from '../../binder/binder.ts'
 import type { ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
-import { columnsIn } from '../../catalog/partitions.ts'
+import { columnsIn } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { replaceVars, sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'

@@ -1,10 +1,10 @@
 /** LOCK TABLE: the tables that are named, those that inherit from them unless ONLY is said, and what views read. */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { TABLE_LOCK_MODES, type TableLockMode } from '../../../storage/kv/kv.ts'
-import { relationOf, viewRole } from '../../binder/view-options.ts'
+import { relationOf, viewRole } from '../../binder/rewrite/view-options.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { namespaceNamed } from '../../catalog/names.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import type { Backend } from '../../session/backend.ts'
 import { requireBlock } from '../../session/control.ts'
 import { define } from '../../session/utility.ts'

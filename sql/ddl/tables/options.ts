@@ -1,7 +1,7 @@
 /** Storage parameters: WITH (fillfactor = 70, …). Checked by name and range, kept as 'name=value', used where they mean something here. */
 import type { DefElem, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { IndexMethod } from '../../catalog/index-methods.ts'
+import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import {
   isRegionName,
   REGION_NAMES,
@@ -10,7 +10,7 @@ import {
   REPLICAS_MAX,
   REPLICAS_USUAL,
   regionsIn,
-} from '../../catalog/placement-options.ts'
+} from '../../catalog/descriptors/placement-options.ts'
 import { sqlError } from '../../types/error.ts'
 import { roundHalfEven } from '../../types/number/int.ts'
 import { type Ddl, warning } from '../context.ts'

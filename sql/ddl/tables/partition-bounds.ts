@@ -15,7 +15,7 @@ import {
   typeName,
 } from '../../binder/binder.ts'
 import type { PartitionBound, Partitioning, PartitionKey, RangeEnd, RelationRow } from '../../catalog/catalog.ts'
-import { compareEnds, type Partitions, partitionsOf } from '../../catalog/partitions.ts'
+import { compareEnds, type Partitions, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { partitionKeyTexts } from '../../catalog/print/partition-text.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'

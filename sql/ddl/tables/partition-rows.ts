@@ -1,8 +1,8 @@
 /** Rows that are there against a partition's bound: of the table that comes, and of the default partition. */
 import { bind } from '../../binder/binder.ts'
 import type { PartitionBound, RelationRow } from '../../catalog/catalog.ts'
-import { partitionConstraint } from '../../catalog/partition-constraint.ts'
-import { membersOf } from '../../catalog/partitions.ts'
+import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
+import { membersOf } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'

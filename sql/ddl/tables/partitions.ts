@@ -5,7 +5,7 @@
 import type { ColumnDef, PartitionBoundSpec } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ConstraintRow, IndexRow, RelationRow, TriggerRow } from '../../catalog/catalog.ts'
-import { columnsIn, isReferencedPart, partitionsOf } from '../../catalog/partitions.ts'
+import { columnsIn, isReferencedPart, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'

@@ -9,7 +9,7 @@
 import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
-import { REGIONS, REPLICAS } from '../../catalog/placement-options.ts'
+import { REGIONS, REPLICAS } from '../../catalog/descriptors/placement-options.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { some } from '../../plan/walk.ts'
 import { silentSink } from '../../routines/silent-sink.ts'

@@ -9,7 +9,7 @@ import type {
   TriggerOperation,
   TriggerRow,
 } from '../../catalog/catalog.ts'
-import { keyTriggersOf } from '../../catalog/key-triggers.ts'
+import { keyTriggersOf } from '../../catalog/descriptors/key-triggers.ts'
 import { routinePath } from '../../catalog/names.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { triggersOf } from '../../executor/modify/triggers.ts'

@@ -2,7 +2,7 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { ownedBy } from '../../catalog/privileges.ts'
+import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import {
   current,

@@ -2,7 +2,7 @@
 
 import { bind } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
-import { referencedCollations } from '../../catalog/collations.ts'
+import { referencedCollations } from '../../catalog/types/collations.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'

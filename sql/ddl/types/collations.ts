@@ -6,8 +6,8 @@
 import type { DefineStmt, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { findCollation, namesOf } from '../../binder/binder.ts'
+import { isSystemLocale } from '../../catalog/builtin/system-locales.ts'
 import type { CollationRow } from '../../catalog/catalog.ts'
-import { isSystemLocale } from '../../catalog/system-locales.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { collatorFor, isByteOrder } from '../../types/text/collator.ts'
 import {

@@ -1,5 +1,5 @@
 /**
- * CREATE RULE: what INSERT, UPDATE and DELETE do besides, or instead (binder/rules.ts). A rule's actions are kept as texts in which
+ * CREATE RULE: what INSERT, UPDATE and DELETE do besides, or instead (binder/rewrite/rules.ts). A rule's actions are kept as texts in which
  * things are named with their schemas (kept-texts.ts).
  * https://www.postgresql.org/docs/15/sql-createrule.html
  */

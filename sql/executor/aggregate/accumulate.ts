@@ -4,7 +4,7 @@
  */
 
 import type { Catalog } from '../../catalog/catalog.ts'
-import { collatedType, hasKeyOrder } from '../../catalog/collations.ts'
+import { collatedType, hasKeyOrder } from '../../catalog/types/collations.ts'
 import { collationPart, commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -15,8 +15,8 @@ import { aggregateBodies, type CallContext, type CallInfo } from '../../types/fu
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { type KeyTable, keyTable } from '../hashing.ts'
-import { type ColumnOrder, rowOrder } from '../order.ts'
-import { sortNow } from '../sort-rows.ts'
+import { type ColumnOrder, rowOrder } from '../sort/order.ts'
+import { sortNow } from '../sort/sort-rows.ts'
 import { builtinTwin, definedAggregate, definedOrderedSet, inPlaceOf } from './defined.ts'
 import { orderedSet } from './ordered-set.ts'
 import { SetRows } from './set-rows.ts'

@@ -8,10 +8,10 @@
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { aggregatesEndingWith } from '../../catalog/builtin.ts'
+import { aggregatesEndingWith } from '../../catalog/builtin/builtin.ts'
 import type { AggregateDefinition, Catalog } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'

@@ -9,9 +9,9 @@ import { type KeyTable, keyTable } from '../hashing.ts'
 import { partOf } from '../join/hash-join.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { hashMemoryBytes, rowBytes } from '../memory.ts'
+import { hashMemoryBytes, rowBytes } from '../memory/memory.ts'
+import { SpillFile } from '../memory/spill.ts'
 import type { Execution, RowBatch } from '../operator.ts'
-import { SpillFile } from '../spill.ts'
 import type { Accumulator, AggregatePlan } from './accumulate.ts'
 
 /** Of one column the bare value. */

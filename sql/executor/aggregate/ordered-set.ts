@@ -11,7 +11,7 @@ import { OID } from '../../types/oids.ts'
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
 import type { Callable } from '../expression/functions.ts'
 import { hashKeyOf } from '../hashing.ts'
-import type { RowOrder } from '../order.ts'
+import type { RowOrder } from '../sort/order.ts'
 
 export interface OrderedSetInfo {
   readonly catalog: Catalog

@@ -1,10 +1,10 @@
 /** What an ordered-set aggregate collects of a group. Many values of one column are kept as doubles, as long as all have one. */
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Row, Value } from '../../types/value.ts'
-import { Doubles, hasDoubles } from '../doubles.ts'
-import type { ColumnOrder, RowOrder } from '../order.ts'
-import { atOnce, orderOfNumbers, RADIX_MIN } from '../radix.ts'
-import { sortNow } from '../sort-rows.ts'
+import { Doubles, hasDoubles } from '../sort/doubles.ts'
+import type { ColumnOrder, RowOrder } from '../sort/order.ts'
+import { atOnce, orderOfNumbers, RADIX_MIN } from '../sort/radix.ts'
+import { sortNow } from '../sort/sort-rows.ts'
 import type { Sorted } from './ordered-set.ts'
 
 export class SetRows {

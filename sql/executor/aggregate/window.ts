@@ -11,7 +11,7 @@ import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { Memory } from '../memory.ts'
+import { Memory } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,

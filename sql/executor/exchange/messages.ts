@@ -11,7 +11,7 @@
  * Who has which piece stands in shared memory (`Claims`), so that taking the next needs no message.
  */
 import type { Oid, Timestamp } from '../../../storage/keys/brand.ts'
-import type { Question } from '../../catalog/mirror.ts'
+import type { Question } from '../../catalog/store/mirror.ts'
 import type { ErrorFields, Notice } from '../../types/error.ts'
 import type { Settings } from '../../types/settings.ts'
 import type { Instrument } from '../operator.ts'

@@ -2,8 +2,8 @@
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
+import { Decoder, Encoder } from '../memory/spill.ts'
 import type { RowBatch } from '../operator.ts'
-import { Decoder, Encoder } from '../spill.ts'
 
 /** In memory of their own, which can be given away. */
 export function packRows(rows: readonly Row[]): Uint8Array {

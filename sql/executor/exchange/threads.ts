@@ -3,7 +3,7 @@
  * when it is needed, takes turns among its jobs, and ends when it has long had none. How threads are made is the host's business
  * (`ThreadOptions`).
  */
-import type { Question } from '../../catalog/mirror.ts'
+import type { Question } from '../../catalog/store/mirror.ts'
 import type { Tally, Terms } from './loans.ts'
 import {
   type Asked,

@@ -5,7 +5,7 @@
  *     id IN ($1, $2, … $6000)      row 1: compared one by one      row 2: hashed      rows 3 …: looked up
  */
 import type { Catalog } from '../../catalog/catalog.ts'
-import { hasByteEquality } from '../../catalog/collations.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild } from '../../plan/walk.ts'

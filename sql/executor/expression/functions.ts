@@ -5,10 +5,10 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
-import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/collations.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { PLPGSQL_LANGUAGE } from '../../catalog/system-tables/function-view.ts'
+import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/types/collations.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'

@@ -12,7 +12,7 @@
  * Constants, function bodies and types come in as bindings by position: nothing a user wrote becomes source text.
  * NULL is tested where it can be: variables known not to be NULL cost no test.
  */
-import { collatedType } from '../../catalog/collations.ts'
+import { collatedType } from '../../catalog/types/collations.ts'
 import { collationOf, fieldCollations } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { withoutTextLabel } from '../../plan/walk.ts'

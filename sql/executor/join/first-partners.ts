@@ -8,7 +8,7 @@
  * It is decided when the outer rows are there, so no estimate of them can mislead. For a value that has no answer (there were
  * few rows, or memory was short) the sort runs as planned.
  */
-import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
@@ -19,7 +19,7 @@ import { hasEffects } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { findSource, type KeyTable, keyTable } from '../hashing.ts'
 import { compileLimits } from '../limit.ts'
-import { batchBytes, hashMemoryBytes, rowBytes } from '../memory.ts'
+import { batchBytes, hashMemoryBytes, rowBytes } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -30,12 +30,12 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { rowOrder, sortColumns } from '../order.ts'
 import { mayStop } from '../plan-walk.ts'
 import { compileLateColumns, isNarrow, type LateColumns } from '../scan/late-columns.ts'
 import { compileScanLoop } from '../scan/scan.ts'
 import { inBatches } from '../simple.ts'
-import { Top, writeCandidate } from '../top.ts'
+import { rowOrder, sortColumns } from '../sort/order.ts'
+import { Top, writeCandidate } from '../sort/top.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 type Slot = Extract<Expression, { kind: 'outer' }>

@@ -6,7 +6,7 @@
  *
  * Right semi and right anti joins give inner rows: those that an outer row has found, or those that none has.
  */
-import { hasByteEquality } from '../../catalog/collations.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { OID } from '../../types/oids.ts'
@@ -15,7 +15,8 @@ import type { Compiled, CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow, compileValue } from '../expression/compile.ts'
 import type { KeyColumn } from '../hashing.ts'
 import { hashKeyOf, type KeyTable, keyTable } from '../hashing.ts'
-import { batchBytes, hashMemoryBytes } from '../memory.ts'
+import { batchBytes, hashMemoryBytes } from '../memory/memory.ts'
+import { SpillFile } from '../memory/spill.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -29,7 +30,6 @@ import {
   type Steps,
 } from '../operator.ts'
 import { inBatches } from '../simple.ts'
-import { SpillFile } from '../spill.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner, KeptInner, Partners } from './kept.ts'
 import { nulls, unmatched } from './nested-loop.ts'

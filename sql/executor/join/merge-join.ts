@@ -16,7 +16,7 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { isOrderedByNumber, rowOrder } from '../order.ts'
+import { isOrderedByNumber, rowOrder } from '../sort/order.ts'
 import { joinKey } from './hash-join.ts'
 import { rowJoiner } from './join-row.ts'
 import { nulls } from './nested-loop.ts'

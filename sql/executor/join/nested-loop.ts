@@ -11,6 +11,8 @@ import { opening } from '../cursor.ts'
 import { hasEffects } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
+import { RowStore } from '../memory/row-store.ts'
+import { eachRow } from '../memory/spill.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -24,8 +26,6 @@ import {
   type Steps,
 } from '../operator.ts'
 import { mayStop } from '../plan-walk.ts'
-import { RowStore } from '../row-store.ts'
-import { eachRow } from '../spill.ts'
 import { compileFirstPartners } from './first-partners.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'

@@ -8,7 +8,7 @@
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { domainDefault } from '../../catalog/domains.ts'
+import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'

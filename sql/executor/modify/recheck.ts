@@ -8,8 +8,8 @@
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { type Found, type LockStrength, OTHER_PARTITION, type Txn } from '../../../storage/kv/kv.ts'
+import { VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { VERSION_COLUMNS } from '../../catalog/system-columns.ts'
 import type { Recheck } from '../../plan/plan.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'

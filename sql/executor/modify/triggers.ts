@@ -8,10 +8,11 @@
  * constraint trigger that is deferred is to be told waits for the end of the transaction. A trigger function runs inside the
  * statement and sees what it has done so far; by the names of REFERENCING it reads the rows that the statement has changed.
  */
+
+import { namesSystemColumns } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow, TriggerOperation, TriggerRow } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
-import { refuseRestricted } from '../../catalog/privileges.ts'
-import { namesSystemColumns } from '../../catalog/system-columns.ts'
+import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapChildren } from '../../plan/walk.ts'

@@ -3,7 +3,7 @@
  * of parameters, and of a join's outer side, are known when a run begins.
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
-import { survivors, valuesIn } from '../../catalog/prune.ts'
+import { survivors, valuesIn } from '../../catalog/partitions/prune.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan, Pruning } from '../../plan/plan.ts'
 import type { Value } from '../../types/value.ts'

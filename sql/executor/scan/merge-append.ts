@@ -5,7 +5,7 @@
 import type { Plan, PlanSortKey } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import { BATCH_ROWS, type Execution, Pause, type RowBatch, type Steps } from '../operator.ts'
-import { cut, type RowOrder, rowOrder, sortColumns } from '../order.ts'
+import { cut, type RowOrder, rowOrder, sortColumns } from '../sort/order.ts'
 
 interface Input {
   readonly steps: Steps

@@ -43,8 +43,8 @@ import {
   viewOf,
 } from '../../access/row.ts'
 import { Stamps } from '../../access/stamp.ts'
+import { CTID, isVersionColumn } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { CTID, isVersionColumn } from '../../catalog/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'

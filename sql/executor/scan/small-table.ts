@@ -16,7 +16,7 @@ import { cursorOf, Given, opening, Stepping } from '../cursor.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import { type KeyTable, keyTable } from '../hashing.ts'
-import { batchBytes } from '../memory.ts'
+import { batchBytes } from '../memory/memory.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from '../operator.ts'
 import { boundValue } from './bound-value.ts'
 

@@ -1,11 +1,11 @@
-/** pg_subscription: the rows that this database keeps of its subscriptions (catalog/subscription-schema.ts), in PostgreSQL's columns. */
+/** pg_subscription: the rows that this database keeps of its subscriptions (catalog/descriptors/subscription-schema.ts), in PostgreSQL's columns. */
 import type { Txn } from '../../../storage/kv/kv.ts'
 import { rowSpan } from '../../access/keys.ts'
 import { rows } from '../../access/large-objects.ts'
 import { layoutOf, wholeRowReader } from '../../access/row.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
-import { isSuperuser } from '../../catalog/privileges.ts'
-import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../../catalog/subscription-schema.ts'
+import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../../catalog/descriptors/subscription-schema.ts'
+import { isSuperuser } from '../../catalog/privileges/privileges.ts'
 import { ArrayValue, type Row } from '../../types/value.ts'
 
 export function subscriptionRows(txn: Txn, catalog: Catalog): readonly Row[] {

@@ -15,7 +15,7 @@ import type { VectorIndexSpec } from '../../vector/vector-index.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from '../operator.ts'
 import { compilePages, compileScan } from '../scan/scan.ts'
-import { compileSort } from '../sort.ts'
+import { compileSort } from '../sort/sort.ts'
 import { type Exact, KEY_COLUMN, type Keys, type Only, type Run, rowsPlan, type VectorScan } from './vector-site.ts'
 
 export function compileExact(

@@ -19,7 +19,7 @@ import {
   typeName,
 } from '../../binder/binder.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
-import { jsonCastsBehind } from '../../catalog/json-casts.ts'
+import { jsonCastsBehind } from '../../catalog/types/json-casts.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { compileValue } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'

@@ -3,9 +3,9 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { parameterTypesOf } from '../../binder/binder.ts'
+import { SYSTEM_COLUMNS, VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
-import { columnInfo } from '../../catalog/stored-query.ts'
-import { SYSTEM_COLUMNS, VERSION_COLUMNS } from '../../catalog/system-columns.ts'
+import { columnInfo } from '../../catalog/descriptors/stored-query.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { bindContext } from '../../session/statement.ts'

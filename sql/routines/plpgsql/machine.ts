@@ -13,9 +13,9 @@
  */
 
 import type { BindContext } from '../../binder/binder.ts'
+import type { RowStore } from '../../executor/memory/row-store.ts'
 import { Pause, SLICE_OVER } from '../../executor/operator.ts'
 import { Pace } from '../../executor/pace.ts'
-import type { RowStore } from '../../executor/row-store.ts'
 import { FailedWait } from '../../executor/suspend.ts'
 import type { Backend } from '../../session/backend.ts'
 import { sliceOver } from '../../session/scheduler.ts'

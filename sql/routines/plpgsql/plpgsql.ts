@@ -7,10 +7,10 @@
  * (expressions.ts, queries.ts). sql/routines/README.md says how a call is made.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { FIRST_USER_OID } from '../../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
+import { namesSystemColumns, SYSTEM_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { quoteQualified } from '../../catalog/names.ts'
-import { namesSystemColumns, SYSTEM_COLUMNS } from '../../catalog/system-columns.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { SqlError } from '../../types/error.ts'

@@ -1,8 +1,8 @@
 /** SQL statements, PERFORM and EXECUTE, where their rows go, and RETURN NEXT and QUERY (PostgreSQL 15 manual, 43.5 and 43.6.1). */
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { RowStore } from '../../executor/memory/row-store.ts'
 import type { Pause } from '../../executor/operator.ts'
-import { RowStore } from '../../executor/row-store.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'

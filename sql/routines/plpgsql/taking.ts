@@ -1,8 +1,8 @@
 /** Loops over rows that are open while the body runs: a query's, or a cursor's. */
 
 import type { ReadView } from '../../../storage/kv/kv.ts'
+import { RowStore } from '../../executor/memory/row-store.ts'
 import type { Pause, RowBatch } from '../../executor/operator.ts'
-import { RowStore } from '../../executor/row-store.ts'
 import { readsAgain, runsOnDemand } from '../../session/utilities/cursors.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { assignRow, type Columns, type Target } from './assign.ts'

@@ -1,7 +1,7 @@
 /** The sessions of this server and of the other nodes: what they do (pg_stat_activity), and ending it (manual 9.27.2, 28.2). */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { memberships } from '../../catalog/privileges.ts'
+import { memberships } from '../../catalog/privileges/privileges.ts'
 import { Suspend } from '../../executor/suspend.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'

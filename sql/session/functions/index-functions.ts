@@ -1,7 +1,7 @@
 /** Index maintenance (manual 9.27.8). Entries are written with their rows, so no range is unsummarized and no list is pending. */
 
 import { oid } from '../../../storage/keys/brand.ts'
-import { ownedBy } from '../../catalog/privileges.ts'
+import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Int64, Value } from '../../types/value.ts'

@@ -15,9 +15,9 @@ import {
   truncate,
   writeBytes,
 } from '../../access/large-objects.ts'
-import { aclAllows, defaultAcl } from '../../catalog/acl.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import { memberships } from '../../catalog/privileges.ts'
+import { aclAllows, defaultAcl } from '../../catalog/privileges/acl.ts'
+import { memberships } from '../../catalog/privileges/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import { fileErrorWords } from '../../types/file-error.ts'
 import type { FunctionTable } from '../../types/function.ts'

@@ -1,9 +1,9 @@
 /** Where the row with a key lies, or would: its partition, its range, and the nodes of that. It reads no row; but ranges are cut at rows' keys, so it is not for those from whom policies hide some. */
 import { oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { partitionHash } from '../../catalog/partition-hash.ts'
-import { partitionsOf } from '../../catalog/partitions.ts'
-import { allows, hasPolicies, securable } from '../../catalog/privileges.ts'
+import { partitionHash } from '../../catalog/partitions/partition-hash.ts'
+import { partitionsOf } from '../../catalog/partitions/partitions.ts'
+import { allows, hasPolicies, securable } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type CallInfo, type FunctionTable, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'

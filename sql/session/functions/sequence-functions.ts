@@ -4,7 +4,7 @@
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
-import { allows, securable } from '../../catalog/privileges.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Int64 } from '../../types/value.ts'

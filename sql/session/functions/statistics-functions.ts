@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { memberships } from '../../catalog/privileges.ts'
+import { memberships } from '../../catalog/privileges/privileges.ts'
 import { STATEMENT_COLUMNS } from '../../catalog/system-tables/own-views.ts'
 import type { Counters, FunctionCounts, RelationCounters } from '../../executor/counters.ts'
 import { type FunctionBody, type FunctionTable, scalar } from '../../types/function.ts'

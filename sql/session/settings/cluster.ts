@@ -1,5 +1,5 @@
 /** The parameters of a server that has others around it. */
-import { REPLICAS_MAX, REPLICAS_USUAL } from '../../catalog/placement-options.ts'
+import { REPLICAS_MAX, REPLICAS_USUAL } from '../../catalog/descriptors/placement-options.ts'
 import type { SettingDefinition } from './definitions.ts'
 import { ownParameter } from './own-parameter.ts'
 

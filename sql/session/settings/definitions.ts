@@ -1,5 +1,5 @@
 /** Which parameters there are, with types, units, ranges and texts: PostgreSQL's own pg_settings (sql/catalog/data/settings.tsv), and this server's. */
-import { dataTable, fields } from '../../catalog/tsv.ts'
+import { dataTable, fields } from '../../catalog/builtin/tsv.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { CLUSTER_PARAMETERS } from './cluster.ts'
 import { EXTENSION_PATH, ownParameter } from './own-parameter.ts'

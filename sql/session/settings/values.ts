@@ -1,5 +1,5 @@
 /** A parameter's value as it is typed, as it is kept, and as SHOW prints it. */
-import { initialConfigurations } from '../../catalog/text-search.ts'
+import { initialConfigurations } from '../../catalog/types/text-search.ts'
 import { parseDateStyle, parseIntervalStyle, parseTimeZone, printDateStyle } from '../../types/datetime/session.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { roundHalfEven } from '../../types/number/int.ts'

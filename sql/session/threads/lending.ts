@@ -6,7 +6,7 @@
  *     a connection that keeps asking → offer → the next look: lent, or forgotten       no offers and no loans: no timer
  */
 import type { Kv, OtherThreads } from '../../../storage/kv/kv.ts'
-import type { CatalogStore } from '../../catalog/store.ts'
+import type { CatalogStore } from '../../catalog/store/store.ts'
 import { Gate } from '../../executor/exchange/loans.ts'
 import type { Thread, Threads } from '../../executor/exchange/threads.ts'
 import { sqlError } from '../../types/error.ts'

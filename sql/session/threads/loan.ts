@@ -3,16 +3,16 @@
  * its unnamed statement: the thread is given only plans that the session has ready, that it may run, and that only read. Everything
  * else brings the connection back, and the session answers as if the message had just come.
  */
-import { answerOf, type Question } from '../../catalog/mirror.ts'
-import type { CatalogView } from '../../catalog/view.ts'
+import { answerOf, type Question } from '../../catalog/store/mirror.ts'
+import type { CatalogView } from '../../catalog/store/view.ts'
 import { answerCall } from '../../executor/exchange/gathering.ts'
 import { ANSWER_MS_MAX, type Offer, type Places, type Tally, type Wanted } from '../../executor/exchange/loans.ts'
 import type { SessionCall } from '../../executor/exchange/messages.ts'
 import { type PackedPlan, packPlan } from '../../executor/exchange/packing.ts'
 import { addCounts } from '../../executor/exchange/pieces.ts'
 import { longNamesOf } from '../../parser/long-names.ts'
-import { costOf } from '../../planner/gather.ts'
-import { isPortable } from '../../planner/portable.ts'
+import { costOf } from '../../planner/exchange/gather.ts'
+import { isPortable } from '../../planner/exchange/portable.ts'
 import { SqlError } from '../../types/error.ts'
 import { checkAccess } from '../access.ts'
 import type { Backend } from '../backend.ts'

@@ -6,7 +6,7 @@ import pg from 'pg'
 import type { Database } from '../../../server/library/alopex.ts'
 import { startPostgres } from '../../support/server.ts'
 import { median } from '../contest.ts'
-import { random } from '../vector-data.ts'
+import { random } from '../vector/vector-data.ts'
 import { counted, type Figure, inTurns, LIBRARY, open, peer } from './measure.ts'
 
 const COLUMNS = `(id integer PRIMARY KEY, customer bigint, quantity smallint, price numeric(12,2), weight float8, paid boolean,

@@ -1,7 +1,7 @@
 /** 100,000 vectors of 384 dimensions, searched beside hnswlib at the same recall; their snapshot then goes to the viewer. */
 import { join } from 'node:path'
 import type { Database } from '../../../server/library/alopex.ts'
-import { type DataSet, K, mixture, truthOf } from '../vector-data.ts'
+import { type DataSet, K, mixture, truthOf } from '../vector/vector-data.ts'
 import { cli, counted, type Figure, inTurns, open, peer, untilIdle } from './measure.ts'
 import { viewerFigures } from './viewer.ts'
 

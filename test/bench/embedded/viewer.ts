@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { viewSnapshot } from '../../../cluster-cli/view.ts'
+import { viewSnapshot } from '../../../cluster-cli/snapshot/view.ts'
 import { launchChromium } from '../../support/chromium.ts'
 import { counted, type Figure, ROOT } from './measure.ts'
 

@@ -1,0 +1,248 @@
+/**
+ * A distributed cluster on this machine, whose nodes outlive the command that starts them. All of it lies in one folder:
+ *
+ *     cluster.json      the nodes' names and ports
+ *     node1/            a node's store        node1.log   what it says        node1.pid   its process, while it runs
+ */
+import { execFileSync, spawn } from 'node:child_process'
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import type pg from 'pg'
+import { VOTERS_MAX } from '../../replication/raft/members.ts'
+import { readIdentity } from '../../server/cluster/members/identity.ts'
+import { freePortFrom } from '../free-port.ts'
+import { connected, replicationStatus } from '../replication/replication.ts'
+import { inNewFolder } from './new-folder.ts'
+import { firstAnswering } from './reach.ts'
+
+const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
+const HOST = '127.0.0.1'
+const LOOK_MS = 50
+/** Nodes that run have elected their leaders by then; one that stops has closed its store. */
+const PATIENCE_MS = 120_000
+export const NODES_MAX = 9
+
+export interface LocalNode {
+  readonly name: string
+  readonly port: number
+  readonly clusterPort: number
+}
+
+export class LocalCluster {
+  readonly folder: string
+  nodes: readonly LocalNode[]
+
+  static isIn(folder: string): boolean {
+    return existsSync(join(folder, 'cluster.json'))
+  }
+
+  /** Resolves when its nodes serve. Where that fails, nothing is left of it. `fill` makes the store that it begins with. */
+  static async init(
+    folder: string,
+    count: number,
+    port: number,
+    clusterPort: number,
+    fill?: (store: string) => Promise<unknown>,
+  ): Promise<LocalCluster> {
+    if (LocalCluster.isIn(folder))
+      throw new Error(`${folder} holds a cluster already: alopex-cluster start --data ${folder}`)
+    if (existsSync(folder) && readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`)
+    if (Math.abs(port - clusterPort) < count || Math.max(port, clusterPort) + count > 65_536)
+      throw new Error(`${count} nodes need ${count} ports from --port on, and ${count} others from --cluster-port on`)
+    const nodes = Array.from({ length: count }, (_, n) => ({
+      name: `node${n + 1}`,
+      port: port + n,
+      clusterPort: clusterPort + n,
+    }))
+    for (const node of nodes)
+      for (const [option, wanted] of [
+        ['--port', node.port],
+        ['--cluster-port', node.clusterPort],
+      ] as const)
+        if ((await freePortFrom(wanted)) !== wanted)
+          throw new Error(`port ${wanted} is in use: choose others by ${option}`)
+    return await inNewFolder(folder, () => LocalCluster.#found(folder, nodes, fill))
+  }
+
+  static async #found(
+    folder: string,
+    nodes: readonly LocalNode[],
+    fill?: (store: string) => Promise<unknown>,
+  ): Promise<LocalCluster> {
+    writeNodes(folder, nodes)
+    const cluster = new LocalCluster(folder)
+    try {
+      await fill?.(join(folder, nodes[0]!.name))
+      await cluster.start()
+    } catch (error) {
+      await cluster.stop()
+      for (const name of ['cluster.json', ...nodes.flatMap(({ name }) => [name, `${name}.log`])])
+        rmSync(join(folder, name), { recursive: true, force: true })
+      throw error
+    }
+    return cluster
+  }
+
+  constructor(folder: string) {
+    if (!LocalCluster.isIn(folder)) throw new Error(`there is no cluster in ${folder}: alopex-cluster init makes one`)
+    this.folder = resolve(folder)
+    this.nodes = (JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as LocalCluster).nodes
+  }
+
+  /** Undefined: it has no node of that name in the cluster with that id. */
+  memberOf(cluster: string, name: string): LocalNode | undefined {
+    return this.nodes.find((node) => node.name === name && readIdentity(join(this.folder, name))?.cluster === cluster)
+  }
+
+  addressOf({ port }: LocalNode): { readonly host: string; readonly port: number } {
+    return { host: HOST, port }
+  }
+
+  /** Starts the nodes that do not run, and resolves when all serve. Those that the cluster has `removed` meanwhile are forgotten. */
+  async start(): Promise<{ readonly started: readonly LocalNode[]; readonly removed: readonly LocalNode[] }> {
+    if (this.nodes.length === 0) return { started: [], removed: [] }
+    const stopped = this.nodes.filter((node) => this.pidOf(node) === undefined)
+    const members = this.nodes.filter(({ name }) => existsSync(join(this.folder, name, 'node.json')))
+    // Together: each waits for a majority.
+    const started = await Promise.allSettled(
+      stopped.filter((node) => members.includes(node)).map((node) => this.#launch(node, members)),
+    )
+    for (const result of started) if (result.status === 'rejected') throw result.reason
+    for (const node of stopped.filter((each) => !members.includes(each))) {
+      await this.#launch(node, members)
+      members.push(node)
+    }
+    const removed = await this.#untilServing()
+    for (const node of removed) await this.forget(node)
+    return { started: stopped.filter((node) => !removed.includes(node)), removed }
+  }
+
+  /** A folder remembers its cluster; whom to ask matters only where it is new, or its copy was broken off. */
+  async #launch(node: LocalNode, members: readonly LocalNode[]): Promise<void> {
+    const { name, port, clusterPort } = node
+    const other = members.find((member) => member !== node)
+    const mode =
+      other === undefined ? ['--mode', 'cluster'] : ['--mode', 'replica', '--primary', `${HOST}:${other.port}`]
+    const place = ['--host', HOST, '--port', `${port}`, '--cluster-port', `${clusterPort}`]
+    const log = join(this.folder, `${name}.log`)
+    const output = openSync(log, 'a', 0o600)
+    const before = statSync(log).size
+    const child = spawn(
+      process.execPath,
+      [SERVER, '--data', join(this.folder, name), '--name', name, ...place, ...mode],
+      {
+        detached: true,
+        stdio: ['ignore', output, output],
+      },
+    )
+    closeSync(output)
+    writeFileSync(this.#pidFile(node), `${child.pid}\n`)
+    const said = (): string => readFileSync(log).toString('utf8', before)
+    while (!said().includes(' is ready on ')) {
+      if (child.exitCode !== null || child.signalCode !== null)
+        throw new Error(`${name} did not start: ${/^alopex-server: (.*)/m.exec(said())?.[1] ?? `see ${log}`}`)
+      await sleep(LOOK_MS)
+    }
+    child.unref()
+  }
+
+  /** Every member answers, has caught up, and votes if it is to. Gives the nodes that are no members. */
+  async #untilServing(): Promise<readonly LocalNode[]> {
+    const at = (node: LocalNode): pg.ClientConfig => ({
+      ...this.addressOf(node),
+      user: process.env.PGUSER ?? 'postgres',
+    })
+    let removed: readonly LocalNode[] = []
+    const whatLacks = async (): Promise<string | undefined> => {
+      const { nodes } = await replicationStatus(await firstAnswering(this.nodes.map(at)))
+      // Only a leader's list is sure to be the newest.
+      if (!nodes.some(({ state }) => state === 'leading')) return 'no node leads'
+      removed = this.nodes.filter((own) => !nodes.some(({ name }) => name === own.name))
+      const behind = nodes.find(
+        ({ name, state }) =>
+          state !== 'leading' && state !== 'streaming' && this.nodes.some((own) => own.name === name),
+      )
+      if (behind !== undefined) return `${behind.name} is ${behind.state}`
+      const voters = Math.min(VOTERS_MAX, nodes.length - 1 + (nodes.length % 2))
+      if (nodes.filter(({ votes }) => votes).length < voters) return 'not all vote yet'
+      for (const node of this.nodes)
+        if (!removed.includes(node)) await connected(at(node), (client) => client.query('select'))
+      return undefined
+    }
+    const passing = (error: Error & { readonly code?: string }): string => {
+      if (error.code?.startsWith('28') === true) throw new Error(`the nodes run, but cannot be asked: ${error.message}`)
+      return error.message
+    }
+    for (const end = performance.now() + PATIENCE_MS; ; await sleep(4 * LOOK_MS)) {
+      const lack = await whatLacks().catch(passing)
+      if (lack === undefined) return removed
+      if (performance.now() > end)
+        throw new Error(`the nodes do not all serve: ${lack}. Their logs are in ${this.folder}`)
+    }
+  }
+
+  /** Stops the nodes that `start` has started, and gives them. */
+  async stop(nodes = this.nodes): Promise<readonly LocalNode[]> {
+    const running = nodes.filter((node) => {
+      const pid = this.pidOf(node)
+      return pid !== undefined && process.kill(pid, 'SIGTERM')
+    })
+    for (const end = performance.now() + PATIENCE_MS; ; await sleep(LOOK_MS)) {
+      const slow = running.find((node) => this.pidOf(node) !== undefined)
+      if (slow === undefined) break
+      if (performance.now() > end) throw new Error(`${slow.name} has not stopped: process ${this.pidOf(slow)}`)
+    }
+    for (const node of nodes) rmSync(this.#pidFile(node), { force: true })
+    return running
+  }
+
+  /** Stops a node that is a member no longer, for good. Its store stays. */
+  async forget(node: LocalNode): Promise<void> {
+    this.nodes = this.nodes.filter((each) => each !== node)
+    writeNodes(this.folder, this.nodes)
+    await this.stop([node])
+  }
+
+  /** Undefined when it does not run. After a crash its number may be another program's. */
+  pidOf(node: LocalNode): number | undefined {
+    if (!existsSync(this.#pidFile(node))) return undefined
+    const pid = Number(readFileSync(this.#pidFile(node), 'utf8'))
+    const isOwn = Number.isInteger(pid) && commandOf(pid).includes(` --data ${join(this.folder, node.name)} --name `)
+    return isOwn ? pid : undefined
+  }
+
+  #pidFile({ name }: LocalNode): string {
+    return join(this.folder, `${name}.pid`)
+  }
+}
+
+function writeNodes(folder: string, nodes: readonly LocalNode[]): void {
+  const file = join(folder, 'cluster.json')
+  writeFileSync(`${file}.new`, `${JSON.stringify({ nodes }, undefined, 2)}\n`, { flush: true })
+  renameSync(`${file}.new`, file)
+}
+
+/** Empty when there is no such process. */
+function commandOf(pid: number): string {
+  try {
+    return process.platform === 'linux'
+      ? readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
+      : execFileSync('ps', ['-ww', '-o', 'args=', '-p', `${pid}`], { encoding: 'utf8' })
+  } catch (error) {
+    const { code, status } = error as { code?: string; status?: number }
+    if (code === 'ENOENT' || code === 'ESRCH' || status === 1) return ''
+    throw error
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * `alopex-cli replication enable`: as many replicas as wanted. Those of a primary that only its own machine reaches are started
+ * here, as processes that outlive the command; for others, their machines' commands are printed.
+ */
+
+import { spawn } from 'node:child_process'
+import { openSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import type pg from 'pg'
+import { freePortFrom } from '../free-port.ts'
+import { addNode, addressOf, isHere, statusOfPrimary } from './replication.ts'
+
+const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
+/** A large store takes its time to be copied; a process that ends is noticed at once. */
+const LOOK_MS = 250
+
+export async function enableReplicas(
+  connection: pg.ClientConfig,
+  wanted: number,
+  say: (line: string) => void,
+): Promise<void> {
+  const { nodes } = await statusOfPrimary(connection)
+  const primary = nodes.find(({ role }) => role === 'primary')
+  if (primary === undefined) throw new Error('there is no primary to follow')
+  const missing = wanted - nodes.filter((node) => node !== primary && node.state !== 'unreachable').length
+  if (missing <= 0) say('there are enough already')
+  let { host, port } = addressOf(primary.address)
+  for (let count = 0; count < missing; count++) {
+    if (isHere(host)) {
+      port = await freePortFrom(port + 1)
+      await startReplica(connection, primary.address, port, say)
+    } else say(await addNode(connection))
+  }
+}
+
+async function startReplica(
+  connection: pg.ClientConfig,
+  primary: string,
+  port: number,
+  say: (line: string) => void,
+): Promise<void> {
+  const log = `data-${port}.log`
+  const output = openSync(log, 'w')
+  const args = [SERVER, '--mode', 'replica', '--primary', primary, '--port', String(port)]
+  const child = spawn(process.execPath, args, {
+    detached: true,
+    stdio: ['ignore', output, output],
+    env: { ...process.env, PGUSER: connection.user },
+  })
+  let isOver = false
+  child.once('exit', () => {
+    isOver = true
+  })
+  while (!readFileSync(log, 'utf8').includes(' is ready on ')) {
+    if (isOver)
+      throw new Error(
+        `the replica on port ${port} did not start: ${readFileSync(log, 'utf8').trim().split('\n').at(-1)}`,
+      )
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+  }
+  child.unref()
+  say(`a replica runs on port ${port}: process ${child.pid}, data in ./data-${port}, log in ./${log}`)
+}

@@ -1,0 +1,63 @@
+/**
+ * A snapshot of a server that runs, or of a data folder: its store is copied beside the file, as for a backup, and the copy becomes
+ * the snapshot. Nobody who works with the store waits for it.
+ */
+
+import { existsSync } from 'node:fs'
+import { mkdtemp, rename, rm } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import type pg from 'pg'
+import { Config } from '../../server/library/config.ts'
+import { Database } from '../../server/library/database.ts'
+import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { writeSnapshot } from '../../server/snapshot/snapshot.ts'
+import { withProgress } from '../../server/transfer/progress.ts'
+import { Archive, BackupError } from '../backup/archive.ts'
+import { restoreBackup } from '../backup/restore.ts'
+import { takeBackup, takeFrom } from '../backup/take.ts'
+
+export interface SnapshotRequest {
+  readonly out: string
+  readonly database: string
+  readonly tables: readonly string[]
+  /** A data folder, or how to reach a server. */
+  readonly from: string | pg.ClientConfig
+}
+
+export async function createSnapshot({
+  out,
+  from,
+  ...choice
+}: SnapshotRequest): Promise<{ readonly bytes: number; readonly tables: number }> {
+  const file = resolve(out)
+  const folder = await mkdtemp(join(dirname(file), '.snapshot-'))
+  try {
+    const archive = new Archive(join(folder, 'backup'))
+    if (typeof from === 'string') await inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
+    else await withProgress((progress) => takeBackup(archive, from, progress))
+    await withProgress((progress) => restoreBackup(archive, undefined, join(folder, 'data'), progress))
+    await rm(archive.folder, { recursive: true })
+    const made = await withProgress((progress) =>
+      writeSnapshot(join(folder, 'data'), join(folder, 'snapshot'), choice, progress),
+    )
+    await rename(join(folder, 'snapshot'), file)
+    return made
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+async function takeOfFolder(archive: Archive, folder: string, name: string): Promise<void> {
+  if (!existsSync(join(folder, 'CURRENT'))) throw new BackupError(`${folder} is no data folder`)
+  const database = await Database.open(Config.default().path(folder).database(name).user('postgres'))
+  try {
+    const client = await database.pool.connect()
+    try {
+      await withProgress((progress) => takeFrom(archive, client, progress))
+    } finally {
+      client.release()
+    }
+  } finally {
+    await database.close()
+  }
+}

@@ -1,0 +1,61 @@
+/** `alopex-cli import` of a text file: says what it was taken for, asks on a terminal, and loads it. */
+import { basename } from 'node:path'
+import { createInterface } from 'node:readline/promises'
+import { DoubtError } from '../../server/transfer/delimited/columns.ts'
+import { describe } from '../../server/transfer/delimited/describe.ts'
+import { loadText, sqlName, type Told, type Understood, understand } from '../../server/transfer/delimited/load.ts'
+import { type Where, withClient } from '../../server/transfer/place.ts'
+import { progressOn } from '../../server/transfer/progress.ts'
+import type { TextOptions } from './transfer.ts'
+
+const isTerminal = (): boolean => process.stdin.isTTY && process.stderr.isTTY
+
+export async function importText(path: string, where: Where, options: TextOptions): Promise<void> {
+  const understood = await settled(path, {
+    ...(options.encoding !== undefined && { encoding: options.encoding }),
+    ...(options.separator !== undefined && { separator: options.separator === 'tab' ? '\t' : options.separator }),
+    ...(options.decimal !== undefined && { decimal: options.decimal === 'point' ? '.' : ',' }),
+    ...(options.dates !== undefined && { days: options.dates }),
+    ...(!options.header && { hasHeader: false }),
+  })
+  process.stderr.write(`${describe(understood)}\n`)
+  const table = options.table ?? (sqlName(basename(path).replace(/\.[^.]*$/, '')) || 'imported')
+  if (options.yes !== true && isTerminal()) {
+    const answer = await ask(`Load ${understood.rows} rows into the table ${table}? [Y/n] `)
+    if (!/^(?:y(?:es)?)?$/i.test(answer)) return
+  }
+  const rows = await withClient(where, (client) => loadText(client, understood, table, progressOn(process.stderr)))
+  process.stdout.write(`${rows} rows are in the table ${table}\n`)
+}
+
+/** What can mean two things is asked for, where somebody can answer. */
+async function settled(path: string, told: Told): Promise<Understood> {
+  try {
+    return await understand(path, told, progressOn(process.stderr))
+  } catch (error) {
+    if (!(error instanceof DoubtError) || !isTerminal()) throw error
+    const { about, cell } = error
+    const isNumber = about === 'decimal'
+    const answer = await ask(
+      isNumber
+        ? `Line ${cell.line} has "${cell.text}". Is its mark a decimal point or comma? [y/n] `
+        : `Line ${cell.line} has "${cell.text}". Does it begin with the day? [y/n] `,
+    )
+    const isYes = /^y/i.test(answer)
+    const mark = cell.text.includes(',') ? ',' : '.'
+    const other = mark === ',' ? '.' : ','
+    return await settled(path, {
+      ...told,
+      ...(isNumber ? { decimal: isYes ? mark : other } : { days: isYes ? 'dmy' : 'mdy' }),
+    })
+  }
+}
+
+async function ask(question: string): Promise<string> {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr })
+  try {
+    return (await terminal.question(question)).trim()
+  } finally {
+    terminal.close()
+  }
+}

@@ -1,0 +1,206 @@
+/**
+ * Promotions by force: a person makes a node the primary though nobody could agree. What the old one has answered since may be lost,
+ * and from then on there are two histories. The later promotion counts; who meets it gives up its own.
+ *
+ *     message of an earlier history   ─▶ its sender is told of this one
+ *     of this one                     ─▶ the group
+ *     of a later one                  ─▶ this node needs a copy of that history
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { GroupMessage } from '../../../replication/log/group.ts'
+import type { Position } from '../../../replication/raft/message.ts'
+import type { Mesh } from '../../../replication/transport/mesh.ts'
+import { notSupported, sqlError } from '../../../sql/types/error.ts'
+import type { NodeId, Timestamp } from '../../../storage/keys/brand.ts'
+import type { Log } from '../../monitoring/log.ts'
+import { replicasOf } from './policy.ts'
+import type { Card, Report, Roster } from './roster.ts'
+
+/** So long others are asked what they know and have. */
+const ASK_MS = 2000
+const NODES_MAX = 1024
+
+/** With a primary's heartbeat, by its wall clock: a message may be read long after it was sent. */
+export interface Standing {
+  readonly sentAt: number
+  /** No commit is answered without this replica before then. */
+  readonly awaitedUntil?: number | undefined
+}
+
+/** With each message goes whose history it belongs to; with the answer to a heartbeat, the oldest snapshot there (readers.ts). */
+export type NodeMessage = {
+  readonly promotion?: number
+  readonly oldest?: Timestamp
+  readonly isRead?: boolean
+  readonly standing?: Standing
+  readonly reports?: readonly Report[]
+  readonly cards?: readonly (readonly [NodeId, Card])[]
+} & (
+  | GroupMessage
+  | { readonly kind: 'promotion?' }
+  | { readonly kind: 'promotion' }
+  | { readonly kind: 'position?' }
+  | { readonly kind: 'position'; readonly last: Position }
+)
+
+export interface PromotionsOptions {
+  readonly roster: Roster
+  readonly mesh: Mesh
+  readonly log: Log
+}
+
+export class Promotions {
+  readonly #options: PromotionsOptions
+  readonly #roster: Roster
+  readonly #mesh: Mesh
+  /** Which one this node's history comes from. */
+  current = 0
+  /** Who has the same history, as far as is known since the start. */
+  readonly #agreeing = new Set<NodeId>()
+  /** These and those of an earlier history: none of them was promoted since. */
+  readonly #heard = new Set<NodeId>()
+  readonly #positions = new Map<NodeId, Position>()
+  /** As the primary has last told it. */
+  #standing: Standing | undefined
+  #hasToldOfWaiting = false
+
+  constructor(options: PromotionsOptions) {
+    this.#options = options
+    this.#roster = options.roster
+    this.#mesh = options.mesh
+  }
+
+  /** Gives what is for the group. Messages of a later history are not for this. */
+  receive(message: NodeMessage, from: NodeId): GroupMessage | undefined {
+    const { promotion = 0 } = message
+    this.#heard.add(from)
+    if (promotion < this.current || message.kind === 'promotion?')
+      this.#mesh.send(from, { kind: 'promotion', promotion: this.current })
+    if (promotion < this.current) return undefined
+    this.#agreeing.add(from)
+    if (from === this.#roster.group.leader) this.#standing = message.standing ?? this.#standing
+    switch (message.kind) {
+      case 'promotion?':
+      case 'promotion':
+        return undefined
+      case 'position?':
+        this.#mesh.send(from, { kind: 'position', last: this.#roster.group.last, promotion })
+        return undefined
+      case 'position':
+        this.#positions.set(from, message.last)
+        return undefined
+      default:
+        return message
+    }
+  }
+
+  /** Another node has the same history: it has left it to this one to lead. */
+  get isConfirmed(): boolean {
+    return this.#agreeing.size > 0
+  }
+
+  /** A primary that needs nobody's vote may have been replaced while it was away: its replicas know. */
+  async ask(isOver: () => boolean): Promise<void> {
+    const others = replicasOf(this.#roster.group.members, this.#roster.self)
+    for (let waited = 0; waited < ASK_MS && !isOver(); waited += 50) {
+      const silent = others.filter((node) => !this.#agreeing.has(node))
+      if (silent.length === 0) return
+      for (const node of silent) this.#mesh.send(node, { kind: 'promotion?', promotion: this.current })
+      await sleep(50)
+    }
+  }
+
+  /**
+   * A primary that needs nobody's vote was away. A replica may have been made the primary by a person, and may have
+   * answered: without it nothing is written here.
+   */
+  leadAlone(): void {
+    if (!this.#roster.isAlone) return
+    const unknown = this.unheard
+    if (unknown.length === 0) {
+      this.#roster.group.campaign()
+      return
+    }
+    for (const node of unknown) this.#mesh.send(node, { kind: 'promotion?', promotion: this.current })
+    if (this.#hasToldOfWaiting) return
+    this.#hasToldOfWaiting = true
+    const names = unknown.map((node) => `"${this.#roster.nameOf(node)}"`).join(' and ')
+    this.#options.log.warn(
+      `this node takes no writes before ${names} can be asked whether there was another primary meanwhile: start it, or alopex-cli replication promote --force here`,
+    )
+  }
+
+  /** Those who can be promoted, and have not been heard of since the start. */
+  get unheard(): readonly NodeId[] {
+    if (this.#roster.agreement.isDistributed) return []
+    return replicasOf(this.#roster.holders, this.#roster.self).filter((node) => !this.#heard.has(node))
+  }
+
+  /** Those that are there and have rows, and who of them has more of the log than this node. */
+  async #compareLogs(): Promise<{ readonly asked: readonly string[]; readonly newest: string | undefined }> {
+    const others = replicasOf(this.#roster.holders, this.#roster.self).filter((node) => this.#roster.isThere(node))
+    this.#positions.clear()
+    for (let waited = 0; waited < ASK_MS && others.some((node) => !this.#positions.has(node)); waited += 50) {
+      for (const node of others) this.#mesh.send(node, { kind: 'position?', promotion: this.current })
+      await sleep(50)
+    }
+    const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
+    const isNewer = (a: Position, b: Position): boolean => a.term > b.term || (a.term === b.term && a.index > b.index)
+    let newest: NodeId | undefined
+    let last = this.#roster.group.last
+    for (const [node, position] of this.#positions) {
+      if (!isNewer(position, last)) continue
+      newest = node
+      last = position
+    }
+    return { asked: [...this.#positions.keys()].map(nameOf), newest: newest && nameOf(newest) }
+  }
+
+  /** Rejects where there is another way, or a better node. Gives the new promotion's number, and what it may lose. */
+  async force(isForced: boolean): Promise<{ readonly promotion: number; readonly loss: string }> {
+    if (this.#roster.agreement.isDistributed) throw notSupported('promoting a node of a distributed cluster by force')
+    const { leader } = this.#roster.group
+    if (leader === this.#roster.self) throw sqlError('55000', 'this node is the primary')
+    if (this.#roster.contacts().get(this.#roster.self)?.isForReads)
+      throw sqlError('55000', 'this node is a read replica: it never leads')
+    if (leader !== undefined && this.#roster.isThere(leader))
+      throw sqlError('55000', `the primary "${this.#roster.nameOf(leader)}" is there`, {
+        hint: 'alopex-cli replication switchover hands over without a loss.',
+      })
+    if (this.#roster.canElect)
+      throw sqlError('55000', 'the nodes that are there elect a primary by themselves', {
+        hint: 'It takes some seconds: alopex-cli replication status.',
+      })
+    const { asked, newest } = await this.#compareLogs()
+    if (newest !== undefined)
+      throw sqlError('55000', `"${newest}" has commits that this node lacks`, {
+        hint: `Promote that one: alopex-cli replication promote ${newest}${isForced ? ' --force' : ''}.`,
+      })
+    const compared =
+      asked.length === 0
+        ? 'No other node could be asked.'
+        : `Nothing newer is on ${asked.map((name) => `"${name}"`).join(', ')}.`
+    const loss = `${this.#possibleLoss} ${compared}`
+    if (!isForced)
+      throw sqlError('55000', 'the primary cannot be reached, and the nodes that are there cannot elect another one', {
+        detail: loss,
+        hint: 'alopex-cli replication promote --force makes this node the primary all the same.',
+      })
+    this.#options.log.warn(`this node is made the primary by force. ${loss}`)
+    // The later one counts, and two nodes never have the same.
+    const promotion = Math.max(this.current, Date.now() * NODES_MAX) + this.#roster.self
+    return { promotion, loss }
+  }
+
+  get #possibleLoss(): string {
+    if (this.#roster.isAlone)
+      return 'Nothing is lost unless another node was made the primary while this one was away: then what that one answered is.'
+    if (this.#standing === undefined)
+      return 'Commits of the old primary that have not come here are lost; since when it was not heard of is not known.'
+    const { sentAt, awaitedUntil } = this.#standing
+    const until = new Date(awaitedUntil ?? sentAt).toISOString()
+    return awaitedUntil !== undefined
+      ? `Nothing is lost that the old primary answered before ${until}; what it answered later is.`
+      : `What the old primary answered after ${until} is lost, and what had not come here by then.`
+  }
+}

@@ -1,0 +1,131 @@
+/** Sessions on other nodes, for clients of this one: what only the primary can do, and queries that a replica answers. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { PLACES_VERSION, SESSIONS_VERSION } from '../../../replication/transport/version.ts'
+import type { Caller, Line } from '../../../sql/session/nodes/cluster.ts'
+import { sqlError } from '../../../sql/types/error.ts'
+import type { NodeId } from '../../../storage/keys/brand.ts'
+import type { Log } from '../../monitoring/log.ts'
+import type { Bundle } from '../../pgwire/bundle.ts'
+import { addressOf, type Contact } from '../members/contact.ts'
+import { type Roster, SILENCE_MS } from '../members/roster.ts'
+import { type Call, callFor, callForBundle, callThrough } from '../store/copy.ts'
+
+export interface LinesOptions {
+  readonly roster: Roster
+  readonly secret: Buffer
+  readonly log: Log
+  syncTimeoutMs(): number
+  clusterTimeoutMs(): number
+}
+
+export class Lines {
+  readonly #options: LinesOptions
+  readonly #open = new Map<Line, { readonly node: NodeId; readonly role: 'primary' | 'replica' }>()
+  readonly #bundles = new Map<NodeId, Promise<Bundle>>()
+
+  constructor(options: LinesOptions) {
+    this.#options = options
+  }
+
+  async toPrimary(caller: Caller): Promise<Line> {
+    const { roster } = this.#options
+    let why: string | undefined
+    for (const began = performance.now(); ; ) {
+      const { leader } = roster.group
+      const primary = leader && roster.contacts().get(leader)
+      if (leader !== undefined && primary !== undefined) {
+        const way = this.#wayOf(caller, 'primary')
+        const calling = this.#callPrimary(leader, primary, way).catch((error: Error) => {
+          why = error.message
+          return undefined
+        })
+        const line = await this.#whileItLeads(leader, calling)
+        if (line !== undefined) return this.#watched(line, leader, 'primary')
+      }
+      const waited = performance.now() - began
+      if (waited >= SILENCE_MS && !roster.canElect)
+        throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {
+          hint: roster.agreement.isDistributed
+            ? 'Start the nodes that are missing.'
+            : 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
+        })
+      if (waited >= this.#options.clusterTimeoutMs())
+        throw sqlError('57P03', 'there is no primary that could be asked', {
+          hint: 'select * from alopex_nodes',
+          ...(why === undefined ? {} : { detail: why }),
+        })
+      await sleep(100)
+    }
+  }
+
+  /** In a distributed cluster every statement of every session goes there: they share one connection. */
+  async #callPrimary(node: NodeId, { address, host }: Contact, way: Call): Promise<Line | undefined> {
+    const { roster, secret } = this.#options
+    const [to, isEncrypted] = [addressOf(address), host !== undefined]
+    if (roster.ranges === undefined || roster.version < PLACES_VERSION) return callFor(to, secret, isEncrypted, way)
+    if (!this.#bundles.has(node)) {
+      const forget = () => this.#bundles.delete(node)
+      const calling = callForBundle(to, secret, isEncrypted)
+      this.#bundles.set(node, calling)
+      calling.then(
+        ({ socket }) => this.#watched({ socket, cancel() {} }, node, 'primary').socket.on('close', forget),
+        forget,
+      )
+    }
+    return callThrough(await this.#bundles.get(node)!, to, way)
+  }
+
+  close(): void {
+    for (const { socket } of this.#open.keys()) socket.destroy()
+  }
+
+  /** A frozen primary says nothing, and its successor need not wait for that to time out. */
+  async #whileItLeads(node: NodeId, calling: Promise<Line | undefined>): Promise<Line | undefined> {
+    const answer = calling.then((line) => ({ line }))
+    while ((this.#options.roster.group.leader ?? node) === node) {
+      const answered = await Promise.race([answer, sleep(100, undefined, { ref: false })])
+      if (answered !== undefined) return answered.line
+    }
+    void calling.then((late) => late?.socket.destroy())
+    return undefined
+  }
+
+  /** undefined: none is there that has caught up. */
+  async toReplica(caller: Caller): Promise<Line | undefined> {
+    const { roster, secret, log } = this.#options
+    const way = this.#wayOf(caller, 'replica')
+    const ready = [...roster.contacts()].filter(
+      ([node, { isWitness }]) => node !== roster.self && !isWitness && roster.isThere(node) && roster.hasCaughtUp(node),
+    )
+    // Sessions are spread over them.
+    const first = Math.floor(Math.random() * ready.length)
+    for (const [node, { name, address, host }] of [...ready.slice(first), ...ready.slice(0, first)]) {
+      const line = await callFor(addressOf(address), secret, host !== undefined, way).catch((error: Error) => {
+        log.info(`"${name}" answers no queries for this node: ${error.message}`)
+      })
+      if (line !== undefined) return this.#watched(line, node, 'replica')
+    }
+    return undefined
+  }
+
+  #wayOf(caller: Caller, role: Call['role']): Call {
+    return { ...caller, role, pid: this.#options.roster.version < SESSIONS_VERSION ? undefined : caller.pid }
+  }
+
+  #watched(line: Line, node: NodeId, role: 'primary' | 'replica'): Line {
+    this.#open.set(line, { node, role })
+    line.socket.on('close', () => this.#open.delete(line))
+    return line
+  }
+
+  /** A node that was stopped, or cut off, keeps its connections: whoever waits for its answer is told that none will come. */
+  endDead(): void {
+    const { roster, syncTimeoutMs } = this.#options
+    const { leader } = roster.group
+    for (const [{ socket }, { node, role }] of this.#open) {
+      const isReplaced = role === 'primary' && leader !== undefined && leader !== node
+      const isGone = roster.absentMs(node) >= syncTimeoutMs()
+      if (isReplaced || isGone) socket.destroy()
+    }
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * The engine's lock keeps other processes out of a folder only while the store is open. A node that closes it to take a new copy
+ * claims the folder first, in a file with its process's number. It keeps touching the file, since after a crash that number may
+ * become another process's.
+ */
+import { closeSync, futimesSync, openSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
+import { StoreLockedError } from '../../config/config.ts'
+import { isAnotherProcess } from '../../listening/processes.ts'
+import { CLAIM } from './pieces.ts'
+
+const TOUCH_MS = 1000
+/** Less than a server waits for a folder. */
+const STALE_MS = 12_000
+
+export async function whileClaimed(folder: string, work: () => Promise<void>): Promise<void> {
+  const path = join(folder, CLAIM)
+  const file = openSync(path, 'w', 0o600)
+  const touching = setInterval(() => futimesSync(file, new Date(), new Date()), TOUCH_MS).unref()
+  try {
+    writeSync(file, `${process.pid}`)
+    await work()
+  } finally {
+    clearInterval(touching)
+    closeSync(file)
+    rmSync(path, { force: true })
+  }
+}
+
+/** Throws StoreLockedError, as the engine's lock would. */
+export function checkUnclaimed(folder: string): void {
+  const path = join(folder, CLAIM)
+  try {
+    if (Date.now() - statSync(path).mtimeMs > STALE_MS || !isAnotherProcess(Number(readFileSync(path, 'utf8')))) return
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
+    throw error
+  }
+  throw new StoreLockedError(`the store in ${folder} is being copied anew by another process`)
+}

@@ -1,0 +1,149 @@
+/**
+ * What a primary had answered before another one took its place without it. Its store was set aside then; compared with the log that
+ * counts, it tells which commits are missing there:
+ *
+ *     set aside   … 41 42 43a 44a         the store of the old primary
+ *     this node   … 41 42 43b 44b 45b     a copy of the new one's
+ *
+ * They are kept as lines of JSON beside it, `replaced-….lost`, until a person removes them.
+ */
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { open, rename } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { EntryStore } from '../../../replication/log/entry-store.ts'
+import type { Entry } from '../../../replication/raft/message.ts'
+import { type ChangedRow, changedRowReader } from '../../../sql/embedded/changed-rows.ts'
+import type { LostChange } from '../../../sql/session/nodes/cluster.ts'
+import { quoteLiteral } from '../../../sql/types/text/quote.ts'
+import { forEachOperation, splitStored } from '../../../storage/engine/batch.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import { type Row, rowsOf } from '../../../storage/engine/page.ts'
+import { type Key, type Timestamp, timestamp } from '../../../storage/keys/brand.ts'
+import { millisecondsOf, systemClock } from '../../../storage/keys/clock.ts'
+import { FIRST_KEY, LAST_KEY } from '../../../storage/keys/map.ts'
+import { openKv } from '../../../storage/kv/open-kv.ts'
+import { openLocalLog } from '../../../storage/range/local-log.ts'
+import { openMachine } from '../../../storage/range/machine.ts'
+import { ASIDE } from './pieces.ts'
+
+const REPORT = '.lost'
+const SCANNED_ROWS = 1024
+
+/** Stores in a folder that were set aside and not looked through yet. */
+export const unreported = (folder: string): readonly string[] =>
+  readdirSync(folder).filter(
+    (name) => name.startsWith(ASIDE) && !name.includes(REPORT) && !existsSync(join(folder, name + REPORT)),
+  )
+
+/** Gives how many changes were lost. `now`: the store that counts, and `own` its log. */
+export async function reportLost(
+  node: string,
+  path: string,
+  engine: Engine,
+  now: Engine,
+  own: EntryStore,
+): Promise<number> {
+  const machine = openMachine(engine, 'range/1', () => {})
+  const old = EntryStore.open(engine, machine.appliedIndex())
+  const missing = old === undefined ? [] : [...old.missingFrom(own)]
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), readOnly: true })
+  const file = await open(`${path}${REPORT}.new`, 'w', 0o600)
+  let count = 0
+  try {
+    // What a lost change replaced: a lost row, or one that both stores had. The old store may have taken that away since.
+    const lost = new Map<Key, Buffer>()
+    const read = await changedRowReader(kv, (key, at) => {
+      const earlier = lost.get(key)
+      if (earlier !== undefined) return earlier.length === 0 ? undefined : earlier
+      const found = engine.get(key, timestamp(at - 1)) ?? now.get(key, timestamp(at - 1))
+      return found && Buffer.from(found.buffer.subarray(found.start, found.end))
+    })
+    if (old?.hasForgottenMissing(own) === true) {
+      const first = firstVersionAt(missing, engine) ?? kv.now()
+      await file.write(`${JSON.stringify(earlierChanges(node, first, path))}\n`)
+      count++
+    }
+    for (const versions of versionsOf(missing, engine)) {
+      // A table's definition is many entries, and told once; equal rows are told each.
+      const lines = new Map<string, string>()
+      for (const { key, timestamp: at, value } of versions.toSorted(removalsFirst)) {
+        const changed = read({ key, at, value })
+        lost.set(key, value)
+        if (changed === undefined) continue
+        const line = lineOf(node, changed)
+        lines.set(`${at} ${changed.change === 'definition' ? line : key}`, line)
+      }
+      count += lines.size
+      if (lines.size > 0) await file.write(`${[...lines.values()].join('\n')}\n`)
+      else await nextTurn()
+    }
+    await file.sync()
+  } finally {
+    await file.close()
+    await kv.close()
+  }
+  await rename(`${path}${REPORT}.new`, path + REPORT)
+  return count
+}
+
+function firstVersionAt(entries: readonly Entry[], engine: Engine): Timestamp | undefined {
+  for (const [version] of versionsOf(entries, engine)) if (version !== undefined) return version.timestamp
+  return undefined
+}
+
+/** The log keeps only so much. */
+const earlierChanges = (node: string, before: Timestamp, path: string): LostChange => ({
+  node,
+  at: new Date(millisecondsOf(before) - 1).toISOString(),
+  database: 'postgres',
+  relation: '',
+  change: 'unknown',
+  row: null,
+  sql: `RAISE WARNING ${quoteLiteral(`changes before this moment are lost too, and not listed: they are in ${path}`.replaceAll('%', '%%'))};`,
+})
+
+/** What entries wrote, some at a time. A load's rows are not in its entry: the store has them at its timestamp. */
+function* versionsOf(entries: readonly Entry[], engine: Engine): Iterable<readonly Row[]> {
+  for (const { data, change, load } of entries) {
+    if (load !== undefined) {
+      const scanner = engine.scan({ from: FIRST_KEY, to: LAST_KEY, at: load.at, tombstones: true })
+      try {
+        for (let page = scanner.next(SCANNED_ROWS); page !== undefined; page = scanner.next(SCANNED_ROWS))
+          yield rowsOf(page).filter((row) => row.timestamp === load.at)
+      } finally {
+        scanner.close()
+      }
+    } else if (change === undefined && data.length > 0) {
+      const rows: Row[] = []
+      forEachOperation(data, (operation) => {
+        if (operation.kind !== 'put' || operation.family !== 0) return
+        const { user: key, timestamp: at } = splitStored(operation.key)
+        rows.push({ key, timestamp: timestamp(at), value: Buffer.from(operation.value) })
+      })
+      yield rows
+    }
+  }
+}
+
+/** Within a commit: a new row may need the unique value of one that went. */
+const removalsFirst = (a: Row, b: Row): number =>
+  a.timestamp - b.timestamp || Math.sign(a.value.length) - Math.sign(b.value.length)
+
+function lineOf(node: string, { at, row, ...changed }: ChangedRow): string {
+  const lost: LostChange = {
+    node,
+    at: new Date(millisecondsOf(at)).toISOString(),
+    row: row === undefined ? null : JSON.stringify(row),
+    ...changed,
+  }
+  return JSON.stringify(lost)
+}
+
+export function* lostChanges(folder: string): Iterable<LostChange> {
+  const reports = readdirSync(folder).filter((name) => name.startsWith(ASIDE) && name.endsWith(REPORT))
+  for (const report of reports.sort())
+    for (const line of readFileSync(join(folder, report), 'utf8').split('\n'))
+      if (line !== '') yield JSON.parse(line) as LostChange
+}

@@ -1,0 +1,242 @@
+/**
+ * A node that cannot go on with the group that it has closes it, mends the store, and opens the group again:
+ *
+ *     its disk was full                         ─▶ waits for room
+ *     it lacks what nobody keeps any more       ─▶ takes a new copy, in a distributed cluster of range 1; a witness begins its log anew
+ *     it has answered what the others have not  ─▶ sets its store aside, takes a new copy, tells what is lost (lost.ts)
+ *     a person makes it the primary by force    ─▶ its log becomes the one that counts (promotion.ts)
+ */
+import { statfs } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { CLUSTER, contactsBytes, EntryStore } from '../../../replication/log/entry-store.ts'
+import type { Snapshot } from '../../../replication/raft/message.ts'
+import { EngineError } from '../../../storage/engine/engine.ts'
+import type { NodeId } from '../../../storage/keys/brand.ts'
+import { ConfigError } from '../../config/config.ts'
+import { PASSING } from '../../monitoring/writing.ts'
+import { addressOf, type Contact } from '../members/contact.ts'
+import { LOOK_MS } from '../members/membership.ts'
+import { agreementBytes } from '../members/policy.ts'
+import type { Roster } from '../members/roster.ts'
+import type { NodeOptions, NodeState } from '../options.ts'
+import { FAREWELL_MS, type Serving } from '../serving.ts'
+import { whileClaimed } from './claim.ts'
+import { copyAnew, isPrimary } from './copy.ts'
+import { reportLost, unreported } from './lost.ts'
+import { ASIDE } from './pieces.ts'
+import { beginBehind, syncStore } from './stored-log.ts'
+
+const COPY_TRIES = 30
+/** With less room, a node whose disk was full would fail again at once. */
+const ROOM_BYTES = 16 << 20
+
+export interface RecoveryParts {
+  readonly state: NodeState
+  readonly roster: Roster
+  readonly serving: Serving
+  readonly secret: Buffer
+  openGroup(): Promise<void>
+}
+
+export class Recovery {
+  /** Why the group has closed, until it is open again. */
+  failure: Error | undefined
+  /** Resolves when nothing is being looked through for lost commits. */
+  reported: Promise<void> = Promise.resolve()
+  readonly #options: NodeOptions
+  readonly #parts: RecoveryParts
+
+  constructor(options: NodeOptions, parts: RecoveryParts) {
+    this.#options = options
+    this.#parts = parts
+  }
+
+  /** Where `work` fails the folder says what the node is, and a start goes on from there. */
+  #orExit(message: string, work: () => Promise<void>): void {
+    void this.#parts.serving.inTurn(work, (error) => {
+      this.#options.log.fatal({ err: error }, message)
+      process.exit(1)
+    })
+  }
+
+  // ── A store that fails ─────────────────────────────────────────────────────────────────────────────────────────
+
+  /** The others go on without this node, which answers queries with what it has. Where it only lacked room, it comes back. */
+  failed(error: Error): void {
+    const { log } = this.#options
+    const { roster, serving } = this.#parts
+    const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
+    this.failure = error
+    if (roster.ranges !== undefined) roster.closeGroups()
+    void serving.reopen()
+    if (passing === undefined) log.fatal(`this node takes no part any more: ${error.message}`)
+    else {
+      log.error(`this node takes no part in its cluster for now: ${passing}`)
+      this.#comeBackSoon()
+    }
+  }
+
+  #comeBackSoon(): void {
+    const { folder, log } = this.#options
+    const { state, serving, openGroup } = this.#parts
+    const tryIt = async (): Promise<void> => {
+      if (state.isClosing || this.failure === undefined) return
+      const { bavail, bsize } = await statfs(folder)
+      if (bavail * bsize < ROOM_BYTES) return this.#comeBackSoon()
+      await syncStore(state.engine)
+      await serving.close()
+      await openGroup()
+      log.warn('this node takes part in its cluster again')
+      void serving.reopen()
+    }
+    // The store has logged why it still refuses.
+    setTimeout(() => void serving.inTurn(tryIt, () => this.#comeBackSoon()), LOOK_MS).unref()
+  }
+
+  // ── Another history ────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** By force: this node's log is the one that counts. */
+  promote(promotion: number): void {
+    const { roster, serving, openGroup } = this.#parts
+    const agreed = agreementBytes({ ...roster.agreement, inStep: [], promotion })
+    this.#orExit('this node could not be made the primary: start it again', async () => {
+      await sleep(FAREWELL_MS)
+      await serving.close()
+      await roster.group.promote(agreed)
+      await openGroup()
+      roster.group.campaign()
+      await roster.group.readBarrier()
+    })
+    void serving.reopen()
+  }
+
+  /** Another node was made the primary by force. What a witness has then belongs to a history that has ended. */
+  metPromotion(promotion: number, from: NodeId): void {
+    const { state, roster } = this.#parts
+    if (state.identity.isWitness !== true) {
+      this.setAside(from)
+      return
+    }
+    const { contacts, members } = roster.group
+    const data = contactsBytes(new Map([...contacts, [CLUSTER, agreementBytes({ ...roster.agreement, promotion })]]))
+    this.#beginWitnessAnew({ index: 0, term: 0, members, data })
+  }
+
+  /** Another node has become the primary, by force or with async. This one may have answered what the others have never heard of. */
+  setAside(from: NodeId): void {
+    const name = `${ASIDE}${new Date().toISOString().replaceAll(/[:.]/g, '-')}`
+    const { folder } = this.#options
+    this.copyAnew(from, `its old store is in ${folder}/${name}, to look up what was lost: alopex-server --data`, name)
+  }
+
+  /** In the background: this node follows again. */
+  tellLost(): void {
+    const { folder, name, log, openEngine } = this.#options
+    const { state, roster } = this.#parts
+    this.reported = this.reported
+      .then(async () => {
+        for (const aside of unreported(folder)) {
+          const path = join(folder, aside)
+          const engine = openEngine(path)
+          const own = EntryStore.open(state.engine, roster.group.applied)!
+          const count = await reportLost(state.identity.name || name, path, engine, state.engine, own).finally(() =>
+            engine.close(),
+          )
+          if (count === 0) log.info('nothing is lost that this node had answered as the primary')
+          else log.warn(`${count} changes that this node had made as the primary are lost: alopex-cli replication lost`)
+        }
+      })
+      .catch((error: unknown) => log.error({ err: error }, 'could not find out what was lost'))
+  }
+
+  // ── Copies, in place of what this node has ─────────────────────────────────────────────────────────────────────
+
+  /** The leader does not keep what this node lacks. */
+  copyNeeded(from: NodeId, snapshot: Snapshot): void {
+    const { state, roster } = this.#parts
+    if (state.identity.isWitness === true) this.#beginWitnessAnew(snapshot)
+    else if (roster.group.isAhead) this.setAside(from)
+    else if (roster.ranges?.fetchSystem(from) !== true) this.copyAnew(from)
+  }
+
+  copyAnew(from: NodeId | undefined, why = 'it lacks too much of the log', asideIn?: string): void {
+    const { state, roster, serving, openGroup } = this.#parts
+    if (state.isCopying || state.isClosing) return
+    const primary = from === undefined ? undefined : roster.contacts().get(from)
+    // A witness that leads has nothing to copy: another node has to come back, or a person to decide.
+    if (primary === undefined || primary.isWitness === true) return
+    state.isCopying = true
+    const { folder, log, openEngine } = this.#options
+    log.warn(`this node takes a new copy from ${primary.name}: ${why}`)
+    // Commits that are under way are not to be answered any more.
+    roster.closeGroups()
+    this.#orExit('could not copy the primary: start this node again', async () => {
+      await whileClaimed(folder, async () => {
+        await serving.close()
+        roster.closeGroups()
+        await state.courier?.close()
+        state.courier = undefined
+        await state.engine.close()
+        await this.#copyFrom(primary, asideIn)
+        state.engine = openEngine()
+      })
+      await openGroup()
+      await roster.group.readBarrier()
+      state.isCopying = false
+    })
+    void serving.reopen().then(() => this.tellLost())
+  }
+
+  /** A node of a distributed cluster has got a copy of the system range, and keeps all else. */
+  beginAnew(write: () => Promise<void>): void {
+    const { state, roster, serving, openGroup } = this.#parts
+    if (state.isCopying || state.isClosing) return
+    state.isCopying = true
+    this.#options.log.warn('this node takes a new copy of range 1: it lacks too much of the log')
+    roster.closeGroups()
+    this.#orExit('this node could not follow: start it again', async () => {
+      await serving.close()
+      await write()
+      await openGroup()
+      state.isCopying = false
+    })
+    void serving.reopen()
+  }
+
+  /** It may be opening its database in a new role, or be replaced meanwhile. */
+  async #copyFrom(first: Contact, asideIn: string | undefined): Promise<void> {
+    const { folder } = this.#options
+    for (let tries = 1, primary = first; ; tries++) {
+      try {
+        await copyAnew(addressOf(primary.address), folder, this.#parts.secret, primary.host !== undefined, asideIn)
+        return
+      } catch (error) {
+        if (!(error instanceof ConfigError) || tries === COPY_TRIES) throw error
+        await sleep(LOOK_MS)
+        primary = (await this.#findPrimary()) ?? primary
+      }
+    }
+  }
+
+  /** Without the group, which is closed. */
+  async #findPrimary(): Promise<Contact | undefined> {
+    const { roster, secret } = this.#parts
+    const others = [...roster.contacts()].filter(([node]) => node !== roster.self).map(([, contact]) => contact)
+    const answers = others.map(({ address, host }) => isPrimary(addressOf(address), secret, host !== undefined))
+    return others[(await Promise.all(answers)).indexOf(true)]
+  }
+
+  /** What a witness does in place of a copy. */
+  #beginWitnessAnew(snapshot: Snapshot): void {
+    const { state, roster, openGroup } = this.#parts
+    if (state.isCopying || state.isClosing) return
+    state.isCopying = true
+    roster.closeGroups()
+    this.#orExit('this witness could not follow: start it again', async () => {
+      await beginBehind(state.engine, snapshot)
+      await openGroup()
+      state.isCopying = false
+    })
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * One process has a folder's store open. Others that open the folder are let in by it, over a socket that only exists once
+ * somebody has asked; who may write in the folder may read the store anyway, so nobody is asked for a password. A server cannot be
+ * a visitor: a program that has the store leaves it to the server, and comes back as one.
+ *
+ *     visitors/knock        touched by who wants in
+ *     visitors/door         where the socket is (empty: beside it), told when it listens; what a dead process has left is found shut
+ *     visitors/leave        touched by a server that wants the store
+ *     visitors/stays        why the program does not leave it
+ *     visitors/program      a program has it: as which user, and where it sees it
+ *     visitors/server-PID   a server has it, and will not leave
+ */
+import {
+  type FSWatcher,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  watch,
+  writeFileSync,
+} from 'node:fs'
+import { mkdtemp } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Database } from '../../sql/session/session.ts'
+import { parseHba } from '../auth/hba.ts'
+import { VISITORS } from '../cluster/store/pieces.ts'
+import { StoreLockedError } from '../config/config.ts'
+import type { Log } from '../monitoring/log.ts'
+import { createListener, type Listener } from './listener.ts'
+import { isAnotherProcess } from './processes.ts'
+
+/** Part of a socket's name, as clients want it. */
+export const DOOR_PORT = 5432
+const SOCKET = `.s.PGSQL.${DOOR_PORT}`
+const PATH_BYTES_MAX = 100
+const LOOK_AGAIN_MS = 20
+const ASK_AGAIN_MS = 50
+/** How long a server waits for a program to leave. */
+const LEAVING_MS = 15_000
+const SERVER = 'server-'
+
+const visitorsOf = (store: string): string => join(store, VISITORS)
+const holdsSocket = (folder: string): boolean => Buffer.byteLength(join(folder, SOCKET)) <= PATH_BYTES_MAX
+
+/** A program can only be the guest of a server that has the same. */
+interface Standpoint {
+  readonly user: number | undefined
+  readonly path: string
+  /** Which file systems it sees, where the socket has to lie outside the folder. */
+  readonly mounts: string | undefined
+}
+
+export interface Host {
+  /** Those that were let in are sent away; a statement that runs has so long to finish. */
+  close(graceMs: number): Promise<void>
+}
+
+/** For as long as this process has the store open. `leave`: this is a program, and a server asks for the store, again and again. */
+export function receiveVisitors(store: string, database: Database, log: Log, leave?: () => void): Host {
+  const folder = visitorsOf(store)
+  let listener: Promise<Listener> | undefined
+  let watcher: FSWatcher | undefined
+  const open = (): void => {
+    listener ??= openDoor(folder, database, log)
+    listener.catch((error: Error) => {
+      listener = undefined
+      log.warn(`another process wants into ${store}, and could not be let in: ${error.message}`)
+    })
+  }
+  try {
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
+    mkdirSync(folder, { mode: 0o700 })
+    watcher = watch(folder, { persistent: false }, (_, name) => {
+      if (name === 'knock') open()
+      if (name === 'leave') leave?.()
+    })
+    watcher.on('error', () => {})
+    if (leave === undefined) writeFileSync(join(folder, `${SERVER}${process.pid}`), '')
+    else writeFileSync(join(folder, 'program'), JSON.stringify(standpointAt(store)))
+  } catch (error) {
+    log.info(`other processes cannot be let into ${store}: ${(error as Error).message}`)
+  }
+  return {
+    async close(graceMs) {
+      watcher?.close()
+      const opened = await listener?.catch(() => undefined)
+      await opened?.close(graceMs)
+      // Somebody may knock in the midst of it.
+      rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
+    },
+  }
+}
+
+async function openDoor(folder: string, database: Database, log: Log): Promise<Listener> {
+  const real = realpathSync(folder)
+  const place = holdsSocket(real) ? real : await mkdtemp(join(tmpdir(), 'alopex-'))
+  const hba = parseHba('local all all trust', folder)
+  const listener = createListener({ database, log, hba, isBackground: true })
+  await listener.listen({ path: join(place, SOCKET) })
+  try {
+    writeFileSync(join(folder, 'door'), place)
+  } catch (error) {
+    // On a full disk: the file is there and empty, which says the same.
+    if (place === real) return listener
+    await listener.close(0)
+    throw error
+  }
+  return listener
+}
+
+/** The folder of a socket on which the process that has the store open answers; undefined when none does within `patienceMs`. */
+export async function visit(store: string, patienceMs: number): Promise<string | undefined> {
+  const folder = visitorsOf(store)
+  for (let waited = 0; ; waited += LOOK_AGAIN_MS) {
+    const place = await openedDoor(folder)
+    if (place !== undefined || waited >= patienceMs) return place
+    ifThere(() => writeFileSync(join(folder, 'knock'), ''))
+    await sleep(LOOK_AGAIN_MS)
+  }
+}
+
+/** For a server: `open`, and again while a program that has the store is asked to leave it. */
+export async function takeOver<T>(store: string, log: Log, open: () => Promise<T>): Promise<T> {
+  const folder = visitorsOf(store)
+  const read = (name: string): string | undefined => ifThere(() => readFileSync(join(folder, name), 'utf8'))
+  let hasAsked = false
+  for (let end: number | undefined; ; await sleep(ASK_AGAIN_MS)) {
+    try {
+      return await open()
+    } catch (error) {
+      if (!(error instanceof StoreLockedError) || hasServer(folder)) throw error
+      const refusal = (why: string): Error => new StoreLockedError(`${error.message}, which does not let go${why}`)
+      end ??= performance.now() + LEAVING_MS
+      if (performance.now() > end) throw refusal('')
+      const program = read('program')
+      // It is still opening the store, or closing it.
+      if (!program) continue
+      const reason = difference(JSON.parse(program) as Standpoint, standpointAt(store)) ?? (hasAsked && read('stays'))
+      if (reason) throw refusal(`: ${reason}`)
+      if (!hasAsked) {
+        log.info(`${error.message}: asking it to leave the store to this server`)
+        rmSync(join(folder, 'stays'), { force: true })
+      }
+      hasAsked = true
+      ifThere(() => writeFileSync(join(folder, 'leave'), ''))
+    }
+  }
+}
+
+/** For a program: the server that has asked for the store gives up, with this reason. */
+export function decline(store: string, reason: string): void {
+  ifThere(() => writeFileSync(join(visitorsOf(store), 'stays'), reason))
+}
+
+function standpointAt(store: string): Standpoint {
+  const path = realpathSync(store)
+  const mounts = holdsSocket(visitorsOf(path)) ? undefined : ifThere(() => readlinkSync('/proc/self/ns/mnt'))
+  return { user: process.geteuid?.(), path, mounts }
+}
+
+function difference(program: Standpoint, server: Standpoint): string | undefined {
+  if (program.user !== server.user) return `it is run by another user (${program.user})`
+  if (program.path !== server.path) return `it sees the folder under another path (${program.path})`
+  return program.mounts === server.mounts ? undefined : 'it sees other file systems than this server'
+}
+
+function hasServer(folder: string): boolean {
+  const name = ifThere(() => readdirSync(folder))?.find((each) => each.startsWith(SERVER))
+  return isAnotherProcess(Number(name?.slice(SERVER.length)))
+}
+
+/** Who has the store may not have come so far, or have just ended. */
+function ifThere<T>(use: () => T): T | undefined {
+  try {
+    return use()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw error
+  }
+}
+
+async function openedDoor(folder: string): Promise<string | undefined> {
+  const told = ifThere(() => readFileSync(join(folder, 'door'), 'utf8'))
+  if (told === undefined) return undefined
+  const place = told === '' ? folder : told
+  return await new Promise((resolve) => {
+    const probe = connect({ path: join(place, SOCKET) })
+    probe.once('error', () => resolve(undefined))
+    probe.once('connect', () => {
+      probe.destroy()
+      resolve(place)
+    })
+  })
+}

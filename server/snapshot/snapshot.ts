@@ -1,0 +1,254 @@
+/**
+ * Makes a snapshot file of a data folder that nobody else needs: what is not wanted is dropped there first, then all that is left is
+ * written in the order of its keys. Such a file may be put on a web site, so passwords and old versions stay out of it.
+ */
+
+import { open } from 'node:fs/promises'
+import { crc32, deflateRawSync } from 'node:zlib'
+import type { Engine } from '../../storage/engine/engine.ts'
+import { nextRow, rowKey, rowValue } from '../../storage/engine/page.ts'
+import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
+import { SnapshotWriter } from '../../storage/engine/snapshot-file.ts'
+import { type Key, rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { PREPARED, prefixSpan, VERSIONED_SPANS } from '../../storage/keys/map.ts'
+import { removalsOf } from '../../storage/kv/vacuum.ts'
+import { clockMark } from '../../storage/range/range.ts'
+import { Config } from '../library/config.ts'
+import { Database } from '../library/database.ts'
+import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../maintenance-database.ts'
+import { type Progress, QUIET } from '../transfer/progress.ts'
+import { dividedIndexes, type Instead } from './snapshot-cells.ts'
+
+export interface SnapshotChoice {
+  readonly database: string
+  /** As `name`, `schema.name`, with * for any letters; none: all. */
+  readonly tables: readonly string[]
+}
+
+const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
+
+/** The folder's store is a copy: it is changed. */
+export async function writeSnapshot(
+  folder: string,
+  file: string,
+  choice: SnapshotChoice,
+  progress: Progress = QUIET,
+): Promise<{ readonly bytes: number; readonly tables: number }> {
+  progress.begin('writing the snapshot')
+  await forgetPrepared(folder)
+  const tables = await keepOnly(folder, choice)
+  return { tables, bytes: await writeStore(folder, file, progress) }
+}
+
+/** Transactions that were prepared and never ended have written nothing that counts, and their locks would be in the way. */
+async function forgetPrepared(folder: string): Promise<void> {
+  const engine = openRocksEngine({ path: folder })
+  try {
+    const batch = engine.createBatch()
+    batch.purgeRange(PREPARED.from, PREPARED.to)
+    await engine.write(batch, 'synced')
+  } finally {
+    await engine.close()
+  }
+}
+
+/** The copy is changed whatever its databases have set, and without firing their triggers. */
+const UNHINDERED = `set default_transaction_read_only = off; set statement_timeout = 0;
+  set session_replication_role = replica`
+
+/** Other databases, and passwords. The session is in `home`, which cannot be dropped. */
+async function dropOthers(folder: string, home: string, database: string): Promise<void> {
+  const others = await Database.open(Config.default().path(folder).database(home).sessions(1))
+  try {
+    await others.execute(UNHINDERED)
+    const all = await others.query<{ datname: string }>('select datname from pg_database where not datistemplate')
+    if (!all.some(({ datname }) => datname === database)) throw new Error(`database "${database}" does not exist`)
+    for (const { datname } of all)
+      if (datname !== database && datname !== home) await others.execute(`drop database ${identifier(datname)}`)
+    if (home === MAINTENANCE_DATABASE && database !== home) {
+      await dropSchemas(others)
+      await dropLargeObjects(others)
+      await forgetConnections(others)
+    }
+    for (const { rolname } of await others.query<{ rolname: string }>(
+      'select rolname from pg_authid where rolpassword is not null',
+    ))
+      await others.execute(`alter role ${identifier(rolname)} password null`)
+  } finally {
+    await others.close()
+  }
+}
+
+async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
+  await inMaintenanceDatabase((home) => dropOthers(folder, home, database))
+  const chosen = await Database.open(Config.default().path(folder).database(database).sessions(1))
+  try {
+    await chosen.execute(UNHINDERED)
+    await forgetConnections(chosen)
+    const kept = await dropTables(chosen, tables)
+    await forgetRemains(chosen)
+    return kept
+  } finally {
+    await chosen.close()
+  }
+}
+
+/** Rows still hold the values of dropped columns, and statistics those of deleted rows. */
+async function forgetRemains(database: Database): Promise<void> {
+  const tables = await database.query<{ name: string }>(
+    `select distinct coalesce(pg_partition_root(c.oid), c.oid::regclass)::text as name
+     from pg_attribute join pg_class c on c.oid = attrelid where attisdropped and relkind = 'r' and reloftype = 0`,
+  )
+  for (const { name } of tables) await rewriteRows(database, name)
+  await database.execute('analyze')
+}
+
+/** By a volatile default; by an update where that is refused because a column has the table's row type. */
+async function rewriteRows(database: Database, table: string): Promise<void> {
+  try {
+    // In a transaction, so that an error does not cost the session and its settings.
+    await database.transaction((transaction) =>
+      transaction.execute(`alter table ${table} add column alopex_rewriting boolean default nullif(random() < 0, false);
+        alter table ${table} drop column alopex_rewriting`),
+    )
+  } catch (error) {
+    if ((error as { code?: string }).code !== '0A000') throw error
+    await database.execute(`alter table ${table} add column alopex_rewriting boolean;
+      update ${table} set alopex_rewriting = null;
+      alter table ${table} drop column alopex_rewriting`)
+  }
+}
+
+/** User mappings hold passwords, and servers addresses. The servers stay: materialized views may depend on them. */
+async function forgetConnections(database: Database): Promise<void> {
+  const statements = await database.query<{ text: string }>(
+    `select format('drop user mapping for %I server %I', usename, srvname) as text from pg_user_mappings
+     union all select format('alter server %I options (drop %I)', srvname, option_name)
+     from pg_foreign_server, pg_options_to_table(srvoptions)`,
+  )
+  for (const { text } of statements) await database.execute(text)
+}
+
+const dropLargeObjects = (database: Database): Promise<unknown> =>
+  database.query('select lo_unlink(oid) from pg_largeobject_metadata')
+
+async function dropSchemas(database: Database): Promise<void> {
+  const schemas = await database.query<{ nspname: string }>(
+    "select nspname from pg_namespace where nspname !~ '^pg_' and nspname <> 'information_schema'",
+  )
+  for (const { nspname } of schemas) await database.execute(`drop schema ${identifier(nspname)} cascade`)
+}
+
+interface Table {
+  readonly oid: number
+  readonly schema: string
+  readonly name: string
+  readonly kind: string
+}
+
+/** Gives the number of tables that stay. */
+async function dropTables(database: Database, patterns: readonly string[]): Promise<number> {
+  const all = await database.query<Table>(
+    `select c.oid, n.nspname as schema, c.relname as name, c.relkind as kind from pg_class c join pg_namespace n on n.oid = c.relnamespace
+     where c.relkind in ('r', 'p', 'm') and n.nspname !~ '^pg_' and n.nspname <> 'information_schema'`,
+  )
+  if (patterns.length === 0) return all.length
+  // They belong to no table: as pg_dump --table, which leaves them out.
+  await dropLargeObjects(database)
+  const wanted = patterns.map((pattern) => ({ pattern, matches: matcher(pattern) }))
+  for (const { pattern, matches } of wanted) if (!all.some(matches)) throw new Error(`no table is called ${pattern}`)
+  const kept = await keepFamilies(
+    database,
+    all.filter((table) => wanted.some(({ matches }) => matches(table))),
+  )
+  for (const { schema, name, kind } of all.filter(({ oid }) => !kept.has(oid))) {
+    const what = kind === 'm' ? 'materialized view' : 'table'
+    await database.execute(`drop ${what} if exists ${identifier(schema)}.${identifier(name)} cascade`)
+  }
+  return kept.size
+}
+
+/** A table's rows include its partitions' and heirs', which stay with it. One that stays without its parent is cut loose. */
+async function keepFamilies(database: Database, chosen: readonly Table[]): Promise<ReadonlySet<number>> {
+  const links = await database.query<{ child: number; parent: number; cut: string }>(
+    `select inhrelid as child, inhparent as parent, format(
+       case when relispartition then 'alter table %2$s detach partition %1$s' else 'alter table %s no inherit %s' end,
+       inhrelid::regclass, inhparent::regclass) as cut
+     from pg_inherits join pg_class c on c.oid = inhrelid`,
+  )
+  const kept = new Set(chosen.map(({ oid }) => oid))
+  for (const oid of kept) for (const { child, parent } of links) if (parent === oid) kept.add(child)
+  for (const { child, parent, cut } of links) if (kept.has(child) && !kept.has(parent)) await database.execute(cut)
+  return kept
+}
+
+function matcher(pattern: string): (table: { readonly schema: string; readonly name: string }) => boolean {
+  const expression = new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 's')
+  return ({ schema, name }) => expression.test(name) || expression.test(`${schema}.${name}`)
+}
+const escaped = (text: string): string => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+
+const NEWEST = timestamp(Number.MAX_SAFE_INTEGER)
+const PAGE_ROWS = 1024
+/** In the order of keys: a range's state, descriptors, sequences, statistics, rows. */
+const RAW_SPACES = ['\x02', '\x04'] as Key[]
+
+async function writeStore(folder: string, file: string, progress: Progress): Promise<number> {
+  const engine = openRocksEngine({ path: folder })
+  const handle = await open(file, 'w')
+  let bytes = 0
+  try {
+    const write = async (piece: Uint8Array): Promise<void> => {
+      for (let at = 0; at < piece.length; ) at += (await handle.write(piece, at)).bytesWritten
+      bytes += piece.length
+      progress.add(piece.length)
+    }
+    const instead = await dividedIndexes(engine)
+    const newest = clockMark(engine, rangeId(1))
+    const writer = new SnapshotWriter({ deflate: (piece) => deflateRawSync(piece, { level: 9 }), crc32 }, newest, write)
+    for (const [key, value] of rowsInOrder(engine, instead)) await writer.add(key, value)
+    await writer.finish()
+    await handle.sync()
+  } finally {
+    await handle.close()
+    await engine.close()
+  }
+  return bytes
+}
+
+const byStart = (a: { readonly from: Key }, b: { readonly from: Key }): number => (a.from < b.from ? -1 : 1)
+
+/** All that the file holds, in the order of keys. */
+function* rowsInOrder(engine: Engine, instead: readonly Instead[]): Iterable<readonly [Key, Uint8Array]> {
+  const gone = [...removalsOf(engine, NEWEST)].map(({ span }) => span)
+  const isGone = (key: Key): boolean => gone.some(({ from, to }) => key >= from && key < to)
+  const others = [...instead].sort((a, b) => byStart(a.span, b.span))
+  for (const span of [...RAW_SPACES.map(prefixSpan), ...VERSIONED_SPANS].sort(byStart)) {
+    if (RAW_SPACES.includes(span.from)) {
+      yield* engine.scanRaw('state', span.from, span.to)
+      continue
+    }
+    let { from } = span
+    for (const other of others.filter((each) => each.span.from >= span.from && each.span.from < span.to)) {
+      yield* storedRows(engine, from, other.span.from, isGone)
+      yield* other.rows()
+      from = other.span.to
+    }
+    yield* storedRows(engine, from, span.to, isGone)
+  }
+}
+
+function* storedRows(
+  engine: Engine,
+  from: Key,
+  to: Key,
+  isGone: (key: Key) => boolean,
+): Iterable<readonly [Key, Uint8Array]> {
+  const scanner = engine.scan({ from, to, at: NEWEST })
+  for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS))
+    for (let at = 0; at < page.bytes; at = nextRow(page.buffer, at)) {
+      const key = rowKey(page.buffer, at)
+      if (!isGone(key)) yield [key, rowValue(page.buffer, at)]
+    }
+  scanner.close()
+}

@@ -1,0 +1,159 @@
+/**
+ * A change of an automatically updatable view, written as one of what the view reads, so that the rules there see it.
+ *
+ *     view v = select id as k from t where id > 0
+ *     delete from v where k = 5    →    delete from t "*base*" where id > 0 and id = 5
+ */
+import type { InsertStmt, Node, UpdateStmt } from '@pgsql/types'
+import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import type { Expression } from '../../plan/expression.ts'
+import { NO_RELATION, type Query } from '../../plan/query.ts'
+import { replaceVars } from '../../plan/walk.ts'
+import { notSupported } from '../../types/error.ts'
+import type { BindContext } from '../context.ts'
+import { bindExpression, starOf } from '../expression/expression.ts'
+import { namesOf } from '../expression/typename.ts'
+import { type Item, raise, type Scope } from '../scope.ts'
+import { columnName, viewQuery } from '../select/select.ts'
+import { itself } from './rule-context.ts'
+import { baseColumn, baseOf, checkOption, hasInstead, rulesOf } from './updatable.ts'
+import { relationOf } from './view-options.ts'
+
+type Event = RuleRow['event']
+type Body = InsertStmt & UpdateStmt & { usingClause?: Node[] }
+
+const BASE = '*base*'
+
+function below(b: BindContext, view: RelationRow): RelationRow | undefined {
+  if (view.kind !== 'v' || view.view === undefined || !('query' in view.view)) return undefined
+  const base = baseOf(view.view.query)
+  return base && b.catalog.relation(relationOf(base.relation)!)
+}
+
+export function hasRulesBeneath(b: BindContext, view: RelationRow, event: Event): boolean {
+  const base = hasInstead(view, event) ? undefined : below(b, view)
+  return base !== undefined && (rulesOf(base, event).length > 0 || hasRulesBeneath(b, base, event))
+}
+
+/** A row under a name, whose columns are expressions. */
+export const standIn = (alias: string, row: RelationRow, values: readonly Expression[]): Item => ({
+  alias,
+  schema: undefined,
+  relation: NO_RELATION,
+  columns: row.columns.filter((each) => !each.dropped).map(({ name }, i) => ({ name, expression: values[i]! })),
+  rowType: row.rowType,
+  hidden: new Set(),
+  qualified: true,
+  unqualified: true,
+  lateralOnly: false,
+  lateralOk: true,
+})
+
+export function withItems<T>(scope: Scope, items: Item[], work: () => T): T {
+  const before = scope.items
+  scope.items = items
+  try {
+    return work()
+  } finally {
+    scope.items = before
+  }
+}
+
+/** A RETURNING list with the row's `*` written out, each value passed through `wrap`. */
+export function returnedBy(list: readonly Node[], alias: string, row: RelationRow, wrap: (val: Node) => Node): Node[] {
+  return list.flatMap((each): Node[] => {
+    if (!('ResTarget' in each)) return [each]
+    const val = each.ResTarget.val!
+    if (starOf(val) === undefined)
+      return [{ ResTarget: { name: each.ResTarget.name ?? columnName(val), val: wrap(val) } }]
+    const path = 'ColumnRef' in val ? namesOf(val.ColumnRef.fields?.slice(0, -1)) : undefined
+    if (path === undefined || (path.at(-1) ?? alias) !== alias)
+      throw notSupported('RETURNING all columns of another row than the changed one, where rules apply')
+    return row.columns
+      .filter(({ dropped }) => !dropped)
+      .map(({ name }) => {
+        const fields = [alias, name].map((sval) => ({ String: { sval } }))
+        return { ResTarget: { name, val: wrap({ ColumnRef: { fields } }) } }
+      })
+  })
+}
+
+/** `bound`: the statement as it is without rules. */
+export function movedBeneath(b: BindContext, view: RelationRow, event: Event, body: Body, bound: Query): Body {
+  const base = below(b, view)!
+  const refuse = (what: string) => notSupported(`${what} through view "${view.name}" where there are rules beneath it`)
+  if (body.onConflictClause !== undefined) throw refuse('ON CONFLICT')
+  if (event !== 'delete' && checkOption(view) !== undefined) throw refuse('a change WITH CHECK OPTION')
+  if (event !== 'delete' && view.columns.some((each) => each.default !== undefined))
+    throw refuse("a change with the view's own defaults")
+  if (base.rowSecurity !== undefined) throw refuse('a change under row-level security')
+  if (body.whereClause !== undefined && 'CurrentOfExpr' in body.whereClause) throw refuse('WHERE CURRENT OF')
+  const source = viewQuery(b, view)
+  const { at, relation } = baseOf(source)!
+  const alias = body.relation!.alias?.aliasname ?? body.relation!.relname!
+  const schema = body.relation!.alias === undefined ? b.catalog.namespace(view.namespace)?.name : undefined
+
+  const over = (item: Item, e: Expression): Expression =>
+    replaceVars(e, (each, column) => {
+      if (each !== at) return undefined
+      const found = item.columns.find(({ name }) => name === base.columns[column - 1]?.name)
+      if (found === undefined) throw refuse('a change of a view of system columns or whole rows')
+      return found.expression
+    })
+  const seen = (node: Node): Node =>
+    itself((context, scope) => {
+      const { holder, item } = findBase(scope)
+      const values = source.targets.filter(({ junk }) => !junk).map(({ expression }) => over(item, expression))
+      const items = holder.items.map((each) => (each === item ? { ...standIn(alias, view, values), schema } : each))
+      return withItems(holder, items, () => bindExpression(context, scope, node))
+    })
+  const baseName = (name: string | undefined): string => {
+    const { number } = view.columns.find((each) => each.name === name)!
+    return base.columns[(baseColumn(source, number) as number) - 1]!.name
+  }
+  const renamed = (node: Node): Node => {
+    if (!('ResTarget' in node)) return node
+    const { name, val, indirection = [] } = node.ResTarget
+    if (indirection.length > 0 || (val !== undefined && 'MultiAssignRef' in val))
+      throw refuse('a change of parts of columns, or of several together,')
+    const value = val === undefined ? {} : { val: 'SetToDefault' in val ? val : seen(val) }
+    return { ResTarget: { name: baseName(name), ...value } }
+  }
+
+  const moved: Body = {
+    ...body,
+    relation: {
+      schemaname: b.catalog.namespace(base.namespace)!.name,
+      relname: base.name,
+      inh: relation.kind !== 'table' || !relation.only,
+      alias: { aliasname: BASE },
+    },
+  }
+  const returning = body.returningClause?.exprs ?? []
+  if (returning.length > 0) {
+    const exprs = returnedBy(returning, alias, view, seen)
+    if (exprs.length !== bound.modify!.returning.length) throw refuse('RETURNING * of several tables')
+    moved.returningClause = { exprs }
+  }
+  if (event === 'insert') {
+    const first = view.columns.slice(0, bound.modify!.insertColumns.length)
+    const listed = body.cols?.length ? body.cols : first.map(({ name }): Node => ({ ResTarget: { name } }))
+    return { ...moved, cols: listed.map(renamed) }
+  }
+  if (event === 'update') moved.targetList = body.targetList!.map(renamed)
+  const args = body.whereClause === undefined ? [] : [seen(body.whereClause)]
+  if (source.where !== undefined)
+    args.unshift(
+      itself((_, scope) => {
+        const { item, level } = findBase(scope)
+        return raise(over(item, source.where!), level)
+      }),
+    )
+  if (args.length > 0) moved.whereClause = args.length === 1 ? args[0]! : { BoolExpr: { boolop: 'AND_EXPR', args } }
+  return moved
+}
+
+function findBase(scope: Scope, level = 0): { readonly holder: Scope; readonly item: Item; readonly level: number } {
+  const item = scope.items.find(({ alias }) => alias === BASE)
+  return item === undefined ? findBase(scope.parent!, level + 1) : { holder: scope, item, level }
+}

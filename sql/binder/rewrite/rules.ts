@@ -1,0 +1,565 @@
+/**
+ * Rules (CREATE RULE): what else, or instead, an INSERT, UPDATE or DELETE does. The statement is written out before it is bound, its
+ * rules' actions beside it in one WITH:
+ *
+ *     rule     on update to t where new.a > 1 do also insert into log values (old.a, new.a)
+ *     update t set a = 2 where id = 5
+ *     →   with "*rule 1*" as (insert into log select e."old.a", e."new.a"
+ *                             from (select t.a as "old.a", 2 as "new.a" from t where id = 5) e where e."new.a" > 1)
+ *         update t set a = 2 where id = 5
+ *
+ * They run one after the other (executor/with.ts), and what a value is computed from is computed for each action that names it, as in
+ * PostgreSQL (manual, chapter 41).
+ */
+import type {
+  DeleteStmt,
+  InsertStmt,
+  Node,
+  NotifyStmt,
+  RangeVar,
+  ResTarget,
+  SelectStmt,
+  UpdateStmt,
+} from '@pgsql/types'
+import type { ColumnRow, RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import { triggerCondition } from '../../catalog/print/trigger-text.ts'
+import { parse } from '../../parser/parser.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { Query } from '../../plan/query.ts'
+import { notSupported, sqlError } from '../../types/error.ts'
+import { OID, PG_CATALOG } from '../../types/oids.ts'
+import { type BindContext, errorAt, findRelation } from '../context.ts'
+import { bindExpression, bindWithStars, starOf } from '../expression/expression.ts'
+import { stringOf } from '../expression/typename.ts'
+import type { Scope } from '../scope.ts'
+import { bindQuery } from '../select/select.ts'
+import type { RuleAction } from '../select/with.ts'
+import { checkedApart, itself, ownersContext, ownQuery, unchecked } from './rule-context.ts'
+import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withItems } from './rules-beneath.ts'
+import { rulesOf } from './updatable.ts'
+
+type Event = RuleRow['event']
+type Change = { readonly event: Event; readonly body: InsertStmt | UpdateStmt | DeleteStmt }
+/** How a value is put into a column, or the column's default: `assignTo`. */
+export type Assign = (b: BindContext, scope: Scope, column: ColumnRow, value: Node | undefined) => Expression
+
+export interface RuleBinders {
+  readonly assign: Assign
+  /** Binds a statement as if there were no rules. */
+  readonly plain: (b: BindContext, parent: Scope | undefined, node: Node) => Query
+}
+
+/** An action, with the statement's rows in it. */
+interface Made {
+  readonly node: Node
+  readonly context: BindContext
+  readonly instead: boolean
+  readonly isShown: boolean
+  readonly returning: readonly Node[]
+}
+
+const EVENT = '*event*'
+const ACTION = '*action*'
+const GIVEN = '*given*'
+
+/** Statements whose rules are written out already. */
+const written = new WeakSet<object>()
+/** Rules that are being written out, within one another. */
+const active: string[] = []
+
+function changeOf(node: Node): Change | undefined {
+  if ('InsertStmt' in node) return { event: 'insert', body: node.InsertStmt }
+  if ('UpdateStmt' in node) return { event: 'update', body: node.UpdateStmt }
+  return 'DeleteStmt' in node ? { event: 'delete', body: node.DeleteStmt } : undefined
+}
+
+/** The statement as rules make it; undefined: it meets none. */
+export function withRules(
+  b: BindContext,
+  parent: Scope | undefined,
+  node: Node,
+  { assign, plain }: RuleBinders,
+): Query | undefined {
+  const change = changeOf(node)
+  if (change === undefined || b.mentions !== undefined) return undefined
+  const { event, body } = change
+  const table = findRelation(b, body.relation!.schemaname, body.relation!.relname!)
+  if (table === undefined) return undefined
+  const rules = written.has(body) ? [] : rulesOf(table, event)
+  if (rules.length === 0 && !hasRulesBeneath(b, table, event)) return undefined
+  if (rules.length > 0 && (body as InsertStmt).onConflictClause !== undefined)
+    throw sqlError('0A000', 'INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules')
+  const wanted = b.viewAccesses.length
+  const asWritten = checkedApart(b, (own) => plain(own, parent, node))
+  const free = unchecked(b)
+  // Where nothing is left to do, no privilege is asked for.
+  const settled = (query: Query): Query => {
+    if (query.command === 'select' && query.ctes.length === 0) b.viewAccesses.length = wanted
+    return (query.replaces ?? query.command) === event ? query : { ...query, replaces: event }
+  }
+  if (rules.length === 0)
+    return settled(bindQuery(free, parent, tagged(event, movedBeneath(free, table, event, body, asWritten))))
+  const key = `${table.oid} ${event}`
+  if (active.includes(key)) throw sqlError('42P17', `infinite recursion detected in rules for relation "${table.name}"`)
+  active.push(key)
+  try {
+    return settled(rewrite(free, parent, table, change, rules, assign))
+  } finally {
+    active.pop()
+  }
+}
+
+const bindAction = (context: BindContext, parent: Scope | undefined, node: Node): Query =>
+  checkedApart(context, (own) => bindQuery(own, parent, node))
+
+function rewrite(
+  b: BindContext,
+  parent: Scope | undefined,
+  table: RelationRow,
+  change: Change,
+  rules: readonly RuleRow[],
+  assign: Assign,
+): Query {
+  const { event, body } = change
+  const happening = new Happening(b, table, change, assign)
+  const made: Made[] = []
+  const unless: Node[] = []
+  let isReplaced = false
+  for (const rule of rules) {
+    const context = ownersContext(b, table, rule)
+    const condition = conditionOf(b, table, rule)
+    const when = condition && (withOwnersQueries(context, happening.put(condition)) as Node)
+    if (rule.instead && when === undefined) isReplaced = true
+    if (rule.instead && when !== undefined) unless.push(when)
+    for (const action of rule.actions.map(statementOf))
+      made.push({ ...happening.action(action, when), context, instead: rule.instead, isShown: 'SelectStmt' in action })
+  }
+  const returning = body.returningClause?.exprs ?? []
+  const standing = isReplaced ? made.filter((each) => each.instead) : []
+  const giver = returning.length === 0 ? undefined : standing.findLast((each) => each.returning.length > 0)
+  if (isReplaced && returning.length > 0 && giver === undefined)
+    throw sqlError('0A000', `cannot perform ${event.toUpperCase()} RETURNING on relation "${table.name}"`, {
+      hint: `You need an unconditional ON ${event.toUpperCase()} DO INSTEAD rule with a RETURNING clause.`,
+    })
+  // The statement's own count is that of the last action of its kind that stands in its place.
+  const main = (giver === undefined ? standing : [giver]).findLast((each) => changeOf(each.node)?.event === event)
+  const finished = (action: Made, before: readonly Node[] = []): Node => {
+    const inner = changeOf(action.node)
+    if (inner === undefined) return action.node
+    const { returningClause: _, ...rest } = inner.body
+    const shown =
+      action === giver ? { returningClause: { exprs: happening.returned(returning, action.returning) } } : {}
+    const ctes = [...before, ...(rest.withClause?.ctes ?? [])]
+    const isRecursive =
+      rest.withClause?.recursive === true || (before.length > 0 && body.withClause?.recursive === true)
+    return tagged(inner.event, { ...rest, ...shown, ...withOf(ctes, isRecursive) })
+  }
+  // In the order in which PostgreSQL runs them: an INSERT comes before what else it does, UPDATE and DELETE after it.
+  const place = main !== undefined ? made.indexOf(main) : event === 'insert' && !isReplaced ? 0 : made.length
+  const nameOf = (action: Made): string => `*rule ${active.length}.${made.indexOf(action) + 1}*`
+  const actions = made.flatMap((each, i): Node[] => {
+    const action: RuleAction = {
+      ctename: nameOf(each),
+      ctequery: ownQuery((scope) => bindAction(each.context, scope, finished(each))),
+      ctematerialized: 'CTEMaterializeDefault',
+      isFirst: i < place,
+      isShown: each.isShown,
+    }
+    return each === main ? [] : [{ CommonTableExpr: action }]
+  })
+  const own = (body.withClause?.ctes ?? []).map((each): Node => {
+    const cte: RuleAction = { context: b, ...('CommonTableExpr' in each ? each.CommonTableExpr : {}) }
+    return { CommonTableExpr: cte }
+  })
+  if (main !== undefined) return bindAction(main.context, parent, finished(main, [...own, ...actions]))
+  const clause = withOf([...own, ...actions], body.withClause?.recursive === true)
+  if (isReplaced) {
+    const rows: SelectStmt =
+      giver === undefined
+        ? { targetList: [], whereClause: { A_Const: { boolval: { boolval: false } } } }
+        : {
+            targetList: [target(star(nameOf(giver)))],
+            fromClause: [{ RangeVar: { relname: nameOf(giver), inh: true } }],
+          }
+    return bindQuery(b, parent, { SelectStmt: { ...plainSelect, ...clause, ...rows } })
+  }
+  const kept = { ...happening.own(unless), ...clause }
+  written.add(kept)
+  return bindQuery(b, parent, tagged(event, kept))
+}
+
+const withOf = (ctes: Node[], recursive: boolean) => (ctes.length === 0 ? {} : { withClause: { ctes, recursive } })
+const tagged = (event: Event, body: Change['body']): Node => ({ [TAGS[event]]: body }) as unknown as Node
+
+const TAGS = { insert: 'InsertStmt', update: 'UpdateStmt', delete: 'DeleteStmt' } as const
+const plainSelect = { limitOption: 'LIMIT_OPTION_DEFAULT', op: 'SETOP_NONE' } as const satisfies SelectStmt
+
+const texts = new Map<string, Node>()
+const TEXTS_MAX = 1000
+function statementOf(text: string): Node {
+  let node = texts.get(text)
+  if (node === undefined) {
+    const parsed = parse(text)
+    if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
+    node = parsed[0]!.node
+    if (texts.size >= TEXTS_MAX) texts.clear()
+    texts.set(text, node)
+  }
+  return node
+}
+
+/** A rule's condition, over OLD and NEW, as a parse tree. */
+function conditionOf(b: BindContext, table: RelationRow, rule: RuleRow): Node | undefined {
+  if (rule.when === undefined) return undefined
+  const text = triggerCondition({ catalog: b.catalog, searchPath: [PG_CATALOG] }, table, rule.when, false)
+  const select = statementOf(`SELECT ${text}`)
+  const target = 'SelectStmt' in select ? select.SelectStmt.targetList?.[0] : undefined
+  return target !== undefined && 'ResTarget' in target ? target.ResTarget.val : undefined
+}
+
+/** Subqueries of a condition are the rule's, also where it comes to stand in the statement itself. They stay to be seen, for `namedIn`. */
+function withOwnersQueries(context: BindContext, tree: unknown): unknown {
+  if (Array.isArray(tree)) return tree.map((each) => withOwnersQueries(context, each))
+  if (typeof tree !== 'object' || tree === null) return tree
+  if ('SelectStmt' in tree) return { ...ownQuery((parent) => bindAction(context, parent, tree as Node)), written: tree }
+  return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, withOwnersQueries(context, value)]))
+}
+
+// ── Parse trees ────────────────────────────────────────────────────────────────────────────────────────────────
+
+const string = (sval: string): Node => ({ String: { sval } })
+const column = (...names: string[]): Node => ({ ColumnRef: { fields: names.map(string) } })
+const target = (val: Node, name?: string): Node => ({ ResTarget: { val, ...(name === undefined ? {} : { name }) } })
+const star = (relation: string): Node => ({ ColumnRef: { fields: [string(relation), { A_Star: {} }] } })
+const both = (conditions: readonly (Node | undefined)[]): { whereClause?: Node } => {
+  const args = conditions.filter((each) => each !== undefined)
+  if (args.length < 2) return args[0] === undefined ? {} : { whereClause: args[0] }
+  return { whereClause: { BoolExpr: { boolop: 'AND_EXPR', args } } }
+}
+function isBareStar(item: Node): boolean {
+  const val = 'ResTarget' in item ? item.ResTarget.val : undefined
+  const fields = val !== undefined && 'ColumnRef' in val ? (val.ColumnRef.fields ?? []) : []
+  return fields.length === 1 && 'A_Star' in fields[0]!
+}
+const isNotTrue = (arg: Node): Node => ({ BooleanTest: { arg, booltesttype: 'IS_NOT_TRUE' } })
+const subselect = (aliasname: string, select: SelectStmt, lateral = false): Node => ({
+  RangeSubselect: {
+    subquery: { SelectStmt: { ...plainSelect, ...select } },
+    alias: { aliasname },
+    lateral,
+  },
+})
+
+/** The columns of the rows that a tree names: `new.a`, `old.a`. */
+function namedIn(tree: unknown, found = new Set<string>()): Set<string> {
+  if (typeof tree !== 'object' || tree === null) return found
+  const [first, second] = 'ColumnRef' in tree ? ((tree.ColumnRef as { fields?: Node[] }).fields ?? []) : []
+  if (stringOf(first) === EVENT) found.add(stringOf(second))
+  for (const value of Object.values(tree)) namedIn(value, found)
+  return found
+}
+/** NOTIFY as a query. It is sent once, also when the statement meets no row. */
+function notifying({ conditionname = '', payload = '' }: NotifyStmt): Node {
+  const args = [conditionname, payload].map((sval): Node => ({ A_Const: { sval: { sval } } }))
+  const call: Node = {
+    FuncCall: { funcname: ['pg_catalog', 'pg_notify'].map(string), args, funcformat: 'COERCE_EXPLICIT_CALL' },
+  }
+  return { SelectStmt: { ...plainSelect, targetList: [target(call)] } }
+}
+const NOTHING: Node = { A_Const: { isnull: true } }
+
+/** One statement as its rules see it: rows with what was there (OLD) and what comes (NEW). */
+class Happening {
+  readonly #b: BindContext
+  readonly #table: RelationRow
+  readonly #change: Change
+  readonly #assign: Assign
+  readonly #columns: readonly ColumnRow[]
+
+  constructor(b: BindContext, table: RelationRow, change: Change, assign: Assign) {
+    this.#b = b
+    this.#table = table
+    this.#change = change
+    this.#assign = assign
+    this.#columns = table.columns.filter((each) => !each.dropped)
+  }
+
+  #assigned(to: ColumnRow, value: Node | undefined): Node {
+    const isDefault = value === undefined || 'SetToDefault' in value
+    return itself((b, scope) => this.#assign(b, scope, to, isDefault ? undefined : value))
+  }
+
+  /** The rows, as an item of FROM. What `reader` does not name is not computed: a default may draw from a sequence. */
+  #rows(reader: unknown): Node {
+    const { event, body } = this.#change
+    const named = namedIn(reader)
+    const select = event === 'insert' ? this.#inserted(body as InsertStmt, named) : this.#changed(true, named)
+    const subquery = ownQuery((parent) => bindQuery(this.#b, parent, { SelectStmt: { ...plainSelect, ...select } }))
+    const names = event === 'insert' ? { colnames: this.#columns.map(({ name }) => string(`new.${name}`)) } : {}
+    return { RangeSubselect: { subquery, alias: { aliasname: EVENT, ...names } } }
+  }
+
+  #inserted({ cols = [], selectStmt }: InsertStmt, named: ReadonlySet<string>): SelectStmt {
+    const names = this.#columns.map(({ name }) => `new.${name}`)
+    const listed = cols.map((each) => {
+      const res: ResTarget = 'ResTarget' in each ? each.ResTarget : {}
+      if ((res.indirection?.length ?? 0) > 0)
+        throw notSupported('an INSERT of parts of columns into a table with rules')
+      const at = this.#columns.findIndex(({ name }) => name === res.name)
+      if (at < 0)
+        throw errorAt(
+          this.#b,
+          '42703',
+          `column "${res.name}" of relation "${this.#table.name}" does not exist`,
+          res.location,
+        )
+      return at
+    })
+    const placeOf = (i: number): number => (listed.length === 0 ? i : listed.indexOf(i))
+    const select = selectStmt !== undefined && 'SelectStmt' in selectStmt ? selectStmt.SelectStmt : undefined
+    const lists =
+      select === undefined ? [[]] : select.valuesLists?.map((each) => ('List' in each ? (each.List.items ?? []) : []))
+    if (lists !== undefined && lists.length > 0) {
+      const valueIn = (list: readonly Node[], each: ColumnRow, i: number): Node => {
+        const given = list[placeOf(i)]
+        // PostgreSQL computes all that is written in a list of several rows.
+        return named.has(names[i]!) || (lists.length > 1 && given !== undefined) ? this.#assigned(each, given) : NOTHING
+      }
+      const items = lists.map(
+        (list): Node => ({ List: { items: this.#columns.map((each, i) => valueIn(list, each, i)) } }),
+      )
+      return { valuesLists: items }
+    }
+    const source = subselect(GIVEN, select!)
+    const targetList = this.#columns.map((each, i) => {
+      const value = itself((b, scope) => {
+        const e = givenColumn(scope, placeOf(i))
+        return this.#assign(b, scope, each, e && itself(() => e))
+      })
+      return target(named.has(names[i]!) ? value : NOTHING, names[i])
+    })
+    return { targetList, fromClause: [source] }
+  }
+
+  /** The rows that UPDATE and DELETE meet; without FROM, the one that is being looked at. */
+  #changed(withFrom: boolean, named: ReadonlySet<string>): SelectStmt {
+    const { event, body } = this.#change
+    const relation = body.relation!
+    const alias = relation.alias?.aliasname ?? relation.relname!
+    const before = this.#columns.map(({ name }) => target(column(alias, name), `old.${name}`))
+    const sources = event === 'update' ? (body as UpdateStmt).fromClause : (body as DeleteStmt).usingClause
+    const where = (body as UpdateStmt).whereClause
+    if (where !== undefined && 'CurrentOfExpr' in where)
+      throw notSupported('WHERE CURRENT OF on a view or table with rules')
+    const from = withFrom ? { fromClause: [{ RangeVar: relation }, ...(sources ?? [])], ...both([where]) } : {}
+    if (event === 'delete') return { targetList: before, ...from }
+    const values = new Map<string, Node | undefined>()
+    for (const each of (body as UpdateStmt).targetList ?? []) {
+      const res: ResTarget = 'ResTarget' in each ? each.ResTarget : {}
+      if ((res.indirection?.length ?? 0) > 0 || (res.val !== undefined && 'MultiAssignRef' in res.val))
+        throw notSupported('an UPDATE of parts of columns, or of several together, in a table with rules')
+      values.set(res.name!, res.val)
+    }
+    const after = this.#columns
+      .filter(({ name }) => named.has(`new.${name}`))
+      .map((each) => {
+        const { name } = each
+        return target(values.has(name) ? this.#assigned(each, values.get(name)) : column(alias, name), `new.${name}`)
+      })
+    return { targetList: [...before, ...after], ...from }
+  }
+
+  /** `OLD.a` and `NEW.a` become columns of the rows. */
+  put<T>(tree: T): T {
+    return this.#replaced(tree) as T
+  }
+  #replaced(tree: unknown): unknown {
+    if (Array.isArray(tree)) return tree.flatMap((each: unknown) => this.#expanded(each) ?? [this.#replaced(each)])
+    if (typeof tree !== 'object' || tree === null) return tree
+    const { name, val } = 'ResTarget' in tree ? (tree.ResTarget as ResTarget) : ({} as ResTarget)
+    const whole = name === undefined ? rowOf(val) : undefined
+    // A column that is OLD or NEW whole is called so.
+    if (whole !== undefined && whole.name === undefined) return target(this.#replaced(val) as Node, whole.of)
+    const row = rowOf(tree)
+    if (row?.name !== undefined) {
+      if (!this.#columns.some(({ name }) => name === row.name))
+        throw sqlError('42703', `column ${row.of}.${row.name} does not exist`)
+      return column(EVENT, `${row.of}.${row.name}`)
+    }
+    if (row !== undefined && !row.isStar)
+      return {
+        TypeCast: {
+          arg: { RowExpr: { args: this.#all(row.of), row_format: 'COERCE_EXPLICIT_CALL' } },
+          typeName: {
+            names: [string(this.#b.catalog.namespace(this.#table.namespace)!.name), string(this.#table.name)],
+            typemod: -1,
+          },
+        },
+      }
+    return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, this.#replaced(value)]))
+  }
+  readonly #all = (of: 'old' | 'new'): Node[] => this.#columns.map(({ name }) => column(EVENT, `${of}.${name}`))
+  /** `NEW.*` in a list. */
+  #expanded(item: unknown): Node[] | undefined {
+    const value =
+      typeof item === 'object' && item !== null && 'ResTarget' in item ? (item.ResTarget as ResTarget).val : undefined
+    const row = rowOf(value ?? item)
+    if (row?.isStar !== true) return undefined
+    return value === undefined ? this.#all(row.of) : this.#all(row.of).map((each) => target(each))
+  }
+
+  /** An action for each row for which `when` holds. */
+  action(statement: Node, when: Node | undefined): { readonly node: Node; readonly returning: readonly Node[] } {
+    const action = this.put(statement)
+    const returning = changeOf(action)?.body.returningClause?.exprs ?? []
+    if ('InsertStmt' in action) return { node: { InsertStmt: this.#insert(action.InsertStmt, when) }, returning }
+    if ('UpdateStmt' in action) {
+      const { fromClause = [], whereClause, ...rest } = action.UpdateStmt
+      const node = { ...rest, fromClause: [this.#rows([action, when]), ...fromClause], ...both([whereClause, when]) }
+      return { node: { UpdateStmt: node }, returning: this.#ofTarget(returning, rest.relation!, fromClause) }
+    }
+    if ('DeleteStmt' in action) {
+      const { usingClause = [], whereClause, ...rest } = action.DeleteStmt
+      const node = { ...rest, usingClause: [this.#rows([action, when]), ...usingClause], ...both([whereClause, when]) }
+      return { node: { DeleteStmt: node }, returning: this.#ofTarget(returning, rest.relation!, usingClause) }
+    }
+    if ('SelectStmt' in action) return { node: { SelectStmt: this.#select(action.SelectStmt, when) }, returning }
+    if ('NotifyStmt' in action) return { node: notifying(action.NotifyStmt), returning }
+    throw notSupported('this action of a rule')
+  }
+
+  #select(select: SelectStmt, when: Node | undefined): SelectStmt {
+    const rows = this.#rows([select, when])
+    // `*` does not mean the statement's rows.
+    if (select.targetList === undefined || select.targetList.some(isBareStar))
+      return {
+        ...plainSelect,
+        targetList: [target(star(ACTION))],
+        fromClause: [rows, subselect(ACTION, select, true)],
+        ...both([when]),
+      }
+    return { ...select, fromClause: [rows, ...(select.fromClause ?? [])], ...both([select.whereClause, when]) }
+  }
+
+  /** `*` means the changed table, not the rows beside it. */
+  #ofTarget(returning: readonly Node[], { alias, relname }: RangeVar, others: readonly Node[]): readonly Node[] {
+    if (others.length > 0) return returning
+    return returning.map((each) => (isBareStar(each) ? target(star(alias?.aliasname ?? relname!)) : each))
+  }
+
+  #insert(node: InsertStmt, when: Node | undefined): InsertStmt {
+    const select =
+      node.selectStmt !== undefined && 'SelectStmt' in node.selectStmt ? node.selectStmt.SelectStmt : undefined
+    const lists = select?.valuesLists ?? []
+    const only = lists.length === 1 && 'List' in lists[0]! ? (lists[0].List.items ?? []) : undefined
+    const source = (targetList: Node[], ...others: Node[]): InsertStmt['selectStmt'] => ({
+      SelectStmt: { ...plainSelect, targetList, fromClause: [this.#rows([node, when]), ...others], ...both([when]) },
+    })
+    if (select === undefined) return { ...node, selectStmt: source([])! }
+    if (only === undefined)
+      return {
+        ...node,
+        selectStmt: source([target(star(ACTION))], subselect(ACTION, this.#withTypedLiterals(node, select), true))!,
+      }
+    // DEFAULT is no value that a SELECT could give: its column is not listed.
+    const isGiven = only.map((each) => !('SetToDefault' in each))
+    const cols = isGiven.includes(false) ? { cols: this.#listed(node).filter((_, i) => isGiven[i]) } : {}
+    return { ...node, ...cols, selectStmt: source(only.filter((_, i) => isGiven[i]).map((each) => target(each)))! }
+  }
+  /** In a subquery a literal would become a text; as INSERT's own it has its column's type. */
+  #withTypedLiterals(node: InsertStmt, select: SelectStmt): SelectStmt {
+    if (select.targetList === undefined) return select
+    const row = findRelation(this.#b, node.relation!.schemaname, node.relation!.relname!)
+    const listed = this.#listed(node).map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
+    const given = select.targetList.map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
+    const firstStar = given.findIndex(({ val }) => starOf(val!) !== undefined)
+    const targetList = given.map(({ val, name }, i) => {
+      const to = row?.columns.find((each) => !each.dropped && each.name === listed[i]?.name)
+      const isPlaced = to !== undefined && listed[i]!.indirection === undefined && (firstStar < 0 || i < firstStar)
+      if (!isPlaced || !('A_Const' in val!)) return select.targetList![i]!
+      const typed = itself((b, scope) => {
+        const e = bindExpression(b, scope, val)
+        return e.type === OID.unknown ? this.#assign(b, scope, to, val) : e
+      })
+      return target(typed, name)
+    })
+    return { ...select, targetList }
+  }
+  #listed({ cols = [], relation }: InsertStmt): Node[] {
+    if (cols.length > 0) return cols
+    const row = findRelation(this.#b, relation!.schemaname, relation!.relname!)
+    return (row?.columns ?? []).filter((each) => !each.dropped).map(({ name }) => ({ ResTarget: { name } }))
+  }
+
+  /** The statement itself, but for rows of which a conditional INSTEAD rule has taken care. */
+  own(unless: readonly Node[]): InsertStmt | UpdateStmt | DeleteStmt {
+    const { event, body } = this.#change
+    if (unless.length === 0) return { ...body }
+    if (event !== 'insert') {
+      const tests = unless.map((when): Node => {
+        const row = subselect(EVENT, this.#changed(false, namedIn(when)))
+        const subquery: SelectStmt = { ...plainSelect, targetList: [target(when)], fromClause: [row] }
+        return isNotTrue({ SubLink: { subLinkType: 'EXPR_SUBLINK', subselect: { SelectStmt: subquery } } })
+      })
+      return { ...body, ...both([(body as UpdateStmt).whereClause, ...tests]) }
+    }
+    const stored = this.#columns.filter((each) => each.generated === undefined)
+    const targetList = stored.map(({ name }) => target(column(EVENT, `new.${name}`)))
+    return {
+      ...body,
+      override: 'OVERRIDING_SYSTEM_VALUE',
+      cols: stored.map(({ name }) => ({ ResTarget: { name } })),
+      selectStmt: {
+        SelectStmt: {
+          ...plainSelect,
+          targetList,
+          fromClause: [this.#rows([targetList, unless])],
+          ...both(unless.map(isNotTrue)),
+        },
+      },
+    }
+  }
+
+  /** The statement's RETURNING, whose columns are what the rule's RETURNING gives. */
+  returned(wanted: readonly Node[], given: readonly Node[]): Node[] {
+    const { relation } = this.#change.body
+    const alias = relation!.alias?.aliasname ?? relation!.relname!
+    const expressions = given.map((each) => ('ResTarget' in each ? each.ResTarget.val! : each))
+    return returnedBy(wanted, alias, this.#table, (val) =>
+      itself((b, scope) => {
+        const values = bindWithStars(b, scope, expressions)
+        if (values.length < this.#columns.length) throw sqlError('42P17', 'RETURNING list has too few entries')
+        const typed = this.#columns.map((each, i) =>
+          this.#assign(
+            b,
+            scope,
+            each,
+            itself(() => values[i]!),
+          ),
+        )
+        // Nothing else of what the action changes is for the statement to see.
+        return withItems(scope, [standIn(alias, this.#table, typed)], () => bindExpression(this.#b, scope, val))
+      }),
+    )
+  }
+}
+
+/** What an INSERT's SELECT gives in this place; undefined: nothing. */
+function givenColumn(scope: Scope, at: number): Expression | undefined {
+  const relation = scope.relations.findIndex(({ alias }) => alias === GIVEN)
+  const found = scope.relations[relation]!.columns[at]
+  if (found === undefined) return undefined
+  return { kind: 'var', level: 0, relation, column: at + 1, type: found.type, typmod: found.typmod }
+}
+
+/** What of OLD or NEW a node names: a column, all of them, or the row. */
+function rowOf(
+  node: unknown,
+): { readonly of: 'old' | 'new'; readonly name: string | undefined; readonly isStar: boolean } | undefined {
+  if (typeof node !== 'object' || node === null || !('ColumnRef' in node)) return undefined
+  const [first, second] = (node.ColumnRef as { fields?: Node[] }).fields ?? []
+  const of = first !== undefined && 'String' in first ? first.String.sval : undefined
+  if (of !== 'old' && of !== 'new') return undefined
+  const name = second !== undefined && 'String' in second ? second.String.sval : undefined
+  return { of, name, isStar: second !== undefined && 'A_Star' in second }
+}

@@ -1,0 +1,91 @@
+/**
+ * Extensions that are scripts, as PostgreSQL's packages bring them: pgTAP, for one. A folder has
+ *
+ *     pgtap.control               default_version = '1.2.0', comment, requires …
+ *     pgtap--1.2.0.sql            makes that version
+ *     pgtap--1.1.0--1.2.0.sql     makes it of an older one
+ *
+ * What needs a library in C is not among them: there is nothing to load it.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { sqlError } from '../../types/error.ts'
+
+export interface ExtensionFiles {
+  readonly name: string
+  readonly version: string
+  readonly comment: string
+  readonly requires: readonly string[]
+  /** Where it has to be; undefined: anywhere. */
+  readonly schema: string | undefined
+  readonly isRelocatable: boolean
+  readonly needsSuperuser: boolean
+  readonly folder: string
+}
+
+const SETTING = /^\s*(\w+)\s*=\s*(?:'((?:[^']|'')*)'|([^\s#]+))/
+
+export function extensionFiles(path: string, name: string): ExtensionFiles | undefined {
+  if (!/^[\w]([\w-]*\w)?$/.test(name) || name.includes('--')) return undefined
+  const folder = path.split(':').find((each) => each !== '' && existsSync(join(each, `${name}.control`)))
+  if (folder === undefined) return undefined
+  const settings = new Map<string, string>()
+  for (const line of readFileSync(join(folder, `${name}.control`), 'utf8').split('\n')) {
+    const [, key, quoted, bare] = SETTING.exec(line) ?? []
+    if (key !== undefined) settings.set(key, quoted?.replaceAll("''", "'") ?? bare ?? '')
+  }
+  const isOn = (key: string): boolean => /^(true|on|yes|1)$/i.test(settings.get(key) ?? '')
+  return {
+    name,
+    version: settings.get('default_version') ?? '',
+    comment: settings.get('comment') ?? '',
+    requires: (settings.get('requires') ?? '').split(',').flatMap((each) => each.trim() || []),
+    schema: settings.get('schema'),
+    isRelocatable: isOn('relocatable'),
+    needsSuperuser: (!settings.has('superuser') || isOn('superuser')) && !isOn('trusted'),
+    folder,
+  }
+}
+
+/** The scripts that lead to a version, in order: the fewest. `from` undefined: nothing is there yet. */
+export function scriptsTo({ name, folder }: ExtensionFiles, from: string | undefined, to: string): readonly string[] {
+  const steps: { readonly file: string; readonly before: string | undefined; readonly after: string }[] = []
+  for (const file of readdirSync(folder)) {
+    if (!file.startsWith(`${name}--`) || !file.endsWith('.sql')) continue
+    const [first, second] = file.slice(name.length + 2, -'.sql'.length).split('--')
+    steps.push({ file, before: second === undefined ? undefined : first, after: second ?? first! })
+  }
+  const ways = new Map<string | undefined, readonly string[]>([[from, []]])
+  for (const [version, way] of ways) {
+    if (version === to) return way.map((file) => readFileSync(join(folder, file), 'utf8'))
+    for (const { file, before, after } of steps)
+      if (before === version && !ways.has(after)) ways.set(after, [...way, file])
+  }
+  throw sqlError(
+    '22023',
+    from === undefined
+      ? `extension "${name}" has no installation script nor update path for version "${to}"`
+      : `extension "${name}" has no update path from version "${from}" to version "${to}"`,
+  )
+}
+
+const LIBRARY = /MODULE_PATHNAME|\$libdir|language\s+'?c'?\b/i
+export const needsLibrary = (scripts: readonly string[]): boolean => scripts.some((script) => LIBRARY.test(script))
+
+/** What the folders have that can be created. */
+export const listedExtensions = (path: string): readonly ExtensionFiles[] =>
+  path
+    .split(':')
+    .filter((folder) => folder !== '' && existsSync(folder))
+    .flatMap((folder) => readdirSync(folder))
+    .flatMap((file) =>
+      file.endsWith('.control') ? (extensionFiles(path, file.slice(0, -'.control'.length)) ?? []) : [],
+    )
+    .filter((files) => {
+      try {
+        return !needsLibrary(scriptsTo(files, undefined, files.version))
+      } catch {
+        // No script for the version that it says: it cannot be created.
+        return false
+      }
+    })

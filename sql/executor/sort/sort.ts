@@ -1,0 +1,257 @@
+/**
+ * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs (sort-runs.ts). With a
+ * limit a heap keeps the best rows (top.ts), and a scan below makes no row whose first key is beyond them. Input that is ordered by leading
+ * keys already is sorted run by run. Many rows whose keys are numbers are packed first (sort-packed.ts).
+ */
+
+import type { Catalog } from '../../catalog/catalog.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
+import type { CompileEnv } from '../env.ts'
+import { compileLimits } from '../limit.ts'
+import { batchBytes } from '../memory/memory.ts'
+import type { BatchReader } from '../memory/spill.ts'
+import {
+  BATCH_ROWS,
+  type Execution,
+  type MutableRow,
+  type Operator,
+  Pause,
+  type RowBatch,
+  SLICE_OVER,
+  type Steps,
+} from '../operator.ts'
+import { compileLateColumns } from '../scan/late-columns.ts'
+import { compileScanLoop, type ScanLoop } from '../scan/scan.ts'
+import { inBatches } from '../simple.ts'
+import { cut, isOrderedByNumber, type RowOrder, rowOrder, type SortColumns, sortColumns } from './order.ts'
+import { compilePackedSort } from './sort-packed.ts'
+import { sortRows } from './sort-rows.ts'
+import { moveBack, Runs } from './sort-runs.ts'
+import { Top, writeCandidate } from './top.ts'
+
+type SortPlan = Extract<Plan, { kind: 'sort' }>
+
+/** A limit up to this many rows is kept in a heap. */
+const HEAP_MAX = 100_000
+
+export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
+  const input = env.compilePlan(plan.input, {
+    ...env,
+    isDrained: true,
+    ...(plan.presorted === 0 ? { gathered: plan.input } : {}),
+  })
+  const keys = sortColumns(plan.keys, plan.input.columns.length, env)
+  const order = rowOrder(env.catalog, keys.columns)
+  const limits = compileLimits(plan.limit, plan.offset, env)
+  const limited = plan.limit !== undefined
+  const scanTop = limited && plan.presorted === 0 ? compileScanTop(plan, env) : undefined
+  const lateTop = scanTop && compileLateTop(plan, env)
+  const packed = compilePackedSort(keys)
+  /** For rows that have their computed keys already. */
+  const extended: SortColumns = { ...keys, extend: () => () => undefined }
+  const note = (x: Execution, method: string) => {
+    const instrument = x.instruments?.get(plan)
+    if (instrument !== undefined) instrument.extra['Sort Method'] = method
+  }
+  return {
+    run(x) {
+      const { skip, count } = limited ? limits(x) : { skip: 0, count: Number.POSITIVE_INFINITY }
+      const wanted = skip + count
+      if (wanted === 0) return nothing()
+      if (plan.presorted > 0 && plan.presorted < plan.keys.length) return incremental(input.run(x), x, wanted)
+      // One batch: all of it is fetched before anything above can write.
+      if (wanted <= BATCH_ROWS && lateTop !== undefined && x.instruments === undefined && !x.txn.hasBeneath)
+        return lateTop(x, wanted)
+      if (wanted <= HEAP_MAX && scanTop !== undefined && x.instruments === undefined)
+        return scanned(scanTop, keys, order, wanted, x)
+      if (wanted <= HEAP_MAX) return topRows(input.run(x), keys, order, wanted, x, () => note(x, 'top-N heapsort'))
+      const noted = (method: string) => note(x, method)
+      if (packed === undefined) return sortAll(input.run(x), keys, order, env.catalog, x, noted)
+      return packed(input.run(x), x, noted, (steps) => sortAll(steps, extended, order, env.catalog, x, noted))
+    },
+  }
+
+  /** Rows that agree in the presorted keys are sorted by the others. */
+  function* incremental(steps: Steps, x: Execution, wanted: number): Steps {
+    const extend = keys.extend(x)
+    const same = rowOrder(env.catalog, keys.columns.slice(0, plan.presorted))
+    const rest = keys.columns.slice(plan.presorted)
+    const restOrder = rowOrder(env.catalog, rest)
+    const plain: SortColumns = { ...extended, columns: rest }
+    let run: MutableRow[] = []
+    let given = 0
+    note(x, 'incremental')
+    function* flush(): Steps {
+      for (const step of sortAll([run].values(), plain, restOrder, env.catalog, x, () => undefined)) {
+        if (!(step instanceof Pause)) given += step.length
+        yield step
+      }
+      run = []
+    }
+    for (const step of steps) {
+      if (step instanceof Pause) {
+        yield step
+        continue
+      }
+      extend(step)
+      for (const row of step) {
+        if (run.length > 0 && same(run[0]!, row) !== 0) {
+          yield* flush()
+          if (given >= wanted) return
+        }
+        run.push(row)
+      }
+    }
+    if (run.length > 0) yield* flush()
+  }
+}
+
+function* nothing(): Steps {}
+
+/** The first `wanted` rows, in order: a heap whose top is the last of them. */
+function* topRows(
+  steps: Steps,
+  keys: SortColumns,
+  order: RowOrder,
+  wanted: number,
+  x: Execution,
+  note: () => void,
+): Steps {
+  const extend = keys.extend(x)
+  const top = new Top(keys, order, wanted)
+  for (const step of steps) {
+    if (step instanceof Pause) {
+      yield step
+      continue
+    }
+    extend(step)
+    for (const row of step) top.offer(row)
+  }
+  note()
+  yield* inBatches(top.sorted(), () => x.sliceOver())
+}
+
+/** The scan's loop with the test of the first key in it; undefined: the input is no scan, or that key is no number. */
+function compileScanTop(plan: SortPlan, env: CompileEnv): ScanLoop<Top> | undefined {
+  const [first] = plan.keys
+  const { input } = plan
+  if (plan.keys.some(({ expression }) => some(expression, (node) => node.kind === 'subplan'))) return undefined
+  if (env.mode === 'once' || first === undefined || !isOrderedByNumber(first.expression.type)) return undefined
+  if (input.kind !== 'seq-scan' && (input.kind !== 'index-scan' || input.unique)) return undefined
+  return compileScanLoop<Top>(input, env, (w) => {
+    const row = writeCandidate(w, plan.keys, input.columns)
+    w.lines.push(`bound = state.offer(${row})`)
+    return { before: 'let { bound } = state', after: '' }
+  })
+}
+
+/** The same over the columns that decide. */
+function compileLateTop(plan: SortPlan, env: CompileEnv): ((x: Execution, wanted: number) => Steps) | undefined {
+  const deciding = plan.keys.map((key) => key.expression)
+  const late = compileLateColumns(plan.input, deciding, env)
+  const loop = late && compileScanTop({ ...plan, input: late.scan }, env)
+  if (late === undefined || loop === undefined) return undefined
+  const keys = sortColumns(plan.keys, late.scan.columns.length, env)
+  const order = rowOrder(env.catalog, keys.columns)
+  return (x, wanted) => late.whole(x, scanned(loop, keys, order, wanted, x))
+}
+
+function* scanned(loop: ScanLoop<Top>, keys: SortColumns, order: RowOrder, wanted: number, x: Execution): Steps {
+  const top = new Top(keys, order, wanted)
+  yield* loop.run(x, top)
+  yield* inBatches(top.sorted(), () => x.sliceOver())
+}
+
+/** Everything, in memory or by runs in files. */
+function* sortAll(
+  steps: Iterable<RowBatch | Pause>,
+  keys: SortColumns,
+  order: RowOrder,
+  catalog: Catalog,
+  x: Execution,
+  note: (method: string) => void,
+): Steps {
+  const extend = keys.extend(x)
+  let rows: MutableRow[] = []
+  let bytes = 0
+  const runs = new Runs(x, BATCH_ROWS, (sources) => new Merge(sources, order))
+  try {
+    for (const step of steps) {
+      if (step instanceof Pause) {
+        yield step
+        continue
+      }
+      extend(step)
+      bytes += batchBytes(step)
+      for (let i = 0; i < step.length; i++) rows.push(step[i]!)
+      if (bytes > x.workMemBytes && rows.length > BATCH_ROWS) {
+        rows = yield* sortRows(rows, keys.columns, order, catalog, x)
+        yield* runs.add(readerOf(rows))
+        rows = []
+        bytes = 0
+        if (x.sliceOver()) yield SLICE_OVER
+      }
+    }
+    rows = yield* sortRows(rows, keys.columns, order, catalog, x)
+    note(runs.method)
+    if (runs.isEmpty) {
+      cut(rows, keys.width)
+      yield* inBatches(rows, () => x.sliceOver())
+      return
+    }
+    const merged = runs.mergedWith(readerOf(rows))
+    for (let batch = merged.next(); batch !== undefined; batch = merged.next()) {
+      cut(batch, keys.width)
+      yield batch
+      if (x.sliceOver()) yield SLICE_OVER
+    }
+  } finally {
+    runs.close()
+  }
+}
+
+/** A sorted source, at its next row. */
+interface Head {
+  readonly source: BatchReader
+  readonly number: number
+  batch: RowBatch
+  at: number
+}
+
+/** Sorted sources as one; equal rows in the order of their sources. */
+class Merge implements BatchReader {
+  readonly #compare: (a: Head, b: Head) => number
+  /** In the order of their next rows: a source that stays the first costs one comparison a row. */
+  readonly #heads: Head[] = []
+
+  constructor(sources: readonly BatchReader[], order: RowOrder) {
+    this.#compare = (a, b) => order(a.batch[a.at]!, b.batch[b.at]!) || a.number - b.number
+    for (const [number, source] of sources.entries()) {
+      const batch = source.next()
+      if (batch !== undefined) this.#heads.push({ source, number, batch, at: 0 })
+    }
+    this.#heads.sort(this.#compare)
+  }
+
+  next(): RowBatch | undefined {
+    const heads = this.#heads
+    const out: RowBatch = []
+    while (heads.length > 0 && out.length < BATCH_ROWS) {
+      const head = heads[0]!
+      out.push(head.batch[head.at++]!)
+      if (head.at === head.batch.length) {
+        head.batch = head.source.next() ?? []
+        head.at = 0
+      }
+      if (head.batch.length === 0) heads.shift()
+      else if (heads.length > 1 && this.#compare(head, heads[1]!) > 0) moveBack(heads, this.#compare)
+    }
+    return out.length > 0 ? out : undefined
+  }
+}
+
+function readerOf(rows: readonly MutableRow[]): BatchReader {
+  let at = 0
+  return { next: () => (at < rows.length ? rows.slice(at, (at += BATCH_ROWS)) : undefined) }
+}

@@ -1,0 +1,358 @@
+/**
+ * FROM: its inner joins are one pool of relations and conditions (join-order.ts finds their order, join-pair.ts joins two
+ * sides). An outer join is one member of its pool, planned inside first; EXISTS and IN of WHERE are joined after the pool,
+ * or to one member before it (semijoin.ts).
+ */
+import type { Expression } from '../../plan/expression.ts'
+import type { FromItem, Relation } from '../../plan/query.ts'
+import { some } from '../../plan/walk.ts'
+import {
+  collectRelations,
+  conjunction,
+  conjuncts,
+  isVolatile,
+  rejectsNulls,
+  relationsIn,
+  relationsInQuery,
+} from '../conditions.ts'
+import { COST } from '../estimate.ts'
+import { layoutOf } from '../layout.ts'
+import { type Path, pathOf, projected, rowsOf } from '../path.ts'
+import { isRepeatable } from '../repeatable.ts'
+import { acrossEqualities, withDerived } from './derived.ts'
+import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, poolOf } from './join-order.ts'
+import {
+  cheapest,
+  filtered,
+  isKept,
+  type JoinContext,
+  joinPair,
+  type Member,
+  NONE,
+  noSlots,
+  union,
+  within,
+} from './join-pair.ts'
+import { type SemiInner, type SemiJoin, semiJoin, semisFirst } from './semijoin.ts'
+
+/** Plans FROM with the conditions of WHERE; returns paths of which the caller may prefer one for its order. */
+export function planFrom(
+  c: JoinContext,
+  items: readonly FromItem[],
+  conditions: readonly Expression[],
+  semis: readonly SemiJoin[],
+): Path[] {
+  const members: Member[] = []
+  const pooled = [...conditions]
+  for (const item of items) flatten(c, item, members, pooled)
+  const inners = semis.map((semi) => semiInner(c, semi))
+  const after = joinPool(c, members, pooled, inners)
+  const early = semisFirst(c, members, inners)
+  return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
+}
+
+function flatten(c: JoinContext, item: FromItem, members: Member[], conditions: Expression[]): void {
+  if (item.kind === 'relation') {
+    if (item.relation >= 0) members.push(baseMember(c, item.relation))
+    return
+  }
+  if (item.type === 'inner' && item.security === true) {
+    // One table, with the conditions of each command that reads it.
+    const guards: Expression[] = []
+    let inner: FromItem = item
+    for (; inner.kind === 'join'; inner = inner.left) guards.push(...foldedConjuncts(c, inner.on))
+    members.push(baseMember(c, inner.relation, guards))
+    return
+  }
+  if (item.type === 'inner') {
+    flatten(c, item.left, members, conditions)
+    flatten(c, item.right, members, conditions)
+    conditions.push(...foldedConjuncts(c, item.on))
+    return
+  }
+  members.push(outerJoinMember(c, item))
+}
+
+/** The parts of a join's condition, constants folded; TRUE is none. */
+const foldedConjuncts = (c: JoinContext, on: Expression | undefined): Expression[] =>
+  on === undefined ? [] : conjuncts(c.level.shared.fold(on)).filter((e) => !(e.kind === 'const' && e.value === true))
+
+function baseMember(c: JoinContext, relation: number, guards: readonly Expression[] = []): Member {
+  const source = c.relations[relation]!
+  // Without outer values the paths are the same for every join order that asks.
+  let known: { readonly conditions: readonly Expression[]; readonly paths: Path[] } | undefined
+  const inside = new Set([relation])
+  return {
+    relations: inside,
+    needs: lateralNeeds(source, relation),
+    base: true,
+    paths: (conditions, available, slotOf) => {
+      if (!conditions.every((e) => within(e, inside)) || lateralNeeds(source, relation).size > 0) {
+        return c.scan(relation, conditions, available, slotOf, guards)
+      }
+      if (known === undefined || !sameList(known.conditions, conditions)) {
+        known = { conditions, paths: c.scan(relation, conditions, available, slotOf, guards) }
+      }
+      return known.paths
+    },
+  }
+}
+
+const sameList = (x: readonly unknown[], y: readonly unknown[]): boolean =>
+  x === y || (x.length === y.length && x.every((each, i) => each === y[i]))
+
+const needsKnown = new WeakMap<Relation, ReadonlySet<number>>()
+/** Other relations of this level that a relation's own definition reads. */
+function lateralNeeds(relation: Relation, self: number): ReadonlySet<number> {
+  const known = needsKnown.get(relation)
+  if (known !== undefined) return known
+  const needs = new Set<number>()
+  if (relation.kind === 'function') for (const source of relation.calls) collectRelations(source.call, needs)
+  else if (relation.kind === 'values') for (const row of relation.rows) for (const e of row) collectRelations(e, needs)
+  else if (relation.kind === 'subquery') relationsInQuery(relation.query, needs)
+  needs.delete(self)
+  needsKnown.set(relation, needs)
+  return needs
+}
+
+/** What an item reads of relations that are not inside it: laterally, or in the conditions of its joins. */
+function needsOf(
+  c: JoinContext,
+  item: FromItem,
+  inside: ReadonlySet<number>,
+  needs: Set<number> = new Set(),
+): Set<number> {
+  if (item.kind === 'relation') {
+    if (item.relation < 0) return needs
+    for (const need of lateralNeeds(c.relations[item.relation]!, item.relation)) if (!inside.has(need)) needs.add(need)
+    return needs
+  }
+  needsOf(c, item.left, inside, needs)
+  needsOf(c, item.right, inside, needs)
+  if (item.on !== undefined) for (const need of relationsIn(item.on)) if (!inside.has(need)) needs.add(need)
+  return needs
+}
+
+function relationsOf(item: FromItem, into: Set<number> = new Set()): Set<number> {
+  if (item.kind === 'relation') {
+    if (item.relation >= 0) into.add(item.relation)
+  } else {
+    relationsOf(item.left, into)
+    relationsOf(item.right, into)
+  }
+  return into
+}
+
+function outerJoinMember(c: JoinContext, item: FromItem & { kind: 'join' }): Member {
+  const left = relationsOf(item.left)
+  const right = relationsOf(item.right)
+  const all = new Set([...left, ...right])
+  return {
+    relations: all,
+    needs: needsOf(c, item, all),
+    base: false,
+    paths: (conditions, available, slotOf) => outerJoin(c, item, left, right, conditions, available, slotOf),
+  }
+}
+
+/**
+ * LEFT, RIGHT and FULL joins. Conditions from above go down to the row-preserving side; those of ON that concern only the
+ * other side go down there; the rest of ON decides matches, the rest from above filters the result.
+ */
+function outerJoin(
+  c: JoinContext,
+  item: FromItem & { kind: 'join' },
+  left: ReadonlySet<number>,
+  right: ReadonlySet<number>,
+  above: readonly Expression[],
+  available: ReadonlySet<number>,
+  slotOf: (e: Expression) => Expression,
+): Path[] {
+  let type = item.type
+  let [outerItem, innerItem] = [item.left, item.right]
+  let [outerSet, innerSet] = [left, right]
+  if (type === 'right') {
+    type = 'left'
+    ;[outerItem, innerItem] = [innerItem, outerItem]
+    ;[outerSet, innerSet] = [innerSet, outerSet]
+  }
+  const on = foldedConjuncts(c, item.on)
+  // A condition that is never true for NULLs makes the padded rows vanish: the join is an inner one.
+  const strict = (set: ReadonlySet<number>): boolean =>
+    c.level.shared.applies('reduce-outer-joins') &&
+    above.some((e) => rejectsNulls(c.level, e, (column) => set.has(column.relation)))
+  if (type === 'full') {
+    if (strict(innerSet) && strict(outerSet)) type = 'inner'
+    else if (strict(outerSet)) type = 'left'
+    else if (strict(innerSet)) {
+      type = 'left'
+      ;[outerItem, innerItem] = [innerItem, outerItem]
+      ;[outerSet, innerSet] = [innerSet, outerSet]
+    }
+  } else if (type === 'left' && strict(innerSet)) type = 'inner'
+  if (type === 'inner') {
+    const members: Member[] = []
+    const conditions = [...above, ...on]
+    flatten(c, outerItem, members, conditions)
+    flatten(c, innerItem, members, conditions)
+    return joinPool(c, members, conditions, [], available, slotOf)
+  }
+  const outerReach = union(outerSet, available)
+  const innerReach = union(innerSet, available)
+  const down = type === 'left' ? above.filter((e) => within(e, outerReach) && !isVolatile(c.level, e)) : []
+  const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
+  const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
+  const innerDown =
+    type === 'left' ? on.filter((e) => within(e, innerReach) && relationsIn(e).size > 0 && !isVolatile(c.level, e)) : []
+  const match = on.filter((e) => !innerDown.includes(e))
+  const outers = planSide(c, outerItem, down, available, slotOf)
+  const implied = type === 'left' ? acrossEqualities(c, [...down, ...match]).filter((e) => within(e, innerSet)) : []
+  const inner = sideMember(c, innerItem, innerSet, [...innerDown, ...implied])
+  const join = type === 'full' ? 'full' : unmatched === undefined ? 'left' : 'anti'
+  const joined = (outer: Path, ordered: boolean): Path => {
+    const path = joinPair(c, outer, inner, match, join, available, slotOf, false, ordered)
+    if (join !== 'anti') return filtered(c, path, rest, slotOf)
+    const padding = cheapest(inner.paths([], union(available, outerSet), slotOf)).layout.entries
+    return filtered(c, projected(path, [...path.layout.entries, ...padding]), rest, slotOf)
+  }
+  const plain = joined(cheapest(outers), false)
+  return join === 'full'
+    ? [plain]
+    : [plain, ...outers.filter((outer) => isKept(c, outer)).map((outer) => joined(outer, true))]
+}
+
+/** `b.x IS NULL` above a left join with the table b, where no row that has a partner can be NULL there. */
+function asksUnmatched(c: JoinContext, e: Expression, inner: FromItem, on: readonly Expression[]): boolean {
+  const { catalog, applies } = c.level.shared
+  if (e.kind !== 'is-null' || e.negated || e.argIsRow || inner.kind !== 'relation') return false
+  const { arg } = e
+  const relation = c.relations[inner.relation]
+  if (arg.kind !== 'var' || arg.level !== 0 || arg.relation !== inner.relation || relation?.kind !== 'table')
+    return false
+  if (!applies('null-test-to-antijoin') || !isRepeatable(catalog, on)) return false
+  const table = catalog.relation(relation.oid)
+  const isStored =
+    table?.kind === 'r' && !table.virtual && table.foreign === undefined && catalog.children(relation.oid).length === 0
+  return (
+    (isStored && table.columns[arg.column - 1]?.notNull === true) ||
+    on.some((each) =>
+      rejectsNulls(c.level, each, (column) => column.relation === arg.relation && column.column === arg.column),
+    )
+  )
+}
+
+function planSide(
+  c: JoinContext,
+  item: FromItem,
+  conditions: readonly Expression[],
+  available: ReadonlySet<number>,
+  slotOf: (e: Expression) => Expression,
+): Path[] {
+  const members: Member[] = []
+  const pooled = [...conditions]
+  flatten(c, item, members, pooled)
+  return joinPool(c, members, pooled, [], available, slotOf)
+}
+
+/** The nullable side of an outer join (or the inner of a semijoin) as one member. */
+function sideMember(c: JoinContext, item: FromItem, set: ReadonlySet<number>, own: readonly Expression[]): Member {
+  return {
+    relations: set,
+    needs: needsOf(c, item, set),
+    base: item.kind === 'relation',
+    paths: (conditions, available, slotOf) => planSide(c, item, [...own, ...conditions], available, slotOf),
+  }
+}
+
+function joinPool(
+  c: JoinContext,
+  members: readonly Member[],
+  given: readonly Expression[],
+  semis: readonly SemiInner[],
+  available: ReadonlySet<number> = NONE,
+  slotOf: (e: Expression) => Expression = noSlots,
+): Path[] {
+  const conditions = members.length < 2 || members.length > POOL_MEMBERS_MAX ? given : withDerived(c, given, members)
+  if (members.length === 0) {
+    const result = pathOf(
+      {
+        kind: 'result',
+        targets: [],
+        filter: conjunction(conditions.map((e) => c.level.lower(e, layoutOf([]), slotOf))),
+      },
+      [],
+      1,
+      0,
+      COST.row,
+      NONE,
+    )
+    return [semis.reduce((path, semi) => semiJoin(c, path, semi, available, slotOf), result)]
+  }
+  // Constant conditions are checked at the top; those of one member inside it.
+  const floating = conditions.filter((e) => within(e, available))
+  const volatile = conditions.filter((e) => !floating.includes(e) && relationsIn(e).size > 0 && isVolatileCall(c, e))
+  // A subquery locks rows only for those that have passed the other conditions.
+  if (volatile.length > 0)
+    volatile.push(...conditions.filter((e) => !floating.includes(e) && !volatile.includes(e) && locksRows(e)))
+  const usable = conditions.filter((e) => !floating.includes(e) && !volatile.includes(e))
+  const own = (member: Member): Expression[] =>
+    usable.filter(
+      (e) =>
+        within(e, union(member.relations, available)) && [...relationsIn(e)].some((each) => member.relations.has(each)),
+    )
+  if (members.length > POOL_MEMBERS_MAX) {
+    // The first ones as one member of their own.
+    const size = (member: Member): number =>
+      member.needs.size > 0 ? Infinity : rowsOf(cheapest(member.paths(own(member), available, slotOf)))
+    const ordered = connectedFirst(members, usable, size)
+    const head = ordered.slice(0, POOL_MEMBERS_MAX - 4)
+    const inside = new Set(head.flatMap((member) => [...member.relations]))
+    const within1 = usable.filter((e) => within(e, union(inside, available)))
+    const path = cheapest(joinPool(c, head, within1, [], available, slotOf))
+    const whole: Member = { relations: inside, needs: NONE, base: false, paths: () => [path] }
+    const left = conditions.filter((e) => !within1.includes(e))
+    return joinPool(c, [whole, ...ordered.slice(head.length)], left, semis, available, slotOf)
+  }
+  let paths =
+    members.length === 1
+      ? members[0]!.paths(own(members[0]!), available, slotOf)
+      : orderedPaths(poolOf(c, members, usable, own, available, slotOf))
+  if (semis.length > 0) {
+    const joined = (from: Path, ordered: boolean): Path =>
+      semis.reduce((path, semi) => semiJoin(c, path, semi, available, slotOf, ordered), from)
+    paths = [
+      joined(cheapest(paths), false),
+      ...paths.filter((path) => isKept(c, path)).map((path) => joined(path, true)),
+    ]
+  }
+  const top = [...floating, ...volatile]
+  return top.length === 0 ? paths : paths.map((path) => filtered(c, path, top, slotOf))
+}
+
+const locksRows = (e: Expression): boolean =>
+  some(e, (node) => node.kind === 'subquery' && node.query.rowLocks.length > 0)
+
+/** Volatile functions (not mere subqueries) must see each joined row once. */
+const isVolatileCall = (c: JoinContext, e: Expression): boolean =>
+  some(e, (node) => node.kind === 'call' && c.level.shared.catalog.function(node.function)?.volatility === 'v')
+
+/** What stands inside EXISTS or IN, as one member. */
+function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
+  const inside = new Set<number>()
+  for (const item of semi.inner) relationsOf(item, inside)
+  const own = semi.on.filter((e) => within(e, inside) && relationsIn(e).size > 0)
+  const members: Member[] = []
+  const pooled = [...own]
+  for (const item of semi.inner) flatten(c, item, members, pooled)
+  let alone: Path[] | undefined
+  const member: Member = {
+    relations: inside,
+    needs: NONE,
+    base: semi.inner.length === 1 && semi.inner[0]!.kind === 'relation',
+    paths: (conditions, reachable, slots) =>
+      conditions.length === 0 && reachable.size === 0
+        ? (alone ??= joinPool(c, members, pooled, []))
+        : joinPool(c, members, [...pooled, ...conditions], [], reachable, slots),
+  }
+  return { join: semi.join, member, between: semi.on.filter((e) => !own.includes(e)), nullAware: semi.nullAware }
+}

@@ -1,0 +1,138 @@
+/**
+ * EXISTS and IN as joins: outer rows with a partner, or without one. They are joined after all else in FROM; or, where they ask
+ * about one member alone, to that member before the others are. There the subquery may also lead:
+ *
+ *     WHERE customer IN (SELECT id FROM few)      the different ids of few, each looked up in the index on customer
+ */
+import { hasByteEquality } from '../../catalog/types/collations.ts'
+import { commonCollation } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { FromItem } from '../../plan/query.ts'
+import { withoutTextLabel } from '../../plan/walk.ts'
+import { relationsIn } from '../conditions.ts'
+import { COST } from '../estimate.ts'
+import { costOf, type Path, pathOf, projected, rowsOf } from '../path.ts'
+import { isRepeatable } from '../repeatable.ts'
+import { groupCount } from '../select/grouping.ts'
+import {
+  cheapest,
+  hashKeys,
+  isKept,
+  type JoinContext,
+  joinPair,
+  type Member,
+  NONE,
+  noSlots,
+  union,
+  within,
+} from './join-pair.ts'
+
+/** A semi- or antijoin that came from EXISTS or IN in WHERE. */
+export interface SemiJoin {
+  readonly join: 'semi' | 'anti'
+  readonly inner: FromItem[]
+  /** All conditions between and inside. */
+  readonly on: readonly Expression[]
+  readonly nullAware: boolean
+}
+
+/** The same with its inside as a member. */
+export interface SemiInner extends Pick<SemiJoin, 'join' | 'nullAware'> {
+  readonly member: Member
+  readonly between: readonly Expression[]
+}
+
+export function semiJoin(
+  c: JoinContext,
+  outer: Path,
+  { member, between, join, nullAware }: SemiInner,
+  available: ReadonlySet<number>,
+  slotOf: (e: Expression) => Expression,
+  ordered = false,
+): Path {
+  const path = joinPair(c, outer, member, between, join, available, slotOf, nullAware, ordered)
+  return { ...path, relations: outer.relations }
+}
+
+/** Fewer rows are joined in no time, in whatever order. */
+const ROWS_MIN = 5000
+
+/** The members, each joined with the subqueries that ask about it alone, and the other subqueries. Undefined: there are no such. */
+export function semisFirst(c: JoinContext, members: readonly Member[], semis: readonly SemiInner[]) {
+  const { catalog, applies } = c.level.shared
+  if (semis.length === 0 || !applies('semijoin-first')) return undefined
+  const isLarge = c.relations.some(
+    (relation) => relation.kind === 'table' && c.estimator.rowsOf(relation.oid) >= ROWS_MIN,
+  )
+  if (!isLarge) return undefined
+  const rest = new Set(semis)
+  const joined = members.map((member) => {
+    const own = [...rest].filter(
+      (semi) =>
+        member.needs.size === 0 &&
+        semi.between.some((e) => [...relationsIn(e)].some((relation) => member.relations.has(relation))) &&
+        semi.between.every((e) => within(e, union(member.relations, semi.member.relations))) &&
+        isRepeatable(catalog, semi.between),
+    )
+    for (const semi of own) rest.delete(semi)
+    return own.length === 0 ? member : withSemis(c, member, own)
+  })
+  return rest.size === semis.length ? undefined : { members: joined, rest: [...rest] }
+}
+
+function withSemis(c: JoinContext, member: Member, semis: readonly SemiInner[]): Member {
+  let known: { readonly conditions: readonly Expression[]; readonly paths: Path[] } | undefined
+  const pathsFor = (conditions: readonly Expression[]): Path[] => {
+    const paths = member.paths(conditions, NONE, noSlots)
+    const joinAll = (from: Path, ordered: boolean, but?: SemiInner): Path =>
+      semis.reduce((path, semi) => (semi === but ? path : semiJoin(c, path, semi, NONE, noSlots, ordered)), from)
+    const own: Member = { ...member, paths: (more, ...outside) => member.paths([...conditions, ...more], ...outside) }
+    return [
+      joinAll(cheapest(paths), false),
+      ...paths.filter((path) => isKept(c, path)).map((path) => joinAll(path, true)),
+      ...semis.flatMap((semi) => ledBy(c, semi, own).map((path) => joinAll(path, false, semi))),
+    ]
+  }
+  return {
+    relations: member.relations,
+    needs: NONE,
+    base: false,
+    paths(conditions) {
+      if (known?.conditions !== conditions) known = { conditions, paths: pathsFor(conditions) }
+      return known.paths
+    },
+  }
+}
+
+/** An inner join with the subquery's different keys, where keys are all that is asked of it. */
+function ledBy(c: JoinContext, { join, member: inner, between }: SemiInner, member: Member): Path[] {
+  const keys = hashKeys(c, between, member.relations, inner.relations)
+  if (join !== 'semi' || !member.base || keys.rest.length > 0) return []
+  const columns = keys.inner.map(withoutTextLabel)
+  // Keys must differ for the join just when they do for their own columns.
+  const isPlain = (column: Expression, at: number): boolean =>
+    column.kind === 'var' &&
+    [[column], [keys.inner[at]!, keys.outer[at]!]].every((all) =>
+      hasByteEquality(c.level.shared.catalog, commonCollation(all)),
+    )
+  if (!columns.every(isPlain)) return []
+  const rows = cheapest(inner.paths([], NONE, noSlots))
+  const node = {
+    kind: 'aggregate',
+    strategy: 'hash',
+    input: rows.plan,
+    keys: columns.map((column) => c.level.lower(column, rows.layout)),
+    sets: undefined,
+    aggregates: [],
+    groupings: [],
+  } as const
+  const cost = costOf(rows) + rowsOf(rows) * COST.row
+  // Without statistics the number of groups is a guess: the lookups must pay even if no two keys are the same.
+  const count = columns.every((column) => c.estimator.isKnown(column, c.relations))
+    ? groupCount(c, columns, rowsOf(rows))
+    : rowsOf(rows)
+  const different = pathOf(node, columns, count, cost, cost, inner.relations)
+  const path = joinPair(c, different, member, between, 'inner', NONE, noSlots, false, true)
+  const entries = path.layout.entries.filter((e) => within(e, member.relations))
+  return [{ ...projected(path, entries), relations: member.relations }]
+}

@@ -1,0 +1,233 @@
+/**
+ * Ways to read a table by its indexes of terms. A condition that an operator class serves becomes a question to the index; what
+ * it proposes is asked again, so that the conditions stay in the filter.
+ *
+ *     tags @> '{red}' and doc @> '{"a": 1}'       two ways: by the index of tags, by that of doc
+ *     name ilike '%x%' or mail ilike '%x%'        one way: both indexes, and their rows together
+ */
+import { holdsTerms, termClass } from '../../access/methods/methods.ts'
+import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { BitmapSource, IndexQuestion } from '../../plan/plan.ts'
+import type { Relation } from '../../plan/query.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { conjunction, conjuncts, filterOf, isVolatile, rebase, relationsIn } from '../conditions.ts'
+import { COST, DISABLED, stripRelabel } from '../estimate.ts'
+import { layoutOf, ROW_KEY } from '../layout.ts'
+import { type Path, pathOf } from '../path.ts'
+import { impliedBy } from './implies.ts'
+import type { ScanRequest } from './scan.ts'
+
+interface Answered {
+  readonly source: BitmapSource
+  /** How many times an index is gone into. */
+  readonly searches: number
+}
+
+export function bitmapPaths(
+  r: ScanRequest,
+  relation: Relation & { kind: 'table' },
+  row: RelationRow,
+  given: readonly Expression[],
+  lower: (e: Expression) => Expression,
+  total: number,
+): Path[] {
+  const { catalog } = r.level.shared
+  const indexes = row.indexes
+    .map((oid) => catalog.relation(oid))
+    .filter((index) => index?.index !== undefined && holdsTerms(index.index.method))
+    .filter((index): index is RelationRow => index!.index!.valid && !index!.index!.unread && serves(r, index!))
+  if (indexes.length === 0) return []
+  // PostgreSQL reads these two kinds by plain index scans as well.
+  const isPlain = indexes.some(({ index }) => index!.method === 'gist' || index!.method === 'spgist')
+  const isEnabled =
+    r.level.shared.enabled('enable_bitmapscan') || (isPlain && r.level.shared.enabled('enable_indexscan'))
+  const ways: { readonly answered: Answered; readonly conditions: readonly Expression[] }[] = []
+  for (const index of indexes) {
+    const conditions = r.conditions.filter((e) => questionOf(r, index, e, lower) !== undefined)
+    const answered = ask(r, [index], conditions, lower)
+    if (answered !== undefined) ways.push({ answered, conditions })
+  }
+  for (const e of r.conditions) {
+    const answered = e.kind === 'or' ? anyOf(r, indexes, e.args, lower) : undefined
+    if (answered !== undefined) ways.push({ answered, conditions: [e] })
+  }
+  const paths = ways.map(({ answered, conditions }) => {
+    const rest = r.conditions.filter((e) => !conditions.includes(e))
+    const share = (list: readonly Expression[]): number =>
+      list.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
+    const found = Math.max(1, total * share(conditions))
+    const disabled = isEnabled ? 0 : DISABLED
+    const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + r.conditions.length * COST.operator
+    const cost = disabled + 2 * COST.seek * answered.searches + found * perRow
+    return pathOf(
+      {
+        kind: 'bitmap-scan',
+        ...rowSource(r, relation, given),
+        filter: conjunction([...conditions.map(lower), ...conjuncts(filterOf(rest, r.guards, lower))]),
+        source: answered.source,
+        rechecked: conditions.length,
+      },
+      given,
+      found * share(rest),
+      disabled,
+      cost,
+      new Set([r.relation]),
+    )
+  })
+  return [...paths, ...indexes.flatMap((index) => nearestPath(r, relation, index, given, lower, total) ?? [])]
+}
+
+/** Searches that an order by distance makes before it has found much. */
+const WIDENINGS = 50
+
+/** ORDER BY column <-> value LIMIT n. */
+function nearestPath(
+  r: ScanRequest,
+  relation: Relation & { kind: 'table' },
+  index: RelationRow,
+  given: readonly Expression[],
+  lower: (e: Expression) => Expression,
+  total: number,
+): Path | undefined {
+  const { shared } = r.level
+  const first = r.order?.order[0]
+  if (r.order?.rows === undefined || first === undefined || first.descending || first.nullsFirst) return undefined
+  if (relationsIn(first.expression).size !== 1 || !shared.enabled('enable_indexscan')) return undefined
+  const side = keySides(r, index, first.expression).find(
+    ({ terms, family, operator }) =>
+      terms.surroundings !== undefined && shared.catalog.isOrderingOperator(family, operator),
+  )
+  if (side === undefined) return undefined
+  const startup = WIDENINGS * COST.seek + Math.sqrt(total) * COST.row
+  return pathOf(
+    {
+      kind: 'nearest-scan',
+      ...rowSource(r, relation, given),
+      filter: filterOf(r.conditions, r.guards, lower),
+      index: index.oid,
+      key: side.key,
+      value: r.level.lower(side.value, layoutOf([]), r.slotOf),
+      distance: lower(first.expression),
+    },
+    given,
+    r.conditions.reduce((rows, e) => rows * r.estimator.selectivity(e, r.relations), total),
+    startup,
+    startup + total * 2 * COST.seek,
+    new Set([r.relation]),
+    [first],
+  )
+}
+
+const rowSource = (r: ScanRequest, { oid, alias }: Relation & { kind: 'table' }, given: readonly Expression[]) => ({
+  table: oid,
+  alias,
+  wanted: given.flatMap((e) => (e.kind === 'var' && e.column !== ROW_KEY ? [e.column] : [])),
+  withKey: r.wanted.has(ROW_KEY),
+})
+
+/** An index of some rows serves where the conditions leave out the others. */
+function serves(r: ScanRequest, { index }: RelationRow): boolean {
+  const { catalog } = r.level.shared
+  return conjuncts(index!.predicate).every((part) => {
+    const wanted = r.level.shared.fold(rebase(part, r.relation))
+    return r.conditions.some((e) => impliedBy(catalog, e, wanted))
+  })
+}
+
+/** What the first index that can answers to conditions that all hold; those that none can answer are passed over. */
+function ask(
+  r: ScanRequest,
+  indexes: readonly RelationRow[],
+  conditions: readonly Expression[],
+  lower: (e: Expression) => Expression,
+): Answered | undefined {
+  for (const index of indexes) {
+    const questions = conditions
+      .map((e) => questionOf(r, index, e, lower))
+      .filter((question): question is IndexQuestion => question !== undefined)
+    if (questions.length > 0)
+      return { source: { kind: 'index', index: index.oid, questions }, searches: questions.length }
+  }
+  for (const e of conditions) {
+    const answered = e.kind === 'or' ? anyOf(r, indexes, e.args, lower) : undefined
+    if (answered !== undefined) return answered
+  }
+  return undefined
+}
+
+/** Alternatives, when an index can answer each of them. */
+function anyOf(
+  r: ScanRequest,
+  indexes: readonly RelationRow[],
+  alternatives: readonly Expression[],
+  lower: (e: Expression) => Expression,
+): Answered | undefined {
+  const sources: BitmapSource[] = []
+  let searches = 0
+  for (const each of alternatives) {
+    const answered = ask(r, indexes, conjuncts(each), lower)
+    if (answered === undefined) return undefined
+    sources.push(answered.source)
+    searches += answered.searches
+  }
+  return { source: { kind: 'or', sources }, searches }
+}
+
+/** A condition as a question to an index; undefined where none of its columns has an operator class for it. */
+function questionOf(
+  r: ScanRequest,
+  index: RelationRow,
+  e: Expression,
+  lower: (e: Expression) => Expression,
+): IndexQuestion | undefined {
+  for (const { key, family, operator, value, any } of keySides(r, index, e)) {
+    const strategy = r.level.shared.catalog.familyStrategy(family, operator)
+    if (strategy !== undefined)
+      return { key, strategy, value: r.level.lower(value, layoutOf([]), r.slotOf), any, condition: lower(e) }
+  }
+  return undefined
+}
+
+/** The ways to read `e` as an operator between a column of the index and a known value. */
+function keySides(r: ScanRequest, { index }: RelationRow, e: Expression) {
+  const { catalog } = r.level.shared
+  return sidesOf(catalog, e).flatMap(({ column, ...side }) => {
+    if (!relationsIn(column).has(r.relation) || !isKnown(r, side.value)) return []
+    return index!.keys.flatMap((key, at) => {
+      const isKey =
+        key.expression === undefined
+          ? column.kind === 'var' &&
+            column.level === 0 &&
+            column.relation === r.relation &&
+            column.column === key.column
+          : sameExpression(stripRelabel(rebase(key.expression, r.relation)), column)
+      const terms = isKey ? termClass(catalog, index!.method, key) : undefined
+      return terms === undefined ? [] : [{ ...side, key: at, terms, family: catalog.opclass(key.opclass)!.family }]
+    })
+  })
+}
+
+interface Side {
+  readonly column: Expression
+  readonly operator: RelationRow['oid']
+  readonly value: Expression
+  readonly any: boolean
+}
+
+/** `a op b` read both ways, where the operator has a commutator. */
+function sidesOf(catalog: Catalog, e: Expression): Side[] {
+  if (e.kind === 'any-array')
+    return e.all ? [] : [{ column: stripRelabel(e.left), operator: e.operator, value: e.right, any: true }]
+  if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return []
+  const [left, right] = [e.args[0]!, e.args[1]!]
+  const commutator = catalog.operator(e.operator)?.commutator
+  const sides: Side[] = [{ column: stripRelabel(left), operator: e.operator, value: right, any: false }]
+  if (commutator !== undefined && commutator !== 0)
+    sides.push({ column: stripRelabel(right), operator: commutator, value: left, any: false })
+  return sides
+}
+
+/** It can be computed before the table is read. */
+const isKnown = (r: ScanRequest, value: Expression): boolean =>
+  [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) && !isVolatile(r.level, value)

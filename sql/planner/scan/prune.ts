@@ -1,0 +1,89 @@
+/**
+ * Conditions that a partitioned table's key can be asked by, as tests of partitions: `column op value` with a value from
+ * elsewhere, IS NULL, = ANY, and what AND and OR make of them.
+ */
+import type { RelationRow } from '../../catalog/catalog.ts'
+import { survivors } from '../../catalog/partitions/prune.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { PartitionTest, Pruning } from '../../plan/plan.ts'
+import { OID } from '../../types/oids.ts'
+import type { Value } from '../../types/value.ts'
+import { isVolatile, relationsIn } from '../conditions.ts'
+import { stripRelabel } from '../estimate.ts'
+import { layoutOf } from '../layout.ts'
+import { columnCondition, isComparable, type ScanRequest } from './scan.ts'
+
+export const partitionTests = (r: ScanRequest): PartitionTest[] => r.conditions.flatMap((e) => testOf(r, e) ?? [])
+
+function testOf(r: ScanRequest, e: Expression): PartitionTest | undefined {
+  const { catalog } = r.level.shared
+  const lower = (value: Expression) => r.level.lower(value, layoutOf([]), r.slotOf)
+  const own = (arg: Expression) => {
+    const column = stripRelabel(arg)
+    return column.kind === 'var' && column.level === 0 && column.relation === r.relation && column.column > 0
+      ? column
+      : undefined
+  }
+  switch (e.kind) {
+    case 'and':
+    case 'or': {
+      const tests = e.args.map((arg) => testOf(r, arg))
+      // Of an OR every branch has to say something.
+      if (e.kind === 'or' && tests.includes(undefined)) return undefined
+      return { kind: e.kind, tests: tests.filter((test) => test !== undefined) }
+    }
+    case 'is-null': {
+      const column = e.argIsRow ? undefined : own(e.arg)
+      return column && { kind: 'null', column: column.column, negated: e.negated }
+    }
+    case 'var':
+    case 'not': {
+      const column = own(e.kind === 'not' ? e.arg : e)
+      if (column?.type !== OID.bool) return undefined
+      const value: Expression = { kind: 'const', value: e.kind === 'var', type: OID.bool, typmod: -1 }
+      return { kind: 'compare', column: column.column, strategy: 3, value }
+    }
+    case 'any-array': {
+      const column = own(e.left)
+      if (
+        column === undefined ||
+        e.all ||
+        isVolatile(r.level, e.right) ||
+        catalog.btreeStrategy(e.operator)?.strategy !== 3
+      )
+        return undefined
+      const element = catalog.typeRow(e.right.type)?.element
+      if (element === undefined || !isComparable(column.type, element)) return undefined
+      if (![...relationsIn(e.right)].every((each) => each !== r.relation && r.available.has(each))) return undefined
+      return { kind: 'any', column: column.column, array: lower(e.right) }
+    }
+    default: {
+      const found = columnCondition(r, e)
+      const column = found && own(found.column)
+      if (column === undefined || !isComparable(column.type, found!.value.type)) return undefined
+      return { kind: 'compare', column: column.column, strategy: found!.strategy, value: lower(found!.value) }
+    }
+  }
+}
+
+const constantOf = (e: Expression): Value | undefined => {
+  const plain = stripRelabel(e)
+  return plain.kind === 'const' ? plain.value : undefined
+}
+
+/** What is left of a partitioned table's members by constants alone. */
+export const keptByConstants = (r: ScanRequest, table: RelationRow, tests: readonly PartitionTest[]) =>
+  survivors(r.level.shared.catalog, table, tests, constantOf, r.level.shared.context)
+
+/** The tests that have to wait for values; undefined: there are none. */
+export function pruningOf(
+  table: RelationRow,
+  members: Pruning['members'],
+  tests: readonly PartitionTest[],
+): Pruning | undefined {
+  return tests.some(waits) ? { table: table.oid, members, tests } : undefined
+}
+const waits = (test: PartitionTest): boolean => {
+  if (test.kind === 'and' || test.kind === 'or') return test.tests.some(waits)
+  return test.kind !== 'null' && constantOf(test.kind === 'any' ? test.array : test.value) === undefined
+}

@@ -1,0 +1,477 @@
+/**
+ * Ways to read one relation: all of it, or a part through an index whose leading columns the conditions pin down. Values
+ * for the bounds may come from other relations (`available`): then the path is the inner side of a nested loop.
+ *
+ *   conditions   a = $1 and b > t.x and c like 'q%'      index (a, b)
+ *   bounds       equal [ $1 ], lower t.x                  filter  c like 'q%'
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { invariant } from '../../../storage/keys/invariant.ts'
+import { systemColumn } from '../../catalog/builtin/system-columns.ts'
+import type { Catalog, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../../catalog/types/collations.ts'
+import { collationOf, commonCollation } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { IndexBounds } from '../../plan/plan.ts'
+import type { Relation } from '../../plan/query.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { OID } from '../../types/oids.ts'
+import { conjuncts, filterOf, isVolatile, rebase, relationsIn } from '../conditions.ts'
+import { COST, DISABLED, type Estimator, stripRelabel } from '../estimate.ts'
+import { layoutOf, ROW_KEY } from '../layout.ts'
+import type { Level } from '../level.ts'
+import { passSlots } from '../outer.ts'
+import { type Order, type Path, pathOf, type WantedOrder } from '../path.ts'
+import { isRepeatable } from '../repeatable.ts'
+import { bitmapPaths } from './bitmap.ts'
+import { impliedBy } from './implies.ts'
+
+export interface ScanRequest {
+  readonly level: Level
+  readonly estimator: Estimator
+  readonly relations: readonly Relation[]
+  readonly relation: number
+  /** Attribute numbers wanted (ROW_KEY for the key). */
+  readonly wanted: ReadonlySet<number>
+  /** Of these, what is read elsewhere than in the expression and the conditions. */
+  beside(e: Expression | undefined, conditions: readonly Expression[]): ReadonlySet<number>
+  /** Conditions over this relation, and for parameterized paths also over `available`. */
+  readonly conditions: readonly Expression[]
+  /** Of these, what row-level security asks. */
+  readonly guards: ReadonlySet<Expression>
+  readonly available: ReadonlySet<number>
+  /** How the rows are to come, when a path could give them so. */
+  readonly order?: WantedOrder | undefined
+  /** What an expression over available relations becomes inside the scan: a slot. */
+  slotOf(e: Expression): Expression
+}
+
+/** All paths for a table: the sequential scan first. */
+export function tablePaths(r: ScanRequest): Path[] {
+  const relation = r.relations[r.relation]!
+  invariant(relation.kind === 'table', 'a table')
+  const row = r.level.shared.catalog.relation(relation.oid)
+  invariant(row !== undefined, `relation ${relation.oid}`)
+  r.level.shared.reads.add(relation.oid)
+  const wanted = [...r.wanted].filter((column) => column !== ROW_KEY).sort((x, y) => x - y)
+  const withKey = r.wanted.has(ROW_KEY)
+  const entries = entriesOf(relation, r.relation, wanted, withKey)
+  const layout = layoutOf(entries)
+  const lower = (e: Expression): Expression => r.level.lower(e, layout, r.slotOf)
+  const local = r.conditions.filter((e) => [...relationsIn(e)].every((each) => each === r.relation))
+  const total = r.estimator.rowsOf(relation.oid)
+  const kept = total * r.estimator.share(local, r.relations)
+  const source = { table: relation.oid, alias: relation.alias, wanted, withKey }
+  const inside = new Set([r.relation])
+  const pages = Math.max(1, total / 80)
+
+  if (row.virtual || row.kind === 'S' || row.foreign !== undefined) {
+    const lookup = row.foreign === undefined ? virtualLookup(r, row) : undefined
+    const filter = filterOf(r.conditions, r.guards, lower)
+    const rows = lookup === undefined ? kept : Math.min(kept, 10)
+    return [
+      pathOf(
+        {
+          kind: 'virtual-scan',
+          ...source,
+          filter,
+          lookup: lookup && { column: lookup.column, value: r.level.lower(lookup.value, layoutOf([]), r.slotOf) },
+        },
+        entries,
+        rows,
+        0,
+        lookup === undefined ? pages + total * COST.row + (row.foreign === undefined ? 0 : ROUND_TRIP) : 5,
+        inside,
+      ),
+    ]
+  }
+  const current = r.conditions.find((e) => e.kind === 'current-of')
+  if (current !== undefined) {
+    const filter = filterOf(
+      r.conditions.filter((e) => e !== current),
+      r.guards,
+      lower,
+    )
+    const node = { kind: 'seq-scan', ...source, filter, currentOf: current.cursor } as const
+    return [pathOf(node, entries, 1, 0, COST.page + COST.row, inside)]
+  }
+  const paths: Path[] = []
+  const disabled = r.level.shared.enabled('enable_seqscan') ? 0 : DISABLED
+  const cost = disabled + pages * COST.page + total * (COST.row + r.conditions.length * COST.operator)
+  const clustered = row.indexes
+    .map((index) => r.level.shared.catalog.relation(index)!)
+    .find((index) => index.index?.clustered)
+  const { catalog } = r.level.shared
+  const order = clustered?.index === undefined ? [] : indexOrder(catalog, clustered.index, r.relation, relation, false)
+  const matching = local.length === r.conditions.length ? kept : total * r.estimator.share(r.conditions, r.relations)
+  const node = { kind: 'seq-scan', ...source, filter: filterOf(r.conditions, r.guards, lower) } as const
+  const counted = order.map((key) => ({
+    ...key,
+    tied: total / r.estimator.distinct(key.expression, r.relations, total),
+  }))
+  paths.push(pathOf(node, entries, matching, disabled, cost, inside, counted))
+  for (const oid of row.indexes) {
+    const index = r.level.shared.catalog.relation(oid)
+    if (index?.index === undefined || !READ_BY_KEY.has(index.index.method)) continue
+    if (!index.index.valid || index.index.unread) continue
+    paths.push(...indexPaths(r, relation, index, entries, lower, total))
+  }
+  paths.push(...bitmapPaths(r, relation, row, entries, lower, total))
+  return paths
+}
+
+/** What it costs to ask a foreign server. */
+const ROUND_TRIP = 100
+
+/** A hash index holds the same entries as a b-tree. As in PostgreSQL it answers equality alone, and has no order. */
+const READ_BY_KEY: ReadonlySet<string> = new Set(['btree', 'hash'])
+
+export function entriesOf(relation: Relation, at: number, wanted: readonly number[], withKey: boolean): Expression[] {
+  const entries = wanted.map((column): Expression => {
+    if (column < 0) return { kind: 'var', level: 0, relation: at, column, type: systemColumn(column).type, typmod: -1 }
+    const info = relation.columns[column - 1]!
+    return {
+      kind: 'var',
+      level: 0,
+      relation: at,
+      column,
+      type: info.type,
+      typmod: info.typmod,
+      ...(info.collation === undefined ? {} : { collation: info.collation }),
+    }
+  })
+  if (withKey) entries.push({ kind: 'var', level: 0, relation: at, column: ROW_KEY, type: OID.internal, typmod: -1 })
+  return entries
+}
+
+/** An equality of one column with something known from outside, for system catalogs. */
+function virtualLookup(
+  r: ScanRequest,
+  row: RelationRow,
+): { readonly column: number; readonly value: Expression } | undefined {
+  let best: { readonly column: number; readonly value: Expression; readonly rank: number } | undefined
+  for (const e of r.conditions) {
+    const match = columnCondition(r, e)
+    if (match === undefined || match.strategy !== 3 || match.column.kind !== 'var') continue
+    const { column } = match.column
+    const rank = LOOKUP_COLUMNS.findIndex((names) => names.has(row.columns[column - 1]?.name ?? ''))
+    if (rank >= 0 && (best === undefined || rank < best.rank)) best = { column, value: match.value, rank }
+  }
+  return best
+}
+
+const words = (text: string): ReadonlySet<string> => new Set(text.split(' '))
+/** Columns of system catalogs with few rows a value, of types whose equal values are one number or text; the best first. */
+const LOOKUP_COLUMNS: readonly ReadonlySet<string>[] = [
+  words(
+    'oid attrelid indexrelid seqrelid enumtypid starelid aggfnoid rngtypid rngmultitypid partrelid typrelid typarray',
+  ),
+  words('indrelid conrelid contypid conindid confrelid adrelid ev_class tgrelid inhrelid inhparent polrelid stxrelid'),
+  words(
+    'objoid objid refobjid typelem opcfamily amopfamily amprocfamily amopopr castsource casttarget roleid member mapcfg',
+  ),
+  words(
+    'relname typname proname oprname collname nspname rolname datname amname lanname extname spcname conname opcname',
+  ),
+]
+
+export interface ColumnCondition {
+  readonly column: Expression
+  readonly strategy: 1 | 2 | 3 | 4 | 5
+  readonly value: Expression
+  readonly family: Oid
+  readonly source: Expression
+}
+
+/** `column op value` (either way round) where value does not read this relation. */
+export function columnCondition(
+  r: ScanRequest,
+  e: Expression,
+  takesSubqueries = false,
+  key?: IndexKey,
+): ColumnCondition | undefined {
+  if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
+  const catalog = r.level.shared.catalog
+  if (!followsEntries(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3, key)) return undefined
+  const usable = (value: Expression): boolean =>
+    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
+    (!isVolatile(r.level, value) || (takesSubqueries && relationsIn(value).size === 0 && isRepeatable(catalog, value)))
+  const [left, right] = [e.args[0]!, e.args[1]!]
+  if (relationsIn(left).has(r.relation) && usable(right)) {
+    const strategy = catalog.btreeStrategy(e.operator)
+    return (
+      strategy && {
+        column: stripRelabel(left),
+        strategy: strategy.strategy,
+        family: strategy.family,
+        value: right,
+        source: e,
+      }
+    )
+  }
+  if (relationsIn(right).has(r.relation) && usable(left)) {
+    const commutator = catalog.operator(e.operator)?.commutator
+    const strategy = commutator === undefined || commutator === 0 ? undefined : catalog.btreeStrategy(commutator)
+    return (
+      strategy && {
+        column: stripRelabel(right),
+        strategy: strategy.strategy,
+        family: strategy.family,
+        value: left,
+        source: e,
+      }
+    )
+  }
+  return undefined
+}
+
+const INTEGERS = new Set<Oid>([OID.int2, OID.int4, OID.int8])
+
+/** The index's bounds read values of the column's own type; integers of other widths are clamped by the scan. */
+export function isComparable(columnType: Oid, valueType: Oid): boolean {
+  return (
+    columnType === valueType ||
+    (INTEGERS.has(columnType) && INTEGERS.has(valueType)) ||
+    (TEXTS.has(columnType) === TEXTS.has(valueType) && TEXTS.has(columnType))
+  )
+}
+const TEXTS = new Set<Oid>([OID.text, OID.varchar, OID.name])
+
+function indexPaths(
+  r: ScanRequest,
+  relation: Relation & { kind: 'table' },
+  index: RelationRow,
+  given: readonly Expression[],
+  lower: (e: Expression) => Expression,
+  total: number,
+): Path[] {
+  const info = index.index!
+  const catalog = r.level.shared.catalog
+  if (
+    info.predicate !== undefined &&
+    !conjuncts(info.predicate).every((part) => {
+      const wanted = r.level.shared.fold(rebase(part, r.relation))
+      return r.conditions.some((e) => impliedBy(catalog, e, wanted))
+    })
+  )
+    return []
+  const isHash = info.method === 'hash'
+  const { applies } = r.level.shared
+  const parameterized = r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
+  const matchesOf = (key?: IndexKey) =>
+    r.conditions.map((e) => columnCondition(r, e, !parameterized && applies('subquery-as-bound'), key))
+  const byBytes = matchesOf()
+  const used = new Set<Expression>()
+  const equal: IndexBounds['equal'][number][] = []
+  let lowerBound: IndexBounds['lower']
+  let upperBound: IndexBounds['upper']
+  /** Subqueries are answered before the scan begins. */
+  const answers: { readonly slot: number; readonly expression: Expression }[] = []
+  const outerOnly = (e: Expression): Expression => r.level.lower(e, layoutOf([]), r.slotOf)
+  const boundOf = (e: Expression): Expression => {
+    if (!isVolatile(r.level, e)) return outerOnly(e)
+    answers.push({ slot: r.level.newSlot(), expression: outerOnly(e) })
+    return { kind: 'outer', slot: answers.at(-1)!.slot, type: e.type, typmod: e.typmod }
+  }
+  const isKey = (e: Expression, at: number): boolean => {
+    const key = info.keys[at]!
+    if (key.expression !== undefined) return sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
+    return e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column === key.column
+  }
+  let multiple = 1
+  for (let at = 0; at < info.keys.length; at++) {
+    const key = info.keys[at]!
+    const matches = key.folded === true ? matchesOf(key) : byBytes
+    const family = catalog.opclass(key.opclass)?.family
+    // Operators are known by the families of b-trees.
+    const isOfFamily = (each: Oid | undefined): boolean => isHash || each === family
+    const fits = (match: ColumnCondition | undefined): match is ColumnCondition =>
+      match !== undefined &&
+      isOfFamily(match.family) &&
+      isKey(match.column, at) &&
+      isComparable(key.type, match.value.type)
+    const equality = matches.find((match): match is ColumnCondition => fits(match) && match.strategy === 3)
+    if (equality !== undefined) {
+      equal.push({ kind: 'value', expression: boundOf(equality.value) })
+      used.add(equality.source)
+      continue
+    }
+    const isNull = r.conditions.find(
+      (e) => !isHash && e.kind === 'is-null' && !e.negated && !e.argIsRow && isKey(stripRelabel(e.arg), at),
+    )
+    if (isNull !== undefined) {
+      equal.push({ kind: 'null' })
+      used.add(isNull)
+      continue
+    }
+    const any = r.conditions.find(
+      (e) =>
+        e.kind === 'any-array' &&
+        !e.all &&
+        keyHasEquality(catalog, key, commonCollation([e.left, e.right])) &&
+        isKey(stripRelabel(e.left), at) &&
+        catalog.btreeStrategy(e.operator)?.strategy === 3 &&
+        isOfFamily(catalog.btreeStrategy(e.operator)?.family) &&
+        ![...relationsIn(e.right)].includes(r.relation) &&
+        [...relationsIn(e.right)].every((each) => r.available.has(each)),
+    )
+    if (
+      any !== undefined &&
+      any.kind === 'any-array' &&
+      isComparable(key.type, catalog.typeRow(any.right.type)?.element ?? any.right.type) &&
+      multiple === 1
+    ) {
+      equal.push({ kind: 'any', array: outerOnly(any.right) })
+      used.add(any)
+      multiple = any.right.kind === 'array' ? any.right.elements.length : 10
+      continue
+    }
+    if (isHash) return []
+    for (const match of matches) {
+      if (!fits(match)) continue
+      const inclusive = match.strategy === 2 || match.strategy === 4
+      if ((match.strategy === 4 || match.strategy === 5) && lowerBound === undefined) {
+        lowerBound = { expression: boundOf(match.value), inclusive }
+        used.add(match.source)
+      } else if ((match.strategy === 1 || match.strategy === 2) && upperBound === undefined) {
+        upperBound = { expression: boundOf(match.value), inclusive }
+        used.add(match.source)
+      }
+    }
+    break
+  }
+  const usedIn = [...used]
+  if (used.size === 0 && parameterized) return []
+  const rest = r.conditions.filter((e) => !used.has(e))
+  if (
+    parameterized &&
+    rest.some((e) => [...relationsIn(e)].some((each) => each !== r.relation && !r.available.has(each)))
+  )
+    return []
+  const unique =
+    info.unique &&
+    equal.length === info.keys.length &&
+    equal.every((each) => each.kind === 'value') &&
+    lowerBound === undefined &&
+    upperBound === undefined
+  const share = r.estimator.share(usedIn, r.relations)
+  const found = unique ? 1 : Math.max(1, total * share)
+  const rows = unique ? Math.min(1, found) : found * r.estimator.share(rest, r.relations)
+  // When the bounds say all that is asked of the rows, the index's entries are enough.
+  const isCounted =
+    applies('count-index-entries') &&
+    used.size > 0 &&
+    rest.length === 0 &&
+    !r.wanted.has(ROW_KEY) &&
+    given.length <= usedIn.length &&
+    r.beside(undefined, usedIn).size === 0
+  const entries = isCounted ? [] : given
+  const inOrder = indexOrder(catalog, info, r.relation, relation, false)
+  // Rows that lie side by side are fetched in about half the time.
+  const closeness = inOrder.length === 0 ? 0 : r.estimator.correlation(inOrder[0]!.expression, r.relations) ** 2
+  const perRow =
+    info.clustered || isCounted ? COST.row : COST.row + COST.indexRow + COST.seek * (0.8 - 0.35 * closeness)
+  const orderOf = (reverse: boolean): Order[] =>
+    indexOrder(catalog, info, r.relation, relation, reverse).map((key, at) =>
+      at < equal.length && equal[at]!.kind !== 'any' && applies('order-after-equality')
+        ? { ...key, isFixed: true }
+        : { ...key, tied: total / r.estimator.distinct(key.expression, r.relations, total) },
+    )
+  // Backwards, and without bounds, an index is never preferred for reading everything.
+  const pages = used.size === 0 ? Math.max(1, total / 80) * COST.page * 1.5 : 0
+  const disabled = r.level.shared.enabled('enable_indexscan') ? 0 : DISABLED
+  const cost = disabled + COST.seek * multiple + pages + found * (perRow + rest.length * COST.operator)
+  const bounds: IndexBounds = {
+    equal,
+    lower: lowerBound,
+    upper: upperBound,
+    notNull: lowerBound !== undefined || upperBound !== undefined,
+  }
+  const make = (reverse: boolean): Path => {
+    const path = scanPath(reverse)
+    return answers.length === 0 ? path : { ...path, plan: passSlots(path.plan, answers) }
+  }
+  const scanPath = (reverse: boolean): Path => ({
+    ...pathOf(
+      {
+        kind: 'index-scan',
+        table: relation.oid,
+        alias: relation.alias,
+        wanted: entries
+          .filter((e) => e.kind === 'var' && e.column !== ROW_KEY)
+          .map((e) => (e as { column: number }).column),
+        withKey: r.wanted.has(ROW_KEY),
+        filter: filterOf(rest, r.guards, lower),
+        index: index.oid,
+        bounds,
+        reverse,
+        unique,
+        tableRows: total,
+      },
+      entries,
+      rows,
+      disabled,
+      cost,
+      new Set([r.relation]),
+      isHash || multiple > 1 ? [] : orderOf(reverse),
+    ),
+    ...(used.size === 0 ? {} : { found, rest }),
+  })
+  // The rows' own order needs no bounds: that is the sequential scan.
+  if (used.size === 0 && info.clustered) return [make(true)]
+  return isHash || unique || multiple > 1 ? [make(false)] : [make(false), make(true)]
+}
+
+/**
+ * Index entries lie in the order of their bytes, whatever the collation: under one that has another order they serve `=`
+ * alone. A folded key serves the `=` of its own collation, and nothing else.
+ */
+function followsEntries(
+  catalog: Catalog,
+  e: Expression & { kind: 'call' },
+  isEquality: boolean,
+  key?: IndexKey,
+): boolean {
+  const collation = commonCollation(e.args)
+  if (key?.folded === true)
+    return isEquality && key.collation === collation && e.args.every((arg) => arg.type !== OID.name)
+  if (isEquality) return hasByteEquality(catalog, collation)
+  return e.args.every((arg) => hasKeyOrder(catalog, arg.type, collation))
+}
+
+/** What an index has under a collation of its own: (name COLLATE "C"). */
+const collated = (arg: Expression, { type, typmod, collation }: IndexRow['keys'][number]): Expression => ({
+  kind: 'relabel',
+  arg,
+  display: 'implicit',
+  type,
+  typmod,
+  collation,
+})
+
+function indexOrder(catalog: Catalog, info: IndexRow, at: number, relation: Relation, reverse: boolean): Order[] {
+  const orders = info.keys.map((key): Order => {
+    const column = relation.columns[key.column - 1]
+    const expression: Expression =
+      key.expression !== undefined
+        ? rebase(key.expression, at)
+        : {
+            kind: 'var',
+            level: 0,
+            relation: at,
+            column: key.column,
+            type: key.type,
+            typmod: column?.typmod ?? key.typmod,
+            ...(column?.collation === undefined ? {} : { collation: column.collation }),
+          }
+    return {
+      expression: hasKeyOrder(catalog, key.type, collationOf(expression)) ? expression : collated(expression, key),
+      descending: key.descending !== reverse,
+      nullsFirst: key.nullsFirst !== reverse,
+    }
+  })
+  const other = orders.findIndex(
+    ({ expression: e }, i) => info.keys[i]!.folded === true || !hasKeyOrder(catalog, e.type, collationOf(e)),
+  )
+  return other < 0 ? orders : orders.slice(0, other)
+}

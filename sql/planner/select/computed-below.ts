@@ -1,0 +1,65 @@
+/**
+ * Aggregates and windows evaluate their inputs in loops that cannot stop halfway. A user's function may have to, for it may
+ * loop, run DDL or wait for a lock, so such inputs are computed by a projection below:
+ *
+ *     count(create_partition(day))    →    Aggregate count(column 1) ← Project day, create_partition(day)
+ */
+
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
+import { collationPart } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
+import { isVolatile } from '../conditions.ts'
+import { infoOf } from '../layout.ts'
+import type { Level } from '../level.ts'
+import type { Path } from '../path.ts'
+
+export class ComputedBelow {
+  readonly #level: Level
+  readonly #path: Path
+  readonly #targets: Expression[] = []
+  /** What the projection adds to the path's rows. */
+  readonly entries: Expression[] = []
+
+  constructor(level: Level, path: Path) {
+    this.#level = level
+    this.#path = path
+  }
+
+  /** The expression over the rows of `plan`. With a `filter`, it is evaluated only for rows that pass. */
+  lower(e: Expression, filter?: Expression): Expression {
+    const { layout } = this.#path
+    const value = this.#level.lower(e, layout)
+    if (!callsProgram(this.#level, value) || (filter !== undefined && isVolatile(this.#level, filter))) return value
+    const typed = { type: e.type, typmod: e.typmod, ...collationPart(e) }
+    const otherwise: Expression = { kind: 'const', value: null, ...typed }
+    const when = filter && this.#level.lower(filter, layout)
+    const column: Expression = { kind: 'column', index: layout.entries.length + this.entries.length, ...typed }
+    this.#targets.push(
+      when === undefined
+        ? value
+        : { kind: 'case', arg: undefined, whens: [{ when, then: value }], otherwise, ...typed },
+    )
+    this.entries.push(column)
+    return column
+  }
+
+  /** To be read when all inputs are lowered. */
+  get plan(): Plan {
+    const { plan, layout } = this.#path
+    if (this.#targets.length === 0) return plan
+    const kept = layout.entries.map(
+      (e, index): Expression => ({ kind: 'column', index, type: e.type, typmod: e.typmod, ...collationPart(e) }),
+    )
+    const targets = [...kept, ...this.#targets]
+    return { kind: 'project', input: plan, targets, columns: targets.map((e) => infoOf(e)), estimate: plan.estimate }
+  }
+}
+
+function callsProgram({ shared }: Level, e: Expression): boolean {
+  return some(e, (node) => {
+    const called = node.kind === 'call' ? shared.catalog.function(node.function) : undefined
+    return called?.body !== undefined && called.oid >= FIRST_USER_OID
+  })
+}

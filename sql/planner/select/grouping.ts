@@ -1,0 +1,197 @@
+/** GROUP BY, grouping sets and aggregates: what is computed below the groups, and how groups are found. */
+
+import type { AggregateCall, Expression } from '../../plan/expression.ts'
+import type { Query } from '../../plan/query.ts'
+import { ExpressionList, raiseExpression, sameExpression } from '../../plan/walk.ts'
+import { COST } from '../estimate.ts'
+import { cheapest, type JoinContext } from '../join/join-pair.ts'
+import type { Shared } from '../level.ts'
+import { costOf, type Order, type Path, pathOf, rowsOf } from '../path.ts'
+import { extremeRows } from '../scan/extremes.ts'
+import { ComputedBelow } from './computed-below.ts'
+
+type Aggregate = Expression & { kind: 'aggregate' }
+
+interface Above {
+  readonly aggregates: ExpressionList
+  readonly groupings: (Expression & { kind: 'grouping' })[]
+  /** Columns that stand outside of aggregates and keys: they depend on the keys, and are carried along. */
+  readonly carried: ExpressionList
+}
+
+function aboveGroups(query: Query, keys: readonly Expression[]): Above {
+  const found: Above = { aggregates: new ExpressionList(), groupings: [], carried: new ExpressionList() }
+  const windows = query.windows.map((window) => [window.partitionBy, window.orderBy, window.start, window.end])
+  collectAbove(
+    [query.targets.map((target) => target.expression), query.having, windows],
+    0,
+    new ExpressionList(keys),
+    found,
+  )
+  return found
+}
+
+/** What stands above the grouping: aggregates, GROUPING calls and columns of this level, also inside subqueries. */
+function collectAbove(tree: unknown, depth: number, keys: ExpressionList, found: Above): void {
+  if (typeof tree !== 'object' || tree === null) return
+  if (Array.isArray(tree)) {
+    for (const each of tree) collectAbove(each, depth, keys, found)
+    return
+  }
+  if (Object.getPrototypeOf(tree) !== Object.prototype) return
+  const node = tree as Expression & { command?: unknown; relations?: unknown }
+  if (node.kind === 'const' || node.kind === 'param') return
+  if (node.kind === 'aggregate' && node.level === depth) {
+    found.aggregates.addOnce(raiseExpression(node, -depth))
+    return
+  }
+  if (node.kind === 'grouping' && node.level === depth) {
+    addOnce(found.groupings, raiseExpression(node, -depth) as Expression & { kind: 'grouping' })
+    return
+  }
+  if (node.kind === 'var') {
+    if (node.level !== depth) return
+    const own = depth === 0 ? node : { ...node, level: 0 }
+    if (keys.find(own) < 0) found.carried.addOnce(own)
+    return
+  }
+  if (depth === 0 && node.kind !== undefined && keys.find(node) >= 0) return
+  const here = node.command !== undefined && node.relations !== undefined ? depth + 1 : depth
+  for (const value of Object.values(tree)) collectAbove(value, here, keys, found)
+}
+
+export function addOnce<E extends Expression>(list: E[], e: E): void {
+  if (!list.some((other) => sameExpression(other, e))) list.push(e)
+}
+
+/** The order that rows of one group lie together in, when `order` begins with all keys; undefined: they may lie anywhere. */
+export function groupOrder(order: readonly Order[], keys: readonly Expression[]): readonly Order[] | undefined {
+  let left = keys.filter((key) => key.kind !== 'const')
+  let length = 0
+  for (; left.length > 0; length++) {
+    const next = order[length]
+    if (next === undefined) return undefined
+    const others = left.filter((key) => !sameExpression(key, next.expression))
+    if (others.length === left.length && !next.isFixed) return undefined
+    left = others
+  }
+  return length === 0 ? undefined : order.slice(0, length)
+}
+
+/**
+ * The keys that tell groups apart. Where a table's primary key is among them, its other columns say nothing more: they are not
+ * compared, and the primary key's order is enough to bring groups together.
+ */
+export function groupKeys({ catalog, applies }: Shared, query: Query): Expression[] {
+  const keys = query.groupBy.map((key) => query.targets[key.target]!.expression)
+  if (!applies('drop-dependent-keys')) return keys
+  if (keys.length < 2 || query.groupingSets !== undefined || asksGrouping([query.targets, query.having])) return keys
+  const columns = new Map<number, Set<number>>()
+  for (const key of keys)
+    if (key.kind === 'var' && key.level === 0)
+      columns.set(key.relation, (columns.get(key.relation) ?? new Set()).add(key.column))
+  for (const [at, named] of columns) {
+    const relation = query.relations[at]
+    const table = relation?.kind === 'table' ? catalog.relation(relation.oid) : undefined
+    const primary = table?.constraints.find((each) => each.type === 'p' && !each.deferrable)?.columns
+    if (primary === undefined || named.size === primary.length || !primary.every((column) => named.has(column)))
+      columns.delete(at)
+    else columns.set(at, new Set(primary))
+  }
+  return keys.filter(
+    (key) => key.kind !== 'var' || key.level > 0 || columns.get(key.relation)?.has(key.column) !== false,
+  )
+}
+
+/** GROUPING(…) names keys by their places. */
+const asksGrouping = (tree: unknown): boolean =>
+  typeof tree === 'object' &&
+  tree !== null &&
+  (tree as { kind?: unknown }).kind !== 'const' &&
+  ((tree as { kind?: unknown }).kind === 'grouping' || Object.values(tree).some(asksGrouping))
+
+/**
+ * The groups of the cheapest way to their rows, hashed, and of each way that brings the rows of a group together. That
+ * needs no table of groups, and the first groups come before all rows are read.
+ */
+export function groupedPaths(c: JoinContext, paths: readonly Path[], query: Query): Path[] {
+  const keys = groupKeys(c.level.shared, query)
+  if (keys.length === 0 && query.groupingSets === undefined) {
+    const ends = extremeRows(c, paths, query, aboveGroups(query, keys).aggregates.all as Aggregate[])
+    return [aggregatePath(c, cheapest([...paths, ...ends]), query)]
+  }
+  const inOrder =
+    query.groupingSets !== undefined || !c.level.shared.applies('groups-in-order')
+      ? []
+      : paths.filter((path) => groupOrder(path.order, keys))
+  return [
+    aggregatePath(c, cheapest(paths), query, undefined),
+    ...inOrder.map((path) => aggregatePath(c, path, query, groupOrder(path.order, keys))),
+  ]
+}
+
+/** `order`: of the groups, when rows of one lie together; undefined: they are hashed. */
+export function aggregatePath(
+  c: JoinContext,
+  path: Path,
+  query: Query,
+  order: readonly Order[] | undefined = undefined,
+): Path {
+  const { level } = c
+  const sets = query.groupingSets
+  const keys = groupKeys(level.shared, query)
+  const found = aboveGroups(query, keys)
+  const { groupings } = found
+  const aggregates = found.aggregates.all as Aggregate[]
+  const carried = found.carried.all
+  if (keys.length + aggregates.length + carried.length === 0 && sets === undefined) {
+    // Nothing of the input is asked for: one group, whatever there is.
+    return pathOf({ kind: 'result', targets: [], filter: undefined }, [], 1, 0, COST.row, path.relations)
+  }
+  const below = new ComputedBelow(level, path)
+  const lower = (e: Expression): Expression => below.lower(e)
+  const calls = aggregates.map((e): AggregateCall & { type: Expression['type']; typmod: number } => ({
+    function: e.function,
+    directArgs: e.directArgs.map((arg) => level.lower(arg, path.layout)),
+    args: e.args.map((arg) => (e.orderBy.length > 0 ? level.lower(arg, path.layout) : below.lower(arg, e.filter))),
+    star: e.star,
+    distinct: e.distinct,
+    orderBy: e.orderBy.map((key) => ({ ...key, expression: level.lower(key.expression, path.layout) })),
+    filter: e.filter && lower(e.filter),
+    variadic: e.variadic,
+    level: 0,
+    type: e.type,
+    typmod: e.typmod,
+  }))
+  const carriedAt = carried.map((_, i) => keys.length + i)
+  const groups = keys.length === 0 && sets === undefined ? 1 : groupCount(c, keys, rowsOf(path))
+  const strategy = keys.length === 0 && sets === undefined ? 'plain' : order === undefined ? 'hash' : 'sorted'
+  // Finding a row's group in a table takes longer than comparing it with the one before.
+  const work = rowsOf(path) * COST.operator * (1 + calls.length + (strategy === 'hash' ? 1 : 0))
+  const entries: Expression[] = [...keys, ...carried, ...aggregates, ...groupings]
+  return pathOf(
+    {
+      kind: 'aggregate',
+      strategy,
+      ...(sets === undefined
+        ? { keys: keys.map(lower), carried: carried.map(lower), sets }
+        : { keys: [...keys, ...carried].map(lower), sets: sets.map((set) => [...set, ...carriedAt]) }),
+      input: below.plan,
+      aggregates: calls,
+      groupings: groupings.map((e) => e.refs),
+    },
+    entries,
+    groups,
+    strategy === 'sorted' ? path.plan.estimate.startupCost : costOf(path) + work,
+    costOf(path) + work + groups * COST.row,
+    path.relations,
+    strategy === 'sorted' ? order : [],
+  )
+}
+
+/** How many different rows these columns make. */
+export const groupCount = (c: JoinContext, keys: readonly Expression[], rows: number): number =>
+  Math.min(
+    rows,
+    keys.reduce((product, key) => product * c.estimator.distinct(key, c.relations, rows), 1),
+  )

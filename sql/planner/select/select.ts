@@ -1,0 +1,500 @@
+/**
+ * SELECT, stage above stage, each in a file of its own but the targets:
+ *
+ *     with   source → join   grouping   window   targets   DISTINCT, ORDER BY, LIMIT (order)   row locks
+ *
+ * Set operations have trees of queries in the place of all that (set-operation).
+ */
+import { invariant } from '../../../storage/keys/invariant.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
+import { forEachChild, raiseOuter, sameExpression, some } from '../../plan/walk.ts'
+import { sqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
+import { isVolatile } from '../conditions.ts'
+import { COST, createEstimator } from '../estimate.ts'
+import { planFrom } from '../join/join.ts'
+import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
+import { splitByPartition } from '../join/partition-wise.ts'
+import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
+import type { Level, OutputKey, QueryPlanner } from '../level.ts'
+import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
+import { partnersOf, planRecheck } from '../recheck.ts'
+import { unitedPath } from '../scan/family.ts'
+import { type Derived, functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
+import { columnsUsed } from '../scan/used.ts'
+import { groupSubqueries } from '../subqueries/group-subqueries.ts'
+import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
+import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
+import {
+  cheapestFor,
+  distinctOnOrder,
+  distinctPath,
+  limitOf,
+  limitPlan,
+  lowerLimit,
+  offsetBelowJoins,
+  ordersOf,
+  sortKeys,
+  sortPath,
+} from './order.ts'
+import { planSetQuery } from './set-operation.ts'
+import { rankedOrder, windowPath } from './window.ts'
+import { planCtes, withCtes } from './with.ts'
+
+export function planSelect(level: Level, query: Query, planQuery: QueryPlanner): Plan {
+  const ctes = planCtes(level, query, planQuery)
+  const body =
+    query.setOperation !== undefined ? planSetQuery(level, query, planQuery) : planPlain(level, query, planQuery)
+  return withCtes(ctes, body)
+}
+
+/** Relations that are inlined CTEs become subqueries. */
+function expandCtes(level: Level, query: Query): Query {
+  if (!query.relations.some((relation) => relation.kind === 'cte')) return query
+  const relations = query.relations.map((relation): Relation => {
+    if (relation.kind !== 'cte' || relation.self) return relation
+    const source = level.cte(relation.name, relation.level)
+    if (source.kind === 'slot') return relation
+    const { alias, aliased, columns } = relation
+    return {
+      kind: 'subquery',
+      query: raiseOuter(source.query, relation.level),
+      alias,
+      aliased,
+      columns,
+      lateral: false,
+    }
+  })
+  return { ...query, relations }
+}
+
+export interface Planned {
+  readonly query: Query
+  readonly context: JoinContext
+  readonly paths: Path[]
+  /** The same rows by partition, when each partition is to be grouped by itself. */
+  readonly parts?: readonly Path[]
+}
+
+/** FROM and WHERE: the paths to the rows that everything above works on. `extra`: pseudo-columns wanted (row keys). */
+export function planRows(
+  level: Level,
+  given: Query,
+  extraOf: (query: Query) => readonly Expression[],
+  planQuery: QueryPlanner,
+): Planned {
+  const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
+  const flat = groupSubqueries(level, estimator, pullUpSubqueries(level, expandCtes(level, given)))
+  const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
+  const { query: joined, conditions: tests, semis } = pullUpSublinks(level, expandCtes(level, folded))
+  const query = hashExists(level, expandCtes(level, joined))
+  const conditions = tests.map((e) => hashExistsIn(level, e))
+  const extra = extraOf(query)
+  const usedBut = (but: Expression | undefined, without: readonly Expression[]) => {
+    const asked = conditions.flatMap(splitAnd).filter((e) => !without.includes(e))
+    return columnsUsed({ ...query, where: undefined }, [extra, asked, semis.map((semi) => [semi.on, semi.inner])], but)
+  }
+  const used = usedBut(undefined, [])
+  const order = wantedOrder(level, query)
+  // Planned once, however many join orders try them.
+  const derived = new Map<number, Derived>()
+  const rows = new Map<Expression, Expression>()
+  const prefers = preferredOrder(level, query)
+  const contextOf = (scanned: Query): JoinContext => ({
+    level,
+    estimator,
+    relations: query.relations,
+    ...(prefers === undefined ? {} : { prefers }),
+    scan: (relation, own, available, slotOf, guards) => {
+      const spell = (list: readonly Expression[]): readonly Expression[] =>
+        used.get(relation)?.has(0) ? list.map((e) => spellRow(level, query, relation, e, rows)) : list
+      const first = spell(guards)
+      return scanPaths(
+        level,
+        estimator,
+        scanned,
+        relation,
+        used,
+        (e, without) => usedBut(e, without).get(relation) ?? new Set(),
+        first.length === 0 ? spell(own) : [...first, ...spell(own)],
+        new Set(first),
+        available,
+        slotOf,
+        planQuery,
+        derived,
+        order,
+      )
+    },
+  })
+  const context = contextOf(query)
+  const split = conditions.flatMap((e) => splitAnd(e)).filter((e) => !(e.kind === 'const' && e.value === true))
+  if (split.some((e) => e.kind === 'const')) return { query, context, paths: [nothing(level, query, used)] }
+  const paths = planFrom(context, query.from, split, semis)
+  const byPartition = semis.length > 0 ? undefined : splitByPartition(level, query, split)
+  if (byPartition === undefined) return { query, context, paths }
+  const parts = byPartition.queries.map((each) => cheapest(planFrom(contextOf(each), query.from, split, [])))
+  const ordered = paths.filter((path) => isKept(context, path))
+  return { query, context, paths: [unitedPath(parts), ...ordered], ...(byPartition.groupsApart ? { parts } : {}) }
+}
+
+/** WHERE is false: no rows, of the columns that are asked for. */
+function nothing(level: Level, query: Query, used: ReadonlyMap<number, ReadonlySet<number>>): Path {
+  const entries = [...used].flatMap(([at, columns]) =>
+    [...columns].map((column): Expression => {
+      const relation = query.relations[at]!
+      const info = relation.columns[column - 1]
+      const type =
+        column === 0 ? wholeRowType(level, relation) : column === ROW_KEY ? OID.internal : (info?.type ?? OID.oid)
+      const rest = {
+        typmod: info?.typmod ?? -1,
+        ...(info?.collation === undefined ? {} : { collation: info.collation }),
+      }
+      return { kind: 'var', level: 0, relation: at, column, type, ...rest }
+    }),
+  )
+  const targets = entries.map((e): Expression => ({ kind: 'const', value: null, type: e.type, typmod: e.typmod }))
+  const filter: Expression = { kind: 'const', value: false, type: OID.bool, typmod: -1 }
+  return pathOf({ kind: 'result', targets, filter }, entries, 1, 0, COST.row, new Set(used.keys()))
+}
+
+const splitAnd = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.flatMap(splitAnd) : [e])
+
+/** A row that an outer join made up cannot be locked. */
+function refuseNullableLocks(query: Query): void {
+  const nullable = new Set<number>()
+  const visit = (item: FromItem, padded: boolean): void => {
+    if (item.kind === 'relation') {
+      if (padded) nullable.add(item.relation)
+      return
+    }
+    visit(item.left, padded || item.type === 'right' || item.type === 'full')
+    visit(item.right, padded || item.type === 'left' || item.type === 'full')
+  }
+  for (const item of query.from) visit(item, false)
+  const lock = query.rowLocks.find(({ relation }) => nullable.has(relation))
+  if (lock === undefined) return
+  const name = { 'key-share': 'KEY SHARE', share: 'SHARE', 'no-key-update': 'NO KEY UPDATE', update: 'UPDATE' }[
+    lock.strength
+  ]
+  throw sqlError('0A000', `FOR ${name} cannot be applied to the nullable side of an outer join`)
+}
+
+/** The keys of the rows that are locked. */
+const lockKeys = (query: Query): Expression[] =>
+  query.rowLocks.map(({ relation }) => ({
+    kind: 'var',
+    level: 0,
+    relation,
+    column: ROW_KEY,
+    type: OID.internal,
+    typmod: -1,
+  }))
+
+function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
+  const { query, context, paths, parts } = planRows(
+    level,
+    given,
+    (flat) => [...lockKeys(flat), ...partnersOf(flat)],
+    planQuery,
+  )
+  const keys = lockKeys(query)
+  if (keys.length > 0) refuseNullableLocks(query)
+  const { limit, offset } = lowerLimit(level, query)
+  const grouped = isGrouped(query)
+  const visible = query.targets.filter((target) => !target.junk)
+  const order = ordersOf(query)
+
+  const simple = !grouped && isPlainRows(query)
+  const ranked = grouped ? undefined : rankedOrder(level, query)
+  const first = ranked ?? (simple ? order : [])
+  const count = limitOf(level, query)
+  let path = first.length > 0 ? cheapestFor(level, paths, first, count) : cheapest(paths)
+  if (ranked !== undefined) {
+    const sorted = sortPath(level, path, ranked, limit, undefined)
+    path = {
+      ...sorted,
+      plan: sorted.plan === path.plan ? limitPlan(path.plan, limit, undefined, undefined) : sorted.plan,
+    }
+  }
+  if (grouped && query.hasSetReturning) {
+    path = expandSets(
+      level,
+      path,
+      query.groupBy.map((key) => query.targets[key.target]!.expression),
+    )
+  }
+  if (grouped) {
+    const having = query.having === undefined ? [] : splitAnd(query.having)
+    const groups = query.hasSetReturning
+      ? [aggregatePath(context, path, query)]
+      : parts === undefined
+        ? groupedPaths(context, paths, query)
+        : [unitedPath(parts.map((part) => cheapest(groupedPaths(context, [part], query))))]
+    const kept = groups.map((each) => filtered(context, each, having))
+    path = isPlainRows(query) ? cheapestFor(level, kept, order, count) : cheapest(kept)
+  }
+  if (query.windows.length > 0) {
+    if (query.hasSetReturning) path = expandSets(level, path, windowInputs(query))
+    path = windowPath(context, path, query)
+  }
+
+  const ties = query.withTies
+  if (spreadsAfterDistinct(query)) {
+    const before = [
+      ...query.targets.map(({ expression: e }): Expression => (containsSet(e) ? { ...NO_VALUE, type: e.type } : e)),
+      ...path.layout.entries,
+    ].map((expression) => ({ ...query.targets[0]!, expression }))
+    path = sortPath(
+      level,
+      distinctPath(context, targetPath(level, path, before, false), query),
+      order,
+      undefined,
+      undefined,
+    )
+    path = targetPath(level, path, query.targets, true)
+    path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
+    return named(targetPath(level, path, visible, false).plan, visible)
+  }
+  if (query.hasSetReturning || query.distinct.kind !== 'none') {
+    // Sets and DISTINCT work on the targets' values; what is sorted by is among them. A key of GROUP BY that is not
+    // selected must not tell rows apart.
+    const compared = query.distinct.kind === 'all' ? visible : query.targets
+    const distinct = (from: Path): Path =>
+      distinctPath(context, targetPath(level, from, compared, query.hasSetReturning), query)
+    const ways = grouped || query.windows.length > 0 || query.hasSetReturning ? [] : distinctWays(paths, query)
+    path = cheapestFor(level, [path, ...ways].map(distinct), order, count)
+    path = sortPath(level, path, order, ties ? undefined : limit, offset, count !== undefined)
+    path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
+    if (compared.length > visible.length) path = targetPath(level, path, visible, false)
+    level.outputOrder = outputOrder(path, visible)
+    return named(path.plan, visible)
+  }
+  // What is sorted by is computed once, before sorting, not again after it.
+  const computed =
+    query.rowLocks.length === 0 &&
+    order.some((key) => path.layout.find(key.expression) < 0 && isCostly(level, key.expression))
+  if (computed) path = targetPath(level, path, query.targets, false)
+  path = sortPath(
+    level,
+    path,
+    order,
+    ties || query.rowLocks.length > 0 ? undefined : limit,
+    offset,
+    count !== undefined,
+  )
+  if (query.rowLocks.length > 0) {
+    const locks = query.rowLocks.map((lock, i) => {
+      const relation = query.relations[lock.relation]!
+      invariant(relation.kind === 'table', 'locks are on tables')
+      if (!level.shared.writes.has(relation.oid)) level.shared.rowLocks.add(relation.oid)
+      level.shared.writes.add(relation.oid)
+      return { table: relation.oid, key: path.layout.find(keys[i]!), strength: lock.strength, policy: lock.policy }
+    })
+    const tables = locks.map(({ table }) => level.shared.catalog.relation(table)!)
+    const recheck = planRecheck(level, query, path.layout.entries, tables)
+    // A cursor's rows show their keys.
+    const keep = visible.some(({ expression }) => expression.kind === 'var' && expression.column === ROW_KEY)
+    const kept = keep
+      ? path.layout.entries
+      : path.layout.entries.filter((e) => !keys.some((key) => sameExpression(key, e)))
+    path = pathOf(
+      { kind: 'lock-rows', input: path.plan, locks, recheck, ...(keep ? { keep } : {}) },
+      kept,
+      rowsOf(path),
+      path.plan.estimate.startupCost,
+      costOf(path),
+      path.relations,
+      path.order,
+    )
+  }
+  const limited = limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined)
+  path = targetPath(level, { ...path, plan: offsetBelowJoins(level, limited) }, visible, false)
+  // A locked row may be another by now.
+  if (query.rowLocks.length === 0) level.outputOrder = outputOrder(path, visible)
+  return named(path.plan, visible)
+}
+
+/** As far as the targets show it. */
+function outputOrder({ order }: Path, targets: readonly Target[]): OutputKey[] {
+  const keys: OutputKey[] = []
+  for (const { expression, descending, nullsFirst, isFixed } of order) {
+    const column = targets.findIndex((target) => sameExpression(target.expression, expression))
+    if (column >= 0) keys.push({ column, descending, nullsFirst })
+    else if (!isFixed) break
+  }
+  return keys
+}
+
+/** The order that FROM's rows themselves are to have; undefined when something else is made of them first, or there is none. */
+function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
+  if (
+    (query.orderBy.length === 0 && query.windows.length === 0) ||
+    query.command !== 'select' ||
+    query.setOperation !== undefined
+  )
+    return undefined
+  if (isGrouped(query)) return undefined
+  const order = isPlainRows(query) ? ordersOf(query) : rankedOrder(level, query)
+  if (order === undefined) return undefined
+  return { order, rows: limitOf(level, query), ...lowerLimit(level, query), withTies: query.withTies }
+}
+
+/** With LIMIT: the order of FROM's rows in which the first of them are enough. */
+function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
+  if (query.command !== 'select' || query.setOperation !== undefined || limitOf(level, query) === undefined)
+    return undefined
+  if (query.windows.length > 0 || query.hasSetReturning || !level.shared.applies('order-below-joins')) return undefined
+  const order = ordersOf(query)
+  if (isGrouped(query)) {
+    const keys = groupKeys(level.shared, query)
+    if (keys.length === 0 || query.groupingSets !== undefined || query.distinct.kind !== 'none') return undefined
+    return (given) => {
+      const groups = groupOrder(given, keys)
+      return groups !== undefined && satisfies(groups, order)
+    }
+  }
+  if (query.distinct.kind !== 'none') return (given) => distinctOrder(given, query) !== undefined
+  const needed = level.shared.applies('sort-ties-only') ? order.slice(0, 1) : order
+  return order.length === 0 ? undefined : (given) => satisfies(given, needed)
+}
+
+/** Of rows that come in this order, that of the different ones; undefined: it does not bring equal ones together. */
+function distinctOrder(given: readonly Order[], query: Query): readonly Order[] | undefined {
+  if (query.distinct.kind === 'on') {
+    const order = distinctOnOrder(query, query.distinct.targets)
+    return satisfies(given, order) ? order : undefined
+  }
+  const visible = query.targets.filter((target) => !target.junk)
+  return groupOrder(
+    given,
+    visible.map((target) => target.expression),
+  )
+}
+
+const distinctWays = (paths: readonly Path[], query: Query): Path[] =>
+  paths.filter((path) => distinctOrder(path.order, query) !== undefined)
+
+const isGrouped = (query: Query): boolean =>
+  query.hasAggregates || query.groupBy.length > 0 || query.groupingSets !== undefined
+
+const isPlainRows = (query: Query): boolean =>
+  query.windows.length === 0 && query.distinct.kind === 'none' && !query.hasSetReturning
+
+/** Volatile, or a subquery: not to be evaluated twice. */
+const isCostly = (level: Level, e: Expression): boolean => isVolatile(level, e)
+
+const named = (plan: Plan, targets: readonly Target[]): Plan => ({
+  ...plan,
+  columns: targets.map((target) => infoOf(target.expression, target.name)),
+})
+
+const isSet = (e: Expression): boolean => e.kind === 'call' && e.setReturning
+
+const containsSet = (e: Expression): boolean => some(e, isSet)
+
+/** As in PostgreSQL: with ORDER BY, and no set among the keys, DISTINCT ON chooses its rows before their sets are spread out. */
+function spreadsAfterDistinct({ hasSetReturning, distinct, orderBy, groupBy, targets }: Query): boolean {
+  if (!hasSetReturning || distinct.kind !== 'on' || orderBy.length === 0) return false
+  const keys = [...distinct.targets, ...[...orderBy, ...groupBy].map((key) => key.target)]
+  return !keys.some((target) => containsSet(targets[target]!.expression))
+}
+
+/** Keeps a target's place until it is computed. */
+const NO_VALUE = { kind: 'const', value: null, typmod: -1 } as const
+
+/** Set-returning calls in `expressions` whose arguments hold no others, and are not in the row yet. */
+function innermostSets(expressions: readonly Expression[], path: Path): Expression[] {
+  const found: Expression[] = []
+  const visit = (e: Expression): void => {
+    if (path.layout.find(e) >= 0) return
+    let deeper = false
+    forEachChild(e, (child) => {
+      if (containsSet(child) && path.layout.find(child) < 0) deeper = true
+      visit(child)
+    })
+    if (isSet(e) && !(deeper && innermostSets(childrenOf(e), path).length > 0)) addOnce(found, e)
+  }
+  for (const e of expressions) visit(e)
+  return found
+}
+
+function childrenOf(e: Expression): Expression[] {
+  const children: Expression[] = []
+  forEachChild(e, (child) => {
+    children.push(child)
+  })
+  return children
+}
+
+/**
+ * Rows with the sets in `expressions` spread out: the innermost ones first, all of one depth in lockstep; above, each is a
+ * column of the row.
+ */
+export function expandSets(level: Level, input: Path, expressions: readonly Expression[]): Path {
+  let path = input
+  for (;;) {
+    const sets = innermostSets(expressions, path)
+    if (sets.length === 0) return path
+    const before = path
+    const keep = before.layout.entries.map((e): Expression => level.lower(e, before.layout))
+    const lowered = sets.map((e) => level.shared.fold(level.lower(e, before.layout)))
+    const rows = rowsOf(before) * functionRows(level, sets)
+    const node = { kind: 'project-set', input: before.plan, targets: [...keep, ...lowered] } as const
+    const entries = [...before.layout.entries, ...sets]
+    const { startupCost } = before.plan.estimate
+    path = pathOf(
+      node,
+      entries,
+      rows,
+      startupCost,
+      costOf(before) + rows * COST.operator,
+      before.relations,
+      before.order,
+    )
+  }
+}
+
+function windowInputs(query: Query): Expression[] {
+  const inputs = query.windows.flatMap((window) => [
+    ...window.partitionBy,
+    ...window.orderBy.map((key) => key.expression),
+  ])
+  const visit = (e: Expression): void => {
+    if (e.kind === 'window') inputs.push(...e.args)
+    else forEachChild(e, visit)
+  }
+  for (const target of query.targets) visit(target.expression)
+  return inputs
+}
+
+/** Computes the targets; afterwards they, as expressions, are the row. */
+function targetPath(level: Level, given: Path, targets: readonly Target[], sets: boolean): Path {
+  const entries = targets.map((target) => target.expression)
+  // A set at the top of a target is ProjectSet's own work when no other is inside or beside it in an expression.
+  const plain = sets && entries.every((e) => !containsSet(e) || (isSet(e) && !childrenOf(e).some(containsSet)))
+  const path = sets && !plain ? expandSets(level, given, entries) : given
+  const lowered = targets.map((target) => level.shared.fold(level.lower(target.expression, path.layout)))
+  const rows = plain ? rowsOf(path) * functionRows(level, entries) : rowsOf(path)
+  const spread = plain && lowered.some(isSet)
+  if (
+    !spread &&
+    lowered.length === path.layout.entries.length &&
+    lowered.every((e, i) => e.kind === 'column' && e.index === i)
+  )
+    return { ...path, layout: layoutOf(entries) }
+  // One row of nothing: the targets alone.
+  if (!spread && path.plan.kind === 'result' && path.plan.targets.length === 0) {
+    return pathOf({ ...path.plan, targets: lowered }, entries, 1, 0, COST.row, path.relations)
+  }
+  return pathOf(
+    { kind: spread ? 'project-set' : 'project', input: path.plan, targets: lowered },
+    entries,
+    rows,
+    path.plan.estimate.startupCost,
+    costOf(path) + rows * COST.operator,
+    path.relations,
+    path.order,
+  )
+}
