@@ -1,14 +1,14 @@
 /**
  * Others' suites, each on a new server: first on PostgreSQL 15, then here. A score is the share of the cases that pass there which pass
  * here too. Results and output are kept in the cache (STRANGERS, or `strangers` among the temporary files), and what has a result is not
- * run again.
+ * run again. Then the table in SCORES.md is brought up to date; its cells stay where the cache has no result.
  *
  *     npx tsx test/strangers/run.ts [SUITE …]
  *
  *     --on A,B       of TARGETS; without it, all
  *     --again        forgets the results of these suites on these targets
  *     --seconds N    ends a suite that takes longer; what it has not reached has failed
- *     --table        runs nothing, and writes the table in SCORES.md anew
+ *     --table        runs nothing, and only writes the table
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -30,6 +30,7 @@ import { forcedThreads, postgresBin, startAlopex, startPostgres, type TestServer
 import { startTinyCluster } from '../support/tiny-cluster.ts'
 import { obtain } from './obtain.ts'
 import type { Passed } from './readers.ts'
+import { withScores } from './scores.ts'
 import { SUITES, type Suite } from './suites.ts'
 
 interface Result {
@@ -128,23 +129,17 @@ const casesOf = (suite: Suite): [string, string][] => Object.entries(resultOf(su
 const failuresOf = (suite: Suite, { passed }: Result): string[] =>
   casesOf(suite).flatMap(([name, answer]) => (passed[name] === answer ? [] : [name]))
 
-function scoreOf(suite: Suite, target: string): string {
+function scoreOf(suite: Suite, target: string): string | undefined {
   const result = resultOf(suite, target)
-  if (result === undefined) return 'not run'
+  if (result === undefined || resultOf(suite, 'postgres') === undefined) return undefined
   return `${casesOf(suite).length - failuresOf(suite, result).length}${result.isCutShort ? ', cut short' : ''}`
 }
 
 function writeTable(): void {
   const targets = Object.keys(TARGETS)
-  const rows = [
-    ['suite', 'what', ...targets],
-    ['---', '---', ...targets.map(() => '---:')],
-    ...SUITES.map((suite) => [suite.name, suite.what, ...targets.map((target) => scoreOf(suite, target))]),
-  ]
-  const table = rows.map((cells) => `| ${cells.join(' | ')} |\n`).join('')
+  const rows = SUITES.map((suite) => ({ ...suite, scores: targets.map((target) => scoreOf(suite, target)) }))
   const file = join(HERE, 'SCORES.md')
-  const text = readFileSync(file, 'utf8').replace(/^\| suite .*\n(\|.*\n)*/m, () => table)
-  writeFileSync(file, text)
+  writeFileSync(file, withScores(readFileSync(file, 'utf8'), targets, rows))
 }
 
 function chosenSuite(name: string): Suite {
@@ -173,5 +168,5 @@ async function runAll(): Promise<void> {
   }
 }
 
-if (options.table) writeTable()
-else await runAll()
+if (!options.table) await runAll()
+writeTable()
