@@ -467,7 +467,7 @@ export interface ConstraintRow {
 
 export interface IndexRow {
   readonly table: Oid
-  readonly method: 'btree' | 'hash' | 'hnsw' | 'ivfflat' | 'gin' | 'gist' | 'spgist' | 'brin'
+  readonly method: 'btree' | 'hash' | 'hnsw' | 'ivfflat' | 'gin' | 'gist' | 'spgist' | 'brin' | 'bloom'
   readonly keys: readonly IndexKey[]
   /** INCLUDE: attribute numbers. */
   readonly include: readonly number[]

@@ -35,6 +35,7 @@ test.skipIf(isCluster)('new kinds of objects are refused until the upgrade', asy
   const { ask, upgrade } = await open()
   const statements = [
     'create extension postgres_fdw',
+    'create extension bloom',
     'create foreign data wrapper w',
     'create text search configuration c (copy = english)',
     'create text search dictionary d (template = simple)',

@@ -27,8 +27,9 @@ const FIRST_OIDS: Readonly<Record<string, number>> = {
   cube: 15220,
   earthdistance: 15300,
   moddatetime: 15330,
+  bloom: 15340,
 }
-const END = 15340
+const END = 15350
 
 /** Objects with names: one number each. Operators and functions of families are counted for themselves, from the same number. */
 const OBJECTS = [
@@ -37,6 +38,7 @@ const OBJECTS = [
   'pg_proc',
   'pg_operator',
   'pg_cast',
+  'pg_am',
   'pg_opfamily',
   'pg_opclass',
   'pg_ts_template',

@@ -1,6 +1,6 @@
 /**
- * Which indexes hold terms, and what each of their operator classes does: the list that everything else asks. gist, spgist and
- * brin are the same structure as gin here, with classes of their own.
+ * Which indexes hold terms, and what each of their operator classes does: the list that everything else asks. gist, spgist,
+ * brin and bloom are the same structure as gin here, with classes of their own.
  */
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
 import { hasKeyOrder } from '../../catalog/types/collations.ts'
@@ -73,6 +73,7 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^\w+_bloom_ops$/, ordered(EQUALITY)],
     [/^\w+_minmax(_multi)?_ops$/, ordered(COMPARISONS)],
   ],
+  bloom: [[/^(int4|text)_ops$/, ordered(EQUALITY)]],
 }
 
 /** Whether indexes of this access method hold terms, not the columns' values in order. */

@@ -88,6 +88,7 @@ export const HOMED_TABLES: Readonly<Record<string, readonly [kind: HomedKind, co
   pg_attribute: ['part', undefined],
   pg_aggregate: ['part', undefined],
   pg_cast: ['part', undefined],
+  pg_am: ['part', undefined],
   pg_amop: ['part', undefined],
   pg_amproc: ['part', undefined],
 }
@@ -141,6 +142,7 @@ const MEMBER_CLASSES: Readonly<Record<string, Oid>> = {
   pg_proc: CLASS.function,
   pg_operator: CLASS.operator,
   pg_cast: CLASS.cast,
+  pg_am: CLASS.accessMethod,
   pg_opfamily: CLASS.opfamily,
   pg_opclass: CLASS.opclass,
   pg_ts_template: CLASS.tsTemplate,

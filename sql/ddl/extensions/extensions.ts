@@ -28,6 +28,7 @@ import {
   requireOwner,
   requireRight,
   requireSchema,
+  requireUpgraded,
   roleOf,
 } from '../context.ts'
 import { createPostgresWrapper } from '../foreign/foreign-servers.ts'
@@ -35,6 +36,7 @@ import { changeMembers } from './extension-members.ts'
 import { runScripts } from './extension-scripts.ts'
 
 const PLPGSQL = { name: 'plpgsql', version: '1.0', comment: 'PL/pgSQL procedural language', requires: [] }
+const UNTRUSTED: ReadonlySet<string> = new Set(['postgres_fdw', 'dblink', 'bloom'])
 
 export function registerExtensions(): void {
   defineDdl('CreateExtensionStmt', 'CREATE EXTENSION', async (ddl, node) => {
@@ -99,8 +101,9 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   }
   const refused = `permission denied to create extension "${name}"`
   requireRight(ddl, 'database', ddl.editor.databaseOid, 'C', refused)
-  if ((files?.needsSuperuser === true || name === 'postgres_fdw' || name === 'dblink') && !ddl.session.isSuperuser)
+  if ((files?.needsSuperuser === true || UNTRUSTED.has(name)) && !ddl.session.isSuperuser)
     throw sqlError('42501', refused, { hint: 'Must be superuser to create this extension.' })
+  if (name === 'bloom') requireUpgraded(ddl, 'bloom indexes')
   const version = options.get('new_version') ?? available.version
   if (files === undefined && version !== available.version)
     throw sqlError('22023', `extension "${name}" has no installation script nor update path for version "${version}"`)

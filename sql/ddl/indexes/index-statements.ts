@@ -201,7 +201,7 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
   if (table.session !== undefined && table.session !== ddl.session.pid)
     throw sqlError('0A000', 'cannot create indexes on temporary tables of other sessions')
   if (table.namespace !== ddl.session.tempNamespace) requireRight(ddl, 'namespace', table.namespace, 'C')
-  if (!isIndexMethod(method)) throw sqlError('42704', `access method "${method}" does not exist`)
+  if (!isIndexMethod(ddl.editor, method)) throw sqlError('42704', `access method "${method}" does not exist`)
   if ((node.excludeOpNames?.length ?? 0) > 0) throw notSupported('exclusion constraints')
   const elements = (node.indexParams ?? []).flatMap((each) => ('IndexElem' in each ? [each.IndexElem] : []))
   const including = (node.indexIncludingParams ?? []).map((each) =>

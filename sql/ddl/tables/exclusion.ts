@@ -28,7 +28,7 @@ export async function addExclusion(ddl: Ddl, tableOid: Oid, node: Constraint, ad
   for (const { element } of parts)
     if (element.name !== undefined && element.name !== '' && findColumn(table, element.name) === undefined)
       throw errorAt(binder(ddl), '42703', `column "${element.name}" named in key does not exist`, node.location)
-  if (!isIndexMethod(method)) throw sqlError('42704', `access method "${method}" does not exist`)
+  if (!isIndexMethod(ddl.editor, method)) throw sqlError('42704', `access method "${method}" does not exist`)
   if (!METHOD_PROPERTIES[method].can_exclude)
     throw sqlError('0A000', `access method "${method}" does not support exclusion constraints`)
   const keys = parts.map(({ element }) => keyOfElement(ddl, table, element, method))

@@ -17,7 +17,7 @@ import { type Ddl, warning } from '../context.ts'
 
 type Kind =
   | 'signature'
-  | 'bloom'
+  | 'brin-bloom'
   | 'minmax-multi'
   | 'table'
   | 'column'
@@ -27,6 +27,7 @@ type Kind =
   | 'gist'
   | 'spgist'
   | 'brin'
+  | 'bloom'
   | 'hnsw'
   | 'ivfflat'
 interface Parameter {
@@ -64,6 +65,9 @@ const VACUUM: Readonly<Record<string, Parameter>> = {
   vacuum_truncate: BOOL,
 }
 
+/** col1 to col32 */
+const BITS_OF_COLUMNS = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [`col${i + 1}`, int(1, 4095)]))
+
 const PARAMETERS: Readonly<Record<Kind, Readonly<Record<string, Parameter>>>> = {
   table: {
     fillfactor: int(10, 100),
@@ -80,9 +84,10 @@ const PARAMETERS: Readonly<Record<Kind, Readonly<Record<string, Parameter>>>> = 
   gist: { fillfactor: int(10, 100), buffering: { type: 'enum', values: ['on', 'off', 'auto'] } },
   spgist: { fillfactor: int(10, 100) },
   signature: { siglen: int(1, 2024) },
-  bloom: { n_distinct_per_range: real(-1, 2147483647), false_positive_rate: real(0.0001, 0.25) },
+  'brin-bloom': { n_distinct_per_range: real(-1, 2147483647), false_positive_rate: real(0.0001, 0.25) },
   'minmax-multi': { values_per_range: int(8, 256) },
   brin: { pages_per_range: int(1, 131072), autosummarize: BOOL },
+  bloom: { length: int(1, 4096), ...BITS_OF_COLUMNS },
   hnsw: { m: int(2, 100), ef_construction: int(4, 1000), quantization: QUANTIZATION },
   ivfflat: { lists: int(1, 32768), quantization: QUANTIZATION },
   view: {
@@ -192,7 +197,7 @@ export function optionList(ddl: Ddl, nodes: readonly Node[] | undefined, kind: K
 /** By `method class`. */
 const CLASS_KINDS: readonly (readonly [RegExp, Kind])[] = [
   [/^gist (tsvector|gist_(trgm|hstore|_?ltree|_intbig))_ops$/, 'signature'],
-  [/^brin .*_bloom_ops$/, 'bloom'],
+  [/^brin .*_bloom_ops$/, 'brin-bloom'],
   [/^brin .*_minmax_multi_ops$/, 'minmax-multi'],
 ]
 
