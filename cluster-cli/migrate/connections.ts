@@ -66,7 +66,7 @@ export class Connections {
       .catch((error: NodeJS.ErrnoException) => {
         throw new Error(`could not connect to the source: ${error.message || error.code}`, { cause: error })
       })
-    await client.query("SET search_path = ''")
+    await client.query("SET search_path = ''; SET standard_conforming_strings = on")
     return client
   }
 

@@ -35,7 +35,8 @@ export interface Exported {
 }
 
 /** Whatever the database or the role has set: only these are read back alike under every setting. */
-const PLAIN_STYLES = 'SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres; SET LOCAL extra_float_digits = 3'
+const PLAIN_STYLES = `SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres; SET LOCAL extra_float_digits = 3;
+  SET LOCAL standard_conforming_strings = on`
 
 export async function exportTables(
   client: pg.ClientBase,

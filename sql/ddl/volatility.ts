@@ -6,14 +6,12 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bind, bindRoutineResult } from '../binder/binder.ts'
 import type { FunctionRow, TypeRow } from '../catalog/catalog.ts'
-import { systemScope } from '../catalog/print/deparse.ts'
-import { bodyText } from '../catalog/print/routine-text.ts'
 import { allows, securable } from '../catalog/privileges/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../plan/query.ts'
 import { some } from '../plan/walk.ts'
 import { LANGUAGE } from '../routines/languages.ts'
-import { bodyStatements, routineContext } from '../routines/sql-language.ts'
+import { routineContext, statementsOf } from '../routines/sql-language.ts'
 import { OID } from '../types/oids.ts'
 import type { Ddl } from './context.ts'
 
@@ -66,7 +64,7 @@ function writtenOut(ddl: Ddl, row: FunctionRow, call: Call, within: readonly Oid
   const { session } = ddl
   const right = securable(ddl.editor, 'function', row.oid)
   if (right === undefined || !allows(ddl.editor, session.userOid, right, 'X')) return undefined
-  const { nodes, source } = bodyStatements(bodyText(systemScope(ddl.editor), row))
+  const { nodes, source } = statementsOf(session, ddl.editor, row)
   if (nodes.length !== 1 || !('SelectStmt' in nodes[0]!)) return undefined
   const types = row.argTypes.map((type, i) => (ddl.editor.typeRow(type)?.kind === 'p' ? call.args[i]!.type : type))
   const b = routineContext(session, row, source, types)

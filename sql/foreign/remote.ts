@@ -55,6 +55,7 @@ const SETTINGS = [
   'datestyle = ISO',
   'intervalstyle = postgres',
   'extra_float_digits = 3',
+  'standard_conforming_strings = on',
 ]
   .map((setting) => `SET LOCAL ${setting}; `)
   .join('')

@@ -12,9 +12,9 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
-import type { FunctionRow } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { systemScope } from '../catalog/print/deparse.ts'
-import { bodyText, parameterNames } from '../catalog/print/routine-text.ts'
+import { bodyText, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
 import { runPlan } from '../executor/executor.ts'
 import { Pause } from '../executor/operator.ts'
 import { parse } from '../parser/parser.ts'
@@ -67,6 +67,10 @@ export function bodyStatements(body: string): { readonly nodes: readonly Node[];
   const inner = create !== undefined && 'CreateFunctionStmt' in create ? create.CreateFunctionStmt.sql_body : undefined
   return { nodes: inner === undefined ? [] : standardBody(inner), source }
 }
+
+/** Those of a function, as this session reads them. */
+export const statementsOf = (session: Backend, catalog: Catalog, row: FunctionRow): ReturnType<typeof bodyStatements> =>
+  bodyStatements(isStandard(row) ? bodyText(systemScope(catalog), row) : session.strings.ofBody(row))
 
 /** RETURN e is SELECT e; BEGIN ATOMIC … END is a list in a list. */
 export function standardBody(node: Node): readonly Node[] {
@@ -140,7 +144,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
       known.statements.every(({ prepared }) => prepared === undefined || hasSamePolicies(prepared, session)))
   )
     return known
-  const { nodes, source } = bodyStatements(bodyText(systemScope(session.catalog), row))
+  const { nodes, source } = statementsOf(session, session.catalog, row)
   let result: RoutineResult = { kind: 'void' }
   const statements = nodes.map((node, i) => {
     checkStatement(node)
@@ -368,7 +372,7 @@ export async function runSqlProcedure(
   const { runner } = session
   const types = row.argTypes
   const scope = scopeOf(session, row)
-  const { nodes, source } = bodyStatements(bodyText(systemScope(session.catalog), row))
+  const { nodes, source } = statementsOf(session, session.catalog, row)
   let out: Row | undefined
   const caller = new SqlCaller(row)
   try {

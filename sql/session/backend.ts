@@ -54,6 +54,7 @@ import type { Progress } from './statistics/progress.ts'
 import { StatementLog } from './statistics/statement-log.ts'
 import { rowsOfTag, type StatementStatistics } from './statistics/statement-statistics.ts'
 import { StatisticsSeen } from './statistics/statistics-seen.ts'
+import { Strings } from './strings.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
 import { Waits } from './waits.ts'
@@ -170,6 +171,7 @@ export abstract class Backend implements ContextHost {
   /** For pg_stat_activity. */
   readonly startedAt = clockMicros()
   queryText = ''
+  readonly strings: Strings = new Strings(this)
   queryStart = 0
   stateChange = 0
   /** What the last statement ran, if that was a query. */
@@ -658,6 +660,7 @@ export abstract class Backend implements ContextHost {
     const known = toSqlError(unlessSuspend(error), this.databaseOid)
     if (known instanceof SqlError && known.code === '40P01') this.counters.deadlocks++
     this.#interrupt = undefined
+    this.strings.place(known)
     this.log.failed(known)
     this.transaction.fail()
     this.idle()
@@ -682,6 +685,7 @@ export abstract class Backend implements ContextHost {
     const now = this.#running
     const wasAtSync = this.#isAtSync
     this.#running = this.#isAtSync = false
+    this.strings.answered()
     // A cancel that came too late for a commit is not meant for the next statement.
     if (now && this.transaction.block === 'idle') this.#interrupt = undefined
     this.transaction.statementEnded()

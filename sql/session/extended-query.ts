@@ -43,11 +43,12 @@ export class ExtendedQuery implements NamedQueries {
     return this.#session.guard(() => this.#session.runner.restartable(work))
   }
 
-  parse(name: string, sql: string, parameterTypes: readonly Oid[]): MaybePromise<void> {
-    this.#session.queryText = sql
+  parse(name: string, written: string, parameterTypes: readonly Oid[]): MaybePromise<void> {
+    this.#session.queryText = written
     return this.#binding(() => {
       if (name !== '' && this.#session.prepared.has(name))
         throw sqlError('42P05', `prepared statement "${name}" already exists`)
+      const sql = this.#session.strings.ofClient(written)
       this.#session.tellOfLongNames(sql)
       const { cache } = this.#session.path()
       const keep = (statement: Statement): void => {
@@ -57,7 +58,7 @@ export class ExtendedQuery implements NamedQueries {
           this.#session.ensureTransaction()
           fields = prepareQuery(this.#session, statement, true).fields
         }
-        this.keepPrepared(name, statement, fields, false, sql)
+        this.keepPrepared(name, statement, fields, false, written)
       }
       const known = cache.extended(sql, parameterTypes)
       if (known !== undefined) return keep(known)
@@ -65,7 +66,7 @@ export class ExtendedQuery implements NamedQueries {
         if (parsed.length > 1) throw sqlError('42601', 'cannot insert multiple commands into a prepared statement')
         const node = parsed[0]?.node
         if (node === undefined) {
-          this.keepPrepared(name, makeStatement({ List: {} }, '', '', []), undefined, false, sql)
+          this.keepPrepared(name, makeStatement({ List: {} }, '', '', []), undefined, false, written)
           return
         }
         const statement = this.#withInnerTypes(makeStatement(node, sql, sql, parameterTypes))

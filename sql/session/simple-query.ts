@@ -39,13 +39,15 @@ export class SimpleQuery {
     this.#session = session
   }
 
-  query(sql: string, sink: Sink): MaybePromise<void> {
-    this.#session.begin(sql, sink)
+  query(written: string, sink: Sink): MaybePromise<void> {
+    this.#session.begin(written, sink)
     return this.#session.guard(() => {
-      this.#session.tellOfLongNames(sql)
       this.#session.prepared.delete('')
+      const sql = this.#session.strings.ofClient(written)
+      this.#session.tellOfLongNames(sql)
       const { cache } = this.#session.path()
-      const shape = shapeOf(sql)
+      // A thread that has borrowed the connection would take the literals of a known shape for standard ones.
+      const shape = this.#session.settings.live.standardStrings ? shapeOf(sql) : undefined
       const lifted = shape === undefined ? undefined : cache.shapes.find(shape)
       if (lifted !== undefined) return this.#runLifted(lifted, sql, sink)
       const known = cache.simple.get(sql)

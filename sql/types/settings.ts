@@ -17,6 +17,8 @@ export interface Settings {
   readonly checksForeignKeys: boolean
   /** array_nulls: a bare NULL in an array's text is one. */
   readonly arrayNulls: boolean
+  /** standard_conforming_strings: in '…' a backslash is a character like others. */
+  readonly standardStrings: boolean
   /** transform_null_equals: `x = NULL` is read as `x IS NULL`. */
   readonly nullEquals: boolean
   /** xmloption: 'content' or 'document'. */
@@ -39,6 +41,7 @@ export const DEFAULT_SETTINGS: Settings = {
   isReplica: false,
   checksForeignKeys: true,
   arrayNulls: true,
+  standardStrings: true,
   nullEquals: false,
   xmlOption: 'content',
   xmlBinary: 'base64',

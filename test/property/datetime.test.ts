@@ -85,6 +85,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   isReplica: fc.constant(false),
   checksForeignKeys: fc.constant(true),
   arrayNulls: fc.constant(true),
+  standardStrings: fc.constant(true),
   nullEquals: fc.constant(false),
   xmlOption: fc.constant('content'),
   xmlBinary: fc.constant('base64'),

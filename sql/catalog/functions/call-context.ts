@@ -2,6 +2,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { CallContext, CallInfo, FunctionBody } from '../../types/function.ts'
 import { bound } from '../../types/function.ts'
+import { withBackslashesDoubled } from '../../types/text/backslashes.ts'
 import type { Int64, Value } from '../../types/value.ts'
 import type { Catalog, VirtualContext } from '../catalog.ts'
 import type { NameScope } from '../names.ts'
@@ -35,4 +36,11 @@ export const fromCatalog = <A extends Value[]>(body: (c: CatalogCallContext, ...
   bound<A>((call) => {
     const c = contextOf(call)
     return (...args) => body(c, ...args)
+  })
+
+/** The same for a function that prints SQL, which the session has to be able to read back. */
+export const definition = <A extends Value[]>(body: (c: CatalogCallContext, ...args: A) => Value): FunctionBody =>
+  fromCatalog<A>((c, ...args) => {
+    const printed = body(c, ...args)
+    return typeof printed === 'string' && !c.settings.standardStrings ? withBackslashesDoubled(printed) : printed
   })

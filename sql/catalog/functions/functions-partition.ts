@@ -9,7 +9,7 @@ import { partitionConstraint } from '../partitions/partition-constraint.ts'
 import { partitionHash } from '../partitions/partition-hash.ts'
 import { expressionText } from '../print/deparse.ts'
 import { partitioningText } from '../print/partition-text.ts'
-import { contextOf, fromCatalog } from './call-context.ts'
+import { contextOf, definition, fromCatalog } from './call-context.ts'
 
 /** A partitioned table, a partition, or an index of one. */
 function inTree(catalog: Catalog, wanted: number): RelationRow | undefined {
@@ -43,11 +43,11 @@ function* treeOf(catalog: Catalog, row: RelationRow): Iterable<Value> {
 }
 
 export const PARTITION_FUNCTIONS: FunctionTable = {
-  pg_get_partkeydef: fromCatalog((c, wanted: number) => {
+  pg_get_partkeydef: definition((c, wanted: number) => {
     const row = c.catalog.relation(oid(wanted))
     return row?.partitioning === undefined ? null : partitioningText(c, row)
   }),
-  pg_get_partition_constraintdef: fromCatalog((c, wanted: number) => {
+  pg_get_partition_constraintdef: definition((c, wanted: number) => {
     const row = c.catalog.relation(oid(wanted))
     const constraint = row && partitionConstraint(c.catalog, row)
     return constraint === undefined ? null : expressionText(c, constraint, row)

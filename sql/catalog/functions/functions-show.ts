@@ -31,7 +31,7 @@ import { bodyText, isStandard } from '../print/routine-text.ts'
 import { ruleText } from '../print/rule-text.ts'
 import { triggerText } from '../print/trigger-text.ts'
 import { hasPolicies } from '../privileges/privileges.ts'
-import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
+import { type CatalogCallContext, contextOf, definition, fromCatalog } from './call-context.ts'
 
 const relationOf = (c: CatalogCallContext, wanted: number): RelationRow | undefined => c.catalog.relation(oid(wanted))
 const named = (c: CatalogCallContext, name: string): RelationRow => relationOf(c, nameLookup(c).findRelation(name))!
@@ -245,7 +245,7 @@ function functionDefinition(c: CatalogCallContext, row: FunctionRow): string {
 }
 
 const forFunction = (body: (c: CatalogCallContext, row: FunctionRow) => Value) =>
-  fromCatalog((c, wanted: number) => {
+  definition((c, wanted: number) => {
     const row = c.catalog.function(oid(wanted))
     return row === undefined ? null : body(c, row)
   })
@@ -473,28 +473,28 @@ export const SHOW_FUNCTIONS: FunctionTable = {
   ),
   pg_get_userbyid: fromCatalog((c, role: number) => c.catalog.role(oid(role))?.name ?? `unknown (OID=${role})`),
 
-  pg_get_viewdef: fromCatalog((c, row: number) => view(c, row, false)),
-  pg_get_viewdef_ext: fromCatalog((c, row: number, pretty: boolean) => view(c, row, pretty)),
-  pg_get_viewdef_wrap: fromCatalog((c, row: number) => view(c, row, true)),
-  pg_get_viewdef_name: fromCatalog((c, name: string) => view(c, named(c, name).oid, false)),
-  pg_get_viewdef_name_ext: fromCatalog((c, name: string, pretty: boolean) => view(c, named(c, name).oid, pretty)),
-  pg_get_indexdef: fromCatalog((c, row: number) => indexDefinition(c, row, 0, false)),
-  pg_get_indexdef_ext: fromCatalog((c, row: number, column: number, pretty: boolean) =>
+  pg_get_viewdef: definition((c, row: number) => view(c, row, false)),
+  pg_get_viewdef_ext: definition((c, row: number, pretty: boolean) => view(c, row, pretty)),
+  pg_get_viewdef_wrap: definition((c, row: number) => view(c, row, true)),
+  pg_get_viewdef_name: definition((c, name: string) => view(c, named(c, name).oid, false)),
+  pg_get_viewdef_name_ext: definition((c, name: string, pretty: boolean) => view(c, named(c, name).oid, pretty)),
+  pg_get_indexdef: definition((c, row: number) => indexDefinition(c, row, 0, false)),
+  pg_get_indexdef_ext: definition((c, row: number, column: number, pretty: boolean) =>
     indexDefinition(c, row, column, pretty),
   ),
-  pg_get_constraintdef: fromCatalog((c, row: number) => constraintDefinition(c, row, false)),
-  pg_get_constraintdef_ext: fromCatalog((c, row: number, pretty: boolean) => constraintDefinition(c, row, pretty)),
-  pg_get_expr: fromCatalog((c, text: string, relation: number) => expression(c, text, relation, false)),
-  pg_get_expr_ext: fromCatalog((c, text: string, relation: number, pretty: boolean) =>
+  pg_get_constraintdef: definition((c, row: number) => constraintDefinition(c, row, false)),
+  pg_get_constraintdef_ext: definition((c, row: number, pretty: boolean) => constraintDefinition(c, row, pretty)),
+  pg_get_expr: definition((c, text: string, relation: number) => expression(c, text, relation, false)),
+  pg_get_expr_ext: definition((c, text: string, relation: number, pretty: boolean) =>
     expression(c, text, relation, pretty),
   ),
-  pg_get_ruledef: fromCatalog((c, rule: number) => ruleDefinition(c, rule, false)),
-  pg_get_ruledef_ext: fromCatalog((c, rule: number, pretty: boolean) => ruleDefinition(c, rule, pretty)),
+  pg_get_ruledef: definition((c, rule: number) => ruleDefinition(c, rule, false)),
+  pg_get_ruledef_ext: definition((c, rule: number, pretty: boolean) => ruleDefinition(c, rule, pretty)),
   pg_get_serial_sequence: fromCatalog(serialSequence),
-  pg_get_triggerdef: fromCatalog((c, trigger: number) => triggerDefinition(c, trigger, false)),
-  pg_get_triggerdef_ext: fromCatalog((c, trigger: number, pretty: boolean) => triggerDefinition(c, trigger, pretty)),
-  pg_get_statisticsobjdef: fromCatalog((c, wanted: number) => statisticsText(c, wanted, 'whole')),
-  pg_get_statisticsobjdef_columns: fromCatalog((c, wanted: number) => statisticsText(c, wanted, 'columns')),
+  pg_get_triggerdef: definition((c, trigger: number) => triggerDefinition(c, trigger, false)),
+  pg_get_triggerdef_ext: definition((c, trigger: number, pretty: boolean) => triggerDefinition(c, trigger, pretty)),
+  pg_get_statisticsobjdef: definition((c, wanted: number) => statisticsText(c, wanted, 'whole')),
+  pg_get_statisticsobjdef_columns: definition((c, wanted: number) => statisticsText(c, wanted, 'columns')),
   pg_get_statisticsobjdef_expressions: fromCatalog((c, wanted: number) => {
     const found = statisticsObject(c, wanted)
     if (found === undefined || found.object.expressions.length === 0) return null
@@ -506,7 +506,7 @@ export const SHOW_FUNCTIONS: FunctionTable = {
   pg_get_function_result: forFunction(functionResult),
   pg_get_functiondef: forFunction(functionDefinition),
   pg_get_function_sqlbody: forFunction((c, row) => (isStandard(row) ? bodyText(c, row) : null)),
-  pg_get_function_arg_default: fromCatalog((c, wanted: number, argument: number) => {
+  pg_get_function_arg_default: definition((c, wanted: number, argument: number) => {
     const row = c.catalog.function(oid(wanted))
     const fallback = row?.defaults?.[argument - 1 - (row.argTypes.length - row.argDefaults)]
     return fallback === undefined ? null : defaultText(c, fallback)

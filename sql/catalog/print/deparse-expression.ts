@@ -336,7 +336,7 @@ export function printConst(
     p.text += text
     needed = e.typmod >= 0
   } else {
-    // As standard_conforming_strings reads it: a backslash is a character like others.
+    // A standard string, whatever the session has set: see `definition` in functions/call-context.ts.
     p.text += `'${text.replaceAll("'", "''")}'`
     if (e.type === OID.unknown) needed = false
   }

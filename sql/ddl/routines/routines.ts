@@ -489,7 +489,7 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
   try {
     const { nodes, source } =
       node.sql_body === undefined
-        ? bodyStatements(row.body!)
+        ? bodyStatements(session.strings.ofBody(row))
         : { nodes: standardBody(node.sql_body), source: ddl.statement.source }
     let final: Query | undefined
     const queries: Query[] = []

@@ -10,15 +10,14 @@ import type { Backend } from '../../session/backend.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { checkShadowing } from './extra-checks.ts'
-import { parseBody } from './parse.ts'
-import { compileEventTrigger, compileFunction, compileTrigger, EVENT_TRIGGER } from './plpgsql.ts'
+import { bodyOf, compileEventTrigger, compileFunction, compileTrigger, EVENT_TRIGGER } from './plpgsql.ts'
 import type { Fragment } from './tree.ts'
 
 /** Throws with a position in the body. `source`: the statement that has the body in it. */
 export function checkPlpgsql(session: Backend, row: FunctionRow, source: string): void {
   const allTypes = (row.allArgTypes ?? row.argTypes).map(concrete)
   const signature = { argTypes: row.argTypes.map(concrete), returnType: concrete(row.returnType), allTypes }
-  checkSql(parseBody(row.body!))
+  checkSql(bodyOf(session, row))
   const { shadowing } =
     row.returnType === OID.trigger
       ? compileTrigger(session, row, OID.record).compiled

@@ -46,14 +46,16 @@ export interface Signature {
 
 const bodies = new WeakMap<FunctionRow, Body>()
 /** Every change of the catalog has a function compiled again; its text need not be read again. */
-function bodyOf(row: FunctionRow): Body {
+export function bodyOf(session: Backend, row: FunctionRow): Body {
+  const text = session.strings.ofBody(row)
+  if (text !== row.body) return parseBody(text)
   let body = bodies.get(row)
-  if (body === undefined) bodies.set(row, (body = parseBody(row.body!)))
+  if (body === undefined) bodies.set(row, (body = parseBody(text)))
   return body
 }
 
 export function compileFunction(session: Backend, row: FunctionRow, signature: Signature): Compiled {
-  const body = bodyOf(row)
+  const body = bodyOf(session, row)
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returnsOf(session, row, signature, []), scope)
   c.collation = signature.collation
@@ -94,7 +96,7 @@ export function compileTrigger(
   row: FunctionRow,
   rowType: Oid,
 ): { readonly compiled: Compiled; readonly variables: TriggerVariables } {
-  const body = bodyOf(row)
+  const body = bodyOf(session, row)
   const returns: Returns = { type: OID.trigger, isSet: false, outs: [], kind: 'trigger', isProcedure: false }
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returns, scope)
@@ -117,7 +119,7 @@ export function compileEventTrigger(
   session: Backend,
   row: FunctionRow,
 ): { readonly compiled: Compiled; readonly event: Variable; readonly tag: Variable } {
-  const body = bodyOf(row)
+  const body = bodyOf(session, row)
   const returns: Returns = { type: OID.void, isSet: false, outs: [], kind: 'void', isProcedure: false }
   const scope = new Scope(undefined, row.name)
   const c = new Compiler(session, row, body, returns, scope)
@@ -142,7 +144,7 @@ const TRIGGER_VARIABLES: readonly (readonly [string, Oid])[] = [
 ]
 
 export function compileInline(session: Backend, source: string): Compiled {
-  const body = parseBody(source)
+  const body = parseBody(session.strings.ofRoutine(source))
   const returns: Returns = { type: OID.void, isSet: false, outs: [], kind: 'void', isProcedure: false }
   const c = new Compiler(session, undefined, body, returns, new Scope(undefined, 'inline_code_block'))
   return finish(c, body.block, [], 'inline_code_block')

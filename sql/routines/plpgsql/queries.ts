@@ -124,10 +124,11 @@ export function onlyStatement(text: string): Node {
 /** The statements of a text that was put together at run time; its parameters are those of USING: `types` and `values`. */
 export function* dynamic<F extends Asking>(
   frame: F,
-  text: string,
+  written: string,
   types: readonly Oid[],
   values: readonly Value[],
 ): Generator<Ready<F>, void, undefined> {
+  const text = frame.session.strings.ofRoutine(written)
   const fragment: Fragment = { text, at: 0, kind: 'statement' }
   const parsed = inText(fragment, () => parse(text))
   frame.session.tellOfLongNames(text)

@@ -19,6 +19,7 @@ import { parseQuery } from '../../parser/parser.ts'
 import { sqlError } from '../../types/error.ts'
 import type { MaybePromise } from '../session.ts'
 import type { SessionSettings } from '../settings/settings.ts'
+import type { Strings } from '../strings.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
 import { ANYWHERE, type Reach, reachOf } from './reach.ts'
 
@@ -35,6 +36,7 @@ interface PassageHost {
   readonly tempNamespace: Oid
   readonly catalog: Catalog
   readonly settings: SessionSettings
+  readonly strings: Strings
   readonly identity: {
     readonly options: Omit<Caller, 'pid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
   }
@@ -90,7 +92,15 @@ export class Passage {
     return this.passesWrites && (isForPrimary || isForGood || this.#readsFrom === 'primary')
   }
 
-  reach(sql: string): MaybePromise<Reach> {
+  reach(written: string): MaybePromise<Reach> {
+    try {
+      return this.#reach(this.#host.strings.quietly(written))
+    } catch {
+      return ANYWHERE // the session says what is wrong with it
+    }
+  }
+
+  #reach(sql: string): MaybePromise<Reach> {
     const { catalog } = this.#host
     if (this.#version !== catalog.version || this.#known.size >= KEPT_MAX) {
       this.#known.clear()
@@ -106,12 +116,8 @@ export class Passage {
       this.#known.set(sql, reach)
       return reach
     }
-    try {
-      const parsed = parseQuery(sql)
-      return parsed instanceof Promise ? parsed.then(keep, () => ANYWHERE) : keep(parsed)
-    } catch {
-      return ANYWHERE // the session says what is wrong with it
-    }
+    const parsed = parseQuery(sql)
+    return parsed instanceof Promise ? parsed.then(keep, () => ANYWHERE) : keep(parsed)
   }
 
   /** Statements that give another session the settings of this one. */

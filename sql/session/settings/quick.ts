@@ -13,6 +13,8 @@ export interface QuickSettings {
   tracksCounts: boolean
   spillBytesMax: number
   quotesAll: boolean
+  /** backslash_quote */
+  allowsEscapedQuote: boolean
   searchPath: string
   defaultIsolation: string
   defaultReadOnly: boolean
@@ -55,6 +57,9 @@ export const QUICK: Readonly<Record<string, (quick: QuickSettings, value: string
   },
   quote_all_identifiers: (quick, value) => {
     quick.quotesAll = value === 'on'
+  },
+  backslash_quote: (quick, value) => {
+    quick.allowsEscapedQuote = value !== 'off'
   },
   search_path: (quick, value) => {
     quick.searchPath = value

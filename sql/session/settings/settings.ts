@@ -25,9 +25,11 @@ const OF_LITERALS: ReadonlySet<string> = new Set([
   'array_nulls',
   'transform_null_equals',
   'xmloption',
+  'standard_conforming_strings',
 ])
-/** Settings that plans are chosen by. */
-const isOfPlans = (name: string): boolean => name.startsWith('enable_') || name === DISABLED_RULES
+/** Sessions share kept statements only where they agree in these: what plans are chosen by, and what texts are read by. */
+const isOfPlans = (name: string): boolean => name.startsWith('enable_') || OF_PLANS.has(name)
+const OF_PLANS: ReadonlySet<string> = new Set([DISABLED_RULES, 'standard_conforming_strings', 'backslash_quote'])
 
 /** One number for equal texts, in all sessions: they share bound statements. */
 const numbers = new Map<string, number>()
@@ -89,6 +91,7 @@ export class SessionSettings {
     tracksCounts: true,
     spillBytesMax: Number.POSITIVE_INFINITY,
     quotesAll: false,
+    allowsEscapedQuote: true,
     searchPath: '',
     defaultIsolation: 'read committed',
     defaultReadOnly: false,
@@ -361,7 +364,7 @@ export class SessionSettings {
 
   #applied(name: string): void {
     if (OF_LITERALS.has(name)) this.epoch = this.#literalsRead()
-    else if (isOfPlans(name)) this.#choosing(name)
+    if (isOfPlans(name)) this.#choosing(name)
     QUICK[name]?.(this.quick, this.get(name))
     this.#vectorChanged(name)
     const threshold = TRIGRAM_FIELDS[name]
@@ -404,6 +407,9 @@ export class SessionSettings {
       case 'array_nulls':
         this.live.arrayNulls = this.bool(name)
         break
+      case 'standard_conforming_strings':
+        this.live.standardStrings = this.bool(name)
+        break
       case 'transform_null_equals':
         this.live.nullEquals = this.bool(name)
         break
@@ -423,11 +429,10 @@ export class SessionSettings {
     return numberOfText([...OF_LITERALS].map((each) => this.get(each)).join('\n'))
   }
   #choosing(name: string): void {
-    const off = new Set(this.planning.split(',').filter((each) => each !== ''))
-    const definition = settingDefinition(name)!
-    if (this.get(name) === definition.boot) off.delete(name)
-    else off.add(name)
-    this.planning = [...off].sort().join(',')
+    const changed = this.planning.split(';').filter((each) => each !== '' && !each.startsWith(`${name}=`))
+    const value = this.get(name)
+    if (value !== settingDefinition(name)!.boot) changed.push(`${name}=${value}`)
+    this.planning = changed.sort().join(';')
   }
 
   reported(): Map<string, string> {

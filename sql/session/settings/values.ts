@@ -168,8 +168,4 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
       })
     return word
   },
-  standard_conforming_strings: (value) => {
-    if (TRUE.has(value.toLowerCase())) return 'on'
-    throw sqlError('0A000', 'standard_conforming_strings = off is not supported')
-  },
 }
