@@ -1,5 +1,5 @@
 /**
- * Brings a suite from Debian into the cache. What runs it is installed, which needs root. Its own packages are only unpacked, so that
+ * Brings a suite into the cache, mostly from Debian. What runs it is installed, which needs root. Its own packages are only unpacked, so that
  * no application sets itself up; they are asked for through lists of the cache's own, which name sources too.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -13,6 +13,8 @@ export interface Origin {
   readonly source?: string
   /** Packages to unpack. */
   readonly unpacked?: readonly string[]
+  /** Instead, a package of conda-forge with its version, for which micromamba has to be there. */
+  readonly conda?: string
 }
 
 const RELEASE = 'bookworm'
@@ -21,9 +23,9 @@ const KEYS = '/usr/share/keyrings/debian-archive-keyring.gpg'
 const ARCHIVE = 'http://deb.debian.org/debian'
 
 /** Returns the folder of its files. */
-export function obtain(cache: string, { needs, source, unpacked = [] }: Origin): string {
-  if (needs.length > 0 && spawnSync('dpkg', ['--status', ...needs]).status !== 0)
-    run('/', 'apt-get', 'install', '--yes', '--no-install-recommends', ...needs)
+export function obtain(cache: string, { needs, source, unpacked = [], conda }: Origin): string {
+  install(needs)
+  if (conda !== undefined) return fromConda(cache, conda)
   const folder = join(cache, 'packages', source ?? unpacked[0] ?? 'installed')
   if (existsSync(folder)) return folder
   const partial = `${folder}.partial`
@@ -37,6 +39,26 @@ export function obtain(cache: string, { needs, source, unpacked = [] }: Origin):
     if (/\.orig\.tar\.\w+$/.test(file)) run(partial, 'tar', '--extract', '--strip-components=1', '--file', file)
   }
   renameSync(partial, folder)
+  return folder
+}
+
+/** What is there stays as it is. Another apt may be at work. */
+function install(needs: readonly string[]): void {
+  const isThere = (name: string): boolean =>
+    /^Status: \w+ ok installed$/m.test(spawnSync('dpkg', ['--status', name], { encoding: 'utf8' }).stdout)
+  const missing = needs.filter((name) => !isThere(name))
+  if (missing.length > 0)
+    run('/', 'apt-get', 'install', '--yes', '--no-install-recommends', '-o', 'DPkg::Lock::Timeout=600', ...missing)
+}
+
+/** An environment cannot be moved, so a file says that it is whole. */
+function fromConda(cache: string, name: string): string {
+  const folder = join(cache, 'packages', name.replace('=', '-'))
+  const mark = join(folder, 'whole')
+  if (existsSync(mark)) return folder
+  rmSync(folder, { recursive: true, force: true })
+  run('/', 'micromamba', 'create', '--yes', '--prefix', folder, '--channel', 'conda-forge', name)
+  writeFileSync(mark, '')
   return folder
 }
 

@@ -8,6 +8,7 @@
  *     --on A,B       of TARGETS; without it, all
  *     --again        forgets the results of these suites on these targets
  *     --seconds N    ends a suite that takes longer; what it has not reached has failed
+ *     --obtain       runs nothing: installs and fetches, and says where each suite's files are, to be read first
  *     --table        runs nothing, and only writes the table
  */
 import { spawn } from 'node:child_process'
@@ -42,7 +43,12 @@ interface Result {
 const HERE = import.meta.dirname
 const CACHE = process.env.STRANGERS ?? join(tmpdir(), 'strangers')
 const ONE_THREAD = ['--threads', '1']
-const env = { ALOPEX_UNSAFE_NO_SYNC: '1', ALOPEX_CONFIG: join(HERE, '../support/patient.toml') }
+const env = {
+  ALOPEX_HTTP_PORT: 'off',
+  ALOPEX_GRPC_PORT: 'off',
+  ALOPEX_UNSAFE_NO_SYNC: '1',
+  ALOPEX_CONFIG: join(HERE, '../support/patient.toml'),
+}
 
 /** The last server is the one that is asked. */
 const TARGETS: Readonly<Record<string, () => Promise<TestServer[]>>> = {
@@ -63,6 +69,7 @@ const { values: options, positionals } = parseArgs({
     on: { type: 'string', default: Object.keys(TARGETS).join(',') },
     again: { type: 'boolean', default: false },
     seconds: { type: 'string', default: '900' },
+    obtain: { type: 'boolean', default: false },
     table: { type: 'boolean', default: false },
   },
 })
@@ -153,7 +160,7 @@ async function runAll(): Promise<void> {
   const unknown = targets.find((target) => !Object.hasOwn(TARGETS, target))
   if (unknown !== undefined) throw new Error(`no target ${unknown}; there are ${Object.keys(TARGETS).join(', ')}`)
   mkdirSync(join(CACHE, 'results'), { recursive: true })
-  for (const suite of positionals.length === 0 ? SUITES : positionals.map(chosenSuite)) {
+  for (const suite of chosen) {
     if (options.again) for (const target of targets) rmSync(fileOf(suite, target, 'json'), { force: true })
     for (const target of new Set(['postgres', ...targets])) {
       if (resultOf(suite, target) === undefined) await runSuite(suite, target)
@@ -168,5 +175,7 @@ async function runAll(): Promise<void> {
   }
 }
 
-if (!options.table) await runAll()
+const chosen = positionals.length === 0 ? SUITES : positionals.map(chosenSuite)
+if (options.obtain) for (const suite of chosen) console.log(`${suite.name}: ${obtain(CACHE, suite)}`)
+else if (!options.table) await runAll()
 writeTable()

@@ -1,6 +1,7 @@
 /**
- * The suites, all from Debian 12, which fixes their versions. Each is run by the script of its name in recipes/, which also says
- * what is left out. Before one is added, read what it connects to: a case that reaches for another address than the server's stays out.
+ * The suites: from Debian 12, which fixes their versions, or by version from conda-forge. Each is run by the script of its name in
+ * recipes/, which also says what is left out. Before one is added, read what it connects to: a case that reaches for another address
+ * than the server's stays out.
  */
 import type { Origin } from './obtain.ts'
 import { checks, goTest, minitest, phpt, pytest, type Reader, tap, unittest } from './readers.ts'
@@ -22,6 +23,8 @@ const PHP = ['php-cli', 'php-pgsql']
 const RUBY = ['ruby-pg', 'ruby-minitest']
 const REDMINE_GEMS =
   'actionpack-xml-parser addressable bundler csv mail marcel mini-mime mocha net-ldap rails rbpdf request-store roadie-rails rotp rouge rqrcode zip'
+/** This build has the TPC's generators and queries in it. */
+const DUCKDB = 'python-duckdb=1.0.0'
 const PYTHON = ['python3-psycopg2']
 
 export const SUITES: readonly Suite[] = [
@@ -106,4 +109,6 @@ export const SUITES: readonly Suite[] = [
     read: (output) => ({ ...checks(output), ...minitest(output) }),
   },
   { name: 'sysbench', what: 'benchmark, 1.0.20, with a seed', needs: ['sysbench'], read: checks },
+  { name: 'tpc-h', what: 'benchmark: 22 queries at scale 0.02', needs: [], conda: DUCKDB, read: checks },
+  { name: 'tpc-ds', what: 'benchmark: 99 queries at scale 0.05', needs: [], conda: DUCKDB, read: checks },
 ]

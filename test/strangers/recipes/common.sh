@@ -51,3 +51,16 @@ dialect_suite() {
   echo "from $1.testing.suite import *" >test_suite.py
   python3 -m pytest -q -rpfE --tb=short -p no:asyncio -p no:cacheprovider test_suite.py
 }
+
+# tpc BENCHMARK SCALE: each query is a case, and says how long it took. Its rows are sorted, for those that tie may come in any order.
+tpc() {
+  local folder=$BUILT/$1-$2 file
+  if [ ! -d "$folder" ]; then
+    rm -rf "$folder.partial"
+    "$FILES/bin/python" "$RECIPES/tpc.py" "$1" "$2" "$folder.partial" && mv "$folder.partial" "$folder"
+  fi
+  cd "$folder" || return
+  check load sql -f load.sql
+  sorted_rows() (set -o pipefail; TIMEFORMAT="$1 took %R s"; time PGOPTIONS='-c statement_timeout=120s' sql -f "$1" | sort)
+  for file in queries/*.sql; do answer "query $(basename "$file" .sql)" sorted_rows "$file"; done
+}

@@ -6,8 +6,6 @@ SECRET_KEY = 'for tests'
 DEFAULT_AUTO_FIELD = 'django.db.models.AutoField'
 PYTHON
 cp -r "$FILES/tests" .
-# Without this extension no test would begin. So only those fail that use it.
-sql -c 'create extension bloom' || sed -i '/^ *BloomExtension(),$/d' tests/postgres_tests/migrations/0001_setup_extensions.py
 PYTHONPATH=$PWD:$FILES python3 tests/runtests.py --settings on_postgres --noinput --parallel 1 -v 2 \
   postgres_tests schema aggregation aggregation_regress annotations expressions expressions_case expressions_window db_functions \
   queries lookup constraints indexes introspection inspectdb model_fields.test_jsonfield bulk_create

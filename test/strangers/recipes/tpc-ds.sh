@@ -1,0 +1,1 @@
+tpc tpcds 0.05
