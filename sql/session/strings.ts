@@ -2,7 +2,7 @@
  * How a session reads string constants: by standard_conforming_strings, backslash_quote and escape_string_warning. Every text of a
  * user's passes here before it is parsed or looked for in a cache, and goes on in standard form (sql/types/text/backslashes.ts).
  */
-import { FIRST_USER_OID } from '../catalog/bootstrap.ts'
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { isStandard as isStandardBody } from '../catalog/print/routine-text.ts'
 import { type Notice, SqlError } from '../types/error.ts'
