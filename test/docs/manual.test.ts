@@ -1,19 +1,12 @@
-/** What the manual lists is what there is: links, flags, settings. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+/** What the manual lists is what there is: links, paths, flags, settings. */
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../server/config/config.ts'
 import { allSettings } from '../../sql/session/settings/definitions.ts'
 import { settingEffect } from '../../sql/session/settings/effects.ts'
-
-const ROOT = new URL('../../', import.meta.url).pathname
-const pages = [
-  'README.md',
-  ...readdirSync(join(ROOT, 'docs'))
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
-]
-const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8')
+import { ROOT } from '../support/project.ts'
+import { FOLDERS, PAGES, PATHS, read } from './pages.ts'
 
 /** As forges make them of headings. */
 const anchorsOf = (page: string): string[] =>
@@ -24,13 +17,21 @@ const anchorsOf = (page: string): string[] =>
       .replaceAll(' ', '-'),
   )
 
-test.each(pages)('links of %s lead somewhere', (page) => {
+test.each([...PAGES, 'CHANGELOG.md'])('links of %s lead somewhere', (page) => {
   for (const [, target] of read(page).matchAll(/\]\((?!https?:)([^)]*)\)/g)) {
     const [file, anchor] = target!.split('#')
     const path = file === '' ? page : join(dirname(page), file!)
     expect(existsSync(join(ROOT, path)), `${target} in ${page}`).toBe(true)
     if (anchor !== undefined) expect(anchorsOf(path), `${target} in ${page}`).toContain(anchor)
   }
+})
+
+/** A source is named by its whole path or by the end of it, and so is a folder. */
+test.each(PAGES)('the files that %s names are there', (page) => {
+  const sources = read(page).match(/(?<![\w./*-])(?:[\w-]+\/)*\w[\w.-]*\.(?:ts|cc|cjs)\b/g) ?? []
+  const fromRoot = read(page).match(new RegExp(`(?<=\`)(?:${FOLDERS.join('|')})/[\\w/.-]*\\w(?=/?\`)`, 'g')) ?? []
+  const isThere = (name: string) => PATHS.some((path) => `/${path}`.endsWith(`/${name}`))
+  expect([...sources, ...fromRoot].filter((name) => !isThere(name))).toEqual([])
 })
 
 test('every option of --help is listed, and no other', () => {
