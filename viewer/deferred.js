@@ -11,8 +11,7 @@ import { dirname, join, relative } from 'node:path'
 
 /** Beginnings of paths. None of their functions may be needed to open a snapshot. */
 const DEFERRED = [
-  'sql/binder/modify/merge.ts',
-  'sql/binder/modify/modify.ts',
+  'sql/binder/modify/',
   'sql/binder/rewrite/rules.ts',
   'sql/catalog/functions/functions-',
   'sql/catalog/print/',

@@ -16,8 +16,10 @@ import { bindCall, bindMethod } from './expression/call.ts'
 import { coerceToBoolean, settleUnknown } from './expression/coerce.ts'
 import { checkCollations, checkQueryCollations } from './expression/collations.ts'
 import { bindExpression } from './expression/expression.ts'
+import { assignTo, bindPart } from './modify/assignment.ts'
+import { bindInsert } from './modify/insert.ts'
 import { bindMerge } from './modify/merge.ts'
-import { assignTo, bindDelete, bindInsert, bindPart, bindUpdate } from './modify/modify.ts'
+import { bindDelete, bindUpdate } from './modify/update-delete.ts'
 import type { OwnQuery } from './rewrite/rule-context.ts'
 import { type Assign, withRules } from './rewrite/rules.ts'
 import { readThrough } from './rewrite/view-options.ts'
@@ -25,7 +27,12 @@ import { type Clause, createScope, itemOf, type Scope } from './scope.ts'
 import { columnsOf } from './select/from.ts'
 import { bindQuery, provideQueryBinders } from './select/select.ts'
 
-provideContainers({ subquery: (b, scope, node) => bindQuery(b, scope, node), call: bindCall, method: bindMethod })
+provideContainers({
+  expression: bindExpression,
+  subquery: (b, scope, node) => bindQuery(b, scope, node),
+  call: bindCall,
+  method: bindMethod,
+})
 provideQueryBinders({ modify: bindModify, view: bindView })
 
 export type { BindContext, MeantColumn, Mention, Sense, Variables, ViewAccess } from './context.ts'

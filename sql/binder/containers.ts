@@ -9,6 +9,7 @@ import type { BindContext } from './context.ts'
 import type { Scope } from './scope.ts'
 
 export interface Containers {
+  expression(b: BindContext, scope: Scope, node: Node): Expression
   subquery(b: BindContext, scope: Scope, node: Node): Query
   call(b: BindContext, scope: Scope, node: FuncCall): Expression
   /** `row.name` where the row has no such field: the function of that name, called with the row. undefined: there is none. */

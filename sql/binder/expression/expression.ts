@@ -2,26 +2,13 @@
  * Scalar expressions: parse trees to bound, typed trees. One handler a node tag, in one table; what is not in the table is
  * not supported and says so.
  */
-import type {
-  A_Expr,
-  A_Indices,
-  A_Indirection,
-  BoolExpr,
-  CaseExpr,
-  Node,
-  SQLValueFunctionOp,
-  SubLink,
-  TypeCast,
-} from '@pgsql/types'
+import type { A_Expr, BoolExpr, CaseExpr, Node, SQLValueFunctionOp, TypeCast } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { tagOf } from '../../parser/parser.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression, SqlValueOp } from '../../plan/expression.ts'
-import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
-import { raiseOuter } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
 import { notSupported } from '../../types/error.ts'
-import { hstoreType } from '../../types/extension/hstore.ts'
 import { OID } from '../../types/oids.ts'
 import { containers } from '../containers.ts'
 import {
@@ -33,22 +20,18 @@ import {
   errorAt,
   located,
   ownPlace,
-  placeOf,
   requireNamespace,
-  routineParameter,
   typeName,
 } from '../context.ts'
 import type { OwnExpression } from '../rewrite/rule-context.ts'
-import { findItem, missingItem, raise, type Scope } from '../scope.ts'
-import { placeAggregate, refuseSetReturning, refuseSubquery } from '../select/placement.ts'
-import { meantColumn } from '../senses.ts'
+import type { Scope } from '../scope.ts'
+import { placeAggregate, refuseSetReturning } from '../select/placement.ts'
 import {
   canCoerce,
   cannotCast,
   coerceTo,
   coerceToBoolean,
   coerceToCommon,
-  coerceType,
   commonTypeOf,
   commonTypmod,
   findPathway,
@@ -56,7 +39,7 @@ import {
   selectCommonType,
   settleUnknown,
 } from './coerce.ts'
-import { bindColumn, bindFieldOrMethod } from './column.ts'
+import { bindColumn } from './column.ts'
 import {
   bindAnyArray,
   bindDistinct,
@@ -68,7 +51,10 @@ import {
 } from './comparison.ts'
 import { BOOL, bindConstant, bindParameter, text } from './constant.ts'
 import { bindBinary, bindPrefix, type OperatorName } from './resolve.ts'
-import { expandRow, type StarColumn } from './row.ts'
+import { bindWithStars } from './star.ts'
+import { bindSubLink } from './subquery.ts'
+import { bindIndirection } from './subscript.ts'
+import { isRow, locationOf, operatorName } from './syntax.ts'
 import { namesOf, resolveTypeName, warnOfPrecision } from './typename.ts'
 import { bindXml, bindXmlSerialize } from './xml.ts'
 
@@ -101,15 +87,6 @@ const FEATURES: Readonly<Record<string, string>> = {
 
 export const bindList = (b: BindContext, scope: Scope, nodes: readonly Node[] | undefined): Expression[] =>
   (nodes ?? []).map((node) => bindExpression(b, scope, node))
-
-/** A list in which `t.*` stands for its columns: of ROW() and VALUES. */
-export function bindWithStars(b: BindContext, scope: Scope, nodes: readonly Node[]): Expression[] {
-  return nodes.flatMap((node) => {
-    const star = starOf(node)
-    if (star === undefined) return [bindExpression(b, scope, node)]
-    return expandStar(b, scope, star).map((column) => located({ ...column.expression }, star.location))
-  })
-}
 
 const HANDLERS: Handlers = {
   OwnExpression: (b, scope, node) => node.bind(b, scope),
@@ -270,68 +247,6 @@ export function findCollation(b: BindContext, names: readonly string[], location
   throw errorAt(b, '42704', `collation "${names.join('.')}" for encoding "UTF8" does not exist`, location)
 }
 
-export interface Star {
-  readonly qualifier: readonly string[]
-  readonly expression: Node | undefined
-  readonly location: number | undefined
-}
-
-/** `*`, `t.*`, `s.t.*` or `(expression).*`; undefined when the node is none of these. */
-export function starOf(node: Node): Star | undefined {
-  if ('ColumnRef' in node) {
-    const fields = node.ColumnRef.fields ?? []
-    if (fields.length > 0 && 'A_Star' in fields.at(-1)!)
-      return { qualifier: namesOf(fields.slice(0, -1)), expression: undefined, location: node.ColumnRef.location }
-  }
-  if ('A_Indirection' in node) {
-    const steps = node.A_Indirection.indirection ?? []
-    if (steps.length > 0 && 'A_Star' in steps.at(-1)!) {
-      const inner: Node =
-        steps.length === 1
-          ? node.A_Indirection.arg!
-          : { A_Indirection: { ...node.A_Indirection, indirection: steps.slice(0, -1) } }
-      return { qualifier: [], expression: inner, location: undefined }
-    }
-  }
-  return undefined
-}
-
-export function expandStar(b: BindContext, scope: Scope, star: Star): StarColumn[] {
-  const columns = starColumns(b, scope, star)
-  b.mentions?.push({
-    kind: 'star',
-    location: star.location ?? -1,
-    columns: columns.map(({ name, expression }) => meantColumn(scope, name, expression)),
-  })
-  return columns
-}
-
-function starColumns(b: BindContext, scope: Scope, star: Star): StarColumn[] {
-  if (star.expression !== undefined) return expandRow(b, bindExpression(b, scope, star.expression), star.location)
-  if (star.qualifier.length > 0) {
-    const alias = star.qualifier.at(-1)!
-    const found = findItem(b, scope, star.qualifier.at(-2), alias, star.location)
-    const variable =
-      found === undefined
-        ? (b.variables?.find(star.qualifier, true) ?? routineParameter(b, star.qualifier.at(-2), alias))
-        : undefined
-    if (variable !== undefined) return expandRow(b, variable, star.location)
-    if (found === undefined) throw missingItem(b, scope, star.qualifier, star.location)
-    return found.item.columns.slice(0, found.item.starred).map((column) => ({
-      name: column.name,
-      expression: raise(column.expression, found.level),
-    }))
-  }
-  const visible = scope.items.filter((item) => item.unqualified && !item.lateralOnly)
-  if (visible.length === 0) throw errorAt(b, '42601', 'SELECT * with no tables specified is not valid', star.location)
-  return visible.flatMap((item) =>
-    item.columns
-      .slice(0, item.starred)
-      .filter((column) => !item.hidden.has(column.name))
-      .map((column) => ({ ...column })),
-  )
-}
-
 function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
   const target = resolveTypeName(b, node.typeName!)
   if (target.setOf) throw errorAt(b, '42601', 'cannot cast to setof', node.location)
@@ -368,14 +283,6 @@ const castable = (b: BindContext, e: Expression, target: Oid): boolean =>
   findPathway(b, target, e.type, 'explicit').kind !== 'none' ||
   (e.type === OID.record && b.catalog.typeRow(baseType(b, target))?.kind === 'c') ||
   (target === OID.record && b.catalog.typeRow(baseType(b, e.type))?.kind === 'c')
-
-export function locationOf(node: Node): number | undefined {
-  const body = (node as Record<string, { location?: number; arg?: Node; lexpr?: Node } | undefined>)[tagOf(node)]
-  if (body === undefined) return undefined
-  if ('A_Expr' in node && body.lexpr !== undefined) return locationOf(body.lexpr) ?? body.location
-  if ('TypeCast' in node && body.arg !== undefined) return locationOf(body.arg) ?? body.location
-  return body.location ?? (tagOf(node) === 'A_Const' || tagOf(node) === 'ColumnRef' ? 0 : undefined)
-}
 
 function bindArray(
   b: BindContext,
@@ -425,164 +332,7 @@ function bindArray(
   }
 }
 
-function bindIndirection(b: BindContext, scope: Scope, node: A_Indirection): Expression {
-  let e = bindExpression(b, scope, node.arg!)
-  const steps = node.indirection ?? []
-  for (let i = 0; i < steps.length; i++) {
-    const step = steps[i]!
-    if ('A_Indices' in step) {
-      let last = i
-      while (last + 1 < steps.length && 'A_Indices' in steps[last + 1]!) last++
-      e = bindSubscript(b, scope, e, steps.slice(i, last + 1), undefined)
-      i = last
-    } else if ('String' in step) {
-      e = bindFieldOrMethod(b, scope, e, step.String.sval ?? '', locationOf(node.arg!))
-    } else {
-      throw errorAt(b, '42601', 'row expansion via "*" is not supported here')
-    }
-  }
-  return e
-}
-
-/** container[…][…]; with `assign` the container after the assignment. */
-export function bindSubscript(
-  b: BindContext,
-  scope: Scope,
-  container: Expression,
-  steps: readonly Node[],
-  assign: Expression | undefined,
-): Expression {
-  const base = baseType(b, container.type)
-  const indices = steps.map((step) => ('A_Indices' in step ? step.A_Indices : {}))
-  const slice = indices.some((index) => index.is_slice === true)
-  if (base === OID.jsonb) return bindJsonSubscript(b, scope, container, steps, slice, assign)
-  if (base === hstoreType.oid) return bindHstoreSubscript(b, scope, container, indices, slice, assign)
-  // A name is an array of bytes from 0, of fixed length; a point is one of numbers, a box or a segment one of points.
-  const fixed = fixedElement(b, base)
-  const element = fixed ?? elementType(b, base)
-  if (fixed !== undefined && (slice || (base === OID.name && assign !== undefined)))
-    throw errorAt(
-      b,
-      '0A000',
-      `${slice ? 'slices of' : 'assignments to elements of'} fixed-length arrays not implemented`,
-    )
-  if (element === 0)
-    throw errorAt(
-      b,
-      '42804',
-      `cannot subscript type ${typeName(b, container.type)} because it does not support subscripting`,
-      placeOf(container),
-    )
-  const bind = (node: Node | undefined): Expression | undefined => {
-    if (node === undefined) return undefined
-    const e = bindExpression(b, scope, node)
-    if (e.type !== OID.unknown && !canCoerce(b, [e.type], [OID.int4], 'assignment'))
-      throw errorAt(b, '42804', 'array subscript must have type integer', locationOf(node))
-    return coerceTo(b, e, OID.int4, -1, 'assignment', 'implicit', locationOf(node))
-  }
-  if (indices.length > DIMENSIONS_MAX)
-    throw errorAt(
-      b,
-      '54000',
-      `number of array dimensions (${indices.length}) exceeds the maximum allowed (${DIMENSIONS_MAX})`,
-    )
-  const upper = indices.map((index) => bind(index.uidx))
-  // In a slice, a plain [n] means [1:n].
-  const lower = slice
-    ? indices.map((index) =>
-        index.is_slice ? bind(index.lidx) : { kind: 'const' as const, value: 1, type: OID.int4, typmod: -1 },
-      )
-    : []
-  const type = slice || assign !== undefined ? container.type : element
-  return {
-    kind: 'subscript',
-    container,
-    slice,
-    upper,
-    lower,
-    containerType: base,
-    assign,
-    type,
-    typmod: slice || assign !== undefined ? container.typmod : container.typmod,
-  }
-}
-
-/** What a type that is no array, but can be subscripted, consists of. */
-function fixedElement(b: BindContext, type: Oid): Oid | undefined {
-  const row = b.catalog.typeRow(type)
-  return row === undefined || row.isArray || row.length <= 0 || row.element === 0 ? undefined : row.element
-}
-
 const NOT_NESTED = new Set<Oid>([OID.int2vector, OID.oidvector])
-const DIMENSIONS_MAX = 6
-
-function bindJsonSubscript(
-  b: BindContext,
-  scope: Scope,
-  container: Expression,
-  steps: readonly Node[],
-  slice: boolean,
-  assign: Expression | undefined,
-): Expression {
-  if (slice) throw errorAt(b, '42804', 'jsonb subscript does not support slices')
-  const upper = steps.map((step) => {
-    const node = ('A_Indices' in step ? step.A_Indices.uidx : undefined)!
-    const e = bindExpression(b, scope, node)
-    const fits = (type: Oid) => e.type === type || canCoerce(b, [e.type], [type], 'implicit')
-    if (e.type !== OID.unknown && !fits(OID.int4) && !fits(OID.text))
-      throw errorAt(b, '42804', `subscript type ${typeName(b, e.type)} is not supported`, locationOf(node), {
-        hint: 'jsonb subscript must be coercible to either integer or text.',
-      })
-    if (e.type === OID.unknown) return coerceType(b, e, OID.text, -1, 'implicit', 'implicit')
-    return e.type === OID.int4 || canCoerce(b, [e.type], [OID.int4], 'implicit')
-      ? coerceType(b, e, OID.int4, -1, 'implicit', 'implicit')
-      : coerceType(b, e, OID.text, -1, 'implicit', 'implicit')
-  })
-  return {
-    kind: 'subscript',
-    container,
-    slice: false,
-    upper,
-    lower: [],
-    containerType: OID.jsonb,
-    assign,
-    type: OID.jsonb,
-    typmod: -1,
-  }
-}
-
-function bindHstoreSubscript(
-  b: BindContext,
-  scope: Scope,
-  container: Expression,
-  indices: readonly A_Indices[],
-  slice: boolean,
-  assign: Expression | undefined,
-): Expression {
-  if (slice || indices.length > 1) throw errorAt(b, '0A000', 'hstore allows only one subscript')
-  const node = indices[0]!.uidx!
-  const key = bindExpression(b, scope, node)
-  return {
-    kind: 'subscript',
-    container,
-    slice: false,
-    upper: [coerceTo(b, key, OID.text, -1, 'assignment', 'implicit', locationOf(node))],
-    lower: [],
-    containerType: hstoreType.oid,
-    assign,
-    type: assign === undefined ? OID.text : hstoreType.oid,
-    typmod: -1,
-  }
-}
-
-// ── Operators ────────────────────────────────────────────────────────────────────────────────────────────────────
-
-function operatorName(nodes: readonly Node[] | undefined): OperatorName {
-  const names = namesOf(nodes)
-  return { name: names.at(-1) ?? '', schema: names.length > 1 ? names.at(-2) : undefined }
-}
-
-const isRow = (node: Node | undefined): boolean => node !== undefined && 'RowExpr' in node
 
 function bindOperator(b: BindContext, scope: Scope, node: A_Expr): Expression {
   const location = node.location
@@ -786,144 +536,5 @@ function bindCase(b: BindContext, scope: Scope, node: CaseExpr): Expression {
     otherwise: last,
     type,
     typmod: commonTypmod([...results, last], type),
-  }
-}
-
-// ── Subqueries ───────────────────────────────────────────────────────────────────────────────────────────────────
-
-function bindSubLink(b: BindContext, scope: Scope, node: SubLink): Expression {
-  refuseSubquery(b, scope.clause, node.location)
-  const query = containers().subquery(b, scope, node.subselect!)
-  const targets = query.targets.filter((target) => !target.junk)
-  switch (node.subLinkType!) {
-    case 'EXISTS_SUBLINK':
-      return { kind: 'subquery', link: { kind: 'exists' }, query, ...BOOL }
-    case 'EXPR_SUBLINK': {
-      if (targets.length !== 1) throw errorAt(b, '42601', 'subquery must return only one column', node.location)
-      const e = targets[0]!.expression
-      return { kind: 'subquery', link: { kind: 'scalar' }, query, type: e.type, typmod: e.typmod }
-    }
-    case 'ARRAY_SUBLINK': {
-      if (targets.length !== 1) throw errorAt(b, '42601', 'subquery must return only one column', node.location)
-      const element = targets[0]!.expression.type
-      // int2vector is an array and has an array type of its own: that one is meant.
-      const array = arrayTypeOf(b, element) || (elementType(b, element) === 0 ? oid(0) : element)
-      if (array === 0)
-        throw errorAt(b, '42704', `could not find array type for data type ${typeName(b, element)}`, node.location)
-      return { kind: 'subquery', link: { kind: 'array' }, query, type: array, typmod: -1 }
-    }
-    case 'ANY_SUBLINK':
-    case 'ALL_SUBLINK':
-    case 'ROWCOMPARE_SUBLINK': {
-      const op: OperatorName =
-        node.operName === undefined ? { schema: undefined, name: '=' } : operatorName(node.operName)
-      const left = bindExpression(b, scope, node.testexpr!)
-      const fields = left.kind === 'row' && isRow(node.testexpr) ? left.fields : [left]
-      if (fields.length !== targets.length) {
-        throw errorAt(
-          b,
-          '42601',
-          fields.length < targets.length ? 'subquery has too many columns' : 'subquery has too few columns',
-          node.location,
-        )
-      }
-      const columns = targets.map(
-        (target, index): Expression => ({
-          kind: 'column',
-          index,
-          type: target.expression.type,
-          typmod: target.expression.typmod,
-        }),
-      )
-      if (node.subLinkType === 'ROWCOMPARE_SUBLINK') {
-        const row: Expression = {
-          kind: 'subquery',
-          link: { kind: 'scalar' },
-          query: rowQuery(query),
-          type: OID.record,
-          typmod: -1,
-        }
-        const right = targets.map(
-          (target, index): Expression => ({
-            kind: 'field',
-            arg: row,
-            index,
-            name: target.name,
-            type: target.expression.type,
-            typmod: target.expression.typmod,
-          }),
-        )
-        return compareRows(b, op, fields, right, node.location)
-      }
-      const calls = fields.map((field, i) => {
-        const call = bindBinary(b, op, field, columns[i]!, node.location)
-        if (call.kind !== 'call' || call.type !== OID.bool)
-          throw errorAt(
-            b,
-            '42804',
-            `operator ${op.name} must return type boolean, not type ${typeName(b, call.type)}`,
-            node.location,
-          )
-        return call
-      })
-      if (calls.length > 1 && op.name !== '=' && op.name !== '<>')
-        throw notSupported(`row comparison ${op.name} ${node.subLinkType === 'ANY_SUBLINK' ? 'ANY' : 'ALL'} (subquery)`)
-      return {
-        kind: 'subquery',
-        link: {
-          kind: node.subLinkType === 'ANY_SUBLINK' ? 'any' : 'all',
-          left: calls.map((call) => call.args[0]!),
-          functions: calls.map((call) => call.function),
-          operators: calls.map((call) => call.operator!),
-          opName: op.name,
-          right: calls.map((call) => call.args[1]!),
-        },
-        query,
-        ...BOOL,
-      }
-    }
-    default:
-      throw notSupported('multiple-column assignment from a subquery')
-  }
-}
-
-/** The same query giving one record column of all its columns: for (a, b) = (subquery). */
-function rowQuery(query: Query): Query {
-  const visible = query.targets.filter((target) => !target.junk)
-  const columns = visible.map((target) => ({
-    name: target.name,
-    type: target.expression.type,
-    typmod: target.expression.typmod,
-  }))
-  return {
-    ...EMPTY_QUERY,
-    relations: [
-      { kind: 'subquery', query: raiseOuter(query, 1), alias: 'row', aliased: true, columns, lateral: false },
-    ],
-    from: [{ kind: 'relation', relation: 0 }],
-    targets: [
-      {
-        name: 'row',
-        expression: {
-          kind: 'row',
-          fields: columns.map(
-            (column, i): Expression => ({
-              kind: 'var',
-              level: 0,
-              relation: 0,
-              column: i + 1,
-              type: column.type,
-              typmod: column.typmod,
-            }),
-          ),
-          names: undefined,
-          type: OID.record,
-          typmod: -1,
-        },
-        junk: false,
-        tableOid: oid(0),
-        columnNumber: 0,
-      },
-    ],
   }
 }

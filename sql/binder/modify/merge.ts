@@ -11,26 +11,16 @@ import { EMPTY_QUERY, type MergeAction, type Query } from '../../plan/query.ts'
 import { notSupported } from '../../types/error.ts'
 import { type BindContext, errorAt, located, wantAccess } from '../context.ts'
 import { coerceToBoolean } from '../expression/coerce.ts'
-import { bindExpression, locationOf } from '../expression/expression.ts'
+import { bindExpression } from '../expression/expression.ts'
+import { locationOf } from '../expression/syntax.ts'
 import { createScope, type Item, type Scope, within } from '../scope.ts'
 import { bindFrom, type FromBinders, requireRelation } from '../select/from.ts'
 import { WITH_BINDERS } from '../select/select.ts'
 import { bindWith, finishCte } from '../select/with.ts'
 import { noteFilled } from '../senses.ts'
-import {
-  assignTo,
-  bindAssignments,
-  binders,
-  bindOrDefault,
-  checkGenerated,
-  checkWidth,
-  listedColumns,
-  OVERRIDING,
-  readsTarget,
-  targetItem,
-  targetRelation,
-  valuesByColumn,
-} from './modify.ts'
+import { assignTo, bindAssignments, bindOrDefault } from './assignment.ts'
+import { checkGenerated, checkWidth, listedColumns, OVERRIDING, valuesByColumn } from './insert.ts'
+import { binders, readsTarget, targetItem, targetRelation } from './target.ts'
 
 const KINDS: Readonly<Record<string, string>> = { v: 'views', m: 'materialized views', S: 'sequences', i: 'indexes' }
 

@@ -18,7 +18,7 @@ import { replaceVars } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
-import { readsTarget } from '../modify/modify.ts'
+import { readsTarget } from '../modify/target.ts'
 import { viewRole, wantReads } from './view-options.ts'
 
 export interface Reader {

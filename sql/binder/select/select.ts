@@ -37,7 +37,9 @@ import {
   settleUnknown,
 } from '../expression/coerce.ts'
 import { checkQueryCollations, disputeOf } from '../expression/collations.ts'
-import { bindExpression, bindWithStars, expandStar, locationOf, starOf } from '../expression/expression.ts'
+import { bindExpression } from '../expression/expression.ts'
+import { bindWithStars, expandStar, starOf } from '../expression/star.ts'
+import { locationOf } from '../expression/syntax.ts'
 import { namesOf, stringOf } from '../expression/typename.ts'
 import { type CteScope, createScope, itemOf, type Scope, within } from '../scope.ts'
 import { bindFrom, outputColumns } from './from.ts'

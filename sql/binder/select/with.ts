@@ -6,7 +6,7 @@ import type { CommonTableExpr, Node, SelectStmt, WithClause } from '@pgsql/types
 import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { ColumnInfo, Cte, Query } from '../../plan/query.ts'
 import { type BindContext, errorAt, placeOf, typeName } from '../context.ts'
-import { locationOf } from '../expression/expression.ts'
+import { locationOf } from '../expression/syntax.ts'
 import { namesOf } from '../expression/typename.ts'
 import type { CteScope, Scope } from '../scope.ts'
 import { outputColumns } from './from.ts'

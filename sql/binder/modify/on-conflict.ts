@@ -1,0 +1,118 @@
+/** ON CONFLICT: which unique indexes the clause means, and what is done with the row that is in the way. */
+import type { OnConflictClause } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { OnConflict } from '../../plan/query.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { notSupported, sqlError } from '../../types/error.ts'
+import { type BindContext, errorAt, mention } from '../context.ts'
+import { coerceToBoolean } from '../expression/coerce.ts'
+import { bindExpression, findCollation } from '../expression/expression.ts'
+import { locationOf } from '../expression/syntax.ts'
+import { namesOf } from '../expression/typename.ts'
+import { overBase } from '../rewrite/updatable.ts'
+import { itemOf, type Scope, within } from '../scope.ts'
+import { columnsOf } from '../select/from.ts'
+import { bindAssignments } from './assignment.ts'
+import { targetItem } from './target.ts'
+
+const conjuncts = (e: Expression): readonly Expression[] => (e.kind === 'and' ? e.args.flatMap(conjuncts) : [e])
+/** Every part of the weaker condition is a part of the stronger one. */
+const implies = (stronger: Expression, weaker: Expression): boolean => {
+  const known = conjuncts(stronger)
+  return conjuncts(weaker).every((part) => known.some((each) => sameExpression(each, part)))
+}
+
+export function bindOnConflict(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): OnConflict {
+  const indexes = node.infer === undefined ? [] : inferIndexes(b, scope, row, node)
+  if (node.action === 'ONCONFLICT_NOTHING') return { kind: 'nothing', indexes }
+  if (node.infer === undefined) {
+    throw errorAt(
+      b,
+      '42601',
+      'ON CONFLICT DO UPDATE requires inference specification or constraint name',
+      node.location,
+      { hint: 'For example, ON CONFLICT (column_name).' },
+    )
+  }
+  const columns = columnsOf(row)
+  const excluded =
+    scope.relations.push({ kind: 'excluded', alias: 'excluded', aliased: true, columns, lateral: false }) - 1
+  scope.items = [targetItem(b, scope, row), itemOf(excluded, scope.relations[excluded]!, { rowType: row.rowType })]
+  const assignments = bindAssignments(b, scope, row, node.targetList ?? [])
+  const where =
+    node.whereClause &&
+    within(scope, 'where', () =>
+      coerceToBoolean(b, bindExpression(b, scope, node.whereClause!), 'WHERE', locationOf(node.whereClause!)),
+    )
+  return { kind: 'update', indexes, excluded, assignments, where }
+}
+
+function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): Oid[] {
+  const infer = node.infer!
+  if (infer.conname !== undefined && infer.conname !== '') {
+    const view = scope.relations[0]!
+    const table = view.kind === 'subquery' ? overBase(b, row, view.query, []).row : row
+    const constraint = table.constraints.find((each) => each.name === infer.conname && each.index !== undefined)
+    if (constraint === undefined)
+      throw errorAt(b, '42704', `constraint "${infer.conname}" for table "${row.name}" does not exist`)
+    if (constraint.type === 'x' && node.action !== 'ONCONFLICT_NOTHING')
+      throw sqlError('42809', 'ON CONFLICT DO UPDATE not supported with exclusion constraints')
+    return [constraint.index!]
+  }
+  const named = (infer.indexElems ?? []).map((element): Expression => {
+    if (!('IndexElem' in element)) throw notSupported('this ON CONFLICT target')
+    if (element.IndexElem.name !== undefined) {
+      const column = findConflictColumn(b, row, element.IndexElem.name, infer.location)
+      return { kind: 'var', level: 0, relation: 0, column: column.number, type: column.type, typmod: column.typmod }
+    }
+    return within(scope, 'index expression', () => bindExpression(b, scope, element.IndexElem.expr!))
+  })
+  const collations = (infer.indexElems ?? []).map((element) =>
+    'IndexElem' in element && element.IndexElem.collation !== undefined
+      ? findCollation(b, namesOf(element.IndexElem.collation))
+      : undefined,
+  )
+  const condition =
+    infer.whereClause &&
+    within(scope, 'index predicate', () => coerceToBoolean(b, bindExpression(b, scope, infer.whereClause!), 'WHERE'))
+  const view = scope.relations[0]!
+  const given = condition === undefined ? named : [...named, condition]
+  const over = view.kind === 'subquery' ? overBase(b, row, view.query, given) : { row, list: given }
+  const elements = over.list.slice(0, named.length)
+  const where = over.list[named.length]
+  const found = over.row.indexes.filter((each) => {
+    const index = b.catalog.relation(each)?.index
+    if (index === undefined || !index.unique || !index.valid) return false
+    if (index.predicate !== undefined && (where === undefined || !implies(where, index.predicate))) return false
+    const keys = index.keys.map(
+      (key): Expression =>
+        key.expression ?? {
+          kind: 'var',
+          level: 0,
+          relation: 0,
+          column: key.column,
+          type: key.type,
+          typmod: key.typmod,
+        },
+    )
+    const same = (x: Expression, y: Expression) =>
+      x.kind === 'var' && y.kind === 'var' ? x.column === y.column : sameExpression(x, y)
+    const isCollated = (at: number, i: number) => [undefined, index.keys[at]!.collation].includes(collations[i])
+    return (
+      keys.every((key) => elements.some((element) => same(key, element))) &&
+      elements.every((element, i) => keys.some((key, at) => same(key, element) && isCollated(at, i)))
+    )
+  })
+  if (found.length === 0)
+    throw errorAt(b, '42P10', 'there is no unique or exclusion constraint matching the ON CONFLICT specification')
+  return found
+}
+
+function findConflictColumn(b: BindContext, row: RelationRow, name: string, location?: number): ColumnRow {
+  const column = row.columns.find((each) => !each.dropped && each.name === name)
+  if (column === undefined) throw errorAt(b, '42703', `column "${name}" does not exist`, location)
+  mention(b, 'column', row.oid, location, { column: column.number })
+  return column
+}
