@@ -13,7 +13,7 @@ import { type CertificateRequest, makeCertificate, NODE_SUBJECT } from '../repli
 const DAY_MS = 86_400_000
 
 /** What the user can put right. */
-export class CertificateError extends Error {
+class CertificateError extends Error {
   override readonly name = 'CertificateError'
 }
 

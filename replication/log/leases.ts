@@ -41,7 +41,7 @@ export interface Clocks {
   /** Goes on while the machine sleeps; it may be set. */
   wall(): number
 }
-export const systemClocks: Clocks = { steady: () => performance.now(), wall: Date.now }
+const systemClocks: Clocks = { steady: () => performance.now(), wall: Date.now }
 
 interface Round {
   readonly steady: number

@@ -26,7 +26,7 @@ export const isJoint = (members: Members): boolean => members.outgoing.size > 0
 export const everyone = ({ voters, outgoing, learners }: Members): NodeId[] =>
   [...new Set([...voters, ...outgoing, ...learners])].sort((a, b) => a - b)
 
-export const endsJoint = ({ steps, transition }: MembersChange): boolean => transition === 'auto' && steps.length === 0
+const endsJoint = ({ steps, transition }: MembersChange): boolean => transition === 'auto' && steps.length === 0
 
 /** The members after an agreed change. Throws MembersError where they would not be safe. */
 export function changeMembers(members: Members, change: MembersChange): Members {

@@ -29,7 +29,7 @@ export const backoffMs = (attempts: number, { retryIntervalMs }: RetryPolicy): n
   attempts === 0 ? 0 : retryIntervalMs * 2 ** Math.min(attempts - 1, DOUBLINGS_MAX)
 
 /** Also when the clock was set back since. */
-export const isDue = (dueAt: number, now: number, policy: RetryPolicy): boolean =>
+const isDue = (dueAt: number, now: number, policy: RetryPolicy): boolean =>
   dueAt <= now || dueAt > now + policy.ackTimeoutMs + backoffMs(Number.POSITIVE_INFINITY, policy)
 
 export const isInFlight = ({ sent, acknowledged }: Link): boolean => sent > acknowledged

@@ -8,7 +8,7 @@ import { OID } from '../../sql/types/oids.ts'
 import { type Column, type Outcome, type Reader, type TextRow, type TypeName, textsOf } from '../doors/link.ts'
 
 export const ROWS_MAX = 100_000
-export const ANSWER_CHARS_MAX = 64 * 2 ** 20
+const ANSWER_CHARS_MAX = 64 * 2 ** 20
 /** What fails before so much is there is told by the status. */
 const CHUNK_CHARS = 64 * 1024
 /** A client that takes nothing for so long loses its statement. */

@@ -19,7 +19,7 @@ export interface LargeObject {
   readonly length: number
 }
 
-export const PAGE_BYTES = 2048
+const PAGE_BYTES = 2048
 const STORAGE = 0
 const PAGES = 1
 /** Above every page's number. */

@@ -7,7 +7,7 @@ import type { RelationRow } from '../catalog/catalog.ts'
 import { withPresentColumns } from '../catalog/descriptors/stored-query.ts'
 import { parse } from '../parser/parser.ts'
 import type { Expression } from '../plan/expression.ts'
-import type { ColumnInfo, Query } from '../plan/query.ts'
+import type { Query } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
 import { provideContainers } from './containers.ts'
@@ -204,4 +204,3 @@ export const settle = (b: BindContext, e: Expression): Expression => (e.type ===
 
 export { isGoverned, type Reader, secured } from './rewrite/row-security.ts'
 export { notUpdatable } from './rewrite/updatable.ts'
-export type { ColumnInfo }

@@ -10,7 +10,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Query } from '../plan/query.ts'
 import type { CollationLocale } from '../types/text/collator.ts'
-import type { RowStorage, Type, TypeLookup } from '../types/type.ts'
+import type { RowStorage, TypeLookup } from '../types/type.ts'
 import type { Int64, Value } from '../types/value.ts'
 import type { Options, ServerRow, UserMappingRow, WrapperRow } from './descriptors/foreign.ts'
 import type { RowOf } from './store/objects.ts'
@@ -787,5 +787,3 @@ export interface ColumnStatistics {
   readonly histogram: readonly Value[]
   readonly correlation: number
 }
-
-export type { Type }

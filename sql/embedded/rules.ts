@@ -29,7 +29,7 @@ const FLOATS: ReadonlySet<Oid> = new Set([OID.float4, OID.float8])
 const FIRST_USER_OID = 16384
 
 /** In the order of their corrections; a new one comes last. */
-export const RULES: readonly Rule[] = [
+const RULES: readonly Rule[] = [
   // Since 0.1.0: regular expressions, letters' case, stems, collations, time zones' rules, floats as text and as numeric.
   (catalog, part) => {
     if (part.kind === 'coerce-io') return FLOATS.has(part.arg.type)

@@ -6,7 +6,6 @@ export interface Grammar {
   _free(pointer: number): void
   _wasm_parse_query_raw(text: number): number
   _wasm_free_parse_result(result: number): void
-  _wasm_parse_plpgsql(text: number): number
   _wasm_normalize_query(text: number): number
   _wasm_free_string(text: number): void
 }

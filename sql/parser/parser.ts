@@ -85,14 +85,6 @@ async function parseApart(sql: string): Promise<ParsedStatement[]> {
   return split(sql, answer.tree)
 }
 
-/** The tree of a DO statement's PL/pgSQL, as libpg-query writes it. Throws 42601 without a position. */
-export function parsePlpgsql(body: string): unknown {
-  const module = current!
-  const answer = answered(module, (text) => module._wasm_parse_plpgsql(text), `DO '${body.replaceAll("'", "''")}'`)
-  if (!answer.startsWith('{')) throw sqlError(answer.startsWith('unrecognized exception') ? '42704' : '42601', answer)
-  return JSON.parse(answer)
-}
-
 /** The statement with $1, $2 … for its constants; as it is where it cannot be parsed. */
 export function normalize(sql: string): string {
   const module = current

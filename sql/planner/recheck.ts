@@ -21,7 +21,7 @@ import type { Level } from './level.ts'
 import { liveColumns, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
 
 /** The relations whose rows a query locks or changes. */
-export const lockedRelations = (query: Query): readonly number[] =>
+const lockedRelations = (query: Query): readonly number[] =>
   query.modify === undefined ? query.rowLocks.map((lock) => lock.relation) : [query.modify.relation]
 
 interface Questions {

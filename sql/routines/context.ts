@@ -34,7 +34,7 @@ export function inside<T, C extends Caller>(session: Backend, caller: C, work: (
 const known = new WeakSet<SqlError>()
 
 /** The error with its context. What only interrupts an evaluation stays as it is. */
-export function told(session: Backend, thrown: unknown): unknown {
+function told(session: Backend, thrown: unknown): unknown {
   if (thrown === SLICE_OVER || thrown instanceof Suspend) return thrown
   const error = toSqlError(thrown)
   if (!(error instanceof SqlError) || known.has(error)) return error

@@ -1,7 +1,7 @@
 /** Background work in the thread that serves sessions: some milliseconds at a time, others have their turn between. */
 
 /** So long others wait. */
-export const SLICE_MS = 2
+const SLICE_MS = 2
 
 export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 

@@ -42,7 +42,7 @@ export interface SnapshotCodec extends Pick<Codec, 'crc32'> {
   inflate(bytes: Uint8Array): Promise<Uint8Array> | Uint8Array
 }
 
-export class BlocksMissing extends Error {
+class BlocksMissing extends Error {
   override readonly name = 'BlocksMissing'
 }
 

@@ -14,7 +14,7 @@ const TRUE = /^(t|tr|tru|true|y|ye|yes|on|1)$/i
 const isSet = (view: RelationRow | undefined, option: string): boolean =>
   view?.options?.some((each) => each.startsWith(`${option}=`) && TRUE.test(each.slice(option.length + 1))) === true
 
-export const asksInvoker = (view: RelationRow | undefined): boolean => isSet(view, 'security_invoker')
+const asksInvoker = (view: RelationRow | undefined): boolean => isSet(view, 'security_invoker')
 
 /** Whose privileges a view's query needs: its owner's, or (undefined) those of whoever runs the statement. */
 export const viewRole = (view: RelationRow | undefined): Oid | undefined =>

@@ -29,7 +29,7 @@ export const hasFamily = (catalog: Catalog, table: RelationRow): boolean =>
   table.partitioning !== undefined || catalog.children(table.oid).length > 0
 
 /** The order of a partition key's values. */
-export function keyOrder(catalog: Catalog, key: PartitionKey): NonNullable<Type['compare']> {
+function keyOrder(catalog: Catalog, key: PartitionKey): NonNullable<Type['compare']> {
   const { compare } = collatedType(catalog, key.type, key.collation === 0 ? undefined : key.collation)
   invariant(compare !== undefined, `type ${key.type} has an order`)
   return compare

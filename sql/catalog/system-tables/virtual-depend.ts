@@ -210,7 +210,7 @@ export const needsOf = <K extends DependentKind>(view: CatalogView, kind: K, row
   NEEDS[kind](view, row)
 
 /** Everything a user object needs. */
-export function* dependencies(view: CatalogView): Iterable<Dependency> {
+function* dependencies(view: CatalogView): Iterable<Dependency> {
   for (const kind of DEPENDENT_KINDS)
     for (const row of userRows(view, kind, undefined)) yield* needsOf(view, kind, row as never)
 }

@@ -4,7 +4,7 @@
  *
  *     1  the index is in the catalog, not valid: statements from now on maintain it, none reads it
  *        … until transactions that may be writing without knowing of it have ended
- *     2  the rows that are there, batch by batch (executor/index-catch-up.ts)
+ *     2  the rows that are there, batch by batch (executor/modify/index-catch-up.ts)
  *        … until snapshots older than the last batch are gone: the index does not have what only they see
  *     3  the index is valid
  *

@@ -29,7 +29,7 @@ export function requireRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs
   throw missingRoutine(ddl, type, node)
 }
 
-export function missingRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs) {
+function missingRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs) {
   const { shown, types } = nameOf(ddl, node)
   if (node.args_unspecified === true) return sqlError('42883', `could not find a ${WORDS[type]} named "${shown}"`)
   return sqlError('42883', `${WORDS[type]} ${shown}(${types.map((each) => each.shown).join(', ')}) does not exist`)

@@ -203,9 +203,7 @@ const MODES: Readonly<Record<NonNullable<FunctionParameter['mode']>, string>> = 
   FUNC_PARAM_TABLE: 't',
 }
 const ARGUMENTS_MAX = 100
-export const POLYMORPHIC: ReadonlySet<number> = new Set([
-  2283, 2277, 2776, 3500, 3831, 4537, 5077, 5078, 5079, 5080, 4538,
-])
+const POLYMORPHIC: ReadonlySet<number> = new Set([2283, 2277, 2776, 3500, 3831, 4537, 5077, 5078, 5079, 5080, 4538])
 
 function parametersOf(
   ddl: Ddl,

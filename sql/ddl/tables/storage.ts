@@ -142,7 +142,7 @@ export function removeStorage(ddl: Ddl, row: RelationRow): void {
 }
 
 /** A vector index's graph goes when the transaction has ended, whichever way, unless the index still lies there. */
-export function forgetGraph(ddl: Ddl, row: RelationRow): void {
+function forgetGraph(ddl: Ddl, row: RelationRow): void {
   if (!isVectorIndex(row)) return
   const { databaseOid } = ddl.editor
   const { server, hooks } = ddl.session

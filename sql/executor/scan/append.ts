@@ -36,7 +36,7 @@ function* appended(inputs: readonly Operator[], x: Execution): Steps {
 }
 
 /** Whether an input, by its place, is read in this run. */
-export function compilePruning(
+function compilePruning(
   { table, members, tests }: Pruning,
   env: CompileEnv,
 ): (x: Execution) => (input: unknown, at: number) => boolean {

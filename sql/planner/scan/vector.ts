@@ -8,7 +8,7 @@
  *                 them alone when they are many
  *
  * The exact way, a scan with a sort above it, is among the other paths; costs decide. Which operators an index orders by
- * comes from its operator class (pg_amop). What the estimates got wrong the executor mends (executor/vector-scan.ts).
+ * comes from its operator class (pg_amop). What the estimates got wrong the executor mends (executor/vector/vector-scan.ts).
  */
 import type { IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'

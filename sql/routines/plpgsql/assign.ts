@@ -98,7 +98,7 @@ function headOf(fields: readonly FieldType[]) {
   return head
 }
 
-export function isRowType({ session }: Frame, type: Oid): boolean {
+function isRowType({ session }: Frame, type: Oid): boolean {
   if (type === OID.record) return true
   let row = session.catalog.typeRow(type)
   while (row?.kind === 'd') row = session.catalog.typeRow(row.baseType)

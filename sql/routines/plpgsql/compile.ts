@@ -41,7 +41,7 @@ export function compileBlock(c: Compiler, block: Block): void {
   c.scope = outer
 }
 
-export function compileAll(c: Compiler, statements: readonly Statement[]): void {
+function compileAll(c: Compiler, statements: readonly Statement[]): void {
   for (const statement of statements) compileStatement(c, statement)
 }
 
@@ -92,10 +92,10 @@ function compileStatement(c: Compiler, statement: Statement): void {
   }
 }
 
-export function jump(c: Compiler, to: Label): void {
+function jump(c: Compiler, to: Label): void {
   c.emit(() => () => to.at)
 }
-export function jumpUnless(c: Compiler, condition: Evaluate, to: Label): void {
+function jumpUnless(c: Compiler, condition: Evaluate, to: Label): void {
   c.emit((next) => (frame) => (condition(frame) === true ? next : to.at))
 }
 
@@ -169,7 +169,7 @@ function taking(c: Compiler, { conditions }: Handler): (code: string) => boolean
 }
 
 /** Leaves blocks with EXCEPTION, and handlers, on the way out. */
-export function leave(c: Compiler, active: number, handling: number): void {
+function leave(c: Compiler, active: number, handling: number): void {
   if (c.active === active && c.handling === handling) return
   const [blocks, handlers] = [c.active - active, c.handling - handling]
   c.emit((next) => (frame) => {
@@ -361,7 +361,7 @@ function compileReturn(c: Compiler, { line, value, at }: StatementOf<'return'>):
 }
 
 /** RETURN without a value, and the end of the body: what OUT parameters hold now. */
-export function compileEnd(c: Compiler): void {
+function compileEnd(c: Compiler): void {
   const { outs, isSet, kind, isProcedure } = c.returns
   let result: (frame: Frame) => Value = () => (kind === 'void' ? '' : null)
   if (!isSet && outs.length > 0) {

@@ -62,7 +62,7 @@ const missing = (frame: Frame, variable: Variable) =>
 // ── OPEN ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** Gives a cursor's parameters the values of a call. */
-export function compileArguments(
+function compileArguments(
   c: Compiler,
   { name, cursor }: Variable,
   given: CursorArguments | undefined,

@@ -125,7 +125,7 @@ function typeOf(c: Compiler, text: TypeText): Wanted & Collated {
   }
 }
 
-export function namedType(b: BindContext, text: string): Wanted {
+function namedType(b: BindContext, text: string): Wanted {
   const parsed = parse(`SELECT CAST(NULL AS ${text})`)
   const node = parsed instanceof Promise ? undefined : parsed[0]?.node
   const target = node !== undefined && 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined

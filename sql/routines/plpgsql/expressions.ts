@@ -223,7 +223,7 @@ const selecting = (e: Expression): Query => ({
 })
 
 /** The tree of SELECT and the expression. Throws 42601 for what is more than that. */
-export function parseExpression(fragment: Fragment): Node {
+function parseExpression(fragment: Fragment): Node {
   const known = trees.get(fragment)
   if (known !== undefined) return known
   const parsed = parse(SELECT + fragment.text)

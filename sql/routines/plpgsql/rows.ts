@@ -192,7 +192,7 @@ function* perform(frame: Frame, planned: Planned, found: number, next: number): 
   return next
 }
 
-export function onlyQuery(ready: Ready, what: string): Planned {
+function onlyQuery(ready: Ready, what: string): Planned {
   if ('utility' in ready) throw sqlError('42601', `${what} needs a query`)
   return ready
 }

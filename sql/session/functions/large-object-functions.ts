@@ -83,7 +83,7 @@ function openedBy(session: Backend): OpenObjects {
 }
 
 const notThere = (object: number) => sqlError('42704', `large object ${object} does not exist`)
-export const requireObject = (session: Backend, object: number, isLocked = false): LargeObject => {
+const requireObject = (session: Backend, object: number, isLocked = false): LargeObject => {
   const row = readObject(session.transaction.ensure(), session.databaseOid, object, isLocked)
   if (row === undefined) throw notThere(object)
   return row
@@ -96,7 +96,7 @@ function requireRight(session: Backend, object: number, { owner, acl }: LargeObj
 }
 
 /** Nobody else changes it from now on. What it is then is read anew. */
-export function lockObject(session: Backend, object: number): LargeObject {
+function lockObject(session: Backend, object: number): LargeObject {
   const txn = session.transaction.ensure()
   const key = objectKey(session.databaseOid, object)
   session.suspend(() => txn.lock(key, 'update', 'wait'), 'Lock')

@@ -16,7 +16,7 @@ export const EPOCH_MICROS = 946_684_800_000_000
 /** What DuckDB writes for ±infinity, and reads. */
 export const INFINITE_DAYS = 2 ** 31 - 1
 export const INFINITE_MICROS = 2n ** 63n - 1n
-export const DECIMAL_DIGITS_MAX = 38
+const DECIMAL_DIGITS_MAX = 38
 
 export type Leaf = Omit<SchemaElement, 'name'>
 
@@ -95,7 +95,7 @@ const FORMS: ReadonlyMap<number, Form> = new Map<number, Form>([
 ])
 
 /** An exact number of `precision` digits, `scale` of them behind the point. */
-export function decimal(precision: number, scale: number): Form {
+function decimal(precision: number, scale: number): Form {
   const wide = precision > 18
   return {
     leaf: {

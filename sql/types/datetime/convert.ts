@@ -154,7 +154,7 @@ function offsetAt(meaning: Meaning, second: number): number {
   }
 }
 
-function offsetOfLocal(meaning: Meaning, second: number): number {
+export function offsetOfLocal(meaning: Meaning, second: number): number {
   switch (meaning.kind) {
     case 'offset':
       return meaning.offset

@@ -22,11 +22,10 @@ import {
   MICROS_PER_SECOND,
 } from './calendar.ts'
 import { compareTimeTz, spanOf } from './compare.ts'
-import { checkTimestamp, fromLocal, outOfRange, shortNumber, wrapTime, zoneMeaning } from './convert.ts'
+import { checkTimestamp, fromLocal, offsetOfLocal, outOfRange, shortNumber, wrapTime, zoneMeaning } from './convert.ts'
 import { decodeOffset, sessionZone } from './decode.ts'
 import { two } from './encode.ts'
 import { DecodeFailure, unknownZone } from './failure.ts'
-import { offsetOfDynamic } from './zones.ts'
 
 const roundEven = (n: number): number => {
   const rounded = Math.round(n)
@@ -86,16 +85,7 @@ function offsetOfZoneText(text: string, local: Int64): number {
     if (error.kind === 'zone') throw sqlError('22023', `numeric time zone "${text}" out of range`)
     if (error.kind !== 'format') throw unknownZone(text)
   }
-  const meaning = zoneMeaning(text)
-  const second = Number(BigInt(local) / 1_000_000n) + 946_684_800
-  switch (meaning.kind) {
-    case 'offset':
-      return meaning.offset
-    case 'zone':
-      return meaning.zone.offsetOfLocal(second)
-    case 'dynamic':
-      return offsetOfDynamic(meaning.zone, meaning.name, second)
-  }
+  return offsetOfLocal(zoneMeaning(text), Number(BigInt(local) / 1_000_000n) + 946_684_800)
 }
 
 function makeIntervalOf(

@@ -67,7 +67,7 @@ const dataBytes = (counts: Counts, timeBytes: 4 | 8): number =>
   counts.utc
 
 /** Undefined when it is no zone, or one that counts leap seconds: timestamps do not. */
-export function parseZoneFile(bytes: Buffer): ZoneFile | undefined {
+function parseZoneFile(bytes: Buffer): ZoneFile | undefined {
   let header = 0
   let timeBytes: 4 | 8 = 4
   let counts = readCounts(bytes, header)

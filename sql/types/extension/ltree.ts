@@ -25,7 +25,7 @@ const SEPARATOR = '\x01'
 const ordered = (path: string): string => path.replaceAll('.', SEPARATOR)
 
 /** Labels of a path; none of the empty one. */
-export const labelsOf = (path: string): readonly string[] => (path === '' ? [] : path.split('.'))
+const labelsOf = (path: string): readonly string[] => (path === '' ? [] : path.split('.'))
 
 function readPath(text: string): string {
   const levels = text.split('.').length

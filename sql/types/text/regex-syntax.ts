@@ -48,7 +48,7 @@ export interface Parsed {
 }
 
 /** What a part prefers, and what is somewhere in it. */
-export const LONGEST = 1
+const LONGEST = 1
 export const SHORTEST = 2
 const MIXED = 4
 export const GROUPS = 8

@@ -21,7 +21,7 @@ export type Dictionary = (word: string) => readonly string[] | undefined
 export type Configuration = readonly (Dictionary | undefined)[]
 
 /** By pg_ts_template.oid. */
-export const TEMPLATE = { simple: oid(3727), snowball: oid(13150), unaccent: oid(14334) } as const
+const TEMPLATE = { simple: oid(3727), snowball: oid(13150), unaccent: oid(14334) } as const
 
 const made = new LRUCache<string, Dictionary>({ max: 64 })
 

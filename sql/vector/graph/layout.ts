@@ -278,11 +278,11 @@ export function layoutOf(spec: GraphSpec, bytesMax: number, threads: number): La
 type Places = Pick<Layout, 'records' | 'stride' | 'blockBits' | 'blockBytes' | 'vectors' | 'vectorStride'>
 
 /** Address of a slot's block. */
-export const blockAt = ({ records, blockBits, blockBytes }: Places, slot: number): number =>
+const blockAt = ({ records, blockBits, blockBytes }: Places, slot: number): number =>
   records + (slot >>> blockBits) * blockBytes
 
 /** Number of a slot in its block. */
-export const placeOf = ({ blockBits }: Places, slot: number): number => slot & ~(-1 << blockBits)
+const placeOf = ({ blockBits }: Places, slot: number): number => slot & ~(-1 << blockBits)
 
 export const recordAt = (layout: Places, slot: number): number =>
   blockAt(layout, slot) + placeOf(layout, slot) * layout.stride

@@ -52,7 +52,7 @@ function rounded(x: number): number {
 }
 
 /** The vector in whole numbers up to `most`: 127 as it is stored, 32767 as a query. */
-export function codeOf(metric: VectorMetric, packed: Uint8Array, most: number): Code {
+function codeOf(metric: VectorMetric, packed: Uint8Array, most: number): Code {
   const floats = [...new Float32Array(packed.slice().buffer)]
   const max = Math.max(...floats.map(Math.abs))
   const step = Math.fround(max / most)
@@ -68,7 +68,7 @@ export function codeOf(metric: VectorMetric, packed: Uint8Array, most: number): 
 }
 
 /** The distance as walks see it, by the codes of a query and of a stored vector. */
-export function codedDistance(metric: VectorMetric, query: Code, stored: Code): number {
+function codedDistance(metric: VectorMetric, query: Code, stored: Code): number {
   const f = Math.fround
   const product = query.elements.reduce((sum, x, i) => sum + x * stored.elements[i]!, 0)
   const scaled = f(f(product) * f(query.scale * stored.scale))
@@ -77,7 +77,7 @@ export function codedDistance(metric: VectorMetric, query: Code, stored: Code): 
 }
 
 /** The distance as walks see it where vectors are parted: by the upper halves of the stored one's elements. */
-export function upperDistance(spec: GraphSpec, query: Uint8Array, stored: Uint8Array): number {
+function upperDistance(spec: GraphSpec, query: Uint8Array, stored: Uint8Array): number {
   const upper = Uint8Array.from(stored, (byte, i) => (i % 4 < 2 ? 0 : byte))
   if (spec.metric !== 'cosine') return plainDistance(spec, upper, query)
   const [q, v, u] = [query, stored, upper].map((packed) => dense(packed, spec.element, spec.dimensions))

@@ -74,7 +74,7 @@ export interface KeyMaking {
   readonly count: number
 }
 
-export const hashedBytes = (count: number): number => (16 + (count & 15)) * 2 ** ((count >> 4) + 6)
+const hashedBytes = (count: number): number => (16 + (count & 15)) * 2 ** ((count >> 4) + 6)
 
 /** `wanted`: bytes at least; undefined: by chance. */
 export function newKeyMaking(mode: number, hash: number, wanted: number | undefined): KeyMaking {
