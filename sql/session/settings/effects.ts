@@ -12,19 +12,19 @@ export interface SettingEffect {
 
 const WORKS: ReadonlySet<string> = new Set(
   `DateStyle IntervalStyle TimeZone application_name array_nulls authentication_timeout autovacuum
-   autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime bytea_output
+   autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime backslash_quote bytea_output
    check_function_bodies client_encoding client_min_messages data_directory deadlock_timeout
    default_text_search_config default_transaction_deferrable default_transaction_isolation
    default_transaction_read_only enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop
    enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join
    max_parallel_maintenance_workers max_parallel_workers_per_gather max_parallel_workers parallel_setup_cost parallel_tuple_cost
    min_parallel_table_scan_size parallel_leader_participation force_parallel_mode
-   enable_seqscan enable_sort extra_float_digits hba_file huge_pages idle_in_transaction_session_timeout
+   enable_seqscan enable_sort escape_string_warning extra_float_digits hba_file huge_pages idle_in_transaction_session_timeout
    idle_session_timeout listen_addresses lock_timeout log_autovacuum_min_duration log_connections
    log_disconnections log_duration log_error_verbosity log_line_prefix log_lock_waits log_temp_files
    log_min_duration_statement log_min_error_statement log_min_messages log_statement maintenance_work_mem
    max_connections max_prepared_transactions max_wal_size password_encryption port quote_all_identifiers role row_security search_path session_authorization
-   session_replication_role shared_buffers ssl ssl_ca_file ssl_cert_file ssl_key_file statement_timeout
+   session_replication_role shared_buffers ssl ssl_ca_file ssl_cert_file ssl_key_file standard_conforming_strings statement_timeout
    superuser_reserved_connections tcp_keepalives_idle temp_file_limit track_counts transaction_deferrable
    transaction_isolation transaction_read_only transform_null_equals unix_socket_directories
    unix_socket_permissions work_mem xmlbinary xmloption`.split(/\s+/),
