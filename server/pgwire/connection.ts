@@ -12,11 +12,19 @@
 
 import type { Socket } from 'node:net'
 import type { Passage } from '../../sql/session/nodes/passage.ts'
-import { type Format, type Lendable, type MaybePromise, type Session, wrongCount } from '../../sql/session/session.ts'
+import {
+  type Away,
+  type Format,
+  type Lendable,
+  type MaybePromise,
+  type Session,
+  wrongCount,
+} from '../../sql/session/session.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import type { Log } from '../monitoring/log.ts'
 import { type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
+import { Absence } from './absence.ts'
 import { clientEncoding } from './client-encoding.ts'
 import { CopySource } from './copy-source.ts'
 import {
@@ -59,6 +67,8 @@ const FAREWELL_MS = 2000
 /** Errors of these messages skip to Sync; those of the others are followed by ReadyForQuery. */
 const EXTENDED = new Set([BIND, CLOSE, DESCRIBE, EXECUTE, FLUSH, PARSE])
 
+const SYNC_MESSAGE = Buffer.from([SYNC, 0, 0, 0, 4])
+
 export interface Wire {
   readonly socket: Socket
   readonly reader: FrameReader
@@ -93,9 +103,9 @@ export class Connection implements CopyHost, Lendable, Pumped {
   #relay: Relay | undefined
   /** In a cluster: so many bytes had come when this node was last known to have the newest state. */
   #confirmedBytes = 0
-  /** Transactions until it is offered to other threads (0: never); and while one has it, what brings it back. */
+  /** Transactions until it is offered to other threads (0: never); and while one has its socket, what stands in for that. */
   #untilOffer = 0
-  #recall: (() => void) | undefined
+  #absence: Absence | undefined
 
   constructor(wire: Wire, log: Log, onClose: () => void) {
     this.#socket = wire.socket
@@ -225,6 +235,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     if (this.#state === 'closed') this.#release()
     else if (this.#state === 'closing' || this.#ended) this.#close()
     else {
+      this.#absence?.answer(!this.#skipping && this.#reader.backlog === 0 && this.#isAnswered)
       this.#output.flushDue()
       this.#unpause()
     }
@@ -453,7 +464,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#copy = undefined
     messages.readyForQuery(this.#output.to, this.#session!.transactionStatus)
     this.#output.due()
-    if (this.#untilOffer > 0 && --this.#untilOffer === 0) this.#untilOffer = this.#session!.offer?.(this) ?? 0
+    if (this.#untilOffer > 0 && this.#absence === undefined && --this.#untilOffer === 0)
+      this.#untilOffer = this.#session!.offer?.(this) ?? 0
   }
 
   encodingChanged(name: string): void {
@@ -472,37 +484,58 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   // -- on another thread ---------------------------------------------------------------------------------------
 
-  leave(recall: () => void): number | undefined {
+  /** And nothing of it is on another node. */
+  get #isAnswered(): boolean {
+    return (this.#message === SYNC || this.#message === QUERY) && this.#relay?.isUnused !== false
+  }
+
+  leave(away: Away): number | undefined {
     const isBetween = !this.#busy && !this.#skipping && this.#reader.backlog === 0 && this.#state === 'open'
-    const isAnswered = (this.#message === SYNC || this.#message === QUERY) && this.#socket.writableLength === 0
+    const isAnswered = this.#isAnswered && this.#socket.writableLength === 0
     if (this.#pumped?.descriptor === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined)
       return undefined
-    if (this.#relay?.isUnused === false) return undefined
     this.#output.flush()
     this.#pumped.hurry()
     if (this.#socket.writableLength > 0) return undefined
     const { descriptor } = this.#pumped
     this.#unpump()
-    this.#busy = true
-    this.#recall = recall
+    this.#output.pumped = this.#absence = new Absence(away, this.#output)
     return descriptor
   }
 
+  pass(messages: string): void {
+    this.#passed(Buffer.from(messages, 'latin1'))
+  }
+  passSync(): void {
+    this.#passed(SYNC_MESSAGE)
+  }
+  #passed(messages: Buffer): void {
+    if (this.#state === 'closed') this.#absence!.answer(false)
+    else this.received(messages, 0, messages.length)
+  }
+
   comeBack(unread: Uint8Array, unsent: Uint8Array): void {
-    this.#recall = undefined
+    this.#returnWith(unsent)
     if (this.#state !== 'closed') {
       this.#pumped = this.#output.pumped = pumpSocket(this.#socket, this)
       if (this.#pumped === undefined) this.#socket.resume()
-      if (unsent.length > 0) this.#socket.write(unsent)
       if (unread.length > 0) this.#reader.push(Buffer.from(unread))
+      this.#copy?.wake()
     }
-    this.#goOn()
+    if (!this.#busy) this.#goOn()
   }
 
   lose(error: Error): void {
-    this.#recall = undefined
+    this.#returnWith(new Uint8Array(0))
     this.terminate(error)
-    this.#goOn()
+    if (this.#busy) this.interrupt()
+    else this.#goOn()
+  }
+
+  #returnWith(unsent: Uint8Array): void {
+    const bytes = Buffer.concat([unsent, ...this.#absence!.held])
+    this.#absence = this.#output.pumped = undefined
+    if (this.#state !== 'closed' && bytes.length > 0) this.#socket.write(bytes)
   }
 
   // -- errors and endings --------------------------------------------------------------------------------------
@@ -550,10 +583,10 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** The session or the server wants the connection to end: now when it is idle, else after the message being answered. */
   terminate(error: Error): void {
     const farewell = error instanceof SqlError ? error : this.#internalError(error)
-    if (this.#busy) {
+    if (this.#busy || this.#absence !== undefined) {
       this.#farewell ??= farewell
       if (this.#state === 'open') this.#state = 'closing'
-      this.#recall?.()
+      this.#absence?.away.recall()
     } else this.#end(farewell)
   }
 
@@ -576,6 +609,11 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   #close(): void {
     if (this.#state === 'closed') return
+    if (this.#absence !== undefined) {
+      this.#state = 'closing'
+      this.#absence.end()
+      return
+    }
     const farewell = this.#farewell
     if (farewell !== undefined) {
       this.#end(farewell)
@@ -606,6 +644,10 @@ export class Connection implements CopyHost, Lendable, Pumped {
   #release(): void {
     const session = this.#session
     if (session === undefined) return
+    if (this.#absence !== undefined) {
+      this.#absence.end()
+      return
+    }
     this.#session = undefined
     this.#relay?.close()
     void this.#closeSession(session)

@@ -80,6 +80,20 @@ export class Output {
       this.#writer = undefined
       return
     }
+    this.#giveBack(writer)
+  }
+
+  /** What was not flushed, for another thread to send; one character a byte. */
+  take(): string {
+    this.#due = false
+    const writer = this.#writer
+    if (writer === undefined) return ''
+    const text = writer.buffer.latin1Slice(0, writer.length)
+    this.#giveBack(writer)
+    return text
+  }
+
+  #giveBack(writer: ResettableByteWriter): void {
     this.#writer = undefined
     if (writer.buffer.length <= KEEP_BYTES && pool.length < POOL_MAX) {
       writer.reset()

@@ -1,50 +1,52 @@
 /**
- * The other threads' side of a connection that is lent (sql/executor/exchange/loans.ts): the part of the protocol that short queries
- * use. What has come is answered as a whole, if it ends with a Query or a Sync and nothing in it goes wrong. Else the answers so far
- * are dropped, and the bytes go back to the sessions' thread with the socket: errors, COPY and all the rest are known only there.
+ * The other threads' side of a connection that is lent (sql/executor/exchange/loans.ts): what its client sends goes one of four ways.
+ *
+ *     it only reads                          answered here (answers.ts)
+ *     it locks or writes                     worked out here; its answers are kept until the session has entered the draft
+ *     only the session can answer it         passed on
+ *     it ends in the middle of something     back with the socket
  */
-import { type Mirrors, needsSession } from '../../sql/embedded/mirrors.ts'
-import { type Borrowed, StandIn } from '../../sql/embedded/stand-in.ts'
-import type { LoanOrder, Terms } from '../../sql/executor/exchange/loans.ts'
+import type { Mirrors } from '../../sql/embedded/mirrors.ts'
+import { StandIn } from '../../sql/embedded/stand-in.ts'
+import type { LoanOrder, Reply, Request, Terms, Work } from '../../sql/executor/exchange/loans.ts'
+import type { Report } from '../../sql/executor/exchange/messages.ts'
 import { NeedsSession } from '../../sql/executor/exchange/pieces.ts'
-import type { Format } from '../../sql/session/session.ts'
-import { createByteWriter } from '../../sql/types/bytes.ts'
 import { SqlError } from '../../sql/types/error.ts'
-import type { Row, Value } from '../../sql/types/value.ts'
-import {
-  BIND,
-  DESCRIBE,
-  EXECUTE,
-  NO_FORMATS,
-  PARSE,
-  PORTAL,
-  QUERY,
-  readFormats,
-  readOids,
-  STATEMENT,
-  SYNC,
-} from '../pgwire/frontend.ts'
-import * as messages from '../pgwire/messages.ts'
-import { Body } from '../pgwire/reader.ts'
-import type { RowShape } from '../pgwire/row.ts'
-import { rowShape } from '../pgwire/sink.ts'
 import { type Outlet, type Pumped, type PumpedSocket, pumpDescriptor } from '../socket-pump.ts'
+import { Answers, isComplete } from './answers.ts'
 
 /** How often the sessions' thread is told what was answered. */
 const TALLY_MS = 100
 /** A connection that has sent nothing for so many tallies goes back. */
 const IDLE_TALLIES = 10
-/** Of the answers to what has come together. */
-const ANSWER_BYTES_MAX = 256 * 1024
-const HEADER_BYTES = 5
+/** So does one of which the session has answered so many requests, and this thread less than a third as many. */
+const PASSED_MAX = 64
 const NOTHING = new Uint8Array(0)
+const ERROR_RESPONSE = 0x45
 
-let out = createByteWriter()
-const body = new Body()
+interface BorrowerHost {
+  readonly mirrors: Mirrors
+  request(request: Request): void
+  /** False when it was called before. */
+  returns(id: number): boolean
+}
 
 /** Gives what orders are passed to. */
 export function serveLoans(mirrors: Mirrors): (order: LoanOrder) => void {
   const loans = new Map<number, BorrowedConnection>()
+  let requests: Request[] = []
+  const sendRequests = (): void => {
+    mirrors.host.report({ kind: 'requests', requests })
+    requests = []
+  }
+  const host: BorrowerHost = {
+    mirrors,
+    request(request) {
+      // Behind all sockets that have been read in this turn.
+      if (requests.push(request) === 1) queueMicrotask(sendRequests)
+    },
+    returns: (id) => loans.delete(id),
+  }
   let isTallying = false
   const tally = (): void => {
     for (const loan of loans.values()) loan.tally()
@@ -52,197 +54,185 @@ export function serveLoans(mirrors: Mirrors): (order: LoanOrder) => void {
     if (isTallying) setTimeout(tally, TALLY_MS)
   }
   return (order) => {
-    const { loan: id } = order
-    if (order.kind === 'recall') {
-      loans.get(id)?.returnSoon()
-      return
+    if (order.kind === 'replies') for (const reply of order.replies) loans.get(reply[0])!.replied(reply)
+    else if (order.kind === 'recall') loans.get(order.loan)?.returnSoon()
+    else {
+      const loan = new BorrowedConnection(order.loan, order.terms, host)
+      loans.set(order.loan, loan)
+      loan.start(order.terms.descriptor)
+      if (!isTallying) setTimeout(tally, TALLY_MS)
+      isTallying = true
     }
-    const loan = new BorrowedConnection(id, order.terms, mirrors, () => loans.delete(id))
-    loans.set(id, loan)
-    loan.start(order.terms.descriptor)
-    if (!isTallying) setTimeout(tally, TALLY_MS)
-    isTallying = true
   }
 }
 
-interface Portal {
-  readonly statement: Borrowed
-  readonly parameters: readonly Value[]
-  readonly shape: RowShape
-}
-
 class BorrowedConnection implements Pumped, Outlet {
-  readonly #mirrors: Mirrors
+  readonly #host: BorrowerHost
   readonly #standIn: StandIn
-  readonly #onReturn: () => boolean
+  readonly #answers: Answers
   #pumped: PumpedSocket | undefined
   /** What the socket has not taken. */
   #unsent: Uint8Array = NOTHING
+  /** What has come behind a request, or is left to the session. */
+  #unread: Uint8Array = NOTHING
+  /** While a request waits for its reply: the answers of its draft, one character a byte. */
+  #kept: string | undefined
+  /** It goes back as soon as no request waits. */
+  #isOver = false
   #idleTallies = 0
-  /** The unnamed one, between Bind and Execute; and the shape of the rows that are being written. */
-  #portal: Portal | undefined
-  #shape: RowShape | undefined
+  /** Since the last look at their shares. */
+  #answered = 0
+  #passed = 0
 
-  /** `onReturn`: false when it was called before. */
-  constructor(id: number, terms: Terms, mirrors: Mirrors, onReturn: () => boolean) {
-    this.#mirrors = mirrors
-    this.#standIn = new StandIn(id, terms, mirrors)
-    this.#onReturn = onReturn
+  constructor(id: number, terms: Terms, host: BorrowerHost) {
+    this.#host = host
+    this.#standIn = new StandIn(id, terms, host.mirrors)
+    this.#answers = new Answers(this.#standIn)
   }
 
   start(descriptor: number): void {
     this.#pumped = pumpDescriptor(descriptor, this, this)
     // After a recall the socket may be closed, and its number another file's.
-    if (this.#pumped === undefined || this.#standIn.isRecalled) this.#return(NOTHING)
+    if (this.#pumped === undefined || this.#standIn.isRecalled) this.#return()
   }
 
   get writableLength(): number {
     return this.#unsent.length
   }
   write(bytes: Uint8Array): void {
-    this.#unsent = new Uint8Array(Buffer.concat([this.#unsent, bytes]))
+    this.#unsent = joined(this.#unsent, bytes)
     this.returnSoon()
   }
 
   inputOver(): void {
-    this.#return(NOTHING)
+    this.#pumped = undefined
+    // Behind its request, which may not have left yet.
+    if (this.#kept !== undefined) queueMicrotask(() => this.#report({ kind: 'deserted', loan: this.#standIn.id }))
+    this.#return()
   }
 
   /** In a timer no bytes have been read that are not delivered yet. */
   returnSoon(): void {
-    setTimeout(() => this.#return(NOTHING))
+    if (!this.#isOver) setTimeout(() => this.#return())
+    this.#isOver = true
   }
 
   tally(): void {
-    if (this.#tell()) this.#idleTallies = 0
-    else if (++this.#idleTallies >= IDLE_TALLIES) this.#return(NOTHING)
+    if (this.#tell() || this.#kept !== undefined) this.#idleTallies = 0
+    else if (++this.#idleTallies >= IDLE_TALLIES) this.#return()
   }
 
   #tell(): boolean {
     const tally = this.#standIn.tally()
-    if (tally !== undefined) this.#mirrors.host.report({ kind: 'tally', loan: this.#standIn.id, tally })
+    if (tally !== undefined) this.#report({ kind: 'tally', loan: this.#standIn.id, tally })
     return tally !== undefined
   }
 
-  #return(unread: Uint8Array, trouble?: string): void {
-    if (!this.#onReturn()) return
+  #report(report: Report): void {
+    this.#host.mirrors.host.report(report)
+  }
+
+  #return(trouble?: string): void {
+    this.#isOver = true
+    const { id: loan, unnamed } = this.#standIn
+    if (this.#kept !== undefined || !this.#host.returns(loan)) return
     this.#pumped?.detach()
     this.#tell()
-    this.#mirrors.host.report({ kind: 'returned', loan: this.#standIn.id, unread, unsent: this.#unsent, trouble })
+    this.#standIn.goOnFrom(undefined)
+    this.#report({ kind: 'returned', loan, unread: this.#unread, unsent: this.#unsent, unnamed, trouble })
   }
 
   received(chunk: Buffer, start: number, end: number): void {
-    let isWhole = false
+    if (this.#kept !== undefined || this.#isOver || !isComplete(chunk, start, end)) {
+      this.#unread = joined(this.#unread, chunk.subarray(start, end))
+      if (this.#kept === undefined) this.#return()
+      else this.#pumped!.pause()
+      return
+    }
+    let answers: ReturnType<Answers['to']> | undefined
     let trouble: string | undefined
     this.#standIn.begin()
-    out.reset()
     try {
-      isWhole = this.#unsent.length === 0 && this.#answerAll(chunk, start, end)
+      if (this.#standIn.mayAnswer) answers = this.#answers.to(chunk, start, end)
     } catch (error) {
       if (!(error instanceof SqlError || error instanceof NeedsSession)) trouble = (error as Error).stack
     }
-    if (this.#standIn.end(isWhole)) this.#pumped!.send(out.buffer, out.length)
-    else this.#return(new Uint8Array(chunk.subarray(start, end)), trouble)
-    if (out.length > ANSWER_BYTES_MAX) out = createByteWriter()
-  }
-
-  /** False: it ends in the middle of a message, or of a transaction. */
-  #answerAll(chunk: Buffer, start: number, end: number): boolean {
-    let isOpen = false
-    for (let at = start; at < end; ) {
-      if (end - at < HEADER_BYTES) return false
-      const type = chunk[at]!
-      const next = at + 1 + chunk.readInt32BE(at + 1)
-      if (next < at + HEADER_BYTES || next > end) return false
-      // A Sync on its own is no transaction; a Query would end that of the messages before it.
-      if (type === (isOpen ? QUERY : SYNC)) return false
-      body.open(chunk, at + HEADER_BYTES, next)
-      this.#answer(type)
-      body.finish()
-      isOpen = type !== QUERY && type !== SYNC
-      at = next
+    const outcome = this.#standIn.end(answers !== undefined)
+    if (outcome === true) {
+      this.#accept()
+      this.#pumped!.send(answers!.buffer, answers!.length)
+    } else if (outcome !== false)
+      this.#request(chunk.latin1Slice(start, end), outcome, answers!.buffer.latin1Slice(0, this.#answers.beforeReady))
+    else if (trouble === undefined && !this.#standIn.isRecalled) this.#request(chunk.latin1Slice(start, end))
+    else {
+      this.#unread = joined(NOTHING, chunk.subarray(start, end))
+      this.#return(trouble)
     }
-    return !isOpen
   }
 
-  #answer(type: number): void {
-    if (type === BIND) this.#bind()
-    else if (type === EXECUTE) this.#execute()
-    else if (type === SYNC) this.#ready()
-    else if (type === DESCRIBE) this.#describe()
-    else if (type === PARSE) this.#parse()
-    else if (type === QUERY) this.#query()
-    else needsSession()
+  #accept(): void {
+    this.#standIn.accept()
+    this.#answered++
   }
 
-  #query(): void {
-    const { statement, parameters } = this.#standIn.query(body.string())
-    const shape = rowShape(statement.fields, NO_FORMATS)
-    out.bytes(shape.description)
-    this.#run({ statement, parameters, shape }, 0)
-    this.#ready()
+  #request(messages: string, work?: Work, answers = ''): void {
+    const { id, unnamed } = this.#standIn
+    this.#kept = answers
+    this.#host.request([id, messages, unnamed, work])
   }
 
-  #parse(): void {
-    if (body.name() !== '') needsSession()
-    this.#standIn.parse(body.string(), readOids(body))
-    messages.parseComplete(out)
-  }
-
-  #bind(): void {
-    if (body.name() !== '') needsSession()
-    const statement = this.#standIn.bound(body.name())
-    const formats = readFormats(body)
-    const count = body.uint16()
-    if (count !== statement.types.length || !fits(formats, count)) needsSession()
-    const parameters: Value[] = []
-    for (let i = 0; i < count; i++) {
-      const length = body.int32()
-      const bytes = length === -1 ? null : body.bytes(length)
-      parameters.push(this.#standIn.parameter(statement.types[i]!, bytes, messages.formatOf(formats, i)))
+  replied([, isEntered, answer, standing]: Reply): void {
+    let own = isEntered ? this.#kept! : ''
+    this.#kept = undefined
+    this.#idleTallies = 0
+    if (isEntered) {
+      // Without an answer the connection has ended before its commit.
+      if (answer === '' || hasError(answer)) own = own.slice(0, this.#answers.beforeCommit)
+      this.#accept()
+    } else {
+      this.#standIn.goOnFrom(typeof standing === 'string' ? undefined : standing)
+      this.#countPassed()
     }
-    const resultFormats = readFormats(body)
-    if (!fits(resultFormats, statement.fields.length)) needsSession()
-    this.#portal = { statement, parameters, shape: rowShape(statement.fields, resultFormats) }
-    messages.bindComplete(out)
+    this.#send(own + answer)
+    if (standing === 'over' || this.#isOver) this.#returnAfterTurn()
+    else if (this.#unread.length > 0) {
+      const unread = Buffer.from(this.#unread)
+      this.#unread = NOTHING
+      this.#pumped!.resume()
+      this.received(unread, 0, unread.length)
+    }
   }
 
-  #describe(): void {
-    const kind = body.byte()
-    const name = body.name()
-    if (kind === STATEMENT) {
-      const { offer, fields } = this.#standIn.named(name)
-      messages.parameterDescription(out, offer.parameterTypes)
-      out.bytes(rowShape(fields, NO_FORMATS).description)
-    } else if (kind === PORTAL && name === '' && this.#portal !== undefined) out.bytes(this.#portal.shape.description)
-    else needsSession()
+  /** What the pump has read of it in this turn is delivered first. */
+  #returnAfterTurn(): void {
+    this.#isOver = true
+    setImmediate(() => this.#return())
   }
 
-  #execute(): void {
-    const portal = this.#portal
-    if (body.name() !== '' || portal === undefined) needsSession()
-    this.#portal = undefined
-    this.#run(portal, Math.max(body.int32(), 0))
+  #countPassed(): void {
+    if (++this.#passed < PASSED_MAX) return
+    this.#isOver ||= 3 * this.#answered < this.#passed
+    this.#answered = this.#passed = 0
   }
 
-  #run({ statement, parameters, shape }: Portal, maxRows: number): void {
-    this.#shape = shape
-    const rows = this.#standIn.run(statement, parameters, maxRows, this.#row)
-    if (maxRows > 0 && rows === maxRows) messages.portalSuspended(out)
-    else messages.commandComplete(out, rows === 1 ? 'SELECT 1' : `SELECT ${rows}`)
-  }
-
-  readonly #row = (row: Row): void => {
-    this.#shape!.write(out, row, this.#standIn.context)
-    if (out.length > ANSWER_BYTES_MAX) needsSession()
-  }
-
-  #ready(): void {
-    this.#portal = undefined
-    this.#standIn.synced()
-    messages.readyForQuery(out, 'I')
+  #send(text: string): void {
+    if (text === '') return
+    const bytes = Buffer.from(text, 'latin1')
+    if (this.#pumped === undefined || this.#unsent.length > 0) this.#unsent = joined(this.#unsent, bytes)
+    else this.#pumped.send(bytes, bytes.length)
   }
 }
 
-/** None, one for all, or one each. */
-const fits = (formats: readonly Format[], count: number): boolean => formats.length <= 1 || formats.length === count
+/** In memory of their own, which is all that a message copies. */
+const joined = (first: Uint8Array, second: Uint8Array): Uint8Array => new Uint8Array(Buffer.concat([first, second]))
+
+/** `answer`: whole messages, one character a byte. */
+function hasError(answer: string): boolean {
+  for (let at = 0; at < answer.length; ) {
+    if (answer.charCodeAt(at) === ERROR_RESPONSE) return true
+    let length = 0
+    for (let i = 1; i <= 4; i++) length = length * 256 + answer.charCodeAt(at + i)
+    at += 1 + length
+  }
+  return false
+}

@@ -27,6 +27,6 @@ export async function serveThread(): Promise<void> {
   })
   mirrors.furnishThread(spillFolder)
   const [jobs, loans] = [serveFragments(mirrors), serveLoans(mirrors)]
-  port.on('message', (order: Order) => ('loan' in order ? loans(order) : jobs(order)))
+  port.on('message', (order: Order) => ('job' in order ? jobs(order) : loans(order)))
   mirrors.host.report({ kind: 'ready' })
 }

@@ -31,8 +31,27 @@ export function nextRowNumber(table: RelationRow, count: RowCount | undefined, s
 }
 
 let lastClockNumber = 0
+/** The counter, once several threads write. */
+let shared: BigInt64Array | undefined
+
 /** One counter for all tables of the process, which never falls behind the transaction's snapshot. */
 export function nextClockNumber(snapshot: number): number {
-  lastClockNumber = lastClockNumber < snapshot ? snapshot : lastClockNumber + 1
-  return lastClockNumber
+  const least = lastClockNumber < snapshot ? snapshot : lastClockNumber + 1
+  return (lastClockNumber = shared === undefined ? least : takeShared(shared, BigInt(least)))
+}
+
+function takeShared(counter: BigInt64Array, least: bigint): number {
+  for (;;) {
+    const last = Atomics.load(counter, 0)
+    const next = last < least ? least : last + 1n
+    if (Atomics.compareExchange(counter, 0, last, next) === last) return Number(next)
+  }
+}
+
+/** For another thread's `drawFrom`. */
+export const sharedCounter = (): BigInt64Array =>
+  (shared ??= new BigInt64Array(new SharedArrayBuffer(8)).fill(BigInt(lastClockNumber)))
+
+export function drawFrom(counter: BigInt64Array): void {
+  shared = counter
 }

@@ -42,7 +42,7 @@ export class Stamps {
 
   /** Appends the stamp to an encoded row. */
   write(to: ByteWriter, key: string, txn: Txn): void {
-    to.int32(txn.id | 0)
+    to.int32(txn.signAt(to.length))
     if (this.#isNumbered || this.#ctidOf(key) !== undefined) return
     const at = to.reserve(CTID_BYTES)
     to.buffer.writeUIntBE(folded(nextClockNumber(txn.snapshot)), at, CTID_BYTES)

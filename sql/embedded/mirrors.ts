@@ -7,11 +7,16 @@ import type { Oid, Timestamp } from '../../storage/keys/brand.ts'
 import type { Reader } from '../../storage/kv/kv.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { mirrorOf } from '../catalog/store/mirror.ts'
+import type { CompileEnv } from '../executor/env.ts'
 import type { Asked, CallAnswer, Report, SessionCall, SessionFacts } from '../executor/exchange/messages.ts'
 import { type PackedPlan, unpackPlan } from '../executor/exchange/packing.ts'
 import { NeedsSession, NOTHING_ELSE } from '../executor/exchange/pieces.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import { spillTo } from '../executor/memory/spill.ts'
+import { compileDelete } from '../executor/modify/delete.ts'
+import { compileInsert } from '../executor/modify/insert.ts'
+import { compileLockRows } from '../executor/modify/lock-rows.ts'
+import { compileUpdate } from '../executor/modify/update.ts'
 import type { Execution, Operator } from '../executor/operator.ts'
 import { registerCompiler } from '../executor/registry.ts'
 import { compileScan, type ScanPlan } from '../executor/scan/scan.ts'
@@ -40,11 +45,11 @@ export interface Compiled {
   readonly operator: Operator
 }
 
-/** Without what only operators ask for that write, or search graphs: no plan here has them. */
+/** Without what only operators ask for that write, or search graphs: no fragment has them. */
 export type ThreadExecution = Omit<Execution, 'deferred' | 'changes' | 'vectors' | 'vectorSettings'>
 
 const CATALOGS_MAX = 8
-const PLANS_MAX = 64
+const PLANS_MAX = 256
 /** Who asks for more settings takes their names from rows: it is better off with its session. */
 const ANSWERS_MAX = 100
 
@@ -63,6 +68,7 @@ export class Mirrors {
   furnishThread(spillFolder: string): void {
     registerTypes()
     registerCompiler(['seq-scan', 'index-scan', 'bitmap-scan'], (plan, env) => compileScan(plan as ScanPlan, env))
+    registerCompiler(['insert', 'update', 'delete', 'lock-rows'], compileWriter)
     spillTo(spillFolder)
     for (const source of ASKED_FUNCTIONS)
       install({
@@ -117,8 +123,17 @@ export class Mirrors {
   }
 }
 
+function compileWriter(plan: Plan, env: CompileEnv): Operator {
+  if (plan.kind === 'insert') return compileInsert(plan, env)
+  if (plan.kind === 'update') return compileUpdate(plan, env)
+  if (plan.kind === 'delete') return compileDelete(plan, env)
+  return plan.kind === 'lock-rows' ? compileLockRows(plan, env) : needsSession()
+}
+
+/** Each BEGIN and COMMIT ends so, and nobody asks for its stack. */
+const NEEDS_SESSION = new NeedsSession()
 export function needsSession(): never {
-  throw new NeedsSession()
+  throw NEEDS_SESSION
 }
 
 export function contextHost(

@@ -1,26 +1,36 @@
 /**
  * What stands in for a session on the thread that has borrowed its connection (executor/exchange/loans.ts). It runs the statements
- * that the session offers, all that have come together at one snapshot. It reports no error: whatever it throws, nothing has happened,
- * and the session has to answer.
+ * that the session offers, all that have come together at one snapshot; what they lock and write is a draft. It reports no error:
+ * whatever it throws, nothing has happened, and the session has to answer.
  *
- *     begin → statements … → end: true, and they count; or false
+ *     begin → statements … → end ─┬─ they only read                  → accept
+ *                                 ├─ their work is entered           → accept
+ *                                 └─ the session answers             → goOnFrom where it stands then
  */
 import type { Oid, Timestamp } from '../../storage/keys/brand.ts'
+import { DraftTxn } from '../../storage/kv/draft.ts'
+import type { Txn } from '../../storage/kv/kv.ts'
+import { drawFrom } from '../access/row-numbers.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { Counters } from '../executor/counters.ts'
+import { Counters, RowChanges } from '../executor/counters.ts'
 import {
   ANSWER_MS_MAX,
   countRun,
   Gate,
+  MAY,
   type Offer,
   type Runs,
+  type Standing,
   type Tally,
   type Terms,
+  type Unnamed,
   type Wanted,
+  type Work,
 } from '../executor/exchange/loans.ts'
 import type { CallAnswer } from '../executor/exchange/messages.ts'
-import { countsOf, readerOf } from '../executor/exchange/pieces.ts'
+import { countsOf, NOTHING_ELSE } from '../executor/exchange/pieces.ts'
 import { compileEnv, runPlan } from '../executor/executor.ts'
+import type { DeferredChecks } from '../executor/modify/deferred.ts'
 import { type Execution, type Operator, Pause } from '../executor/operator.ts'
 import { compilePoint } from '../executor/scan/scan.ts'
 import { microsAt, SessionContext } from '../session/call-context.ts'
@@ -36,7 +46,7 @@ import { type Asker, contextHost, type Mirrors, needsSession, type ThreadExecuti
 /** An offer, ready to run. */
 export interface Borrowed {
   readonly offer: Offer
-  readonly fields: readonly Field[]
+  readonly fields: readonly Field[] | undefined
   readonly types: readonly Type[]
   readonly operator: Operator
   readonly point: ReturnType<typeof compilePoint>
@@ -46,6 +56,18 @@ type Writable<T> = { -readonly [Name in keyof T]: T[Name] }
 
 const points = new WeakMap<Operator, Borrowed['point']>()
 const NO_CHECK = (): void => {}
+/** Of texts that the session runs, so many are remembered. */
+const REFUSED_MAX = 500
+
+Object.setPrototypeOf(DraftTxn.prototype, NOTHING_ELSE)
+/** Which constraints wait for the end of the transaction, only the session knows. */
+const NOTHING_DEFERRED = Object.setPrototypeOf(
+  { waits: ({ deferrable }) => deferrable && needsSession() } satisfies Pick<DeferredChecks, 'waits'>,
+  NOTHING_ELSE,
+) as DeferredChecks
+
+/** Of each thread: the snapshots of the drafts that are under way, the oldest first. */
+const underWay = new Map<StandIn, Timestamp>()
 
 export class StandIn implements Asker {
   readonly id: number
@@ -56,18 +78,26 @@ export class StandIn implements Asker {
   readonly #gate: Gate
   readonly #catalog: Catalog
   readonly #times: { transactionStart: number; statementStart: number }
-  readonly #x: Writable<ThreadExecution>
+  readonly #x: Writable<ThreadExecution & Pick<Execution, 'deferred' | 'changes'>>
+  readonly #txn: DraftTxn
   readonly #named = new Map<string, Borrowed>()
   readonly #parsed = new Map<string, Borrowed>()
   readonly #queries = new Map<string, Borrowed>()
   /** By the key of a shape, then by its literals that stay. */
   readonly #shapes = new Map<string, { readonly offer: Offer; readonly variants: Map<string, Borrowed> }>()
-  #snapshot = 0 as Timestamp
+  /** Names, texts and shapes that the session runs. */
+  readonly #refused = new Set<string>()
+  #standing: Standing
+  /** In a block: the session knows that a query has begun. */
+  #hasBegun = false
   #began = 0
 
   /** What has happened since `begin`. */
   readonly #ran: { readonly number: number; readonly ms: number; readonly rows: number }[] = []
   #synced = 0
+  #rows: number[] = []
+  #needsEntering = false
+  #tookMs = 0
   #newText = ''
   #newUnnamed: Borrowed | 'none' | 'unchanged' = 'unchanged'
   /** What was answered; of that, since the last tally. */
@@ -75,6 +105,7 @@ export class StandIn implements Asker {
   #unnamed: Borrowed | 'none' | 'unchanged' = 'unchanged'
   #lastBegan = 0
   #lastMs = 0
+  #answers = 0
   #transactions = 0
   #runs = new Map<number, Runs>()
 
@@ -87,8 +118,12 @@ export class StandIn implements Asker {
     const host = contextHost(terms.session, this.#catalog, { notice: needsSession, checkInterrupts: NO_CHECK })
     this.#times = host
     this.context = new SessionContext(host)
+    drawFrom(terms.rowNumbers)
+    this.#txn = new DraftTxn(mirrors.host.readerAt(0 as Timestamp, false), needsSession)
     this.#x = {
-      txn: readerOf([], mirrors.host.readerAt(this.#snapshot, false)),
+      txn: this.#txn as unknown as Txn,
+      deferred: NOTHING_DEFERRED,
+      changes: new RowChanges(needsSession),
       catalog: this.#catalog,
       context: this.context,
       parameters: [],
@@ -104,6 +139,23 @@ export class StandIn implements Asker {
       counters: new Counters(() => true),
       instruments: undefined,
     }
+    this.#standing = terms.standing
+    this.goOnFrom(terms.standing)
+  }
+
+  get isInBlock(): boolean {
+    return this.#standing[1] !== undefined
+  }
+  get mayAnswer(): boolean {
+    return this.#standing[0] !== MAY.nothing
+  }
+  /** What has run since `begin` is not done until the session has entered it. */
+  get hasWork(): boolean {
+    return this.#needsEntering
+  }
+  /** As of what was accepted last. */
+  get unnamed(): Unnamed {
+    return typeof this.#unnamed === 'string' ? this.#unnamed : this.#unnamed.offer.number
   }
 
   get isRecalled(): boolean {
@@ -113,27 +165,61 @@ export class StandIn implements Asker {
   begin(): void {
     this.#mirrors.asker = this
     const snapshot = this.#gate.enter(this.#terms.thread)
-    if (snapshot !== this.#snapshot) this.#x.txn = readerOf([], this.#mirrors.host.readerAt(snapshot, false))
-    this.#snapshot = snapshot
+    if (snapshot !== this.#txn.snapshot) this.#txn.reader = this.#mirrors.host.readerAt(snapshot, false)
     this.#began = performance.now()
-    this.#times.transactionStart = this.#times.statementStart = Math.max(microsAt(this.#began), this.#gate.clock)
+    const began = this.#standing[1]?.[0]
+    this.#times.statementStart = Math.max(microsAt(this.#began), this.#gate.clock, began ?? 0)
+    this.#times.transactionStart = began ?? this.#times.statementStart
     setDeadline(this.#began + ANSWER_MS_MAX, NO_CHECK)
     quoteAs(this.#terms.session)
   }
 
-  /** `isWhole`: all that has come is answered. False: the answers must not be sent, and the loan is over. */
-  end(isWhole: boolean): boolean {
+  /** `isWhole`: all that has come is answered. False: the answers must not be sent. */
+  end(isWhole: boolean): Work | boolean {
+    this.#tookMs = performance.now() - this.#began
+    const isGood = isWhole && this.#tookMs <= ANSWER_MS_MAX && !this.isRecalled
+    const work = isGood && this.#needsEntering && this.#work()
     this.#gate.leave(this.#terms.thread)
-    const ms = performance.now() - this.#began
-    if (!isWhole || ms > ANSWER_MS_MAX || this.isRecalled) return false
+    return work || isGood
+  }
+
+  #work(): Work {
+    if (underWay.size === 0) this.#gate.keep(this.#terms.thread, this.#txn.snapshot)
+    underWay.set(this, this.#txn.snapshot)
+    return [this.#txn.take(), this.#ran.at(-1)!.number, this.#rows]
+  }
+
+  /** The client gets the answers. */
+  accept(): void {
     for (const each of this.#ran) this.#count(each.number, each.ms, each.rows)
-    this.#transactions += this.#synced
-    this.#ran.length = this.#synced = 0
+    this.#answers++
+    // The session counts the one that it has committed.
+    if (!this.isInBlock) this.#transactions += this.#synced - Number(this.#needsEntering)
+    if (this.#needsEntering && !this.isInBlock) this.#txn.startFrom([])
+    this.#hasBegun ||= this.#needsEntering
     this.#text = this.#newText
     this.#unnamed = this.#newUnnamed
     this.#lastBegan = this.#times.statementStart
-    this.#lastMs = ms
-    return true
+    this.#lastMs = this.#tookMs
+    this.#forget()
+  }
+
+  /** The session has answered. undefined: the loan is over. */
+  goOnFrom(standing: Standing | undefined): void {
+    this.#standing = standing ?? [MAY.nothing, undefined]
+    this.#txn.startFrom(standing?.[1]?.[2] ?? [])
+    this.#hasBegun = false
+    this.#unnamed = this.#newUnnamed = 'unchanged'
+    this.#named.delete('')
+    this.#forget()
+  }
+
+  #forget(): void {
+    this.#ran.length = this.#synced = 0
+    if (!this.#needsEntering) return
+    this.#needsEntering = false
+    this.#rows = []
+    if (underWay.delete(this)) this.#gate.keep(this.#terms.thread, underWay.values().next().value ?? 0)
   }
 
   #count(number: number, ms: number, rows: number): void {
@@ -145,18 +231,17 @@ export class StandIn implements Asker {
 
   /** undefined: nothing was answered since the last one. */
   tally(): Tally | undefined {
-    if (this.#transactions === 0) return undefined
-    const unnamed = this.#unnamed
+    if (this.#answers === 0) return undefined
     const tally: Tally = {
+      answers: this.#answers,
       transactions: this.#transactions,
       counts: countsOf(this.#x.counters, []),
       runs: this.#runs,
       text: this.#text,
       began: this.#lastBegan,
       ended: this.#lastBegan + Math.round(this.#lastMs * 1000),
-      unnamed: typeof unnamed === 'string' ? unnamed : unnamed.offer.number,
     }
-    this.#transactions = 0
+    this.#answers = this.#transactions = 0
     this.#runs = new Map()
     this.#x.counters = new Counters(() => true)
     return tally
@@ -190,7 +275,7 @@ export class StandIn implements Asker {
     let known = shape && this.#shapes.get(shape.key)
     const statement =
       (known ? known.variants.get(fixedText(known.offer.places!, shape!)) : this.#queries.get(sql)) ??
-      this.#borrow({ by: 'query', sql })
+      this.#borrow({ by: 'query', sql }, shape?.key ?? sql)
     const { offer, types } = statement
     if (offer.places === undefined) {
       this.#queries.set(sql, statement)
@@ -205,20 +290,23 @@ export class StandIn implements Asker {
   }
 
   #keep(kept: Map<string, Borrowed>, key: string, wanted: Wanted): Borrowed {
-    const statement = this.#borrow(wanted)
+    const statement = this.#borrow(wanted, key)
     kept.set(key, statement)
     return statement
   }
 
-  #borrow(wanted: Wanted): Borrowed {
-    const offer = (this.#mirrors.ask(wanted) as Offer | undefined) ?? needsSession()
+  #borrow(wanted: Wanted, key: string): Borrowed {
+    const name = `${wanted.by} ${key}`
+    const offer = this.#refused.has(name) ? undefined : (this.#mirrors.ask(wanted) as Offer | 'never' | undefined)
+    if (offer === 'never' && key !== '' && this.#refused.size < REFUSED_MAX) this.#refused.add(name)
+    if (offer === undefined || offer === 'never') return needsSession()
     const catalog = this.#catalog
     const { nodes, operator } = this.#mirrors.compiled(offer.plan, catalog, true)
     if (offer.isPoint && !points.has(operator))
       points.set(operator, compilePoint(nodes[0]!, compileEnv(catalog, 'often')))
     return {
       offer,
-      fields: offer.columns.map((column) => ({ ...column, type: catalog.type(column.typeOid) })),
+      fields: offer.columns?.map((column) => ({ ...column, type: catalog.type(column.typeOid) })),
       types: offer.parameterTypes.map((type) => catalog.type(type)),
       operator,
       point: points.get(operator),
@@ -236,13 +324,15 @@ export class StandIn implements Asker {
       : type.input(decodeUtf8(bytes), -1, this.context)
   }
 
-  /** Gives up to `maxRows` rows (0: all) and says how many. With as many as that it is not complete, and is not counted. */
+  /** Gives up to `maxRows` rows (0: all) and says how many it gave or changed. With as many as that it is not complete, and is not counted. */
   run(statement: Borrowed, parameters: readonly Value[], maxRows: number, give: (row: Row) => void): number {
     const { offer, point } = statement
     const began = performance.now()
     this.#x.parameters = parameters
+    this.#beginStatement(offer)
     let rows = 0
-    if (point === undefined) rows = this.#rows(statement, maxRows, give)
+    if (offer.writes.length > 0) rows = this.#write(statement, give)
+    else if (point === undefined) rows = this.#runPlan(statement, maxRows, give)
     else {
       const row = point(this.#x as Execution)
       if (row !== undefined) {
@@ -250,11 +340,36 @@ export class StandIn implements Asker {
         rows = 1
       }
     }
-    if (maxRows === 0 || rows < maxRows) this.#ran.push({ number: offer.number, ms: performance.now() - began, rows })
+    const isSuspended = maxRows > 0 && rows >= maxRows && offer.columns !== undefined
+    // Such a portal outlasts the Sync.
+    if (isSuspended && (this.isInBlock || this.#needsEntering)) needsSession()
+    if (rows === 0 && offer.needsRow) needsSession()
+    if (!isSuspended) this.#ran.push({ number: offer.number, ms: performance.now() - began, rows })
     return rows
   }
 
-  #rows({ operator, offer }: Borrowed, maxRows: number, give: (row: Row) => void): number {
+  /** Outside of a block a read is in nobody's way. In one, its tables stay locked. */
+  #beginStatement({ writes, locks }: Offer): void {
+    const [may, block] = this.#standing
+    this.#txn.beginStatement()
+    if (writes.length === 0 && block === undefined) return
+    if (writes.length > 0 && may !== MAY.write) needsSession()
+    for (const { target, mode } of locks) this.#txn.lockTarget(target, mode)
+    this.#needsEntering ||= writes.length > 0 || !this.#txn.isEmpty || !this.#hasBegun || block?.[1] === true
+  }
+
+  #write(statement: Borrowed, give: (row: Row) => void): number {
+    const counted = [...new Set(statement.offer.writes)].map(
+      (table) => [table, this.#x.counters.relation(table)] as const,
+    )
+    for (const [, each] of counted) each.inserted = each.updated = each.deleted = 0
+    this.#x.changes.undoTo(0)
+    const rows = this.#runPlan(statement, 0, give)
+    for (const [table, { inserted, updated, deleted }] of counted) this.#rows.push(table, inserted, updated, deleted)
+    return rows
+  }
+
+  #runPlan({ operator, offer }: Borrowed, maxRows: number, give: (row: Row) => void): number {
     const x = { ...this.#x, outer: new Array<Value>(offer.outerSlots).fill(null), kept: new Map() }
     let rows = 0
     for (const step of runPlan(operator, x as Execution)) {
@@ -264,10 +379,10 @@ export class StandIn implements Asker {
         if (++rows === maxRows) return rows
       }
     }
-    return rows
+    return offer.columns === undefined ? x.affected : rows
   }
 
-  /** A transaction is over. */
+  /** At a Sync, and behind a Query. */
   synced(): void {
     this.#synced++
   }

@@ -109,6 +109,12 @@ export class TableChange {
     this.#grown--
     this.#outdated++
   }
+  /** What another thread has done. */
+  add(inserted: number, updated: number, deleted: number): void {
+    for (let i = 0; i < inserted; i++) this.insert()
+    for (let i = 0; i < updated; i++) this.update()
+    for (let i = 0; i < deleted; i++) this.delete()
+  }
   /** TRUNCATE: before all other changes. */
   empty(): void {
     this.#isEmptied = true

@@ -174,7 +174,7 @@ export abstract class Backend implements ContextHost {
   readonly strings: Strings = new Strings(this)
   queryStart = 0
   stateChange = 0
-  /** What the last statement ran, if that was a query. */
+  /** The last query that it has run. */
   lastQuery: PreparedQuery | undefined
   /** The thread that has its connection, if that is not this one. */
   lentTo: number | undefined
@@ -576,7 +576,6 @@ export abstract class Backend implements ContextHost {
   begin(text: string, sink: Sink | undefined): void {
     this.sink = sink
     this.queryText = text
-    this.lastQuery = undefined
     this.log.begin()
     const now = performance.now()
     startStatement(now, this)

@@ -113,10 +113,26 @@ export interface Session {
   close(): MaybePromise<void>
 }
 
+/** Whom a connection tells while another thread has its socket. */
+export interface Away {
+  /** Something was passed, and its answer is waited for. */
+  readonly isAsked: boolean
+  /** One character a byte. `isBetween`: the connection expects a new transaction or statement, and nothing else. */
+  answered(answer: string, isBetween: boolean): void
+  /** It has something to send or to read beyond that, or is to end. */
+  recall(): void
+}
+
 /** A connection whose socket another thread can read and write. */
 export interface Lendable {
   /** From a timer: lets the socket be, and gives its descriptor. undefined: it is in the middle of something, or cannot. */
-  leave(recall: () => void): number | undefined
+  leave(away: Away): number | undefined
+  /** Messages that the other thread has read, up to a Sync or a Query; one character a byte. */
+  pass(messages: string): void
+  /** A Sync behind what the other thread has answered. */
+  passSync(): void
+  /** Ends it with this error, once its socket is back. */
+  terminate(error: Error): void
   /** With what the other thread has read and not answered, and what it has answered and not sent. */
   comeBack(unread: Uint8Array, unsent: Uint8Array): void
   /** The other thread has ended; nobody knows what it had read. */

@@ -46,6 +46,16 @@ export interface OtherThreads {
   oldest(): number
 }
 
+/**
+ * What another thread has worked out for a transaction: draft.ts. Lists of numbers and texts, which a message carries cheaply; tables'
+ * locks are a target and the number of a mode, in turns.
+ */
+export type Draft = readonly [
+  snapshot: Timestamp,
+  targets: readonly (number | string)[],
+  steps: readonly (number | string)[],
+]
+
 export interface Span {
   readonly from: Key
   /** Exclusive. */
@@ -97,6 +107,8 @@ export interface Kv {
   /** Newest committed version: the shortest path for a statement that reads one key. */
   get(key: Key): Found | undefined
   begin(options: BeginOptions): Txn
+  /** READ COMMITTED, as a statement; garbage collection must have spared the draft's snapshot. False: nothing has happened. */
+  enter(txn: Txn, draft: Draft): boolean
   /** The number of the transaction that began last. */
   readonly lastTxnId: number
   /** Undefined when nothing is known any more: numbers from before the start, and very old ones. */
@@ -355,6 +367,8 @@ export interface Txn {
   /** Locks a table or other object until the transaction ends. */
   lockTarget(target: LockTarget, mode: TableLockMode, policy: WaitPolicy): Promise<boolean> | boolean | undefined
 
+  /** The 32 bits of its id that the next value to be put has at this place. */
+  signAt(at: number): number
   /** The key must be locked ('update' or 'no-key-update') by this transaction, or new to the world by a bulk load. `value` is copied, and never empty (that is a deletion mark). */
   put(key: Key, value: Uint8Array, length?: number): void
   /**

@@ -22,8 +22,10 @@ import type { OpenLog } from '../range/log.ts'
 import { kvError, openRange, type Range } from '../range/range.ts'
 import { ChangeReader, Holds } from './changes.ts'
 import { hasDirectory, LocalCuts } from './cuts.ts'
+import { enterDraft } from './enter.ts'
 import type {
   BeginOptions,
+  Draft,
   Kv,
   LockRow,
   LockTarget,
@@ -123,6 +125,11 @@ export class LocalKv implements Kv {
 
   begin(options: BeginOptions): Txn {
     return new KvTxn(this, options)
+  }
+
+  enter(txn: Txn, draft: Draft): boolean {
+    invariant(txn instanceof KvTxn, 'a transaction of this store')
+    return enterDraft(this, txn, draft)
   }
 
   // ---- what transactions use

@@ -19,7 +19,7 @@ import { type Footprint, writtenBy } from '../mvcc/footprint.ts'
 import { ONLOOKER, STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { BULK_FROM, BULK_FROM_NEW, LockOwner, type LocksMark } from '../mvcc/locks.ts'
 import { OTHER_PARTITION, OwnMoves } from '../mvcc/moves.ts'
-import { MergedPage, OWN_WRITE, scanWithOwnWrites } from '../mvcc/own-writes.ts'
+import { foundIn, MergedPage, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import type { Reads } from '../mvcc/reads.ts'
 import { SnapshotHolder } from '../mvcc/snapshots.ts'
 import type { WriteBuffer, WritesMark } from '../mvcc/write-buffer.ts'
@@ -329,7 +329,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (this.hasBeneath && isBeneath(key)) return this.#store.engine.get(onTop(key), this.snapshot)
     if (this.#writes !== undefined) {
       const own = this.#own(this.#writes, key)
-      if (own !== undefined) return found(this.#writes, own)
+      if (own !== undefined) return foundIn(this.#writes, own)
     }
     if (this.#reads !== undefined) this.#reads.add(key)
     return this.#noted(key, this.#store.engine.get(key, this.snapshot))
@@ -337,30 +337,37 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   /** A row that is read right after it was locked is about to be replaced: garbage collection need not look that version up. */
   #noted(key: Key, row: Found | undefined): Found | undefined {
-    const locked = this.owner.held[0]
-    if (row === undefined || locked.length === 0 || locked.length > NOTED_MAX) return row
-    if (locked[locked.length - 1] === key) (this.#replaced ??= new Map()).set(key, row.timestamp)
+    if (row !== undefined) this.noteVersion(key, row.timestamp)
     return row
+  }
+  noteVersion(key: Key, at: Timestamp): void {
+    const locked = this.owner.held[0]
+    if (locked.length > 0 && locked.length <= NOTED_MAX && locked[locked.length - 1] === key)
+      (this.#replaced ??= new Map()).set(key, at)
+  }
+  noteReplaced(): void {
+    this.#supersedes = true
   }
 
   getNewest(key: Key): Found | undefined {
     if (this.#writes !== undefined) {
       const own = this.#writes.lookup(key)
-      if (own !== undefined) return found(this.#writes, own)
+      if (own !== undefined) return foundIn(this.#writes, own)
     }
     return this.#noted(key, this.#store.engine.get(key, this.#store.range.visible))
   }
 
   getSeen(key: Key): Found | undefined {
     const own = this.#writes?.lookup(key)
-    return own === undefined ? this.#store.engine.get(key, this.snapshot) : found(this.#writes!, own)
+    return own === undefined ? this.#store.engine.get(key, this.snapshot) : foundIn(this.#writes!, own)
   }
 
   getMany(keys: readonly Key[]): Page {
     if (this.#reads !== undefined) for (const key of keys) this.#reads.add(key)
     const writes = this.#writes
     if (writes === undefined || writes.count === 0) return this.#store.engine.getMany(keys, this.snapshot)
-    if (this.hasBeneath && keys.some(isBeneath)) return this.#oneByOne(keys)
+    if (this.hasBeneath && keys.some(isBeneath))
+      return (this.#many ??= new MergedPage()).of(keys, (key) => this.get(key))
     const entries = keys.map((key) => this.#own(writes, key))
     if (entries.every((entry) => entry === undefined)) return this.#store.engine.getMany(keys, this.snapshot)
     const stored = this.#store.engine.getMany(
@@ -376,16 +383,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   get isPlain(): boolean {
     return this.#reads === undefined && !this.#hasEntries()
-  }
-
-  #oneByOne(keys: readonly Key[]): Page {
-    const out = (this.#many ??= new MergedPage())
-    out.clear()
-    for (const key of keys) {
-      const row = this.get(key)
-      if (row !== undefined) out.addAs(key, row.timestamp, row.buffer, row.start, row.end)
-    }
-    return out.page()
   }
 
   /** In the order asked: an own entry, else the stored row if the next one is of this key. */
@@ -516,9 +513,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
     }
   }
 
-  lockNew(key: Key): Promise<boolean> | boolean | undefined {
+  lockNew(key: Key, policy: WaitPolicy = 'wait'): Promise<boolean> | boolean | undefined {
     if (this.isolation !== 'read-committed' && !this.hasBeneath) this.#lookBeneath(key)
-    return this.#lockRow(key, STRENGTH_NUMBER.update, 'wait', BULK_FROM_NEW)
+    return this.#lockRow(key, STRENGTH_NUMBER.update, policy, BULK_FROM_NEW)
   }
 
   unlock(key: Key): void {
@@ -600,6 +597,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (memoryLeft() < bytes - this.#room)
       throw tooLarge(`there is no memory left for a transaction that has written ${this.#room} bytes`)
     this.#room = Math.min(bytes + ROOM_STEP, txnBytesMax)
+  }
+
+  signAt(): number {
+    return this.id | 0
   }
 
   put(key: Key, value: Uint8Array, length = value.length): void {
@@ -864,12 +865,6 @@ const NOTED_MAX = 32
 const FREE_BYTES = 32 << 20
 const ROOM_STEP = 4 << 20
 const tooLarge = (message: string) => new KvError({ kind: 'too-large' }, message)
-
-function found(writes: WriteBuffer, entry: number): Found | undefined {
-  if (writes.isRemoval(entry)) return undefined
-  const start = writes.keyStart(entry) + writes.keyLength(entry)
-  return { buffer: writes.bufferOf(entry), start, end: start + writes.valueLength(entry), timestamp: OWN_WRITE }
-}
 
 function rowHasKey(buffer: Buffer, offset: number, key: Key): boolean {
   if (u32(buffer, offset) !== key.length) return false

@@ -7,7 +7,7 @@
  * What is written after the scan began stays out of it. Pages without own writes are the engine's, untouched.
  */
 
-import { type Entries, PAGE_HEADER_BYTES, type Page, type Scanner } from '../engine/engine.ts'
+import { type Entries, type Found, PAGE_HEADER_BYTES, type Page, type Scanner } from '../engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, u32, valueStart } from '../engine/page.ts'
 import type { Key, Timestamp } from '../keys/brand.ts'
 import { beneath } from './beneath.ts'
@@ -67,6 +67,16 @@ export class MergedPage {
     this.count++
   }
 
+  /** The rows of these keys that there are, one by one. */
+  of(keys: readonly Key[], get: (key: Key) => Found | undefined): Page {
+    this.clear()
+    for (const key of keys) {
+      const row = get(key)
+      if (row !== undefined) this.addAs(key, row.timestamp, row.buffer, row.start, row.end)
+    }
+    return this.page()
+  }
+
   page(): Page {
     return { buffer: this.buffer, bytes: this.bytes, count: this.count }
   }
@@ -124,6 +134,13 @@ export function* pagesOf(writes: WriteBuffer, bytes: number): Generator<Page> {
     page.clear()
   }
   if (page.count > 0) yield page.page()
+}
+
+/** An entry as a read finds it. */
+export function foundIn(writes: WriteBuffer, entry: number): Found | undefined {
+  if (writes.isRemoval(entry)) return undefined
+  const start = writes.keyStart(entry) + writes.keyLength(entry)
+  return { buffer: writes.bufferOf(entry), start, end: start + writes.valueLength(entry), timestamp: OWN_WRITE }
 }
 
 /**

@@ -1,109 +1,21 @@
 /** Connections that another thread answers: their clients cannot tell. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { defaultRules } from '../../server/auth/hba.ts'
-import { createListener, type Listener } from '../../server/listening/listener.ts'
-import { createLog } from '../../server/monitoring/log.ts'
+import { describe, expect, test } from 'vitest'
 import { Gate } from '../../sql/executor/exchange/loans.ts'
-import type { Link } from '../../sql/executor/exchange/threads.ts'
 import { balance } from '../../sql/session/threads/balance.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
-import { bind, describe_, execute, flush, parse, query, RawClient, sync } from '../server/raw-client.ts'
-import { openWithThread } from './in-process.ts'
+import { bind, describe_, execute, flush, parse, query, type RawClient, sync } from '../server/raw-client.ts'
+import { ask, connect, loans, NEVER_LENT, onThread, rig, rows, rowsOf, unnamed, withTables } from './lent.ts'
 
-let opened: Awaited<ReturnType<typeof openWithThread>>
-let listener: Listener
-let port: number
-let link: Link
-/** The loans that have not come back. */
-const loans = new Set<number>()
-/** Then only shared memory tells the thread that its loans are over. */
-let losesRecalls = false
-/** What the sessions' thread is said to have worked, of each millisecond. */
-let busy = 0
-let [admin, clients]: [RawClient | undefined, RawClient[]] = [undefined, []]
-
-const NEVER_LENT = '-c max_parallel_workers_per_gather=0'
-async function connect(options = '-c force_parallel_mode=on', user = 'postgres'): Promise<RawClient> {
-  clients.push(await RawClient.start(port, { user, database: 'alopex', options }))
-  return clients.at(-1)!
-}
-async function ask(client: RawClient, ...messages: Buffer[]): Promise<string[]> {
-  client.send(...messages)
-  const lines: string[] = []
-  for (const [type] of messages) if (type === 0x51 || type === 0x53) lines.push(...(await client.until('Z')))
-  return lines
-}
-const rowsOf = (lines: string[]) => lines.filter((line) => /^[DE] /.test(line)).map((line) => line.slice(2))
-const rows = async (client: RawClient, sql: string) => rowsOf(await ask(client, query(sql)))
-const POINT = query('select v from t where id = 1')
-
-/** Asks until the other thread has answered. */
-async function onThread(client: RawClient, ...messages: Buffer[]): Promise<string[]> {
-  let lines: string[] = []
-  const isAnswered = async () => {
-    const [loan] = loans
-    lines = await ask(client, ...messages)
-    return loan !== undefined && loans.has(loan)
-  }
-  await expect.poll(isAnswered).toBe(true)
-  return lines
-}
-
-beforeAll(async () => {
-  opened = await openWithThread(
-    (real) => ({
-      ...real,
-      workedMs: () => performance.now() * busy,
-      freeCores: () => 1,
-      start(events) {
-        const report: typeof events.report = (each) => {
-          if (each.kind === 'returned') loans.delete(each.loan)
-          events.report(each)
-        }
-        const started = (link = real.start({ ...events, report }))
-        const order: Link['order'] = (each) => {
-          if (each.kind === 'lend') loans.add(each.loan)
-          if (each.kind !== 'recall' || !losesRecalls) started.order(each)
-        }
-        return { ...started, order, workedMs: () => 0 }
-      },
-    }),
-    [['max_prepared_transactions', '1']],
-  )
-  listener = createListener({ database: opened.database, log: createLog('silent'), hba: defaultRules(false) })
-  ;({ port } = (await listener.listen({ host: '127.0.0.1', port: 0 })) as { port: number })
-  admin = await RawClient.start(port, { user: 'postgres', database: 'alopex', options: NEVER_LENT })
-  const made = await rows(
-    admin,
-    `create extension pg_stat_statements; create type mood as enum ('sad', 'glad'); create role clerk login;
+withTables(
+  `create extension pg_stat_statements; create type mood as enum ('sad', 'glad'); create role clerk login;
     create table t (id int primary key, v int, name text unique, at timestamptz, m mood, j jsonb, n numeric);
     insert into t select i, i % 7, 'né ' || i, timestamptz '2020-01-01 00:00+00' + i * interval '1 day', 'glad',
       jsonb_build_object('a', i), i / 3.0 from generate_series(-5, 200) i;
     create table counter (id int primary key, n int, at timestamptz); insert into counter values (1, 0), (2, 0);
     create table kept (id int primary key, tenant int); insert into kept values (1, 1), (2, 2); analyze t`,
-  )
-  expect(made).toEqual([])
-})
-afterEach(async () => {
-  losesRecalls = false
-  busy = 0
-  for (const client of clients.splice(0)) client.close()
-  await expect.poll(() => [loans.size, opened.database.sessions]).toEqual([0, 1])
-  expect(opened.warnings.splice(0)).toEqual([])
-})
-afterAll(async () => {
-  admin?.close()
-  await listener.close(0)
-  await opened.close()
-})
+)
+const POINT = query('select v from t where id = 1')
 
-const unnamed = (sql: string, values: (string | null)[] = [], maxRows = 0) => [
-  parse('', sql),
-  bind('', '', values),
-  describe_('P'),
-  execute('', maxRows),
-  sync,
-]
 const NAMED = [parse('p', 'select * from t where id = $1'), sync]
 const SETTINGS = "set timezone = 'Asia/Tokyo'; set datestyle = german; set shop.tenant = 5"
 async function pair(): Promise<[RawClient, RawClient]> {
@@ -197,34 +109,34 @@ describe('what others do', () => {
     for (let n = 1; n <= 40; n++) {
       await onThread(client, COUNTER)
       const update = `update counter set n = ${n}, at = clock_timestamp() where id = 1`
-      if (n % 4 > 0) await rows(admin!, update)
-      else await ask(admin!, query(`begin; ${update}; prepare transaction 'a'`), query("commit prepared 'a'"))
-      if (n % 10 === 0) await rows(admin!, 'vacuum counter')
+      if (n % 4 > 0) await rows(rig.admin, update)
+      else await ask(rig.admin, query(`begin; ${update}; prepare transaction 'a'`), query("commit prepared 'a'"))
+      if (n % 10 === 0) await rows(rig.admin, 'vacuum counter')
       expect(rowsOf(await ask(client, COUNTER))).toEqual([`${n}|t`])
     }
   })
   test('a lock is waited for', async () => {
     const client = await connect()
     await onThread(client, POINT)
-    losesRecalls = true
-    await rows(admin!, 'begin; lock table t')
+    rig.losesRecalls = true
+    await rows(rig.admin, 'begin; lock table t')
     const answer = ask(client, POINT)
-    await expect.poll(() => rows(admin!, 'select mode from pg_locks where not granted')).toEqual(['AccessShareLock'])
-    await rows(admin!, 'commit')
+    await expect.poll(() => rows(rig.admin, 'select mode from pg_locks where not granted')).toEqual(['AccessShareLock'])
+    await rows(rig.admin, 'commit')
     expect(rowsOf(await answer)).toEqual(['1'])
   })
   test('rights and policies hold from their commit on', async () => {
     const KEPT = unnamed('select id from kept')
-    await rows(admin!, 'grant select on kept to clerk')
+    await rows(rig.admin, 'grant select on kept to clerk')
     const clerk = await connect('-c force_parallel_mode=on', 'clerk')
     expect(rowsOf(await onThread(clerk, ...KEPT))).toEqual(['1', '2'])
     // Its plan is there, from another session.
-    await ask(admin!, POINT)
+    await ask(rig.admin, POINT)
     expect(rowsOf(await ask(clerk, POINT))).toEqual(['ERROR 42501 permission denied for table t'])
-    await rows(admin!, 'alter table kept enable row level security; create policy p on kept using (tenant = 2)')
+    await rows(rig.admin, 'alter table kept enable row level security; create policy p on kept using (tenant = 2)')
     expect(rowsOf(await onThread(clerk, ...KEPT))).toEqual(['2'])
-    losesRecalls = true
-    await rows(admin!, 'revoke select on kept from clerk')
+    rig.losesRecalls = true
+    await rows(rig.admin, 'revoke select on kept from clerk')
     expect(rowsOf(await ask(clerk, ...KEPT))).toEqual(['ERROR 42501 permission denied for table kept'])
   })
   test.each([false, true])('a session is seen with its thread, and ended (recalls lost: %s)', async (isLost) => {
@@ -234,12 +146,12 @@ describe('what others do', () => {
       await onThread(client, POINT)
       await ask(client, query('select v from t where id = 2'))
       await new Promise((resolve) => setTimeout(resolve, 110))
-      return rows(admin!, shown)
+      return rows(rig.admin, shown)
     }
     await expect.poll(look).toEqual(['select v from t where id = 2'])
-    losesRecalls = isLost
+    rig.losesRecalls = isLost
     const others = "from pg_stat_activity where pid <> pg_backend_pid() and backend_type = 'client backend'"
-    expect(await rows(admin!, `select pg_terminate_backend(pid) ${others}`)).toEqual(['t'])
+    expect(await rows(rig.admin, `select pg_terminate_backend(pid) ${others}`)).toEqual(['t'])
     if (isLost) client.send(POINT)
     expect(await client.rest()).toEqual(['E FATAL 57P01 terminating connection due to administrator command', 'closed'])
   })
@@ -247,9 +159,9 @@ describe('what others do', () => {
     const client = await connect()
     await onThread(client, POINT)
     await ask(client, query('listen news'), POINT)
-    await rows(admin!, 'select pg_sleep(0.02)')
+    await rows(rig.admin, 'select pg_sleep(0.02)')
     expect(loans.size).toBe(0)
-    await rows(admin!, "notify news, 'x'")
+    await rows(rig.admin, "notify news, 'x'")
     expect(await client.until('A')).toEqual([expect.stringMatching(/news x$/)])
   })
 })
@@ -259,10 +171,11 @@ test('statements are counted wherever they ran', async () => {
   const counted = query('select name, m from t where id = 4')
   const calls = "select calls, rows from pg_stat_statements where query like 'select name, m%'"
   await onThread(client, counted)
-  const [before] = await rows(client, calls)
+  await expect.poll(() => loans.size, { timeout: 5000 }).toBe(0)
+  const [before] = await rows(rig.admin, calls)
   for (let i = 0; i < 20; i++) await ask(client, counted)
   const after = Number.parseInt(before!, 10) + 20
-  expect(await rows(client, calls)).toEqual([`${after}|${after}`])
+  await expect.poll(() => rows(rig.admin, calls)).toEqual([`${after}|${after}`])
 })
 
 test('connections leave a thread that is full, and come back when it has room', async () => {
@@ -273,22 +186,22 @@ test('connections leave a thread that is full, and come back when it has room', 
     return loans.size
   }
   expect(await lent()).toBe(0)
-  busy = 1
+  rig.busy = 1
   await expect.poll(lent).toBeGreaterThan(0)
-  busy = 0
+  rig.busy = 0
   await expect.poll(lent).toBe(0)
 })
 
 test('a thread that ends takes only its connections with it', async () => {
   const [lent, home] = await pair()
   await onThread(lent, POINT)
-  await link.close()
+  await rig.link.close()
   const lost = [...loans]
   loans.clear()
   // Unless it had gone back for being idle.
   if (lost.length > 0)
     expect(await lent.rest()).toEqual(['E FATAL XX000 terminating connection because its thread has ended', 'closed'])
-  expect(opened.warnings.splice(0)).toEqual([expect.stringContaining('thread 1 has ended')])
+  expect(rig.opened.warnings.splice(0)).toEqual([expect.stringContaining('thread 1 has ended')])
   expect(rowsOf(await ask(home, POINT))).toEqual(['1'])
   lent.close()
   expect(rowsOf(await onThread(await connect(), POINT))).toEqual(['1'])
@@ -300,7 +213,10 @@ test('garbage collection spares what a thread reads', () => {
   expect(gate.enter(2)).toBe(5)
   gate.publish(timestamp(9), 0)
   expect([gate.enter(1), gate.oldest()]).toEqual([9, 5])
+  gate.keep(2, 5)
   gate.leave(2)
+  expect(gate.oldest()).toBe(5)
+  gate.keep(2, 0)
   expect(gate.oldest()).toBe(9)
 })
 

@@ -1,16 +1,21 @@
 /**
  * What the sessions' thread and another one tell each other about a connection that is lent. The other thread reads its socket and
- * answers short queries; the session stays where it is, and is idle meanwhile.
+ * runs its short statements. What all sessions share stays where it is: locks, the order of commits, and the session's record.
  *
  *     lend ────────────────────────►  reads what the client sends; answers all of it, or nothing
  *           ◄─── question             for a statement's plan, the first time that it comes
+ *           ◄─── requests             of all its connections, once a turn: a draft of what is to be locked and written, or
+ *     replies ─────────────────────►  messages that it cannot answer. A draft that does not hold counts as those
  *           ◄─── tally                what it has answered, for the statistics
  *     recall ──────────────────────►
  *           ◄─── returned             with the bytes that it did not answer, and those that the socket did not take
  *
- * A query needs no message: which snapshot it reads, and whether its plan still holds, stand in shared memory (`Gate`).
+ * A read needs no message: which snapshot it reads, and whether its plan still holds, stand in shared memory (`Gate`).
  */
 import type { Oid, Timestamp } from '../../../storage/keys/brand.ts'
+import type { OwnWrites } from '../../../storage/kv/draft.ts'
+import type { Draft } from '../../../storage/kv/kv.ts'
+import type { TableLock } from '../../plan/plan.ts'
 import type { SessionFacts } from './messages.ts'
 import type { PackedPlan } from './packing.ts'
 import type { Counts } from './pieces.ts'
@@ -28,7 +33,31 @@ export interface Terms {
   readonly catalogVersion: number
   readonly session: SessionFacts
   readonly workMemBytes: number
+  /** access/row-numbers.ts */
+  readonly rowNumbers: BigInt64Array
+  readonly standing: Standing
 }
+
+/** What the thread may do itself, as the session's transaction stands. */
+export const MAY = { nothing: 0, read: 1, write: 2 } as const
+
+/** Here and below, lists instead of objects: a message carries them in a third of the time. */
+export type Standing = readonly [may: (typeof MAY)[keyof typeof MAY], block: Block | undefined]
+/** `began`: microseconds since 2000. `isTimed`: the session has to hear of each statement, or it counts as idle. */
+export type Block = readonly [began: number, isTimed: boolean, writes: OwnWrites]
+
+/** The offer that is the unnamed statement now. */
+export type Unnamed = number | 'none' | 'unchanged'
+
+/** `messages`: what has come, up to a Sync or a Query; one character a byte. `unnamed`: before them. */
+export type Request = readonly [loan: number, messages: string, unnamed: Unnamed, work: Work | undefined]
+/** `offer`: that of the last statement. `rows`: a table, then how many rows were inserted, updated and deleted, and so on. */
+export type Work = readonly [draft: Draft, offer: number, rows: readonly number[]]
+/**
+ * `isEntered`: the thread's own answers hold, and `answer` is that to a Sync behind them. `standing`: 'over' ends the loan; what
+ * the session has not answered by then it sends itself.
+ */
+export type Reply = readonly [loan: number, isEntered: boolean, answer: string, standing: Standing | 'same' | 'over']
 
 /** A statement as the client has named it: in Bind, Parse or Query. */
 export type Wanted =
@@ -47,7 +76,16 @@ export interface Places {
   readonly lifted: readonly Taken[]
 }
 
-/** A statement that the other thread may run. */
+interface Column {
+  readonly name: string
+  readonly tableOid: Oid
+  readonly columnNumber: number
+  readonly typeOid: Oid
+  readonly typeLength: number
+  readonly typmod: number
+}
+
+/** A statement that the other thread may run. The session answers 'never' for one that it may not, and undefined for a new one. */
 export interface Offer {
   /** Counts from 0 in each loan. */
   readonly number: number
@@ -55,15 +93,16 @@ export interface Offer {
   readonly plan: PackedPlan
   readonly outerSlots: number
   readonly isPoint: boolean
+  /** Of its command, up to the count. */
+  readonly tag: string
+  readonly locks: readonly TableLock[]
+  /** Tables whose rows it changes or locks. */
+  readonly writes: readonly Oid[]
+  /** Its parameters may make it fail although it finds no row; only the session looks for that. */
+  readonly needsRow: boolean
   readonly parameterTypes: readonly Oid[]
-  readonly columns: readonly {
-    readonly name: string
-    readonly tableOid: Oid
-    readonly columnNumber: number
-    readonly typeOid: Oid
-    readonly typeLength: number
-    readonly typmod: number
-  }[]
+  /** undefined: it gives no rows. */
+  readonly columns: readonly Column[] | undefined
   /** It stands for all queries that differ in these literals only. */
   readonly places: Places | undefined
 }
@@ -90,6 +129,8 @@ export function countRun(runs: Runs, ms: number, rows: number): void {
 
 /** Since the last one. */
 export interface Tally {
+  /** How often the thread has answered; and the transactions that the session has not heard of. */
+  readonly answers: number
   readonly transactions: number
   readonly counts: Counts
   /** By the numbers of their offers. */
@@ -98,21 +139,24 @@ export interface Tally {
   readonly text: string
   readonly began: number
   readonly ended: number
-  /** The offer that is the unnamed statement now. */
-  readonly unnamed: number | 'none' | 'unchanged'
 }
 
 export type LoanOrder =
   | { readonly kind: 'lend'; readonly loan: number; readonly terms: Terms }
   | { readonly kind: 'recall'; readonly loan: number }
+  | { readonly kind: 'replies'; readonly replies: readonly Reply[] }
 
 export type LoanReport =
+  | { readonly kind: 'requests'; readonly requests: readonly Request[] }
+  /** The client sends no more, while a request waits. */
+  | { readonly kind: 'deserted'; readonly loan: number }
   | { readonly kind: 'tally'; readonly loan: number; readonly tally: Tally }
   | {
       readonly kind: 'returned'
       readonly loan: number
       readonly unread: Uint8Array
       readonly unsent: Uint8Array
+      readonly unnamed: Unnamed
       /** For the log: what went wrong that should not. */
       readonly trouble: string | undefined
     }
@@ -123,8 +167,9 @@ const CLOCK = 2
 /** Nanoseconds of the steady clock, 0 for ever; and milliseconds of the wall's. */
 const UNTIL_STEADY = 3
 const UNTIL_WALL = 4
-/** Thread n has the word so far behind it. */
-const READING = UNTIL_WALL
+/** Each thread has two words from here on: the snapshot that it reads at, and that of its oldest draft under way. */
+const THREADS = UNTIL_WALL + 1
+const reading = (thread: number): number => THREADS + 2 * (thread - 1)
 
 /**
  * The sessions' thread writes the newest snapshot here before anybody hears of its commit. Before it lets anything happen that a lent
@@ -144,7 +189,7 @@ export class Gate {
     this.#epoch = new Int32Array(memory)
   }
   static of(threads: number): Gate {
-    return new Gate(new SharedArrayBuffer(8 * (READING + 1 + threads)))
+    return new Gate(new SharedArrayBuffer(8 * reading(threads + 1)))
   }
 
   get epoch(): number {
@@ -178,7 +223,7 @@ export class Gate {
 
   enter(thread: number): Timestamp {
     for (let visible = Atomics.load(this.#words, VISIBLE); ; ) {
-      Atomics.store(this.#words, READING + thread, visible)
+      Atomics.store(this.#words, reading(thread), visible)
       // Else `oldest` may have looked in between, and seen neither.
       const again = Atomics.load(this.#words, VISIBLE)
       if (again === visible) return Number(visible) as Timestamp
@@ -186,15 +231,19 @@ export class Gate {
     }
   }
   leave(thread: number): void {
-    Atomics.store(this.#words, READING + thread, 0n)
+    Atomics.store(this.#words, reading(thread), 0n)
+  }
+  /** Before it leaves: that a row was deleted since a draft's snapshot must show until the draft is entered. 0: it has none. */
+  keep(thread: number, snapshot: number): void {
+    Atomics.store(this.#words, reading(thread) + 1, BigInt(snapshot))
   }
 
   /** No thread reads at an older snapshot, nor will. */
   oldest(): number {
     let oldest = Atomics.load(this.#words, VISIBLE)
-    for (let at = READING + 1; at < this.#words.length; at++) {
-      const reading = Atomics.load(this.#words, at)
-      if (reading !== 0n && reading < oldest) oldest = reading
+    for (let at = THREADS; at < this.#words.length; at++) {
+      const snapshot = Atomics.load(this.#words, at)
+      if (snapshot !== 0n && snapshot < oldest) oldest = snapshot
     }
     return Number(oldest)
   }

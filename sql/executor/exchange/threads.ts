@@ -4,7 +4,7 @@
  * (`ThreadOptions`).
  */
 import type { Question } from '../../catalog/store/mirror.ts'
-import type { Tally, Terms } from './loans.ts'
+import type { Reply, Request, Tally, Terms, Unnamed } from './loans.ts'
 import {
   type Asked,
   type Order,
@@ -54,7 +54,10 @@ export interface Leader {
 export interface Owner {
   answer(question: Asked): unknown
   count(tally: Tally): void
-  returned(unread: Uint8Array, unsent: Uint8Array): void
+  /** Each gets one reply. */
+  serve(request: Request): void
+  deserted(): void
+  returned(unread: Uint8Array, unsent: Uint8Array, unnamed: Unnamed): void
   lost(why: string): void
 }
 
@@ -127,6 +130,8 @@ export class Thread {
   readonly #owners = new Map<number, Owner>()
   /** The loans that are not recalled. */
   readonly #kept = new Set<number>()
+  /** Those of this turn. */
+  #replies: Reply[] = []
   readonly #options: ThreadOptions
   readonly #warn: (message: string) => void
   #link: Link | undefined
@@ -207,6 +212,15 @@ export class Thread {
     }
   }
 
+  reply(reply: Reply): void {
+    if (this.#owners.has(reply[0]) && this.#replies.push(reply) === 1) setImmediate(this.#sendReplies)
+  }
+
+  readonly #sendReplies = (): void => {
+    if (this.#replies.length > 0) this.#link?.order({ kind: 'replies', replies: this.#replies })
+    this.#replies = []
+  }
+
   /** What runs now was started for a store that is read otherwise by now. Jobs that take long end with it. */
   renew(): void {
     const link = this.#link
@@ -261,12 +275,20 @@ export class Thread {
         this.#link!.answer(asked.answer(report.question))
         return
       }
+      case 'requests':
+        for (const request of report.requests) this.#owners.get(request[0])!.serve(request)
+        // Those that wait for nothing need not wait for the rest of the turn.
+        this.#sendReplies()
+        return
+      case 'deserted':
+        this.#owners.get(report.loan)!.deserted()
+        return
       case 'tally':
         this.#owners.get(report.loan)!.count(report.tally)
         return
       case 'returned':
         if (report.trouble !== undefined) this.#warn(`thread ${this.number} gave a query back: ${report.trouble}`)
-        this.#endLoan(report.loan).returned(report.unread, report.unsent)
+        this.#endLoan(report.loan).returned(report.unread, report.unsent, report.unnamed)
         return
       case 'ended':
         this.#end(this.jobs.get(report.job)!, undefined)
@@ -299,6 +321,7 @@ export class Thread {
     this.#link = undefined
     this.isReady = false
     this.#kept.clear()
+    this.#replies = []
     for (const job of [...this.jobs.values()]) this.#end(job, why)
     for (const loan of [...this.#owners.keys()]) this.#endLoan(loan).lost(why)
   }

@@ -1,7 +1,7 @@
 /**
  * Which plans another thread can run. It has the store at a snapshot, the catalog, the types' functions and the session's
- * settings, but no session: no locks, sequences, users' functions, system views or graphs of vector indexes. What is not named
- * here stays where it is.
+ * settings, but no session: no sequences, users' functions, system views or graphs of vector indexes. Locks and writes it can only
+ * draft (storage/kv/draft.ts). What is not named here stays where it is.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
@@ -38,20 +38,31 @@ const KINDS: ReadonlySet<string> = new Set<Plan['kind']>([
   'with',
   'materialize',
 ])
+const DRAFTED_KINDS: ReadonlySet<string> = new Set<Plan['kind']>(['insert', 'update', 'delete', 'lock-rows'])
+/** Volatile, by pg_proc.prosrc, and yet nobody can tell how often they were called. */
+const TRACELESS: ReadonlySet<string> = new Set(['gen_random_uuid', 'clock_timestamp'])
 /** A deeper plan could not be copied into a message. */
 const DEPTH_MAX = 400
 
-export function isPortable(plan: Plan, catalog: Catalog): boolean {
+/** `drafts`: it may write. */
+export function isPortable(plan: Plan, catalog: Catalog, drafts = false): boolean {
   const ctes = new Set<number>()
   return everyPart(plan, (part) => {
-    if (!isPlan(part)) return functionsOf(part).every((fn) => runsAnywhere(fn, catalog))
+    if (!isPlan(part)) return functionsOf(part).every((fn) => runsAnywhere(fn, catalog, drafts))
     if (part.kind === 'with') for (const { slot } of part.ctes) ctes.add(slot)
     if (part.kind === 'cte-scan' && !part.work && !ctes.has(part.slot)) return false
     if (part.kind === 'seq-scan' && part.currentOf !== undefined) return false
     if ('wanted' in part && part.wanted.some((column) => column === CTID || isVersionColumn(column))) return false
     if ('table' in part && catalog.relation(part.table)?.persistence === 't') return false
-    return runsElsewhere(part)
+    return runsElsewhere(part) || (drafts && isDrafted(part, catalog))
   })
+}
+
+function isDrafted(node: Plan, catalog: Catalog): boolean {
+  if (!DRAFTED_KINDS.has(node.kind) || ('versions' in node && node.versions === true)) return false
+  if (!('table' in node)) return true
+  const table = catalog.relation(node.table)
+  return table?.kind === 'r' && table.virtual !== true && (table.triggers?.length ?? 0) === 0
 }
 
 /** Of a portable plan: a thread can wait for its session's answer, another node cannot. */
@@ -78,9 +89,10 @@ function functionsOf(part: { function?: Oid; functions?: Oid[]; equals?: Oid[] }
   return [...(part.function === undefined ? [] : [part.function]), ...(part.functions ?? []), ...(part.equals ?? [])]
 }
 
-function runsAnywhere(fn: Oid, catalog: Catalog): boolean {
+function runsAnywhere(fn: Oid, catalog: Catalog, drafts: boolean): boolean {
   const row = catalog.function(fn)
-  if (row === undefined || fn >= FIRST_USER_OID || row.volatility === 'v') return false
+  if (row === undefined || fn >= FIRST_USER_OID) return false
+  if (row.volatility === 'v' && !(drafts && TRACELESS.has(row.source))) return false
   if (jsonCastsBehind(catalog, row).length > 0) return false
   return isOfTypes(row.source) || ASKED_FUNCTIONS.includes(row.source)
 }

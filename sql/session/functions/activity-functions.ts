@@ -40,7 +40,7 @@ const WAIT_EVENTS = {
 const IDLE_WAIT = ['Client', 'ClientRead'] as const
 
 function waitOf(backend: Backend): readonly [string, string] | undefined {
-  if (backend.lentTo !== undefined && backend.settings.get('force_parallel_mode') !== 'regress')
+  if (backend.lentTo !== undefined && !backend.running && backend.settings.get('force_parallel_mode') !== 'regress')
     return ['Client', `Thread${backend.lentTo}`]
   if (!backend.running) return IDLE_WAIT
   return backend.waits.waiting === undefined ? undefined : WAIT_EVENTS[backend.waits.waiting]

@@ -6,6 +6,7 @@
  *     a connection that keeps asking → offer → the next look: lent, or forgotten       no offers and no loans: no timer
  */
 import type { Kv, OtherThreads } from '../../../storage/kv/kv.ts'
+import { sharedCounter } from '../../access/row-numbers.ts'
 import type { CatalogStore } from '../../catalog/store/store.ts'
 import { Gate } from '../../executor/exchange/loans.ts'
 import type { Thread, Threads } from '../../executor/exchange/threads.ts'
@@ -14,11 +15,12 @@ import type { Backend, Lender } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import type { Lendable } from '../session.ts'
 import { balance } from './balance.ts'
-import { isLendable, Loan } from './loan.ts'
+import { Loan } from './loan.ts'
 import { factsOf } from './parallel.ts'
+import { isLendable, standingOf } from './standing.ts'
 
 const LOOK_MS = 100
-/** A connection is offered after so many transactions. A loan that has answered fewer than WORTHWHILE doubles that. */
+/** A connection is offered after so many answers. A loan that has answered fewer than WORTHWHILE doubles that. */
 const PATIENCE_MIN = 16
 const PATIENCE_MAX = 1 << 16
 const WORTHWHILE = 64
@@ -106,43 +108,55 @@ export class Lending implements Lender, OtherThreads {
   }
 
   #lend(session: Backend, connection: Lendable, thread: Thread): void {
-    const descriptor = this.#isLendable(session) ? connection.leave(() => this.recall()) : undefined
-    if (descriptor === undefined) return
+    if (!this.#isLendable(session)) return
     this.#publish()
+    const { epoch } = this.#gate
+    const loan = new Loan(session, connection, {
+      isValid: () => this.#gate.epoch === epoch,
+      reply: (reply) => thread.reply(reply),
+      recall: () => this.recall(),
+    })
+    const descriptor = connection.leave(loan)
+    if (descriptor === undefined) return
     this.#gate.openFor(this.#leadsForMs)
     const forced = Number(session.settings.quick.forcesGather)
     this.#loans++
     this.#forced += forced
     this.#kv.otherThreads = this
     session.lentTo = thread.number
-    const loan = new Loan(session)
     const ended = (): void => {
       session.lentTo = undefined
       this.#forced -= forced
       if (--this.#loans === 0) this.#kv.otherThreads = undefined
       const patience = 2 * (this.#patience.get(session) ?? PATIENCE_MIN)
-      this.#patience.set(session, loan.transactions < WORTHWHILE ? Math.min(patience, PATIENCE_MAX) : PATIENCE_MIN)
+      this.#patience.set(session, loan.answers < WORTHWHILE ? Math.min(patience, PATIENCE_MAX) : PATIENCE_MIN)
     }
     const terms = {
       descriptor,
       gate: this.#gate.memory,
-      epoch: this.#gate.epoch,
+      epoch,
       thread: thread.number,
       database: session.databaseOid,
       catalogVersion: loan.catalog.version,
       session: factsOf(session),
       workMemBytes: session.settings.quick.workMemBytes,
+      rowNumbers: sharedCounter(),
+      standing: standingOf(session),
     }
     thread.lend(terms, {
       answer: (question) => loan.answer(question),
       count: (tally) => loan.count(tally),
-      returned(unread, unsent) {
+      serve: (request) => loan.serve(request),
+      deserted: () => loan.stopWaiting(),
+      returned(unread, unsent, unnamed) {
         ended()
+        loan.leaveUnnamed(unnamed)
         connection.comeBack(unread, unsent)
       },
       lost: (why) => {
         ended()
         this.#gate.leave(thread.number)
+        this.#gate.keep(thread.number, 0)
         const detail = `Thread ${thread.number} has ended: ${why}`
         connection.lose(sqlError('XX000', 'terminating connection because its thread has ended', { detail }))
       },

@@ -1,166 +1,149 @@
 /**
- * A session whose connection another thread has (executor/exchange/loans.ts). Nothing of it changes meanwhile but its statistics and
- * its unnamed statement: the thread is given only plans that the session has ready, that it may run, and that only read. Everything
- * else brings the connection back, and the session answers as if the message had just come.
+ * A session whose connection another thread has (executor/exchange/loans.ts). It stays whole: its transaction holds every lock and
+ * every write before the client hears of them, so the connection can come back between any two statements.
+ *
+ *     a request ─┬─ its draft holds → entered → a Sync: commits, unless in a block ─┬─► reply
+ *                └─ it has none, or one that does not → its messages, as if they had come here ─┘
  */
+import type { Oid } from '../../../storage/keys/brand.ts'
 import { answerOf, type Question } from '../../catalog/store/mirror.ts'
 import type { CatalogView } from '../../catalog/store/view.ts'
 import { answerCall } from '../../executor/exchange/gathering.ts'
-import { ANSWER_MS_MAX, type Offer, type Places, type Tally, type Wanted } from '../../executor/exchange/loans.ts'
+import type { Offer, Reply, Request, Tally, Unnamed, Wanted, Work } from '../../executor/exchange/loans.ts'
 import type { SessionCall } from '../../executor/exchange/messages.ts'
-import { type PackedPlan, packPlan } from '../../executor/exchange/packing.ts'
 import { addCounts } from '../../executor/exchange/pieces.ts'
-import { longNamesOf } from '../../parser/long-names.ts'
-import { costOf } from '../../planner/exchange/gather.ts'
-import { isPortable } from '../../planner/exchange/portable.ts'
-import { SqlError } from '../../types/error.ts'
-import { checkAccess } from '../access.ts'
 import type { Backend } from '../backend.ts'
-import type { Field } from '../session.ts'
-import { shapeOf } from '../shape.ts'
-import { hasTypes, isCurrent, type PreparedQuery, type Statement, sameFields, searchesVectors } from '../statement.ts'
-import { workersOf } from './parallel.ts'
+import type { Away, Lendable } from '../session.ts'
+import { Offers } from './offers.ts'
+import { mayBeAway, standingOf } from './standing.ts'
 
-/** A plan that costs more is not short. */
-const COST_MAX = 1000
-/** A client with more statements gets a new loan. */
-const OFFERS_MAX = 500
-
-/** Whether the session is between transactions, expects nothing but queries, and the last one was such as another thread answers. */
-export function isLendable(session: Backend): boolean {
-  const { transaction, settings, lastQuery } = session
-  const { quick } = settings
-  const outlasts = (ms: number): boolean => ms > ANSWER_MS_MAX
-  const isWatched =
-    quick.logStatement === 'all' ||
-    quick.logsDurations ||
-    (quick.logMinDurationMs >= 0 && !outlasts(quick.logMinDurationMs)) ||
-    (quick.statementTimeoutMs > 0 && !outlasts(quick.statementTimeoutMs)) ||
-    quick.idleSessionMs > 0
-  // Who listens for notifications or changes is told of them here.
-  const hasTies = session.onDiscard.length > 0 || session.portals.values().length > 0
-  const { cluster } = session.server
-  if (cluster !== undefined) {
-    const answersAlone = !cluster.isReplica && cluster.distribution === undefined && session.passage?.isOpen !== true
-    if (!answersAlone || cluster.leadsForMs === 0) return false
-  }
-  if (isWatched || hasTies || session.running || session.isInterrupted || transaction.block !== 'idle') return false
-  if (quick.defaultIsolation === 'serializable' || workersOf(settings) === 0) return false
-  return lastQuery?.catalogVersion === session.catalog.version && shortPlan(lastQuery, session) !== undefined
+/** The lender's side. */
+export interface LoanHost {
+  /** It has not been recalled. */
+  isValid(): boolean
+  reply(reply: Reply): void
+  /** From now on no thread answers. */
+  recall(): void
 }
 
-const packed = new WeakMap<PreparedQuery, PackedPlan | undefined>()
-
-/** undefined: it is not short, or needs its session. */
-function shortPlan(prepared: PreparedQuery, { catalog }: Backend): PackedPlan | undefined {
-  if (!packed.has(prepared)) {
-    const { command, writes, plan } = prepared.planned
-    const onlyReads = command === 'select' && writes.length === 0 && !prepared.suspends && !prepared.callsRoutine
-    const runs = prepared.failure === undefined && prepared.unpopulated === undefined
-    const isPlain = prepared.query.replaces === undefined && !searchesVectors(catalog, prepared)
-    const isShort = onlyReads && runs && isPlain && costOf(plan) < COST_MAX && isPortable(plan, catalog)
-    packed.set(prepared, isShort ? packPlan(plan).packed : undefined)
-  }
-  return packed.get(prepared)
-}
-
-interface Found {
-  readonly statement: Statement | undefined
-  readonly places?: Places
-}
-
-export class Loan {
+export class Loan implements Away {
   /** That of its beginning. */
   readonly catalog: CatalogView
-  transactions = 0
+  /** How often the thread has answered. */
+  answers = 0
   readonly #session: Backend
-  /** Copies: as they were prepared then. */
-  readonly #offered: { readonly statement: Statement; readonly fields: readonly Field[] }[] = []
+  readonly #connection: Lendable
+  readonly #host: LoanHost
+  readonly #offers: Offers
+  readonly #settingsChanges: number
+  /** The request that has no reply yet. */
+  #asked: { readonly loan: number; readonly isEntered: boolean } | undefined
+  /** The thread has been told so, or will be with the reply. */
+  #isOver = false
 
-  constructor(session: Backend) {
+  constructor(session: Backend, connection: Lendable, host: LoanHost) {
     this.#session = session
+    this.#connection = connection
+    this.#host = host
+    this.#offers = new Offers(session)
+    this.#settingsChanges = session.settings.changes
     this.catalog = session.transaction.catalog
   }
 
+  /** What the thread knows of the session is still so. */
+  get #holds(): boolean {
+    const session = this.#session
+    const isSame = session.catalog === this.catalog && session.settings.changes === this.#settingsChanges
+    return isSame && !this.#isOver && this.#host.isValid() && mayBeAway(session)
+  }
+
   answer(question: Question | SessionCall | Wanted): string | Offer | undefined {
-    if ('by' in question) return this.#offer(question)
+    if ('by' in question) return this.#session.catalog === this.catalog ? this.#offers.make(question) : undefined
     if (!('source' in question)) return answerOf(this.catalog, question)
-    // The thread keeps its answers, and such a setting changes by itself. An error brings the connection back.
+    // The thread keeps its answers, and such a setting changes by itself. After an error the session answers.
     const isComputed = this.#session.settings.computed.has(String(question.args[0]).toLowerCase())
     return isComputed
       ? JSON.stringify({ code: '55000', message: 'only the session can tell', fields: {} })
       : answerCall(question, this.#session.context)
   }
 
-  #offer(wanted: Wanted): Offer | undefined {
-    const session = this.#session
-    if (session.catalog !== this.catalog || this.#offered.length >= OFFERS_MAX) return undefined
-    const { statement, places } = this.#find(wanted)
-    const prepared = statement?.prepared
-    if (statement === undefined || prepared?.fields === undefined) return undefined
-    if (!isCurrent(session, statement, prepared) || !this.#isAllowed(prepared)) return undefined
-    const { fields, parameterTypes, point } = prepared
-    const named = wanted.by === 'name' ? session.prepared.get(wanted.name) : undefined
-    if (named !== undefined && !(sameFields(fields, named.fields) && hasTypes(prepared, named.types))) return undefined
-    // Other plans with lifted literals are chosen by their values.
-    if (wanted.by === 'query' && (places === undefined ? parameterTypes.length > 0 : point === undefined))
-      return undefined
-    const plan = shortPlan(prepared, session)
-    if (plan === undefined) return undefined
-    return {
-      number: this.#offered.push({ statement: { ...statement }, fields }) - 1,
-      text: statement.text,
-      plan,
-      outerSlots: prepared.planned.outerSlots,
-      isPoint: point !== undefined,
-      parameterTypes,
-      columns: fields.map(({ type: _, ...column }) => column),
-      places: places && { fixed: places.fixed, lifted: places.lifted },
-    }
-  }
-
-  /** Where extended-query.ts and simple-query.ts would. */
-  #find(wanted: Wanted): Found {
-    const { cache } = this.#session.path()
-    if (wanted.by === 'name') {
-      const named = this.#session.prepared.get(wanted.name)
-      return { statement: named?.cache === cache ? named.statement : undefined }
-    }
-    // The client is told of them each time.
-    if (longNamesOf(wanted.sql).length > 0) return { statement: undefined }
-    if (wanted.by === 'parse') return { statement: cache.extended(wanted.sql, wanted.types) }
-    const shape = shapeOf(wanted.sql)
-    return (shape && cache.shapes.find(shape)) ?? { statement: cache.simple.get(wanted.sql) }
-  }
-
-  #isAllowed(prepared: PreparedQuery): boolean {
+  serve([loan, messages, unnamed, work]: Request): void {
+    let isEntered = false
     try {
-      checkAccess(this.catalog, this.#session.userOid, prepared, prepared.query)
-      return true
+      isEntered = work !== undefined && this.#holds && this.#enter(work)
     } catch (error) {
-      if (error instanceof SqlError) return false
-      throw error
+      this.#connection.terminate(error as Error)
     }
+    this.#asked = { loan, isEntered }
+    if (isEntered) this.#connection.passSync()
+    else {
+      this.leaveUnnamed(unnamed)
+      this.#connection.pass(messages)
+    }
+  }
+
+  #enter([draft, offer, rows]: Work): boolean {
+    const session = this.#session
+    session.begin(this.#offers.made[offer]!.statement.text, undefined)
+    return session.guard(() => {
+      session.ensureTransaction()
+      if (!session.kv.enter(session.transaction.ensure(), draft)) return false
+      for (let at = 0; at < rows.length; at += 4) {
+        const table = rows[at] as Oid
+        session.changes.of(session.tracked.relation(table)).add(rows[at + 1]!, rows[at + 2]!, rows[at + 3]!)
+        // Threads number rows by the clock, and later rows belong behind those.
+        if (rows[at + 1]! > 0) session.counters.relation(table).numbered = undefined
+      }
+      return true
+    }) as boolean
+  }
+
+  get isAsked(): boolean {
+    return this.#asked !== undefined
+  }
+
+  answered(answer: string, isBetween: boolean): void {
+    const { loan, isEntered } = this.#asked!
+    this.#asked = undefined
+    this.#isOver = !(isBetween && this.#holds && (isEntered || this.#offers.areValid))
+    const standing = this.#isOver ? 'over' : isEntered ? 'same' : standingOf(this.#session)
+    this.#host.reply([loan, isEntered, answer, standing])
+  }
+
+  recall(): void {
+    if (this.#asked === undefined && !this.#isOver) this.#host.recall()
+    else this.stopWaiting()
+  }
+
+  /** The session will send its answer itself. Not so after a draft, whose answers the thread has: that is at its commit. */
+  stopWaiting(): void {
+    if (this.#asked?.isEntered === true) this.#isOver = true
+    else if (this.isAsked) this.answered('', false)
   }
 
   /** Leaves the session as if it had run these statements itself. */
-  count({ transactions, counts, runs, text, began, ended, unnamed }: Tally): void {
+  count({ answers, transactions, counts, runs, text, began, ended }: Tally): void {
     const session = this.#session
-    this.transactions += transactions
+    this.answers += answers
     session.counters.commits += transactions
     addCounts(session.tracked, counts, [])
     for (const [number, each] of runs) {
-      const { statement } = this.#offered[number]!
+      const { statement } = this.#offers.made[number]!
       session.server.statements.of(statement.text, session.userOid, session.databaseOid).add(each)
       session.counters.activeMs += each.totalMs
     }
+    if (session.running || began < session.queryStart) return
     session.queryText = text
     session.queryStart = began
     session.stateChange = ended
-    if (unnamed === 'none') session.prepared.delete('')
+  }
+
+  /** The same of Parse and Query messages. */
+  leaveUnnamed(unnamed: Unnamed): void {
+    if (unnamed === 'none') this.#session.prepared.delete('')
     else if (unnamed !== 'unchanged') {
-      const { statement, fields } = this.#offered[unnamed]!
-      session.extended.keepPrepared('', statement, fields, false, statement.text)
+      const { statement, fields } = this.#offers.made[unnamed]!
+      this.#session.extended.keepPrepared('', statement, fields, false, statement.text)
     }
   }
 }

@@ -1,0 +1,118 @@
+/** The statements of a lent session (loan.ts) that the other thread may run: plans that the session has ready, may run, and that are short. */
+import type { Offer, Places, Wanted } from '../../executor/exchange/loans.ts'
+import { type PackedPlan, packPlan } from '../../executor/exchange/packing.ts'
+import { longNamesOf } from '../../parser/long-names.ts'
+import { costOf } from '../../planner/exchange/gather.ts'
+import { isPortable } from '../../planner/exchange/portable.ts'
+import { SqlError } from '../../types/error.ts'
+import { checkAccess } from '../access.ts'
+import type { Backend } from '../backend.ts'
+import type { Named } from '../runs.ts'
+import type { Field } from '../session.ts'
+import { shapeOf } from '../shape.ts'
+import { hasTypes, isCurrent, type PreparedQuery, type Statement, sameFields, searchesVectors } from '../statement.ts'
+
+/** A plan that costs more is not short. */
+const COST_MAX = 1000
+/** Of a client with more statements the session runs the others. */
+const OFFERS_MAX = 500
+
+const packed = new WeakMap<PreparedQuery, PackedPlan | undefined>()
+
+/** undefined: it is not short, or needs its session. */
+export function shortPlan(prepared: PreparedQuery, { catalog }: Backend): PackedPlan | undefined {
+  if (!packed.has(prepared)) {
+    const { writes, plan } = prepared.planned
+    const runs = prepared.failure === undefined && prepared.unpopulated === undefined && !prepared.callsRoutine
+    const drafts = writes.length > 0
+    const isPlain = prepared.query.replaces === undefined && !searchesVectors(catalog, prepared)
+    const isShort = runs && isPlain && (drafts || !prepared.suspends) && costOf(plan) < COST_MAX
+    packed.set(prepared, isShort && isPortable(plan, catalog, drafts) ? packPlan(plan).packed : undefined)
+  }
+  return packed.get(prepared)
+}
+
+/** Whether its plan is the best for all values of its lifted literals; others are chosen by those. */
+function suitsAllValues({ point, planned: { plan } }: PreparedQuery): boolean {
+  if (plan.kind === 'insert') return plan.input.estimate.totalCost < 1 || plan.input.kind === 'values'
+  const changes = plan.kind === 'update' || plan.kind === 'delete' || plan.kind === 'lock-rows'
+  return changes ? plan.input.estimate.rows <= 1 : point !== undefined
+}
+
+interface Found {
+  readonly statement: Statement | undefined
+  readonly places?: Places
+}
+
+export class Offers {
+  /** Copies: as they were prepared then. */
+  readonly made: { readonly statement: Statement; readonly fields: readonly Field[] | undefined }[] = []
+  readonly #session: Backend
+  readonly #named = new Map<string, Named>()
+
+  constructor(session: Backend) {
+    this.#session = session
+  }
+
+  /** No name that the thread knows has been taken away, or given anew. */
+  get areValid(): boolean {
+    for (const [name, named] of this.#named) if (this.#session.prepared.get(name) !== named) return false
+    return true
+  }
+
+  make(wanted: Wanted): Offer | 'never' | undefined {
+    const session = this.#session
+    if (this.made.length >= OFFERS_MAX) return 'never'
+    const { statement, places } = this.#find(wanted)
+    if (statement?.isQuery === false) return 'never'
+    const prepared = statement?.prepared
+    if (statement === undefined || prepared === undefined || !isCurrent(session, statement, prepared)) return undefined
+    const { fields, parameterTypes, planned } = prepared
+    const named = wanted.by === 'name' ? session.prepared.get(wanted.name) : undefined
+    if (named !== undefined && !(sameFields(fields, named.fields) && hasTypes(prepared, named.types))) return 'never'
+    if (wanted.by === 'query' && (places === undefined ? parameterTypes.length > 0 : !suitsAllValues(prepared)))
+      return 'never'
+    const plan = shortPlan(prepared, session)
+    if (plan === undefined || !this.#isAllowed(prepared)) return 'never'
+    if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
+    return {
+      number: this.made.push({ statement: { ...statement }, fields }) - 1,
+      text: statement.text,
+      plan,
+      outerSlots: planned.outerSlots,
+      isPoint: prepared.point !== undefined,
+      tag: planned.command === 'insert' ? 'INSERT 0' : planned.command.toUpperCase(),
+      locks: planned.locks,
+      writes: planned.writes,
+      needsRow: prepared.given.length > 0,
+      parameterTypes,
+      columns: fields?.map(({ type: _, ...column }) => column),
+      places: places && { fixed: places.fixed, lifted: places.lifted },
+    }
+  }
+
+  /** Where extended-query.ts and simple-query.ts would. */
+  #find(wanted: Wanted): Found {
+    const { cache } = this.#session.path()
+    if (wanted.by === 'name') {
+      const named = this.#session.prepared.get(wanted.name)
+      return { statement: named?.cache === cache ? named.statement : undefined }
+    }
+    // The client is told of them each time.
+    if (longNamesOf(wanted.sql).length > 0) return { statement: undefined }
+    if (wanted.by === 'parse') return { statement: cache.extended(wanted.sql, wanted.types) }
+    const shape = shapeOf(wanted.sql)
+    return (shape && cache.shapes.find(shape)) ?? { statement: cache.simple.get(wanted.sql) }
+  }
+
+  #isAllowed(prepared: PreparedQuery): boolean {
+    const { catalog, userOid } = this.#session
+    try {
+      checkAccess(catalog, userOid, prepared, prepared.query)
+      return true
+    } catch (error) {
+      if (error instanceof SqlError) return false
+      throw error
+    }
+  }
+}
