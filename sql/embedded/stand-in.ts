@@ -349,8 +349,10 @@ export class StandIn implements Asker {
   }
 
   /** Outside of a block a read is in nobody's way. In one, its tables stay locked. */
-  #beginStatement({ writes, locks }: Offer): void {
+  #beginStatement({ writes, locks, scans }: Offer): void {
     const [may, block] = this.#standing
+    // It has to see all that those have committed who had the locks before.
+    if (scans && this.#txn.locksRows) needsSession()
     this.#txn.beginStatement()
     if (writes.length === 0 && block === undefined) return
     if (writes.length > 0 && may !== MAY.write) needsSession()

@@ -77,6 +77,8 @@ export class DraftTxn implements Drafting {
   readonly hasBeneath = false
   /** Each draft has a newer one. */
   reader: Reader
+  /** This draft locks a row that is there. */
+  locksRows = false
   readonly #giveUp: () => never
   /** All that the transaction has written, in earlier drafts too. */
   #writes: WriteBuffer | undefined
@@ -115,6 +117,7 @@ export class DraftTxn implements Drafting {
     const draft: Draft = [this.snapshot, this.#targets, this.#steps]
     this.#steps = []
     this.#targets = []
+    this.locksRows = false
     this.#lastLocked = undefined
     return draft
   }
@@ -225,6 +228,7 @@ export class DraftTxn implements Drafting {
 
   lock(key: Key, strength: LockStrength): undefined {
     this.#step(STEP.lock, key, STRENGTH_NUMBER[strength])
+    this.locksRows = true
     this.#lastLocked = key
   }
   lockNew(key: Key): undefined {

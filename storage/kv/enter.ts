@@ -19,7 +19,7 @@ export function enterDraft(store: LocalKv, txn: KvTxn, draft: Draft): boolean {
   txn.beginStatement()
   const before = txn.savepoint()
   try {
-    if (hasTargets(txn, draft) && tookSteps(store, txn, draft)) return true
+    if (hasTargets(store, txn, draft) && tookSteps(store, txn, draft)) return true
   } catch (error) {
     // Its statement will meet that too, and report it.
     if (!(error instanceof KvError)) throw error
@@ -28,7 +28,9 @@ export function enterDraft(store: LocalKv, txn: KvTxn, draft: Draft): boolean {
   return false
 }
 
-function hasTargets(txn: KvTxn, [, targets]: Draft): boolean {
+function hasTargets(store: LocalKv, txn: KvTxn, [snapshot, targets]: Draft): boolean {
+  // A statement takes its snapshot when it has its tables.
+  if (targets.length > 0 && snapshot < store.writersExcludedUntil) return false
   for (let at = 0; at < targets.length; at += 2)
     if (txn.lockTarget(targets[at] as string, TABLE_LOCK_MODES[targets[at + 1] as number]!, 'skip') === false)
       return false

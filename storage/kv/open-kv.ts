@@ -95,6 +95,8 @@ export class LocalKv implements Kv {
   readonly #sessions = new Map<number, { readonly owner: LockOwner; readonly counts: Map<string, number> }>()
   oldestElsewhere = unlimited
   otherThreads: OtherThreads | undefined
+  /** What was visible when a lock was last given up that writers of a table have to wait for. */
+  writersExcludedUntil = 0
   #flushScheduled = false
 
   constructor(engine: Engine, range: Range, cuts: LocalCuts, options: KvOptions) {

@@ -81,6 +81,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   readonly #depths = new Depths()
   /** Some stored row may have been replaced or removed: garbage collection wants to know. */
   #supersedes = false
+  #excludesWriters = false
   #replaced: Map<Key, Timestamp> | undefined
   #removals: ScheduledRemoval[] | undefined
   #moves: OwnMoves | undefined
@@ -582,6 +583,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   lockTarget(target: LockTarget, mode: TableLockMode, policy: WaitPolicy): Promise<boolean> | boolean | undefined {
     this.#checkActive()
     const { lockTables: locks } = this.#store
+    this.#excludesWriters ||= TABLE_MODE_NUMBER[mode] >= TABLE_MODE_NUMBER.share
     return locks.acquire(locks.objects, this.owner, target, TABLE_MODE_NUMBER[mode], policy, this.options)
   }
 
@@ -678,6 +680,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const writes = this.#bulk === undefined ? undefined : this.#writes
     const isWritten = (key: string) => writes?.has(key as Key) ?? false
     this.#store.lockTables.rows.releaseSince(this.owner, mark.rowLocks, isWritten)
+    if (this.#excludesWriters) this.#store.writersExcludedUntil = this.#store.range.visible
     this.#store.lockTables.objects.releaseSince(this.owner, mark.objectLocks, () => false)
   }
 
@@ -798,6 +801,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     for (const view of this.#views) store.snapshots.release(view)
     if (this.#earlierScans !== undefined)
       for (const { holder } of this.#earlierScans) if (holder !== undefined) store.snapshots.release(holder)
+    if (this.#excludesWriters) store.writersExcludedUntil = store.range.visible
     store.lockTables.releaseAll(this.owner)
     if (this.#writes !== undefined) store.giveBuffer(this.#writes)
     this.#writes = undefined

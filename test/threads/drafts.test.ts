@@ -165,6 +165,29 @@ describe('a draft that others have overtaken does not count', () => {
   })
 })
 
+describe('a draft sees what those have done whose locks it would have waited for', () => {
+  const ONCE = 'insert into journal select 1 where not exists (select from journal)'
+  async function behind(lock: string, client: RawClient, messages: Buffer[]): Promise<string[]> {
+    await rows(rig.admin, `begin; ${lock}; insert into journal values (1)`)
+    rig.held = []
+    const answer = ask(client, ...messages)
+    await expect.poll(async () => rig.held!.length + Number(await rows(rig.admin, WAITS))).toBeGreaterThan(0)
+    await rows(rig.admin, 'commit')
+    release()
+    return (await answer).filter((line) => line.startsWith('C INSERT'))
+  }
+  test('of a table', async () => {
+    expect(await behind('lock journal in exclusive mode', await ready(ONCE), [query(ONCE)])).toEqual(['C INSERT 0 0'])
+  })
+  test('of a row, in a statement before', async () => {
+    const LOCK = 'select from account where id = 1 for update'
+    const client = await ready()
+    for (const sql of [LOCK, ONCE]) await onThread(client, ...unnamed(sql))
+    await rows(rig.admin, 'delete from journal')
+    expect(await behind(LOCK, client, [...unnamed(LOCK).slice(0, -1), ...unnamed(ONCE)])).toEqual(['C INSERT 0 0'])
+  })
+})
+
 describe('the transaction is the session’s', () => {
   test('it has the locks, and its rows have its id', async () => {
     const client = await ready(ADD)
@@ -246,6 +269,13 @@ describe('a statement that the session runs for the thread', () => {
     const client = await waiting()
     await rows(rig.admin, `select ${name}(pid) from pg_locks where not granted; rollback`)
     expect(await client.until('E')).toEqual([expect.stringContaining(expected)])
+  })
+  test('goes on when the thread has to give its connections back', async () => {
+    const client = await waiting()
+    await rows(rig.admin, 'lock journal')
+    await expect.poll(() => loans.size).toBe(0)
+    await rows(rig.admin, 'commit')
+    expect(rowsOf(await client.until('Z'))).toEqual(['11'])
   })
   test('ends when its client is gone', async () => {
     ;(await waiting()).socket.resetAndDestroy()

@@ -98,6 +98,7 @@ export interface Offer {
   readonly locks: readonly TableLock[]
   /** Tables whose rows it changes or locks. */
   readonly writes: readonly Oid[]
+  readonly scans: boolean
   /** Its parameters may make it fail although it finds no row; only the session looks for that. */
   readonly needsRow: boolean
   readonly parameterTypes: readonly Oid[]

@@ -56,7 +56,8 @@ export interface Owner {
   count(tally: Tally): void
   /** Each gets one reply. */
   serve(request: Request): void
-  deserted(): void
+  /** The thread is to give it back, or its client has gone. */
+  wantedBack(): void
   returned(unread: Uint8Array, unsent: Uint8Array, unnamed: Unnamed): void
   lost(why: string): void
 }
@@ -209,6 +210,7 @@ export class Thread {
     for (const loan of [...this.#kept].slice(0, count)) {
       this.#kept.delete(loan)
       this.#link!.order({ kind: 'recall', loan })
+      this.#owners.get(loan)!.wantedBack()
     }
   }
 
@@ -281,7 +283,7 @@ export class Thread {
         this.#sendReplies()
         return
       case 'deserted':
-        this.#owners.get(report.loan)!.deserted()
+        this.#owners.get(report.loan)!.wantedBack()
         return
       case 'tally':
         this.#owners.get(report.loan)!.count(report.tally)

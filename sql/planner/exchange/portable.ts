@@ -49,6 +49,7 @@ export function isPortable(plan: Plan, catalog: Catalog, drafts = false): boolea
   const ctes = new Set<number>()
   return everyPart(plan, (part) => {
     if (!isPlan(part)) return functionsOf(part).every((fn) => runsAnywhere(fn, catalog, drafts))
+    if (part.kind === 'with' && part.ctes.some(({ shown }) => shown !== undefined)) return false
     if (part.kind === 'with') for (const { slot } of part.ctes) ctes.add(slot)
     if (part.kind === 'cte-scan' && !part.work && !ctes.has(part.slot)) return false
     if (part.kind === 'seq-scan' && part.currentOf !== undefined) return false

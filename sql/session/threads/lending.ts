@@ -147,7 +147,7 @@ export class Lending implements Lender, OtherThreads {
       answer: (question) => loan.answer(question),
       count: (tally) => loan.count(tally),
       serve: (request) => loan.serve(request),
-      deserted: () => loan.stopWaiting(),
+      wantedBack: () => loan.wantBack(),
       returned(unread, unsent, unnamed) {
         ended()
         loan.leaveUnnamed(unnamed)

@@ -40,6 +40,7 @@ export class Loan implements Away {
   #asked: { readonly loan: number; readonly isEntered: boolean } | undefined
   /** The thread has been told so, or will be with the reply. */
   #isOver = false
+  #isWantedBack = false
 
   constructor(session: Backend, connection: Lendable, host: LoanHost) {
     this.#session = session
@@ -80,6 +81,7 @@ export class Loan implements Away {
       this.leaveUnnamed(unnamed)
       this.#connection.pass(messages)
     }
+    if (this.#isWantedBack) this.wantBack()
   }
 
   #enter([draft, offer, rows]: Work): boolean {
@@ -112,11 +114,12 @@ export class Loan implements Away {
 
   recall(): void {
     if (this.#asked === undefined && !this.#isOver) this.#host.recall()
-    else this.stopWaiting()
+    else this.wantBack()
   }
 
-  /** The session will send its answer itself. Not so after a draft, whose answers the thread has: that is at its commit. */
-  stopWaiting(): void {
+  /** The thread need not wait for an answer: the session will send it. Not so after a draft, whose answers the thread has. */
+  wantBack(): void {
+    this.#isWantedBack = true
     if (this.#asked?.isEntered === true) this.#isOver = true
     else if (this.isAsked) this.answered('', false)
   }

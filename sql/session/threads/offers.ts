@@ -72,6 +72,9 @@ export class Offers {
     if (named !== undefined && !(sameFields(fields, named.fields) && hasTypes(prepared, named.types))) return 'never'
     if (wanted.by === 'query' && (places === undefined ? parameterTypes.length > 0 : !suitsAllValues(prepared)))
       return 'never'
+    // Its commit is part of a Query's duration.
+    if (wanted.by === 'query' && planned.writes.length > 0 && session.settings.quick.logMinDurationMs >= 0)
+      return 'never'
     const plan = shortPlan(prepared, session)
     if (plan === undefined || !this.#isAllowed(prepared)) return 'never'
     if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
@@ -84,6 +87,7 @@ export class Offers {
       tag: planned.command === 'insert' ? 'INSERT 0' : planned.command.toUpperCase(),
       locks: planned.locks,
       writes: planned.writes,
+      scans: plan.nodes.some(({ kind }) => kind.endsWith('-scan')),
       needsRow: prepared.given.length > 0,
       parameterTypes,
       columns: fields?.map(({ type: _, ...column }) => column),
