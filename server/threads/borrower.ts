@@ -8,7 +8,14 @@
  */
 import type { Mirrors } from '../../sql/embedded/mirrors.ts'
 import { StandIn } from '../../sql/embedded/stand-in.ts'
-import type { LoanOrder, Reply, Request, Terms, Work } from '../../sql/executor/exchange/loans.ts'
+import {
+  type LoanOrder,
+  MANY_ROWS,
+  type Reply,
+  type Request,
+  type Terms,
+  type Work,
+} from '../../sql/executor/exchange/loans.ts'
 import type { Report } from '../../sql/executor/exchange/messages.ts'
 import { NeedsSession } from '../../sql/executor/exchange/pieces.ts'
 import { SqlError } from '../../sql/types/error.ts'
@@ -19,8 +26,8 @@ import { Answers, isComplete } from './answers.ts'
 const TALLY_MS = 100
 /** A connection that has sent nothing for so many tallies goes back. */
 const IDLE_TALLIES = 10
-/** So does one of which the session has answered so many requests, and this thread less than a third as many. */
-const PASSED_MAX = 64
+/** So does one that has made so many requests that gain nothing, while less than a third as many of its answers did. */
+const VAIN_MAX = 64
 const NOTHING = new Uint8Array(0)
 const ERROR_RESPONSE = 0x45
 
@@ -70,6 +77,8 @@ class BorrowedConnection implements Pumped, Outlet {
   readonly #host: BorrowerHost
   readonly #standIn: StandIn
   readonly #answers: Answers
+  /** A draft of fewer rows gains nothing. */
+  readonly #rowsMin: number
   #pumped: PumpedSocket | undefined
   /** What the socket has not taken. */
   #unsent: Uint8Array = NOTHING
@@ -81,11 +90,12 @@ class BorrowedConnection implements Pumped, Outlet {
   #isOver = false
   #idleTallies = 0
   /** Since the last look at their shares. */
-  #answered = 0
-  #passed = 0
+  #gainful = 0
+  #vain = 0
 
   constructor(id: number, terms: Terms, host: BorrowerHost) {
     this.#host = host
+    this.#rowsMin = terms.isAmple ? 0 : MANY_ROWS
     this.#standIn = new StandIn(id, terms, host.mirrors)
     this.#answers = new Answers(this.#standIn)
   }
@@ -159,7 +169,8 @@ class BorrowedConnection implements Pumped, Outlet {
     }
     const outcome = this.#standIn.end(answers !== undefined)
     if (outcome === true) {
-      this.#accept()
+      this.#standIn.accept()
+      this.#gainful++
       this.#pumped!.send(answers!.buffer, answers!.length)
     } else if (outcome !== false)
       this.#request(chunk.latin1Slice(start, end), outcome, answers!.buffer.latin1Slice(0, this.#answers.beforeReady))
@@ -168,11 +179,6 @@ class BorrowedConnection implements Pumped, Outlet {
       this.#unread = joined(NOTHING, chunk.subarray(start, end))
       this.#return(trouble)
     }
-  }
-
-  #accept(): void {
-    this.#standIn.accept()
-    this.#answered++
   }
 
   #request(messages: string, work?: Work, answers = ''): void {
@@ -185,14 +191,13 @@ class BorrowedConnection implements Pumped, Outlet {
     let own = isEntered ? this.#kept! : ''
     this.#kept = undefined
     this.#idleTallies = 0
+    if (isEntered && this.#standIn.rows >= this.#rowsMin) this.#gainful++
+    else this.#countVain()
     if (isEntered) {
       // Without an answer the connection has ended before its commit.
       if (answer === '' || hasError(answer)) own = own.slice(0, this.#answers.beforeCommit)
-      this.#accept()
-    } else {
-      this.#standIn.goOnFrom(typeof standing === 'string' ? undefined : standing)
-      this.#countPassed()
-    }
+      this.#standIn.accept()
+    } else this.#standIn.goOnFrom(typeof standing === 'string' ? undefined : standing)
     this.#send(own + answer)
     if (standing === 'over' || this.#isOver) this.#returnAfterTurn()
     else if (this.#unread.length > 0) {
@@ -209,10 +214,10 @@ class BorrowedConnection implements Pumped, Outlet {
     setImmediate(() => this.#return())
   }
 
-  #countPassed(): void {
-    if (++this.#passed < PASSED_MAX) return
-    this.#isOver ||= 3 * this.#answered < this.#passed
-    this.#answered = this.#passed = 0
+  #countVain(): void {
+    if (++this.#vain < VAIN_MAX) return
+    this.#isOver ||= 3 * this.#gainful < this.#vain
+    this.#gainful = this.#vain = 0
   }
 
   #send(text: string): void {

@@ -95,7 +95,7 @@ export class StandIn implements Asker {
   /** What has happened since `begin`. */
   readonly #ran: { readonly number: number; readonly ms: number; readonly rows: number }[] = []
   #synced = 0
-  #rows: number[] = []
+  #changed: number[] = []
   #needsEntering = false
   #tookMs = 0
   #newText = ''
@@ -153,6 +153,10 @@ export class StandIn implements Asker {
   get hasWork(): boolean {
     return this.#needsEntering
   }
+  /** How many it has given or changed. */
+  get rows(): number {
+    return this.#ran.reduce((sum, { rows }) => sum + rows, 0)
+  }
   /** As of what was accepted last. */
   get unnamed(): Unnamed {
     return typeof this.#unnamed === 'string' ? this.#unnamed : this.#unnamed.offer.number
@@ -186,7 +190,7 @@ export class StandIn implements Asker {
   #work(): Work {
     if (underWay.size === 0) this.#gate.keep(this.#terms.thread, this.#txn.snapshot)
     underWay.set(this, this.#txn.snapshot)
-    return [this.#txn.take(), this.#ran.at(-1)!.number, this.#rows]
+    return [this.#txn.take(), this.#ran.at(-1)!.number, this.#changed]
   }
 
   /** The client gets the answers. */
@@ -218,7 +222,7 @@ export class StandIn implements Asker {
     this.#ran.length = this.#synced = 0
     if (!this.#needsEntering) return
     this.#needsEntering = false
-    this.#rows = []
+    this.#changed = []
     if (underWay.delete(this)) this.#gate.keep(this.#terms.thread, underWay.values().next().value ?? 0)
   }
 
@@ -367,7 +371,7 @@ export class StandIn implements Asker {
     for (const [, each] of counted) each.inserted = each.updated = each.deleted = 0
     this.#x.changes.undoTo(0)
     const rows = this.#runPlan(statement, 0, give)
-    for (const [table, { inserted, updated, deleted }] of counted) this.#rows.push(table, inserted, updated, deleted)
+    for (const [table, { inserted, updated, deleted }] of counted) this.#changed.push(table, inserted, updated, deleted)
     return rows
   }
 

@@ -230,7 +230,12 @@ describe('the balance', () => {
   })
   const cold = thread(0, 0, { isRunning: false })
   test('lends to the least busy thread that runs, and starts one when those have no room', () => {
-    expect(balance(1, 32, [cold, thread(0.5, 4), thread(0.2, 2)], () => 2).lent).toEqual({ to: 2, count: 8 })
+    expect(balance(1, 32, [cold, thread(0.5, 4), thread(0.2, 2)], () => 2).lent).toEqual({
+      to: 2,
+      count: 8,
+      isAmple: true,
+    })
+    expect(balance(1, 32, [cold], () => 0.7).lent?.isAmple).toBe(false)
     expect(balance(1, 3, [thread(0.8, 4), thread(0, 0, { isAvailable: false }), cold], () => 2).lent?.to).toBe(2)
   })
   test('lends nothing with room, without a free core, or for one client', () => {

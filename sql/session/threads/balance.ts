@@ -8,6 +8,8 @@ const FULL = 0.9
 /** Up to here it takes more. The gap keeps connections from going to and fro. */
 const ROOMY = 0.65
 const FREE_CORES_MIN = 0.5
+/** A small write takes more processor time on two threads than on one: it needs a whole core to gain. */
+const AMPLE_CORES = 1
 /** Of a thread's connections, those that move at once. */
 const MOVED = 1 / 4
 
@@ -23,8 +25,8 @@ export interface ThreadLoad {
 export interface Moves {
   /** How many connections each thread gives back. */
   readonly recalled: readonly number[]
-  /** The thread's place in the list, and how many it gets at most. */
-  readonly lent: { readonly to: number; readonly count: number } | undefined
+  /** The thread's place in the list, and how many it gets at most. `isAmple`: also those that send many requests. */
+  readonly lent: { readonly to: number; readonly count: number; readonly isAmple: boolean } | undefined
 }
 
 /** `own`: how busy the sessions' thread is; `asking`: its connections that keep sending. `freeCores` is asked only while it is full. */
@@ -35,9 +37,13 @@ export function balance(own: number, asking: number, threads: readonly ThreadLoa
     if (count > 0) expected += (busy * count) / loans
     return count
   })
-  if (own < FULL || asking < 2 || freeCores() < FREE_CORES_MIN) return { recalled, lent: undefined }
+  const free = own < FULL || asking < 2 ? 0 : freeCores()
+  if (free < FREE_CORES_MIN) return { recalled, lent: undefined }
   const [least] = threads
     .filter(({ busy, isAvailable }) => isAvailable && busy < ROOMY)
     .sort((a, b) => Number(b.isRunning) - Number(a.isRunning) || a.busy - b.busy)
-  return { recalled, lent: least && { to: threads.indexOf(least), count: Math.ceil(asking * MOVED) } }
+  return {
+    recalled,
+    lent: least && { to: threads.indexOf(least), count: Math.ceil(asking * MOVED), isAmple: free >= AMPLE_CORES },
+  }
 }

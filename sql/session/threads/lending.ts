@@ -55,7 +55,7 @@ export class Lending implements Lender, OtherThreads {
 
   offer(session: Backend, connection: Lendable): number {
     if (session.settings.quick.forcesGather) {
-      if (isLendable(session)) setTimeout(() => this.#force(session, connection)).unref()
+      if (isLendable(session, true)) setTimeout(() => this.#force(session, connection)).unref()
       return 1
     }
     this.#offers.set(session, connection)
@@ -66,7 +66,7 @@ export class Lending implements Lender, OtherThreads {
   /** force_parallel_mode: however busy the threads are. */
   #force(session: Backend, connection: Lendable): void {
     const [thread] = this.#threads.all.filter(({ isAvailable }) => isAvailable).sort((a, b) => a.loans - b.loans)
-    if (thread?.wake() === true && !this.#kv.excludesReaders()) this.#lend(session, connection, thread)
+    if (thread?.wake() === true && !this.#kv.excludesReaders()) this.#lend(session, connection, thread, true)
     if (this.#loans > 0 && session.server.cluster !== undefined) this.#lookSoon()
   }
 
@@ -91,24 +91,29 @@ export class Lending implements Lender, OtherThreads {
       thread.isAnswering = others[i]! > ANSWERING
       if (this.#forced === 0) thread.recall(recalled[i]!)
     })
-    if (lent !== undefined) this.#lendSome(threads[lent.to]!, lent.count)
+    if (lent !== undefined) this.#lendSome(threads[lent.to]!, lent.count, lent.isAmple)
     this.#offers.clear()
     if (this.#loans > 0) this.#lookSoon()
   }
 
-  #lendSome(thread: Thread, count: number): void {
-    const offers = [...this.#offers].filter(([session]) => this.#isLendable(session))
+  #lendSome(thread: Thread, count: number, isAmple: boolean): void {
+    const offers = [...this.#offers].filter(([session]) => this.#isLendable(session, isAmple))
     if (offers.length === 0 || !thread.wake() || this.#kv.excludesReaders()) return
     const wanted = this.#loans + count
-    for (const [session, connection] of offers) if (this.#loans < wanted) this.#lend(session, connection, thread)
+    for (const [session, connection] of offers)
+      if (this.#loans < wanted) this.#lend(session, connection, thread, isAmple)
   }
 
-  #isLendable(session: Backend): boolean {
-    return session.server.backends.get(session.pid) === session && isLendable(session)
+  #isLendable(session: Backend, isAmple: boolean): boolean {
+    return (
+      session.server.backends.get(session.pid) === session &&
+      session.lentTo === undefined &&
+      isLendable(session, isAmple)
+    )
   }
 
-  #lend(session: Backend, connection: Lendable, thread: Thread): void {
-    if (!this.#isLendable(session)) return
+  #lend(session: Backend, connection: Lendable, thread: Thread, isAmple: boolean): void {
+    if (!this.#isLendable(session, isAmple)) return
     this.#publish()
     const { epoch } = this.#gate
     const loan = new Loan(session, connection, {
@@ -142,6 +147,7 @@ export class Lending implements Lender, OtherThreads {
       workMemBytes: session.settings.quick.workMemBytes,
       rowNumbers: sharedCounter(),
       standing: standingOf(session),
+      isAmple,
     }
     thread.lend(terms, {
       answer: (question) => loan.answer(question),

@@ -3,7 +3,7 @@ import type { Key } from '../../../storage/keys/brand.ts'
 import { LAST_KEY } from '../../../storage/keys/map.ts'
 import type { OwnWrites } from '../../../storage/kv/draft.ts'
 import type { Txn } from '../../../storage/kv/kv.ts'
-import { ANSWER_MS_MAX, MAY, type Standing } from '../../executor/exchange/loans.ts'
+import { ANSWER_MS_MAX, MANY_ROWS, MAY, type Standing } from '../../executor/exchange/loans.ts'
 import type { Backend } from '../backend.ts'
 import { shortPlan } from './offers.ts'
 import { workersOf } from './parallel.ts'
@@ -15,8 +15,11 @@ const WRITTEN_BYTES_MAX = 16 * 1024
 const NOTHING: Standing = [MAY.nothing, undefined]
 const EVERYTHING = { from: '' as Key, to: LAST_KEY }
 
-/** It is between statements, nobody looks at each of them, and it has run a query of late that another thread could. */
-export function isLendable(session: Backend): boolean {
+/**
+ * It is between statements, nobody looks at each of them, and it has run a query of late that another thread could. Unless
+ * cores are ample, that must have needed no message, or have been worth one.
+ */
+export function isLendable(session: Backend, isAmple: boolean): boolean {
   const { transaction, settings, lastQuery } = session
   const { quick } = settings
   const outlasts = (ms: number): boolean => ms > ANSWER_MS_MAX
@@ -29,7 +32,10 @@ export function isLendable(session: Backend): boolean {
   if (isWatched || quick.defaultIsolation === 'serializable' || workersOf(settings) === 0) return false
   const newest = session.server.catalogs.catalog(session.databaseOid)
   if (!mayBeAway(session) || transaction.catalog !== newest || standingOf(session) === NOTHING) return false
-  return lastQuery?.catalogVersion === newest.version && shortPlan(lastQuery, session) !== undefined
+  if (lastQuery?.catalogVersion !== newest.version || shortPlan(lastQuery, session) === undefined) return false
+  const { writes, plan } = lastQuery.planned
+  if (writes.length === 0) return isAmple || transaction.block === 'idle'
+  return isAmple || ('input' in plan && plan.input.estimate.rows >= MANY_ROWS)
 }
 
 /** That part of it which can change while its settings do not. */
