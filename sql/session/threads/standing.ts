@@ -30,6 +30,8 @@ export function isLendable(session: Backend, isAmple: boolean): boolean {
     (quick.statementTimeoutMs > 0 && !outlasts(quick.statementTimeoutMs)) ||
     quick.idleSessionMs > 0
   if (isWatched || quick.defaultIsolation === 'serializable' || workersOf(settings) === 0) return false
+  // The thread reads texts as they come.
+  if (!settings.live.standardStrings || !quick.allowsEscapedQuote) return false
   const newest = session.server.catalogs.catalog(session.databaseOid)
   if (!mayBeAway(session) || transaction.catalog !== newest || standingOf(session) === NOTHING) return false
   if (lastQuery?.catalogVersion !== newest.version || shortPlan(lastQuery, session) === undefined) return false
