@@ -81,7 +81,7 @@ test.each([1, 2, 3])('statements by chance end as they do in the session (seed %
   for (let step = 0; step < 700; step++) {
     const { sql, values, named } = statement()
     const literal = sql.replaceAll('$1', values[0]!).replaceAll('$2', `'${values[1]}'`)
-    const messages = hasFailed
+    const messages: Buffer[] = hasFailed
       ? [query(random.pick(['rollback', 'rollback to s']))]
       : random.pick([
           [query(random.pick(CONTROLS))],
