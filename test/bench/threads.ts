@@ -11,6 +11,7 @@ import { DiscardClient } from '../support/discard-client.ts'
 import { pgbench } from '../support/psql.ts'
 import { startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { median } from './contest.ts'
+import { firstThreadTable, MANY_ROWS } from './first-thread.ts'
 import { writeResults } from './results.ts'
 import { DELETE_HALF, fillForDelete, proportionalMegabytes, sql, timed, tps } from './steps.ts'
 
@@ -113,6 +114,7 @@ const WORKS: readonly Work[] = [
     warmsUp: clients === 32,
   })),
   benched({ name: 'TPC-B, 1 client', floor: 0.9, aim: 1.2 }, 1),
+  { ...benched({ name: 'updates of 100 rows, 8 clients' }, 8, '-f', MANY_ROWS), warmsUp: true },
   {
     lines: [
       { name: `DELETE of half of ${DELETED_OF.toLocaleString('en-US')} rows`, floor: 0.8, aim: 1.2 },
@@ -163,6 +165,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     console.log(table.at(-1))
   }
   const servers: TestServer[] = []
+  let costs = ''
   try {
     servers.push(await startPostgres())
     for (const count of [1, threads]) servers.push(await startAlopex({ args: ['--threads', `${count}`] }))
@@ -180,11 +183,12 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
       }
     }
     add(memoryCells(megabytes))
+    if (names.length === 0 || names.includes('first')) costs = await firstThreadTable(servers[2]!, rounds)
   } finally {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios.\n\n${table.join('\n')}`
+  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios.\n\n${table.join('\n')}\n\n${costs}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
