@@ -17,7 +17,7 @@ import { Replay, RowStore } from './memory/row-store.ts'
 import { collectEndings, runEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
 import { newStretch, Pace, paced } from './pace.ts'
-import { freeSlots } from './plan-walk.ts'
+import { areAsSeen, seenOf, surroundingsOf } from './surroundings.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 
@@ -226,21 +226,21 @@ function isNew(seen: ReturnType<typeof keyTable>, row: readonly Value[]): boolea
   return seen.size > before
 }
 
-/** Keeps its input's rows for the next time it runs in this execution, unless they hang on outer values that changed. */
+/** Keeps its input's rows for the next time it runs in this execution, unless what it reads from around it has changed. */
 export function compileMaterialize(plan: Of<'materialize'>, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, env)
-  const watched = [...freeSlots(plan.input)]
-  if (watched.some((slot) => slot < 0)) return input
+  const watched = surroundingsOf(plan.input)
+  if (watched.isChanging) return input
   interface Kept {
     readonly replay: Replay
-    readonly seen: readonly (Value | undefined)[]
+    readonly seen: readonly unknown[]
   }
   return {
     *run(x) {
       let kept = x.kept.get(plan) as Kept | undefined
-      if (kept === undefined || watched.some((slot, i) => x.outer[slot] !== kept!.seen[i])) {
+      if (kept === undefined || !areAsSeen(watched, x, kept.seen)) {
         kept?.replay.close()
-        kept = { replay: new Replay(x, () => input.run(x)), seen: watched.map((slot) => x.outer[slot]) }
+        kept = { replay: new Replay(x, () => input.run(x)), seen: seenOf(watched, x) }
         x.kept.set(plan, kept)
       }
       yield* kept.replay.read(true)

@@ -15,7 +15,7 @@ import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
 import { rowBytes } from '../memory/memory.ts'
 import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
-import { freeSlots } from '../plan-walk.ts'
+import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroundings.ts'
 import { cannotWait, Suspend } from '../suspend.ts'
 import { bindNullSafe, type Callable, type CallSite, callSite } from './functions.ts'
 
@@ -25,8 +25,8 @@ type Quantified = Extract<SubqueryLink, { kind: 'any' | 'all' }>
 export interface SubplanSite {
   readonly expression: SubplanExpression
   readonly operator: () => Operator
-  /** Outer slots that the plan reads besides its own parameters: a kept answer holds only while they stay the same. */
-  readonly watched: readonly number[]
+  /** A kept answer holds only while these stay the same. */
+  readonly watched: Surroundings
   readonly quantified: QuantifiedSite | undefined
 }
 interface QuantifiedSite {
@@ -45,7 +45,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
   return {
     expression: e,
     operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined })),
-    watched: [...freeSlots(e.plan)],
+    watched: surroundingsOf(e.plan),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }
 }
@@ -162,8 +162,8 @@ export function bindSubplan(site: SubplanSite, x: Execution): (left: Row) => Val
   // An array of int2vectors holds them as elements; of other arrays as one more dimension.
   const nested = site.expression.type === site.expression.plan.columns[0]?.type
   const run = asked(x, () => answer(site.operator(), x, nested))
-  if (params.length === 0) return keepWhile(site.watched, x, run)
-  return site.expression.isRemembered ? remembered(site.watched, x, run) : run
+  if (params.length === 0) return keepWhile(site, x, run)
+  return site.expression.isRemembered ? remembered(site, x, run) : run
 }
 
 /** A remembered answer's share of the tables that lead to it. */
@@ -175,27 +175,30 @@ const UNASKED_MAX = 10_000
  * Answers again what it answered for the same values of these slots, as far as work_mem holds the answers. Only values that are
  * the same in every respect when they are equal: not 1.0 and 1.00, nor 0 and -0.
  */
-function remembered(slots: readonly number[], x: Execution, make: () => Value): () => Value {
-  const answers = new Map<Value, unknown>()
-  let room = x.workMemBytes
-  let unasked = 0
+function remembered(site: SubplanSite, x: Execution, make: () => Value): () => Value {
+  const { slots, isChanging } = site.watched
+  const empty = () => ({ answers: new Map<Value, unknown>(), room: x.workMemBytes, unasked: 0 })
+  const memoryNow = keepWhile(site, x, empty, { ...site.watched, slots: [] })
   const isPlain = (slot: number): boolean => {
     const value = x.outer[slot] ?? null
     return value === null || (typeof value !== 'object' && !Object.is(value, -0))
   }
   return () => {
-    if (slots.length === 0 || unasked > UNASKED_MAX || !slots.every(isPlain)) return make()
+    if (slots.length === 0 || isChanging || !slots.every(isPlain)) return make()
+    const memory = memoryNow()
+    const { answers } = memory
+    if (memory.unasked > UNASKED_MAX) return make()
     const values = slots.map((slot) => x.outer[slot] ?? null)
     let known: unknown = answers
     for (const value of values) known = (known as typeof answers | undefined)?.get(value)
     if (known !== undefined) {
-      unasked = Number.NEGATIVE_INFINITY
+      memory.unasked = Number.NEGATIVE_INFINITY
       return known as Value
     }
     const answer = make()
-    unasked++
-    room -= ANSWER_BYTES * values.length + rowBytes([...values, answer])
-    if (room < 0) return answer
+    memory.unasked++
+    memory.room -= ANSWER_BYTES * values.length + rowBytes([...values, answer])
+    if (memory.room < 0) return answer
     let table = answers
     for (const value of values.slice(0, -1)) {
       if (!table.has(value)) table.set(value, new Map())
@@ -206,13 +209,16 @@ function remembered(slots: readonly number[], x: Execution, make: () => Value): 
   }
 }
 
-/** Answers again what it answered as long as the watched slots hold the same values; never when a working table is among them. */
-function keepWhile<T>(watched: readonly number[], x: Execution, make: () => T): () => T {
-  const changing = watched.some((slot) => slot < 0)
-  let kept: { readonly answer: T; readonly seen: readonly Value[] } | undefined
+/**
+ * Answers again what it answered as long as the surroundings stay. That is kept with the execution, for the
+ * expression is bound anew each time its operator runs, as on the inner side of a loop.
+ */
+function keepWhile<T>(site: SubplanSite, x: Execution, make: () => T, watched = site.watched): () => T {
+  let kept: { readonly answer: T; readonly seen: readonly unknown[] } | undefined
   return () => {
-    if (kept === undefined || changing || watched.some((slot, i) => x.outer[slot] !== kept!.seen[i]))
-      kept = { seen: watched.map((slot) => x.outer[slot]!), answer: make() }
+    kept ??= x.kept.get(site) as typeof kept
+    if (kept === undefined || !areAsSeen(watched, x, kept.seen))
+      x.kept.set(site, (kept = { seen: seenOf(watched, x), answer: make() }))
     return kept.answer
   }
 }
@@ -331,7 +337,7 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
     }
     return { rows, table, withNull }
   })
-  const keep = keepWhile(site.watched, x, gathered)
+  const keep = keepWhile(site, x, gathered)
   return (left) => {
     const kept = keep()
     if (kept.rows.length === 0) return q.all
