@@ -115,9 +115,10 @@ export function bindSelect(
   const hasAggregates = scope.hasAggregates || having !== undefined
   const list = resolveGrouping(b, targets.list, targets.list, grouping.groupBy)
   const resolvedHaving = resolveGrouping(b, having, targets.list, grouping.groupBy)
+  const windows = resolveGrouping(b, scope.windows, targets.list, grouping.groupBy)
   let groupedKeys: readonly Oid[] = []
   if (hasAggregates || grouping.groupBy.length > 0 || grouping.groupingSets !== undefined) {
-    const above = scope.windows.map((window) => [window.partitionBy, window.orderBy])
+    const above = windows.map((window) => [window.partitionBy, window.orderBy])
     groupedKeys = checkGrouped(b, scope, list, [above, resolvedHaving], grouping)
     if (scope.hasAggregates && scope.relations.some((relation) => relation.kind === 'cte' && relation.self)) {
       const place = firstAggregate([list, resolvedHaving])
@@ -130,7 +131,7 @@ export function bindSelect(
     distinct,
     having,
     hasAggregates,
-    windows: scope.windows,
+    windows,
     hasSetReturning: scope.hasSetReturning,
   }
   const rowLocks = bindLocks(b, scope, node, shape)
@@ -147,7 +148,7 @@ export function bindSelect(
     hasAggregates,
     ...(groupedKeys.length === 0 ? {} : { groupedKeys }),
     having: resolvedHaving,
-    windows: scope.windows,
+    windows,
     distinct,
     orderBy,
     limit,

@@ -85,7 +85,8 @@ export function groupOrder(order: readonly Order[], keys: readonly Expression[])
 export function groupKeys({ catalog, applies }: Shared, query: Query): Expression[] {
   const keys = query.groupBy.map((key) => query.targets[key.target]!.expression)
   if (!applies('drop-dependent-keys')) return keys
-  if (keys.length < 2 || query.groupingSets !== undefined || asksGrouping([query.targets, query.having])) return keys
+  if (keys.length < 2 || query.groupingSets !== undefined || asksGrouping([query.targets, query.having, query.windows]))
+    return keys
   const columns = new Map<number, Set<number>>()
   for (const key of keys)
     if (key.kind === 'var' && key.level === 0)
@@ -178,7 +179,7 @@ export function aggregatePath(
         : { keys: [...keys, ...carried].map(lower), sets: sets.map((set) => [...set, ...carriedAt]) }),
       input: below.plan,
       aggregates: calls,
-      groupings: groupings.map((e) => e.refs),
+      groupings: groupings.map((e) => placesOf(e, keys)),
     },
     entries,
     groups,
@@ -188,6 +189,10 @@ export function aggregatePath(
     strategy === 'sorted' ? order : [],
   )
 }
+
+/** Of GROUPING's arguments among the keys. Earlier releases stored views without them where it stands in a window's definition. */
+const placesOf = ({ refs, args }: Expression & { kind: 'grouping' }, keys: readonly Expression[]): readonly number[] =>
+  refs.length > 0 ? refs : args.map((arg) => keys.findIndex((key) => sameExpression(key, arg)))
 
 /** How many different rows these columns make. */
 export const groupCount = (c: JoinContext, keys: readonly Expression[], rows: number): number =>
