@@ -23,7 +23,7 @@ const KEPT_ROWS = 20_000 // an inner side with more goes to a file under the def
 
 const FIRST_FETCH = 32 // rows that an index scan fetches at first
 
-const FEW_ROWS = 8 // so many rows an inner side may have that is expected to have one
+const FEW_ROWS = 8 // so many rows a side may have that is expected to have one
 
 const SWAPPED_ROWS_MIN = 5000 // an inner side with fewer rows is kept in no time, and rows come as FROM suggests
 
@@ -389,7 +389,9 @@ const ascending = (expression: Expression): Order => ({ expression, descending: 
 function loopOption(pair: JoinedPair, ordered: boolean): JoinOption {
   const { c, outer, inner, between, join, slotOf, rows, relations } = pair
   // Of two products the one with fewer passes over its inner side is a little cheaper.
-  const passes = rowsOf(outer) * Math.max(1, between.length) - FIRST_PASS
+  const outerRows =
+    pair.keys.outer.length > 0 && isGuessed(outer.plan) ? Math.max(rowsOf(outer), FEW_ROWS) : rowsOf(outer)
+  const passes = outerRows * Math.max(1, between.length) - FIRST_PASS
   // Where there are keys to hash, one row expected that turns out to be many must not cost a pass over them for each outer row.
   const innerRows = pair.keys.outer.length > 0 ? Math.max(rowsOf(inner), FEW_ROWS) : rowsOf(inner)
   const each = COST.operator + (innerRows > KEPT_ROWS ? COST.row : 0)
@@ -418,6 +420,13 @@ function loopOption(pair: JoinedPair, ordered: boolean): JoinOption {
     )
   }
   return { cost, build }
+}
+
+/** Its count of rows comes from conditions on a CTE or subquery, of which there are no statistics. */
+function isGuessed(plan: Plan): boolean {
+  if (plan.kind === 'project') return isGuessed(plan.input)
+  if (plan.kind === 'nested-loop' || plan.kind === 'hash-join') return isGuessed(plan.outer) || isGuessed(plan.inner)
+  return plan.kind === 'filter' && plan.input.estimate.rows > FEW_ROWS
 }
 
 /** The inner side runs once for each outer row, reading it through slots. */
