@@ -52,15 +52,19 @@ dialect_suite() {
   python3 -m pytest -q -rpfE --tb=short -p no:asyncio -p no:cacheprovider test_suite.py
 }
 
-# tpc BENCHMARK SCALE: each query is a case, and says how long it took. Its rows are sorted, for those that tie may come in any order.
+# tpc BENCHMARK SCALE [WITHOUT_LOOPS]: each query is a case, and says how long it took. Its rows are sorted, for those that tie may come
+# in any order. The queries whose numbers match WITHOUT_LOOPS run with enable_nestloop off.
 tpc() {
-  local folder=$BUILT/$1-$2 file
+  local folder=$BUILT/$1-$2 number loops
   if [ ! -d "$folder" ]; then
     rm -rf "$folder.partial"
     "$FILES/bin/python" "$RECIPES/tpc.py" "$1" "$2" "$folder.partial" && mv "$folder.partial" "$folder"
   fi
   cd "$folder" || return
   check load sql -f load.sql
-  sorted_rows() (set -o pipefail; TIMEFORMAT="$1 took %R s"; time PGOPTIONS='-c statement_timeout=120s' sql -f "$1" | sort)
-  for file in queries/*.sql; do answer "query $(basename "$file" .sql)" sorted_rows "$file"; done
+  sorted_rows() (set -o pipefail; TIMEFORMAT="query $1 took %R s"; time sql -c "set enable_nestloop = $2" -f "queries/$1.sql" | sort)
+  for number in $(basename -s .sql queries/*.sql); do
+    [[ $number =~ ^(${3:-})$ ]] && loops=off || loops=on
+    answer "query $number" sorted_rows "$number" $loops
+  done
 }
