@@ -1,7 +1,7 @@
 /**
  * The life of a server process: open what is behind the socket, listen, say so in one line, stop when told to.
  *
- *     SIGTERM, SIGINT   accept no more, let running statements finish (10 s), close the store, exit 0; a second one exits at once
+ *     SIGTERM, SIGINT   accept no more, let running statements finish (10 s), write the log out, close the store, exit 0; a second one exits at once
  *     SIGHUP            read the configuration, HBA and TLS files again
  */
 import { existsSync, readFileSync } from 'node:fs'
@@ -200,6 +200,9 @@ function handleSignals(configuration: ServerConfiguration, log: Log): (running: 
       process.kill(process.pid, 'SIGKILL')
     }, STOP_MS).unref()
     Promise.all([listener.close(GRACE_MS), visitors.close(GRACE_MS)])
+      .then(() =>
+        topology.flush?.().catch((error: Error) => log.warn(`the next start will replay the log: ${error.message}`)),
+      )
       .then(() => topology.close(0))
       .then(
         () => process.exit(0),

@@ -11,8 +11,9 @@ import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
-import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
+import { type EmbeddedDatabase, openDatabase, prepareForQueries } from '../sql/embedded/database.ts'
 import { registerForeignTables } from '../sql/foreign/foreign.ts'
+import { parserReady } from '../sql/parser/parser.ts'
 import { type Cluster, cutStore } from '../sql/session/nodes/cluster.ts'
 import { isAlone } from '../sql/session/scheduler.ts'
 import { type Layer, SessionSettings } from '../sql/session/settings/settings.ts'
@@ -21,7 +22,7 @@ import { GraphPool } from '../sql/vector/graph/pool.ts'
 import { openGraphs } from '../sql/vector/graphs.ts'
 import type { Graphs } from '../sql/vector/index-graph.ts'
 import { linkersOf } from '../sql/vector/settings.ts'
-import { EngineError } from '../storage/engine/engine.ts'
+import { COLUMN_FAMILIES, EngineError } from '../storage/engine/engine.ts'
 import { exchangeable } from '../storage/engine/exchangeable.ts'
 import { openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
 import { systemClock } from '../storage/keys/clock.ts'
@@ -52,6 +53,8 @@ import { workerThreads } from './threads/workers.ts'
 
 export async function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
   registerForeignTables(connectForeign)
+  // It is warmed while the store opens.
+  await parserReady
   const switchboard = new Switchboard((name) => new SessionSettings(configuration).show(name))
   const steering: Steering = new Steering({
     switchboard,
@@ -259,7 +262,7 @@ async function openSingleNode(
       },
       found: foundOnce,
       isEmpty: () => wasEmpty ?? (founding === undefined && database.isEmpty()),
-      flush: () => (node === undefined ? engine.flush() : Promise.resolve()),
+      flush: () => (node === undefined && !isBehind(engine) ? engine.flush() : Promise.resolve()),
       async close(graceMs) {
         await Promise.allSettled([founding])
         if (node !== undefined) return node.close(graceMs)
@@ -274,6 +277,12 @@ async function openSingleNode(
     throw error
   }
 }
+
+/** RocksDB holds a flush back from 20 on, until compactions have caught up: on a full disk, for ever. */
+const NEW_FILES_MAX = 16
+
+const isBehind = (engine: RocksEngine): boolean =>
+  COLUMN_FAMILIES.some((family) => Number(engine.property(family, 'rocksdb.num-files-at-level0')) >= NEW_FILES_MAX)
 
 /** In a container the process's uid may have no name: then only the superusers that are always there are made. */
 function systemUser(): string {
@@ -318,6 +327,7 @@ function openStore(path: string, config: Config, log: Log, hasTime?: () => boole
       cacheBytes: cacheBytes(config),
       unsafeNoSync,
       hasTime,
+      meanwhile: prepareForQueries,
       onWriting: writingTeller(path, log),
     })
     void limitLog(engine, path, Number(new SessionSettings(config.settings).get('max_wal_size')), log)

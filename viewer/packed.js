@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { compress } from 'lzma1'
-import { writeWhole } from '../server/bin/script-file.js'
+import { writeWhole } from '../server/bin/script-file.cjs'
 
 const LEVEL = 5
 

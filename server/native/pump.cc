@@ -32,6 +32,7 @@
 
 #include "heap_pages.h"
 #include "lingering.h"
+#include "scripts.h"
 #include "sender.h"
 #include "submission.h"
 #include "text.h"
@@ -507,6 +508,7 @@ napi_value Init(napi_env env, napi_value exports) {
   napi_create_uint32(env, kControlWords, &words);
   napi_set_named_property(env, exports, "controlWords", words);
   AddTexts(env, exports);
+  AddScripts(env, exports);
   return exports;
 }
 

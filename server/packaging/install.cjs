@@ -6,6 +6,7 @@
  *       that its addons fit
  *     the package, anywhere else      compiles the sources that it carries, once
  *
+ * The package is then run once (first-run.js), which halves later starts.
  * Nothing of the first two needs this script to run: the package also works after `npm install --ignore-scripts`.
  */
 'use strict'
@@ -19,6 +20,7 @@ const ADDONS = [
   { folder: 'storage/engine/native', name: 'engine' },
   { folder: 'server/native', name: 'pump' },
 ]
+const FIRST_RUN_MS_MAX = 120_000
 
 /** In a process of its own: what does not fit this machine may end it. */
 function loads(file) {
@@ -47,9 +49,24 @@ function compileSources() {
   }
 }
 
-const machine = `${process.platform}-${process.arch}`
-if (fs.existsSync(path.join(ROOT, 'storage/engine/native/build.cjs'))) compile(ROOT)
-else if (!ADDONS.every(({ folder, name }) => loads(path.join(ROOT, folder, 'prebuilt', machine, `${name}.node`)))) {
-  console.log(`alopex: no compiled addon fits this machine (${machine}): compiling, which takes some minutes`)
-  compileSources()
+/** Without the user's ALOPEX_ variables: they are meant for the real server. */
+function runOnce(what) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'alopex-'))
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('ALOPEX_')))
+  const args = [path.join(__dirname, 'first-run.js'), what, folder]
+  const { status, stderr } = spawnSync(process.execPath, args, { env, timeout: FIRST_RUN_MS_MAX, killSignal: 'SIGKILL' })
+  fs.rmSync(folder, { recursive: true, force: true })
+  if (status !== 0) console.log(`alopex: the ${what} could not be run once, so its first start will be slower\n${stderr}`)
 }
+
+function preparePackage() {
+  const machine = `${process.platform}-${process.arch}`
+  if (!ADDONS.every(({ folder, name }) => loads(path.join(ROOT, folder, 'prebuilt', machine, `${name}.node`)))) {
+    console.log(`alopex: no compiled addon fits this machine (${machine}): compiling, which takes some minutes`)
+    compileSources()
+  }
+  for (const what of ['server', 'library']) runOnce(what)
+}
+
+if (fs.existsSync(path.join(ROOT, 'storage/engine/native/build.cjs'))) compile(ROOT)
+else preparePackage()

@@ -12,11 +12,10 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { readFile, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { writeWhole } from '../bin/script-file.js'
+import { CACHE, checkoutScript, noteJoined, ROOT, stampOf, writeWhole } from '../bin/script-file.cjs'
 
-const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
 const SOURCES = ['server', 'sql', 'storage', 'replication', 'cluster-cli']
-const CACHE = join(ROOT, 'node_modules', '.cache', 'alopex')
+const NO_SOURCES = /\/native\/build$|^server\/built$/
 /** Scripts that are kept: of this and of the last changes. */
 const KEPT = 16
 /** Packages that have files of their own to find: the package depends on them. */
@@ -33,36 +32,52 @@ export const LATE = new Map([
 
 /** The script of a checkout, joined when a source has changed. */
 export async function joinedForCheckout(entry, maps) {
-  const file = join(CACHE, `${entry.replaceAll(/[/.]/g, '-')}-${signature(maps)}.cjs`)
+  const paths = sourcePaths()
+  const stamped = stampOf([...paths, join(ROOT, 'node_modules/esbuild/package.json')])
+  const file = checkoutScript(entry, signature(paths, maps))
   if (!existsSync(file)) {
     const { text } = await joined(entry, { root: JSON.stringify(ROOT), maps, isCheckout: true })
     await writeWhole(file, text)
     await tidy()
   }
+  if (!maps) await noteJoined(entry, file, stamped).catch(unlessReadOnly)
   return file
 }
 
-/** Changes when a source does: names, sizes and times of all of them, the packages' versions, and where they lie. */
-function signature(maps) {
-  const hash = createHash('sha256').update(`${ROOT} ${process.version} ${maps}`)
-  const add = (name) => {
-    const { size, mtimeMs } = statSync(`${ROOT}/${name}`)
-    hash.update(`${name} ${size} ${mtimeMs}\n`)
-  }
-  const walk = (folder) => {
-    for (const entry of readdirSync(join(ROOT, folder), { withFileTypes: true })) {
+function unlessReadOnly(error) {
+  if (!['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT'].includes(error.code)) throw error
+}
+
+/** With the file that names the packages' versions. */
+function sourcePaths() {
+  const walk = (folder) =>
+    readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
       const name = `${folder}/${entry.name}`
-      if (entry.isDirectory() && !name.endsWith('/native/build')) walk(name)
-      else if (/\.[jt]s$/.test(name)) add(name)
-    }
+      if (entry.isDirectory()) return NO_SOURCES.test(name) ? [] : walk(name)
+      return /\.[jt]s$/.test(name) ? `${ROOT}/${name}` : []
+    })
+  return [...SOURCES.flatMap(walk), join(ROOT, 'package-lock.json')]
+}
+
+/** Changes when a source does: paths, sizes and times of all of them. */
+function signature(paths, maps) {
+  const hash = createHash('sha256').update(`${process.version} ${maps}`)
+  for (const path of paths) {
+    const { size, mtimeMs } = statSync(path)
+    hash.update(`${path} ${size} ${mtimeMs}\n`)
   }
-  SOURCES.forEach(walk)
-  add('package-lock.json')
   return hash.digest('hex').slice(0, 16)
 }
 
+/** Node's globals are behind getters, which would be called at each use. */
+const STRICT = "'use strict'\nconst { Buffer, performance, process } = globalThis"
+/** Required, a wrapped script runs. As a script its value is the function, so that bin/kept-code.cjs has nothing to add to the text. */
+const OPENING = `((run) => typeof arguments === 'object' ? run(module, exports, require, __dirname) : run)((function (module, exports, require, __dirname) {
+${STRICT}`
+const CLOSING = '}))'
+
 /** The script's text, and the files it is made of. `root` is a JavaScript expression for the folder that holds `server/`. */
-export async function joined(entry, { root, maps = false, isCheckout = false, isLibrary = false }) {
+export async function joined(entry, { root, maps = false, isCheckout = false, isLibrary = false, isWrapped = !isLibrary && entry.endsWith('.ts') }) {
   const { build, stop } = await import('esbuild')
   const isOurs = entry.endsWith('.ts')
   const { outputFiles, metafile } = await build({
@@ -80,16 +95,16 @@ export async function joined(entry, { root, maps = false, isCheckout = false, is
     lineLimit: 200,
     external: APART,
     banner: {
-      // Node's globals are behind getters, which would be called at each use.
-      js: `${isOurs ? "'use strict'\nconst { Buffer, performance, process } = globalThis" : ''}
+      js: `${isWrapped ? OPENING : isOurs ? STRICT : ''}
 const alopexRoot = require('node:url').pathToFileURL(require('node:path').join(${root}, '/'))
 const alopexUrl = (file) => new URL(file, alopexRoot).href
 const alopexPath = require('node:url').fileURLToPath`,
     },
+    footer: { js: isWrapped ? CLOSING : '' },
     // Maps cost 13 MB resident: stack traces name functions and the joined file's lines unless they are asked for.
     sourcemap: maps && 'inline',
     sourcesContent: false,
-    plugins: [ownPlaces, latePackages(isCheckout, isLibrary), ...(isLibrary ? [oneEngine] : [])],
+    plugins: [ownPlaces, lateSaslprep, grammarScript, latePackages(isCheckout, isLibrary), ...(isLibrary ? [oneEngine] : [])],
     logLevel: 'error',
   })
   await stop()
@@ -107,6 +122,18 @@ const latePackages = (isCheckout, isLibrary) => ({
   },
 })
 
+/** It unpacks its tables when it is loaded, which takes 7 ms: that waits for the first password. */
+const lateSaslprep = {
+  name: 'late saslprep',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^@mongodb-js\/saslprep$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'late' }))
+    onLoad({ filter: /./, namespace: 'late' }, ({ path }) => ({
+      contents: `export default (...given) => require('${path}')(...given)`,
+      resolveDir: ROOT,
+    }))
+  },
+}
+
 const ownPlaces = {
   name: 'own places',
   setup({ onLoad }) {
@@ -118,6 +145,14 @@ const ownPlaces = {
         .replaceAll('import.meta.dirname', `alopexPath(${place(dirname(path))})`)
       return { loader: 'ts', contents }
     })
+  },
+}
+
+/** The script of the parser's WebAssembly is joined too, so that V8's code for it is kept. */
+const grammarScript = {
+  name: "the grammar's script",
+  setup({ onResolve }) {
+    onResolve({ filter: /^libpg-query\/wasm\/libpg-query\.js$/ }, ({ path }) => ({ path: fileURLToPath(import.meta.resolve(path)) }))
   },
 }
 

@@ -15,25 +15,40 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSy
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { builtScript, writeWhole } from '../bin/script-file.js'
+import { builtScript, writeWhole } from '../bin/script-file.cjs'
 import { ADDONS, dropOutdated, layOutSources, putPrebuilt, ROOT, rocksdbFolder } from './addon-sources.js'
 import { describe } from './describe.js'
 import { joined, LATE } from './join.js'
 
 const BUILT = join(ROOT, 'server', 'built')
 const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'server/cluster/far/thread.ts', 'cluster-cli/alopex-cli.ts', 'cluster-cli/alopex-cluster.ts']
+const ENGINE = 'server/library/alopex.ts'
 /** The package's doors. CommonJS: `import` takes it too, names and all. */
-const LIBRARIES = ['server/library/alopex.ts', 'replication/replication.ts', 'server/sync/sync.ts']
+const LIBRARIES = [ENGINE, 'replication/replication.ts', 'server/sync/sync.ts']
 
 async function joinLibraries() {
   const files = new Set()
   for (const entry of LIBRARIES) {
-    const library = await joined(entry, { root: "require('node:path').join(__dirname, '..', '..')", isLibrary: true })
-    await writeWhole(join(BUILT, `${basename(entry, '.ts')}.cjs`), library.text)
+    const isWrapped = entry === ENGINE
+    const library = await joined(entry, { root: "require('node:path').join(__dirname, '..', '..')", isLibrary: true, isWrapped })
+    if (isWrapped) await writeScript(entry, library.text)
+    await writeWhole(join(BUILT, `${basename(entry, '.ts')}.cjs`), isWrapped ? doorTo(entry, library.text) : library.text)
     for (const file of library.files) files.add(file)
   }
   await describe(LIBRARIES, join(BUILT, 'types'))
   return files
+}
+
+async function writeScript(entry, text) {
+  await writeWhole(builtScript(entry), text)
+  rmSync(`${builtScript(entry)}.code`, { force: true })
+}
+
+/** Runs a large library with V8's kept code. `import` finds the names in the line that esbuild has written for it. */
+function doorTo(entry, text) {
+  const [names] = /0&&\s*\(\s*module\.\s*exports=\s*\{[^}]*\}\)/.exec(Buffer.from(text).toString('latin1'))
+  const script = `require('node:path').join(__dirname, '${basename(builtScript(entry))}')`
+  return `'use strict'\nmodule.exports = require('../bin/kept-code.cjs').runLibrary(${script}, require);\n${names}\n`
 }
 
 /** The packages' folders behind the joined files, in their order. */
@@ -43,8 +58,7 @@ const packagesOf = (files) =>
 async function joinPrograms(files) {
   for (const entry of PROGRAMS) {
     const program = await joined(entry, { root: "require('node:path').dirname(require.resolve('./package.json'))" })
-    await writeWhole(builtScript(entry), program.text)
-    rmSync(`${builtScript(entry)}.code`, { force: true })
+    await writeScript(entry, program.text)
     for (const file of program.files) files.add(file)
   }
   for (const [name, script] of LATE) {

@@ -16,6 +16,7 @@ import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
 import { FIRST_USER_OID, NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
+import { readCommonObjects } from '../catalog/builtin/builtin.ts'
 import type { DatabaseRow, RoleRow } from '../catalog/catalog.ts'
 import { installCatalogFunctions } from '../catalog/functions/functions.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store/store.ts'
@@ -24,7 +25,7 @@ import { Counters } from '../executor/counters.ts'
 import { type ThreadOptions, Threads } from '../executor/exchange/threads.ts'
 import { spillTo } from '../executor/memory/spill.ts'
 import { registerTableOperators } from '../executor/modify/modify.ts'
-import { parserReady } from '../parser/parser.ts'
+import { parserReady, warmGrammar } from '../parser/parser.ts'
 import { registerDo } from '../routines/do.ts'
 import { runProcedure } from '../routines/procedures.ts'
 import { callEventTrigger, callFunction, callTrigger, runFunction } from '../routines/routines.ts'
@@ -132,6 +133,13 @@ function register(): void {
   install(XML_QUERY_FUNCTIONS)
   registerCopy()
   registerDdl()
+}
+
+/** What the first query would wait for, and what needs no store: V8 compiles the grammar, and PostgreSQL's own objects are read. */
+export function prepareForQueries(): void {
+  register()
+  warmGrammar()
+  readCommonObjects()
 }
 
 const FIRST_PID = 1000

@@ -41,6 +41,11 @@ function replace(): Promise<void> {
   return replacement
 }
 
+/** V8 compiles each function of the grammar when it is first called: 20 ms for those of any query. */
+export function warmGrammar(): void {
+  if (current !== undefined) readTree(current, "select a, 'b' from c where d = 1")
+}
+
 /** Splits and parses a query string; an empty list for an empty string. A promise only after an instance was lost. */
 export function parse(sql: string): ParsedStatement[] | Promise<ParsedStatement[]> {
   if (current === undefined) return replace().then(() => parse(sql))

@@ -215,6 +215,8 @@ export interface EngineOptions {
   readonly onWriting?: (stopped: EngineError | undefined) => void
   /** Whether this thread would only wait for the write that it has asked for: then it may wait in the fsync itself. */
   readonly hasTime?: (() => boolean) | undefined
+  /** Work for this thread while another one opens the store, which mostly waits for the disk. */
+  readonly meanwhile?: (() => void) | undefined
   /** Block cache, bytes. Default 128 MiB. */
   readonly cacheBytes?: number
   /** Memtable size before a flush, bytes. Default 64 MiB. */

@@ -141,6 +141,7 @@ interface NativeModule {
     writeBufferBytes: number,
     noSync: boolean,
     onDone: (batches: number, error: NativeError | undefined, refusals: number) => void,
+    meanwhile: (() => void) | undefined,
   ): NativeEngine
 }
 
@@ -252,6 +253,7 @@ class Rocks implements RocksEngine {
         options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
         options.unsafeNoSync ?? false,
         (batches, error, refusals) => this.#onDone(batches, error, refusals),
+        options.meanwhile,
       )
     } catch (error) {
       throw engineError(error, options.path)

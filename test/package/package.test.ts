@@ -83,6 +83,31 @@ test('it carries every source that its addons are compiled from', () => {
   expect(sources.filter((name) => !carried.has(`./${name}`))).toEqual([])
 })
 
+test("the installation keeps V8's code, and later runs find that it fits", () => {
+  expect(packed.files.filter(({ path }) => path.endsWith('.code'))).toEqual([])
+  const check = `const { runScript } = require('./server/bin/kept-code.cjs')
+for (const name of ['server-main-ts', 'server-library-alopex-ts'])
+  runScript(require.resolve('./server/built/' + name + '.cjs'), require, () => console.log(name, 'has no code'))
+console.log('ran')`
+  expect(execFileSync(process.execPath, ['-e', check], { cwd: installed, encoding: 'utf8' })).toBe('ran\n')
+})
+
+test("in a world of its own, as jest makes one, the library's values belong to that world", () => {
+  const program = `const { readFileSync } = require('node:fs'), { createRequire } = require('node:module'), { dirname } = require('node:path')
+const vm = require('node:vm')
+const world = vm.createContext(), own = vm.runInContext('globalThis.global = globalThis', world)
+for (const name of Object.getOwnPropertyNames(globalThis)) if (!(name in own)) world[name] = globalThis[name]
+function load(file) {
+  const real = createRequire(file), module = { exports: {} }
+  const inside = Object.assign((name) => (name.endsWith('.cjs') ? load(real.resolve(name)) : real(name)), { resolve: real.resolve })
+  const run = vm.compileFunction(readFileSync(file, 'utf8'), ['module', 'exports', 'require', '__dirname'], { parsingContext: world })
+  run(module, module.exports, inside, dirname(file))
+  return module.exports
+}
+console.log(load(require.resolve('alopex')).Database instanceof vm.runInContext('Function', world))`
+  expect(execFileSync(process.execPath, ['-e', program], { cwd: home, encoding: 'utf8' })).toBe('true\n')
+})
+
 test('each command answers', () => {
   for (const command of ['alopex-server', 'alopex-cli', 'alopex-cluster']) {
     const said = execFileSync(join(home, 'node_modules/.bin', command), ['--help'], { encoding: 'utf8' })

@@ -388,9 +388,11 @@ const BTREE = oid(403)
 const btreeMembers = lazy(() => {
   const table = dataTable('pg_amop')
   const out: FamilyOperator[] = []
+  const method = columnOf(table, 'amopmethod')
   for (const line of table.lines) {
+    if (Number(nthField(line, method)) !== BTREE) continue
     const r = reader(table, line)
-    if (r.number('amopmethod') !== BTREE || r.text('amoppurpose') !== 's') continue
+    if (r.text('amoppurpose') !== 's') continue
     out.push({
       family: oid(r.number('amopfamily')),
       left: oid(r.number('amoplefttype')),
@@ -572,3 +574,14 @@ const descriptions = lazy(() => {
 })
 export const description = (classOid: Oid, object: Oid, sub: number): string | undefined =>
   descriptions().get(`${classOid} ${object} ${sub}`)
+
+const INT4_EQUAL = oid(96)
+/** Makes the indexes that nearly every query asks. */
+export function readCommonObjects(): void {
+  const { left, name } = operators.byOid(INT4_EQUAL)!
+  operators.byName(name)
+  types.byOid(left)
+  relations.byName('')
+  opclasses.byOid(oid(0))
+  btreeMember(INT4_EQUAL)
+}

@@ -11,8 +11,11 @@ const ASCII_END = 128
 
 /** A property of Unicode as a set; answers for ASCII, which are asked for most, are kept. */
 function property(members: RegExp): CharacterSet {
-  const ascii = Array.from({ length: ASCII_END }, (_, point) => members.test(String.fromCharCode(point)))
-  return (point) => (point < ASCII_END ? ascii[point]! : members.test(String.fromCodePoint(point)))
+  const ascii = new Array<boolean | undefined>(ASCII_END).fill(undefined)
+  return (point) =>
+    point < ASCII_END
+      ? (ascii[point] ??= members.test(String.fromCharCode(point)))
+      : members.test(String.fromCodePoint(point))
 }
 
 const isDigit: CharacterSet = (point) => point >= 48 && point <= 57

@@ -22,6 +22,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "ahead.h"
@@ -717,6 +718,18 @@ constexpr Function kFunctions[] = {
 };
 
 // open(path, cacheBytes, writeBufferBytes, noSync, onDone)
+// The store is opened by another thread while this one calls `meanwhile`. What that throws stays pending.
+Status OpenBeside(napi_env env, napi_value meanwhile, const OpenOptions& options, std::shared_ptr<Store>* store) {
+  Status status;
+  std::thread opener([&] { status = Store::Open(options, store); });
+  napi_value nobody;
+  napi_get_undefined(env, &nobody);
+  napi_call_function(env, nobody, meanwhile, 0, nullptr, nullptr);
+  opener.join();
+  return status;
+}
+
+// open(path, cacheBytes, writeBufferBytes, noSync, onDone, meanwhile?)
 napi_value Open(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   OpenOptions options;
@@ -725,7 +738,12 @@ napi_value Open(napi_env env, napi_callback_info info) {
   options.write_buffer_bytes = static_cast<size_t>(in.Double(2));
   options.no_sync = in.Flag(3);
   std::shared_ptr<Store> store;
-  const Status status = Store::Open(options, &store);
+  napi_valuetype last = napi_undefined;
+  napi_typeof(env, in.values[5], &last);
+  const Status status = last == napi_function ? OpenBeside(env, in.values[5], options, &store) : Store::Open(options, &store);
+  bool has_thrown = false;
+  napi_is_exception_pending(env, &has_thrown);
+  if (has_thrown) return nullptr;
   if (!status.ok()) return Throw(env, status);
 
   auto* h = new Handle;

@@ -48,6 +48,8 @@ constexpr uint64_t kRewrittenBuffersMax = 16;          // write buffers' worth o
 constexpr uint32_t kRewritersMax = 4;                  // threads for that, each with whole files of the last level
 constexpr uint64_t kDiscardedMin = uint64_t{1} << 20;  // of a span that nobody reads: for less no file is written anew
 constexpr uint64_t kManyFiles = 65536;                 // a process that may open so many keeps all data files open
+constexpr size_t kFilesOfOpener = 32;                  // for each so many, one more thread opens files at the start
+constexpr size_t kOpenersMax = 16;
 
 // Large buffers (a transaction's writes, memtables) come from the system and go back to it at once. Left alone, glibc
 // raises the size from which it does so with the first that is freed, and a load leaves its memory in the heap for good.
@@ -136,6 +138,13 @@ int OpenFilesMax() {
   return std::max<int>(limit.rlim_cur / 2, 24);
 }
 
+// RocksDB starts that many threads anew for each family, twice, however few files there are to open.
+int OpenersFor(const std::string& folder) {
+  std::vector<std::string> files;
+  rocksdb::Env::Default()->GetChildren(folder, &files).PermitUncheckedError();  // a new store has none
+  return std::min<size_t>(1 + files.size() / kFilesOfOpener, kOpenersMax);
+}
+
 rocksdb::ColumnFamilyOptions FamilyOptions(const OpenOptions& options, const std::shared_ptr<rocksdb::Cache>& cache,
                                            uint32_t id) {
   rocksdb::ColumnFamilyOptions family;
@@ -220,6 +229,7 @@ Status Store::OpenDatabase() {
   db.paranoid_checks = true;
   db.max_background_jobs = 2;
   db.max_open_files = OpenFilesMax();
+  db.max_file_opening_threads = OpenersFor(options_.path);
   db.max_total_wal_size = kLogBytesMax;
   // Nor does the listener let RocksDB go on by itself after an error: Resume does, and a store that is closed meanwhile
   // would wait for RocksDB for ever.

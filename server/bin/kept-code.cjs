@@ -1,0 +1,77 @@
+/**
+ * Runs a joined script (../packaging/join.js) with the code that V8 made of it in an earlier process, which halves a start.
+ *
+ *     <script>        ASCII; its value is a function of (module, exports, require, __dirname)
+ *     <script>.code   V8's code | CRC-32 u32: of the functions that had run when it was kept
+ *
+ * Where nothing can be written (a service's user, a read-only image) each start compiles, unless the installation has kept the code.
+ */
+'use strict'
+const { closeSync, existsSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs')
+const { dirname } = require('node:path')
+const { Script, runInThisContext } = require('node:vm')
+const { crc32 } = require('node:zlib')
+const { addon } = require('./addon.cjs')
+
+/** What a program needs has run by then. */
+const SETTLED_MS = 10_000
+const UNWRITABLE = ['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT', 'ENOENT', 'EMFILE', 'ENFILE']
+
+/** Gives the script's exports. Where it has no code yet, `onCompiled` is given the function that keeps it, before the script runs. */
+function runScript(file, ownRequire, onCompiled) {
+  const { script, hasCode } = compile(file)
+  // A thread keeps none: V8's flags, which the code depends on, are the whole process's.
+  if (!hasCode && require('node:worker_threads').isMainThread) onCompiled(() => keep(script, `${file}.code`))
+  const own = { exports: {} }
+  script.runInThisContext()(own, own.exports, ownRequire, dirname(file))
+  return own.exports
+}
+
+/** A program that uses the library may be over in a moment, and V8's flags are its own. */
+function runLibrary(file, ownRequire) {
+  // A test runner that gives modules a world of their own: its dates and arrays must be the library's.
+  if (runInThisContext('Object') !== Object) return ownRequire(file)
+  return runScript(file, ownRequire, (keepCode) => {
+    process.once('exit', keepCode)
+    setTimeout(() => {
+      process.off('exit', keepCode)
+      keepCode()
+    }, SETTLED_MS).unref()
+  })
+}
+
+function compile(file) {
+  const cachedData = intact(`${file}.code`)
+  const script = new Script(addon.mappedText?.(file) ?? readFileSync(file, 'latin1'), { filename: file, cachedData })
+  return { script, hasCode: cachedData !== undefined && !script.cachedDataRejected }
+}
+
+/** V8's code, unless it is missing or damaged: V8 would believe it. */
+function intact(file) {
+  if (!existsSync(file)) return undefined
+  const bytes = readFileSync(file)
+  const end = bytes.length - 4
+  return end > 0 && crc32(bytes.subarray(0, end)) === bytes.readUInt32LE(end) ? bytes.subarray(0, end) : undefined
+}
+
+/** Some tens of milliseconds of this thread, once. Whole or not at all: several programs may start at once. */
+function keep(script, file) {
+  const own = `${file}.${process.pid}`
+  try {
+    const descriptor = openSync(own, 'w')
+    try {
+      const code = script.createCachedData()
+      const sum = Buffer.alloc(4)
+      sum.writeUInt32LE(crc32(code))
+      for (const part of [code, sum]) writeFileSync(descriptor, part)
+      renameSync(own, file)
+    } finally {
+      closeSync(descriptor)
+      rmSync(own, { force: true })
+    }
+  } catch (error) {
+    if (!UNWRITABLE.includes(error.code)) process.emitWarning(`V8's code could not be kept: ${error.message}`)
+  }
+}
+
+module.exports = { runLibrary, runScript, SETTLED_MS }
