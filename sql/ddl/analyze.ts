@@ -10,6 +10,7 @@ import { layoutOf, rowReader } from '../access/row.ts'
 import type { ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import { membersOf } from '../catalog/partitions/partitions.ts'
 import { BATCH_ROWS, type Pause, SLICE_OVER } from '../executor/operator.ts'
+import { orderOfIntegers } from '../executor/sort/radix.ts'
 import { sliceOver } from '../session/scheduler.ts'
 import { createByteWriter } from '../types/bytes.ts'
 import { passNode, withInterludes } from '../types/deadline.ts'
@@ -90,7 +91,9 @@ function* readSample(
     if (sliceOver()) yield SLICE_OVER
   }
 
-  return { sample: kept.sort((a, b) => a.at - b.at).map(({ row }) => row), count }
+  const places = Float64Array.from(kept.map(({ at }) => at))
+  const order = yield* orderOfIntegers(places, 0, count, { sliceOver })
+  return { sample: Array.from(order, (i) => kept[i]!.row), count }
 }
 
 /** The table's pages, or those of its partitions, each with what reads these columns of its rows. */

@@ -8,6 +8,7 @@
  * Expressions carry only what was stated (`collation` of a column, a COLLATE); the rest is found here when it is asked for.
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { passNode } from '../types/deadline.ts'
 import { OID } from '../types/oids.ts'
 import type { Expression } from './expression.ts'
 
@@ -57,7 +58,10 @@ function both(a: Found | undefined, b: Found | undefined): Found | undefined {
   return { ...a, strength: a.strength === IMPLIED ? DISPUTED : a.strength, rival: b }
 }
 const ofAll = (list: readonly Expression[]): Found | undefined =>
-  list.reduce((found: Found | undefined, each) => both(found, find(each)), undefined)
+  list.reduce((found: Found | undefined, each) => {
+    passNode()
+    return both(found, find(each))
+  }, undefined)
 
 /** Long chains ask for the same parts again and again. */
 const known = new WeakMap<Expression, { readonly found: Found | undefined }>()

@@ -9,6 +9,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
 import { ExpressionList } from '../plan/walk.ts'
+import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
 import { Numeric, type Value } from '../types/value.ts'
 import { relationsIn } from './conditions.ts'
@@ -232,6 +233,7 @@ export function createEstimator(
     Math.min(1, ownSelectivity(e, relations) / (discounts.get(e) ?? 1))
 
   const ownSelectivity = (e: Expression, relations: readonly Relation[]): number => {
+    passNode()
     switch (e.kind) {
       case 'const':
         return e.value === true ? 1 : 0

@@ -7,7 +7,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { tagOf } from '../../parser/parser.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression, SqlValueOp } from '../../plan/expression.ts'
-import { passNode } from '../../types/deadline.ts'
+import { mapMany, passNode } from '../../types/deadline.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { containers } from '../containers.ts'
@@ -433,7 +433,7 @@ function bindIn(b: BindContext, scope: Scope, node: A_Expr, op: OperatorName): E
     const type = selectCommonType(b, [left.type, ...plain.map((e) => e.type)], undefined)
     const array = type === 0 || type === OID.record ? oid(0) : arrayTypeOf(b, type)
     if (array !== 0 && plain.every((e) => e.type === OID.unknown || canCoerce(b, [e.type], [type], 'implicit'))) {
-      const elements = plain.map((e) => coerceToCommon(b, e, type, 'IN'))
+      const elements = mapMany(plain, (e) => coerceToCommon(b, e, type, 'IN'))
       tests.push(
         bindAnyArray(
           b,

@@ -4,6 +4,7 @@
  */
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild } from '../../plan/walk.ts'
+import { passNode } from '../../types/deadline.ts'
 import { type BindContext, errorAt, ownPlace, placeOf } from '../context.ts'
 import type { Clause, Scope } from '../scope.ts'
 
@@ -115,6 +116,7 @@ interface Found {
 /** Walks an aggregate's arguments, subqueries too, for the nearest levels of columns and of aggregates. */
 function findLevels(b: BindContext, node: unknown, depth: number, found: Found): void {
   if (typeof node !== 'object' || node === null) return
+  passNode()
   if (Array.isArray(node)) {
     for (const each of node) findLevels(b, each, depth, found)
     return

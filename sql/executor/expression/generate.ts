@@ -79,6 +79,16 @@ export function bindDomain(rules: DomainRules, env: ExpressionEnv, x: Execution)
   return (value) => obey(rules, value, x, (i) => bound[i]!([value]))
 }
 
+/** From so many characters on, reading a source takes V8 milliseconds. */
+const LONG_SOURCE = 20_000
+const ARROW = /^(\([\w, ]*\)) => (?=\{)/
+
+/** V8 reads a function once for each one around it, but for `function` in parentheses, which it compiles at once. */
+function ofExecution(setup: string, source: string): string {
+  if (source.length < LONG_SOURCE) return `(x) => { ${setup}\nreturn ${source} }`
+  return `(function (x) { ${setup}\nreturn (${source.replace(ARROW, 'function $1 ')}) })`
+}
+
 export class CodeWriter {
   /** Statements of one row. */
   lines: string[] = []
@@ -259,7 +269,7 @@ export class CodeWriter {
 
   /** `function (names) { return (x) => { setup; return <source> } }`, called with the bindings. */
   build<F>(source: string): (x: Execution) => F {
-    const factory = new Function(...this.names, `'use strict'; return (x) => { ${this.setup}\nreturn ${source} }`)
+    const factory = new Function(...this.names, `'use strict'; return ${ofExecution(this.setup, source)}`)
     return factory(...this.values) as (x: Execution) => F
   }
 

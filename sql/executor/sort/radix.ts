@@ -87,9 +87,10 @@ function* radixSort(words: Words, bits: number, x: Slices): Stretches<Uint32Arra
   let to: Uint32Array = new Uint32Array(from.length)
   for (const bit of DIGITS) {
     if (bit >= bits) break
-    if (sortByDigit(words, bit >>> 5, bit & 31, from, to)) [from, to] = [to, from]
     if (x.sliceOver()) yield SLICE_OVER
+    if (sortByDigit(words, bit >>> 5, bit & 31, from, to)) [from, to] = [to, from]
   }
+  if (x.sliceOver()) yield SLICE_OVER
   return from
 }
 

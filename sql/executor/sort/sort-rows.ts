@@ -42,8 +42,7 @@ export function* sortRows(
   const [first] = columns
   if (first === undefined) return rows
   if (rows.length < RADIX_MIN) return rows.sort(order)
-  const numeric =
-    NUMERIC.has(first.type) || (first.type === OID.numeric && rows.every((row) => isShort(row[first.column]!)))
+  const numeric = NUMERIC.has(first.type) || (first.type === OID.numeric && (yield* areShort(rows, first.column, x)))
   const byBytes = TEXTUAL.has(first.type) && hasKeyOrder(catalog, first.type, first.collation)
   if (!numeric && !byBytes) return yield* mergeSort(rows, order, x)
   const packed = new PackedKeys(rows)
@@ -56,9 +55,10 @@ export function* sortRows(
   }
   const present: MutableRow[] = []
   const absent: MutableRow[] = []
-  for (const row of rows) (row[first.column] === null ? absent : present).push(row)
-  if (x.sliceOver()) yield SLICE_OVER
-  const { doubles, exact } = numeric ? numberKeys(present, first) : textKeys(present, first.column)
+  yield* inStretches(rows.length, x, (from, to) => {
+    for (let i = from; i < to; i++) (rows[i]![first.column] === null ? absent : present).push(rows[i]!)
+  })
+  const { doubles, exact } = yield* numeric ? numberKeys(present, first, x) : textKeys(present, first.column, x)
   if (x.sliceOver()) yield SLICE_OVER
   const ids = yield* orderOfDoubles(doubles, first.descending, x)
   const sorted = inOrder(present, ids)
@@ -68,6 +68,14 @@ export function* sortRows(
   if (absent.length === 0) return sorted
   const nulls = yield* sortRows(absent, rest, rowOrder(catalog, rest), catalog, x)
   return first.nullsFirst ? nulls.concat(sorted) : sorted.concat(nulls)
+}
+
+/** A pass over many rows waits for memory at each of them: a millisecond for a few thousand. */
+function* inStretches(count: number, x: Slices, pass: (from: number, to: number) => void): Stretches<void> {
+  for (let from = 0; from < count; from += STRETCH_ROWS) {
+    if (from > 0 && x.sliceOver()) yield SLICE_OVER
+    pass(from, Math.min(from + STRETCH_ROWS, count))
+  }
 }
 
 function inOrder(rows: readonly MutableRow[], ids: Uint32Array): MutableRow[] {
@@ -163,13 +171,21 @@ const isShort = (value: Value): boolean =>
   value === null ||
   (!Number.isNaN(quickDouble(value as Numeric)) && Math.abs((value as Numeric).units as number) < 1e15)
 
-function numberKeys(rows: readonly MutableRow[], first: ColumnOrder): RadixKeys {
+function* areShort(rows: readonly MutableRow[], column: number, x: Slices): Stretches<boolean> {
+  let are = true
+  yield* inStretches(rows.length, x, (from, to) => {
+    for (let i = from; i < to && are; i++) are = isShort(rows[i]![column]!)
+  })
+  return are
+}
+
+function* numberKeys(rows: readonly MutableRow[], first: ColumnOrder, x: Slices): Stretches<RadixKeys> {
   const doubles = new Float64Array(rows.length)
-  if (first.type === OID.numeric) {
-    for (let i = 0; i < rows.length; i++) doubles[i] = quickDouble(rows[i]![first.column] as Numeric)
-    return { doubles, exact: true }
-  }
-  for (let i = 0; i < rows.length; i++) doubles[i] = Number(rows[i]![first.column]) + 0
+  const { column, type } = first
+  yield* inStretches(rows.length, x, (from, to) => {
+    if (type === OID.numeric) for (let i = from; i < to; i++) doubles[i] = quickDouble(rows[i]![column] as Numeric)
+    else for (let i = from; i < to; i++) doubles[i] = Number(rows[i]![column]) + 0
+  })
   return { doubles, exact: !wide(rows, first) }
 }
 
@@ -178,27 +194,32 @@ const ASCII_CHARACTERS = 7
 const UNITS = 3
 
 /** What follows the beginning that all strings share. */
-function textKeys(rows: readonly MutableRow[], column: number): RadixKeys {
+function* textKeys(rows: readonly MutableRow[], column: number, x: Slices): Stretches<RadixKeys> {
   const textAt = (i: number) => rows[i]![column] as string
-  let shared = rows.length === 0 ? 0 : textAt(0).length
-  for (let i = 1; i < rows.length && shared > 0; i++) {
-    const before = textAt(i - 1)
-    const here = textAt(i)
-    let same = 0
-    while (same < shared && here.charCodeAt(same) === before.charCodeAt(same)) same++
-    shared = same
-  }
+  const first = rows.length === 0 ? '' : textAt(0)
+  let shared = first.length
+  yield* inStretches(rows.length, x, (from, to) => {
+    for (let i = from; i < to && shared > 0; i++) {
+      const here = textAt(i)
+      let same = 0
+      while (same < shared && here.charCodeAt(same) === first.charCodeAt(same)) same++
+      shared = same
+    }
+  })
   let ascii = true
   let longest = 0
-  for (let i = 0; i < rows.length; i++) {
-    const s = textAt(i)
-    if (s.length > longest) longest = s.length
-    for (let at = shared; at < s.length && at < shared + ASCII_CHARACTERS; at++)
-      if (s.charCodeAt(at) > 127) ascii = false
-  }
+  yield* inStretches(rows.length, x, (from, to) => {
+    for (let i = from; i < to; i++) {
+      const s = textAt(i)
+      if (s.length > longest) longest = s.length
+      const end = Math.min(s.length, shared + ASCII_CHARACTERS)
+      for (let at = shared; at < end; at++) if (s.charCodeAt(at) > 127) ascii = false
+    }
+  })
   const doubles = new Float64Array(rows.length)
-  for (let i = 0; i < rows.length; i++)
-    doubles[i] = ascii ? asciiPrefix(textAt(i), shared) : unitPrefix(textAt(i), shared)
+  yield* inStretches(rows.length, x, (from, to) => {
+    for (let i = from; i < to; i++) doubles[i] = ascii ? asciiPrefix(textAt(i), shared) : unitPrefix(textAt(i), shared)
+  })
   return { doubles, exact: longest <= shared + (ascii ? ASCII_CHARACTERS : UNITS) }
 }
 
@@ -220,7 +241,7 @@ function unitPrefix(s: string, from: number): number {
   return prefix
 }
 
-/** Rows that are sorted by comparisons in one stretch. */
+/** Rows that are looked at, or sorted by comparisons, in one stretch. */
 const STRETCH_ROWS = 4096
 
 /** By comparisons: stretches are sorted, then merged pair by pair. */

@@ -3,7 +3,7 @@
  * say what lexemes come of a token; every token that some dictionary knows takes a position, stop words too.
  * https://www.postgresql.org/docs/15/textsearch-controls.html
  */
-import { lookUp, passNode } from '../deadline.ts'
+import { lookUp, mapMany, passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { bound, type CallContext, type CallInfo, type FunctionBody, type FunctionTable, set } from '../function.ts'
 import { isArray, isObject, nodeAsText } from '../json/node.ts'
@@ -91,7 +91,7 @@ function vectorOf(words: readonly Word[]): TsVector {
   })
   const vector = new TsVector(
     lexemes,
-    lexemes.map((lexeme) => places.get(lexeme)!),
+    mapMany(lexemes, (lexeme) => places.get(lexeme)!),
   )
   checkVectorBytes(dataBytes(vector))
   return vector
