@@ -252,9 +252,11 @@ export function printLost(lost: readonly LostRow[]): string {
     else commits.push([change])
   }
   const lines: string[] = []
-  let database: string | undefined
+  let current = ''
   for (const commit of commits) {
-    if (commit[0]!.database !== database) lines.push(connectTo((database = commit[0]!.database)))
+    const { database } = commit[0]!
+    // What is said of the whole server is said wherever psql is: no database is sure to be there.
+    if (database !== '' && database !== current) lines.push(connectTo((current = database)))
     lines.push(printCommit(commit))
   }
   return lines.join('\n')

@@ -72,8 +72,8 @@ function definitionOf(catalog: CatalogView, at: Timestamp, classOid: Oid, object
   const relation = row === undefined ? `${kind} ${object}` : nameOf(catalog, row)
   // A name may hold line ends, which end a comment.
   const sql = `-- ${relation.replace(/[\r\n]+/g, ' ')} was created, altered, emptied or dropped`
-  // Of a role or a database there is only that comment: it goes to the script for postgres.
-  return { at, database: catalog.databaseName || 'postgres', relation, change: 'definition', row: undefined, sql }
+  // A role or a database lies in no database: the name is empty then.
+  return { at, database: catalog.databaseName, relation, change: 'definition', row: undefined, sql }
 }
 
 const nameOf = (catalog: CatalogView, { namespace, name }: RelationRow): string =>

@@ -14,6 +14,12 @@ afterAll(() => server?.dispose())
 const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`
 const target = (database: string) => `dbname='${database.replace(/[\\']/g, '\\$&')}'`
 
+test('what is said of the whole server names no database', () => {
+  const warning = { node: 'first', committed_at: '', database: '', relation: '', change: 'unknown', row: null, sql: '' }
+  const script = printLost([warning, { ...warning, database: 'shop' }, warning, { ...warning, database: 'shop' }])
+  expect(script.match(/^\\.*/gm)).toEqual(['\\connect "shop"'])
+})
+
 test.runIf(clientProgram('psql') !== undefined)('names with line ends, quotes and = stay names', async () => {
   const table = 'kept\ncreate table broken_out (); --'
   const databases = ['plain', 'dbname=plain', `o'ne\\n "two"\n\\echo three\r`]

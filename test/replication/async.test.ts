@@ -34,6 +34,7 @@ test(
     await ask(first, 'vacuum kept')
     await ask(first, "insert into heard values ('twice'), ('twice')")
     await ask(first, "update heard set word = 'again'")
+    await ask(first, 'create role forgotten')
     await ask(first, 'create table "two\nlines; --" ()')
     await first.kill()
 
@@ -46,7 +47,7 @@ test(
     await untilAnswer(first, 'select id from kept order by id', [[1], [3]])
 
     // Any node may be asked.
-    await untilAnswer(first, "select change, sql from alopex_lost where sql not like '-- type %'", [
+    await untilAnswer(first, "select change, sql from alopex_lost where database <> '' and sql not like '-- type %'", [
       ['insert', "INSERT INTO public.kept (id, note) VALUES ('2', 'it''s lost');"],
       ['update', "UPDATE ONLY public.kept SET note = 'changed' WHERE id = '1' AND note = 'shared';"],
       ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
@@ -57,6 +58,7 @@ test(
       ]),
       ['definition', '-- public."two lines; --" was created, altered, emptied or dropped'],
     ])
+    expect(await ask(first, "select change from alopex_lost where database = ''")).toEqual([['definition']])
     const script = execFileSync(
       process.execPath,
       [CLI, 'replication', 'lost', '-h', '127.0.0.1', '-p', `${next.port}`],

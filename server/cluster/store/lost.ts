@@ -97,7 +97,7 @@ function firstVersionAt(entries: readonly Entry[], engine: Engine): Timestamp | 
 const earlierChanges = (node: string, before: Timestamp, path: string): LostChange => ({
   node,
   at: new Date(millisecondsOf(before) - 1).toISOString(),
-  database: 'postgres',
+  database: '',
   relation: '',
   change: 'unknown',
   row: null,
