@@ -3,7 +3,7 @@
  * nodes will have. A range takes part in one step of a plan at most.
  */
 import type { NodeId } from '../../storage/keys/brand.ts'
-import { type NodeFacts, type Picture, type Placing, type RangeFacts, type Step, USUAL_WISH } from './picture.ts'
+import { copiesWanted, type NodeFacts, type Picture, type Placing, type RangeFacts, type Step } from './picture.ts'
 
 /** A node copies so many ranges at a time. */
 export const ARRIVING_MAX = 3
@@ -102,8 +102,8 @@ export class Board {
   }
 
   /** Where nodes are few it makes do with fewer than its wish, but gives up no copy that keeps it safe. */
-  copiesFor({ wish = USUAL_WISH }: RangeFacts): number {
-    return Math.min(wish.replicas, Math.max(this.usable.length, COPIES_SAFE))
+  copiesFor(range: RangeFacts): number {
+    return Math.min(copiesWanted(range, this.picture), Math.max(this.usable.length, COPIES_SAFE))
   }
 
   /**

@@ -1,6 +1,6 @@
 /** The rules that give each range the holders that it needs: alive, staying, so many, and far apart. One copy changes in a step. */
 import { ARRIVING_MAX, type Board, COPIES_SAFE, counted, least, type Seat, takesCopy, takesLead } from './board.ts'
-import { loadOf, type RangeFacts, USUAL_WISH } from './picture.ts'
+import { copiesWanted, loadOf, type RangeFacts, USUAL_WISH } from './picture.ts'
 import { cheapest, costOf, costOfAll, OUTSIDE, type Rings, SAME_HOST } from './spread.ts'
 
 /** Also of a range that is on its way: its new holder may be the one that died. */
@@ -53,7 +53,7 @@ function addCopy(board: Board, rings: Rings, kind: 'repair' | 'move', range: Ran
   const seats = board.seatsOf(range.holders)
   const next = newHolder(board, rings, range, seats)
   if (next === undefined) return
-  const reason = `it has ${counted(seats.length, 'copy', 'copies')} and wants ${(range.wish ?? USUAL_WISH).replicas}`
+  const reason = `it has ${counted(seats.length, 'copy', 'copies')} and wants ${copiesWanted(range, board.picture)}`
   board.place(kind, range, [...seats, next], reason)
 }
 
@@ -101,7 +101,7 @@ function dropCopy(board: Board, range: RangeFacts): void {
     seats,
     (a, b) => costOf(wish, b, seats) - costOf(wish, a, seats) || b.copies - a.copies || kept(a) - kept(b),
   )
-  const reason = `it has ${counted(seats.length, 'copy', 'copies')} and wants ${wish.replicas}`
+  const reason = `it has ${counted(seats.length, 'copy', 'copies')} and wants ${copiesWanted(range, board.picture)}`
   board.place(
     'move',
     range,

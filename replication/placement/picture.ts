@@ -76,6 +76,8 @@ export interface Picture {
   /** False: ranges are only repaired, and taken off nodes that drain. */
   readonly isBalancing: boolean
   readonly limits: Limits
+  /** How many copies a range wants in which no table lies. */
+  readonly replicas: number
 }
 
 export interface Placing {
@@ -101,5 +103,7 @@ export interface Merging {
   readonly reason: string
 }
 export type Step = Placing | Splitting | Merging
+
+export const copiesWanted = ({ wish }: RangeFacts, { replicas }: Picture): number => wish?.replicas ?? replicas
 
 export const loadOf = ({ reads, writes }: RangeFacts): number => reads + writes

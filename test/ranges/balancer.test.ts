@@ -56,7 +56,7 @@ function firstWish(
       survey: { bytes: async (_: number, spans: unknown[]) => spans.map(() => 0) },
       kv: { cuts: { ranges: () => RANGES, place, merge: () => never } },
       database: { extents: () => [{ from: 'n', to: 'o', name: 'kept', wish: USUAL_WISH, scans: () => 0 }] },
-      settings: () => ({ isBalancing, limits, deadMs: 1000, youngMs: 0 }),
+      settings: () => ({ isBalancing, limits, deadMs: 1000, youngMs: 0, replicas: 3 }),
       isOpen: () => true,
       written() {},
     } as unknown as BalancerOptions)

@@ -17,6 +17,7 @@ export class PaperCluster {
   ranges: RangeFacts[] = []
   coordinator = nodeId(1)
   isBalancing = true
+  replicas = USUAL_WISH.replicas
   limits: Limits = { rangeBytes: 64 * MB, rangeWrites: 2500, ranges: 1_000_000 }
   /** The processor time of each plan. */
   readonly plansMs: number[] = []
@@ -86,8 +87,8 @@ export class PaperCluster {
 
   /** Plans once, and does it. */
   round(): readonly Step[] {
-    const { nodes, ranges, coordinator, isBalancing, limits } = this
-    const picture: Picture = { nodes, ranges, coordinator, isBalancing, limits }
+    const { nodes, ranges, coordinator, isBalancing, limits, replicas } = this
+    const picture: Picture = { nodes, ranges, coordinator, isBalancing, limits, replicas }
     const began = process.cpuUsage()
     const steps = this.#plan(picture)
     const { user, system } = process.cpuUsage(began)

@@ -52,6 +52,14 @@ test('with balancing off, what all nodes hold stays so, however large', () => {
   expect(cluster.settle()).toEqual([])
 })
 
+test.each([1, 2, 5])('a range without tables gets as many copies as the cluster gives its tables: %i', (replicas) => {
+  const cluster = new PaperCluster(5)
+  cluster.replicas = replicas
+  cluster.add(1, { ...on(1), wish: undefined })
+  cluster.settle()
+  expect(cluster.ranges[0]!.holders).toHaveLength(replicas)
+})
+
 test('a draining node gives its leads at once, and its copies when there is a node to take them', () => {
   const cluster = balanced(3, 9)
   cluster.change(3, { isDraining: true })

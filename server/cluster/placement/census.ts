@@ -5,13 +5,7 @@
  * Writes are counted for each range. Reads are counted for each table, and shared out evenly among its ranges: no read pays for this.
  */
 import { contentsOf } from '../../../replication/placement/extents.ts'
-import {
-  type Limits,
-  type NodeFacts,
-  type Picture,
-  type RangeFacts,
-  USUAL_WISH,
-} from '../../../replication/placement/picture.ts'
+import type { Limits, NodeFacts, Picture, RangeFacts } from '../../../replication/placement/picture.ts'
 import { everyone } from '../../../replication/raft/members.ts'
 import type { EmbeddedDatabase } from '../../../sql/embedded/database.ts'
 import type { TableExtent } from '../../../sql/embedded/extents.ts'
@@ -180,7 +174,10 @@ export class Census {
   }
 
   /** `steps`: by the range that each has in hand. */
-  picture({ isBalancing, limits, deadMs, youngMs }: Settings, steps: ReadonlyMap<RangeId, InHand>): Counted {
+  picture(
+    { isBalancing, limits, deadMs, youngMs, replicas: usual }: Settings,
+    steps: ReadonlyMap<RangeId, InHand>,
+  ): Counted {
     const { roster } = this.#options
     const nodes = this.#nodes(deadMs)
     const isAlive = (node: NodeId): boolean => nodes.some(({ id, state }) => id === node && state !== 'dead')
@@ -192,7 +189,7 @@ export class Census {
       const placement = steps.get(id)?.wish ?? state.placement
       const { extents, wish, border } = contents[place]!
       const known = this.#knownOf(state)
-      const { replicas } = wish ?? USUAL_WISH
+      const replicas = wish?.replicas ?? usual
       if (replicas > (known.replicas ?? replicas)) known.raisedAt = Date.now()
       known.replicas = replicas
       const byHandAt = placement?.byHandAt ?? Number.NEGATIVE_INFINITY
@@ -225,7 +222,7 @@ export class Census {
         isCutByHand: isAutomatic !== true && extents[0] !== undefined && extents[0].from <= from,
       }
     })
-    return { nodes, ranges, coordinator: roster.self, isBalancing, limits }
+    return { nodes, ranges, coordinator: roster.self, isBalancing, limits, replicas: usual }
   }
 
   #nodes(deadMs: number): readonly NodeFacts[] {

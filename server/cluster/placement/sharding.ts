@@ -1,7 +1,7 @@
 /** What sessions and monitoring ask about the placement of ranges, answered by the coordinator's balancer. It outlives those. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { COPIES_SAFE, least } from '../../../replication/placement/board.ts'
-import { loadOf, USUAL_WISH } from '../../../replication/placement/picture.ts'
+import { copiesWanted, loadOf } from '../../../replication/placement/picture.ts'
 import { VOTERS_MAX } from '../../../replication/raft/members.ts'
 import type { Mesh } from '../../../replication/transport/mesh.ts'
 import { PLACES_VERSION } from '../../../replication/transport/version.ts'
@@ -132,9 +132,10 @@ export class NodeSharding implements Sharding {
     const { nodes, ranges } = picture
     const usable = nodes.filter(({ state, isDraining }) => state !== 'dead' && !isDraining).length
     const isAway = (node: NodeId): boolean => !nodes.some(({ id, state }) => id === node && state === 'ready')
-    const lacks = ({ holders, arriving, state, wish = USUAL_WISH }: CountedRange): boolean => {
+    const lacks = (range: CountedRange): boolean => {
+      const { holders, arriving, state } = range
       const present = roster.placeOf(state).members.filter((node) => !isAway(node)).length
-      const wanted = Math.min(wish.replicas, Math.max(usable, Math.min(COPIES_SAFE, nodes.length)))
+      const wanted = Math.min(copiesWanted(range, picture), Math.max(usable, Math.min(COPIES_SAFE, nodes.length)))
       return present < wanted || holders.some((node) => isAway(node) && !arriving.includes(node))
     }
     return {
