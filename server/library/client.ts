@@ -1,9 +1,10 @@
 /** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
 import pg from 'pg'
+import { HOLDS } from '../../sql/session/session.ts'
 import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
-import { LocalConnection } from './local-connection.ts'
+import { LocalConnection, TRANSACTION } from './local-connection.ts'
 import { withVectors } from './parameters.ts'
 import type { Place } from './place.ts'
 import type { Outcome, Target, Values } from './runner.ts'
@@ -17,10 +18,14 @@ export class Client extends pg.Client implements Target {
   /** Set by node-postgres: it has no query under way. */
   declare readyForQuery: boolean
   hasEnded = false
+  /** What has ended with it, in words for a person. */
+  loss: string | undefined
   /** Who has it goes on in another session when this one ends. */
   isReplaceable = false
   readonly #place: Pick<Place, 'find'>
   #local: LocalConnection | undefined
+  /** As it was last told. */
+  #held: string | undefined
   /** The last queued statement, until it ends. One may have to ask for its parameters' types first, and none may overtake it. */
   #last: Promise<Outcome> | undefined
 
@@ -32,6 +37,7 @@ export class Client extends pg.Client implements Target {
     // The error itself reaches the program through its running or next query.
     this.on('error', () => {
       this.hasEnded = true
+      this.loss ??= this.isInTransaction ? TRANSACTION : this.#held
     })
   }
 
@@ -50,6 +56,9 @@ export class Client extends pg.Client implements Target {
       this.#local = new LocalConnection(way.store.database)
       Object.assign(this, { connection: this.#local })
     } else this.host = way.socket
+    this.connection.on('parameterStatus', ({ parameterName, parameterValue }: Record<string, string>) => {
+      if (parameterName === HOLDS) this.#held = parameterValue || undefined
+    })
   }
 
   get isInTransaction(): boolean {

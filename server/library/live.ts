@@ -45,8 +45,7 @@ async function* inOneSession<R>(
   text: string,
   values: Values = [],
 ): AsyncGenerator<R[], void> {
-  const client = await pool.connect()
-  client.isReplaceable = true
+  const client = await pool.connectReplaceable()
   let changed: () => void = () => {}
   let fail: (error: Error) => void = () => {}
   const onNotice = ({ channel }: pg.Notification): void => {

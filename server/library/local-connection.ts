@@ -9,7 +9,15 @@
  */
 import { EventEmitter } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Database, Field, Format, MaybePromise, Session, Sink } from '../../sql/session/session.ts'
+import {
+  type Database,
+  type Field,
+  type Format,
+  HOLDS,
+  type MaybePromise,
+  type Session,
+  type Sink,
+} from '../../sql/session/session.ts'
 import { type Notice, SqlError, sqlError } from '../../sql/types/error.ts'
 import type { Row } from '../../sql/types/value.ts'
 import { LocalStream } from './local-stream.ts'
@@ -20,6 +28,8 @@ const STATEMENTS_PER_TURN = 100
 const NO_FORMATS: readonly Format[] = []
 const BINARY: Format = 1
 const TEXT: Format = 0
+/** Among what a session holds. */
+export const TRANSACTION = 'an open transaction'
 
 interface Statement {
   readonly text: string
@@ -90,6 +100,9 @@ export class LocalConnection extends EventEmitter implements Sink {
       idleSink: this,
       onTerminate: (error) => {
         if (!this.stream.writable) return
+        const session = this.#session
+        const holds = session?.transactionStatus === 'I' ? session.holds?.() : session && TRANSACTION
+        if (holds !== undefined) this.parameterStatus(HOLDS, holds)
         this.emit('errorMessage', reported(error, 'FATAL'))
         this.#end()
       },

@@ -1,12 +1,16 @@
 /**
  * node-postgres' pool over the store's sessions. Checking a session out and in costs more than a query by key, so the one that
  * ran the last statement stays at hand until somebody else asks the pool.
+ *
+ * A session that has ended is replaced. Where it took something along, a transaction or a setting say, the next call fails first.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
+import { sqlError } from '../../sql/types/error.ts'
 import { Client } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
 import type { Place } from './place.ts'
+import { reported } from './reported.ts'
 import type { Outcome, Target, Values } from './runner.ts'
 
 type Connected = Parameters<pg.Pool['connect']>[0]
@@ -25,11 +29,14 @@ export class Pool extends pg.Pool implements Target {
   #mayPauseAt = 0
   /** Nobody gets a session before it is over. */
   #pause: Promise<void> | undefined
+  /** Of a session that has ended, until the program has been told. */
+  #loss: string | undefined
 
   constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
     super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
-    // An idle session that was ended is replaced by another one.
-    this.on('error', () => {})
+    this.on('error', (_, client) => {
+      this.#loss ??= (client as Client).loss
+    })
     this.on('connect', (client) => this.#sessions.add(client as Client))
     this.on('remove', (client) => this.#sessions.delete(client as Client))
     this.on('acquire', (client) => this.#taken.add(client as Client))
@@ -38,14 +45,13 @@ export class Pool extends pg.Pool implements Target {
 
   async run(name: string, text: string, values: Values): Promise<Outcome> {
     let client = this.#atHand
-    // The statement fails where its transaction has ended with the session: in another one it would be committed on its own.
-    if (client === undefined || (client.hasEnded && !client.isInTransaction)) client = await this.connect()
+    if (client === undefined || client.hasEnded || this.#loss !== undefined) client = await this.connect()
     else this.#atHand = undefined
     try {
       const outcome = await client.run(name, text, values)
       const goesOn = this.#pause === undefined || client.isInTransaction
       if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && goesOn) this.#atHand = client
-      else client.release()
+      else this.#release(client)
       return outcome
     } catch (error) {
       // It may be left in a failed transaction.
@@ -58,10 +64,20 @@ export class Pool extends pg.Pool implements Target {
   override connect(callback: Connected): void
   override connect(callback?: Connected): unknown {
     this.#putBack()
-    if (!this.#isDraining)
-      return this.#pause === undefined ? super.connect(callback!) : this.#pause.then(() => super.connect(callback!))
-    const error = new Error('Cannot use a pool after calling end on the pool')
-    return callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})
+    const loss = this.#loss
+    this.#loss = undefined
+    return loss === undefined ? this.#connect(callback) : refuse(lostWithSession(loss), callback)
+  }
+
+  /** For the library's own work, which goes on in another session when this one ends. */
+  async connectReplaceable(): Promise<Client> {
+    this.#putBack()
+    return Object.assign((await this.#connect(undefined)) as Client, { isReplaceable: true })
+  }
+
+  #connect(callback: Connected | undefined): unknown {
+    if (this.#isDraining) return refuse(new Error('Cannot use a pool after calling end on the pool'), callback)
+    return this.#pause === undefined ? super.connect(callback!) : this.#pause.then(() => super.connect(callback!))
   }
 
   /** Does the work as soon as there is no session whose end the program would notice. Otherwise says why not. */
@@ -112,6 +128,22 @@ export class Pool extends pg.Pool implements Target {
   #putBack(): void {
     const client = this.#atHand
     this.#atHand = undefined
-    client?.release()
+    if (client !== undefined) this.#release(client)
   }
+
+  #release(client: Client): void {
+    this.#loss ??= client.loss
+    client.release()
+  }
+}
+
+const refuse = (error: Error, callback: Connected | undefined): unknown =>
+  callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})
+
+function lostWithSession(loss: string): Error {
+  const error = sqlError('08003', `a session of this program has ended while it had ${loss}`, {
+    detail: 'It was terminated, or the process that had the store has ended or left it to a server.',
+    hint: 'This call has done nothing. The next one gets a new session.',
+  })
+  return reported(error, 'ERROR')
 }

@@ -49,7 +49,7 @@ export interface ListenerOptions {
   readonly connectionsMax?: number | undefined
   /** False: Node's own streams read and write all sockets. Default: they do where the socket pump is not built. */
   readonly pump?: boolean
-  /** The process may end though clients are connected. */
+  /** For visitors: the process may end though they are connected, and they are told what they would lose then. */
   readonly isBackground?: boolean
 }
 
@@ -357,13 +357,14 @@ class PgListener implements Listener {
     }
 
     const who = `user=${options.user} database=${options.database}`
-    const connection: Connection = new Connection(wire, this.#log, () => {
+    const onClose = (): void => {
       this.#running.delete(connection)
       if (!this.#isOn('log_disconnections')) return
       const { pid, logged } = session
       const time = `session time: ${clockTime(Date.now() - Math.floor(logged.startedAt))}`
       this.#log.info({ process: pid, session: logged }, `disconnection: ${time} ${who} ${from}`)
-    })
+    }
+    const connection: Connection = new Connection(wire, this.#log, onClose, this.#isBackground)
     const session = await this.#database.connect({
       ...options,
       idleSink: connection.idleSink,

@@ -15,6 +15,7 @@ import type { Passage } from '../../sql/session/nodes/passage.ts'
 import {
   type Away,
   type Format,
+  HOLDS,
   type Lendable,
   type MaybePromise,
   type Session,
@@ -106,8 +107,11 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** Transactions until it is offered to other threads (0: never); and while one has its socket, what stands in for that. */
   #untilOffer = 0
   #absence: Absence | undefined
+  /** What the client has been told that its session holds; undefined: it is not told. */
+  #holds: string | undefined
 
-  constructor(wire: Wire, log: Log, onClose: () => void) {
+  constructor(wire: Wire, log: Log, onClose: () => void, tellsHolds = false) {
+    this.#holds = tellsHolds ? '' : undefined
     this.#socket = wire.socket
     this.#reader = wire.reader
     this.#output = wire.output
@@ -291,6 +295,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
         this.#skipping = true
       },
       terminate: (error) => this.terminate(error),
+      tellHolds: () => this.#tellHolds(),
     })
   }
 
@@ -462,10 +467,20 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   #ready(): void {
     this.#copy = undefined
+    if (this.#holds !== undefined) this.#tellHolds()
     messages.readyForQuery(this.#output.to, this.#session!.transactionStatus)
     this.#output.due()
     if (this.#untilOffer > 0 && this.#absence === undefined && --this.#untilOffer === 0)
       this.#untilOffer = this.#session!.offer?.(this) ?? 0
+  }
+
+  /** Ahead of need: a process that is killed says no last word. */
+  #tellHolds(): void {
+    const session = this.#session!
+    if (this.#holds === undefined || session.transactionStatus !== 'I') return
+    const holds = session.holds?.() ?? (this.#relay?.isForGood === true ? 'state on the primary' : '')
+    if (holds !== this.#holds) messages.parameterStatus(this.#output.to, HOLDS, holds)
+    this.#holds = holds
   }
 
   encodingChanged(name: string): void {

@@ -99,6 +99,8 @@ export interface RelayHost {
   skip(): void
   /** The connection cannot go on. */
   terminate(error: Error): void
+  /** Before a ReadyForQuery, once the session has state on the primary. */
+  tellHolds(): void
 }
 
 export class Relay {
@@ -157,6 +159,9 @@ export class Relay {
     return !this.#hasCalled && this.#prepared.size === 0
   }
 
+  get isForGood(): boolean {
+    return this.#isForGood
+  }
   get hasPassedOn(): boolean {
     return (this.#hasPassedOn && this.#line !== undefined) || this.#isForGood
   }
@@ -516,6 +521,11 @@ export class Relay {
     while (bytes.length - at >= HEADER) {
       const end = at + 1 + bytes.readInt32BE(at + 1)
       if (end > bytes.length) break
+      if (bytes[at] === READY && this.#isForGood) {
+        this.#deliver(bytes.subarray(from, at))
+        from = at
+        this.#host.tellHolds()
+      }
       if (!this.#isForClient(bytes, at, end)) {
         this.#deliver(bytes.subarray(from, at))
         from = end

@@ -818,6 +818,8 @@ export abstract class Backend implements ContextHost {
   dropTemporary: (() => Promise<void>) | undefined
   /** Forgets what others registered for this session (LISTEN): DISCARD ALL. */
   readonly onDiscard: (() => void)[] = []
+  /** False: it has no advisory lock outside of transactions. */
+  mayHoldLocks = false
   readonly onEnd: (() => void)[] = []
   discardHooks(): void {
     for (const hook of this.onDiscard) hook()

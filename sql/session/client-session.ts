@@ -47,7 +47,8 @@ export class ClientSession extends Backend implements Session {
     if (this.onDiscard.length > 0) return 'a LISTEN'
     if (tempNamespace !== 0 && [...this.catalog.relations()].some(({ namespace }) => namespace === tempNamespace))
       return 'a temporary table'
-    return this.kv.locks().some(({ pid }) => pid === this.pid) ? 'an advisory lock' : undefined
+    this.mayHoldLocks &&= this.kv.locks().some(({ pid }) => pid === this.pid)
+    return this.mayHoldLocks ? 'an advisory lock' : undefined
   }
 
   offer(connection: Lendable): number {

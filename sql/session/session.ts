@@ -178,6 +178,9 @@ export interface Role {
   readonly mustProve?: boolean
 }
 
+/** The parameter by which a library's session is told what it `holds`, whenever that changes. Empty: nothing. */
+export const HOLDS = 'alopex.holds'
+
 export interface ConnectOptions {
   readonly user: string
   readonly database: string

@@ -65,6 +65,18 @@ test('programs on two nodes hand the lead on to the server on the third', { time
   await untilAnswer(c, "SELECT name FROM alopex_nodes WHERE role = 'primary'", before)
 })
 
+test('the guest of a replica is told when its state on the primary is lost', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const db = await Database.open(b.folder)
+  onTestFinished(() => db.close())
+  await db.pool.query('CREATE TEMP TABLE mine (n int)')
+  await a.kill()
+  await expect.poll(() => db.pool.totalCount).toBe(0)
+  await expect(db.query('SELECT 1')).rejects.toThrow('state on the primary')
+})
+
 test('a folder is not opened while another process copies it anew', { timeout: LIMIT_MS }, async () => {
   const a = await nodeStarter()('a', '--mode', 'primary')
   await a.stop()

@@ -273,6 +273,48 @@ test('a server is refused where the program would lose something, or could not r
   expect(await db.query('SELECT n FROM t')).toEqual([{ n: 1 }])
 })
 
+const STATES = [
+  ['SELECT pg_advisory_lock(1)', 'an advisory lock'],
+  ['CREATE TEMP TABLE mine (n int)', 'a temporary table'],
+  ["SELECT set_config('app.tenant', 'a', false)", 'changed settings'],
+  ['BEGIN', 'an open transaction'],
+] as const
+const lossOf = (what: string) => ({ code: '08003', message: expect.stringContaining(what) })
+
+test('a guest is told once what it has lost when its host leaves the folder to a server, or that is killed', async () => {
+  const folder = temporaryFolder()
+  await open(folder)
+  const guests = []
+  for (const [take, what] of [...STATES, ["SET app.tenant = 'a'; RESET app.tenant", undefined] as const]) {
+    const db = await open(folder)
+    await db.execute(take)
+    guests.push({ db, what })
+  }
+  const server = await startAlopex({ folder })
+  onTestFinished(() => server.dispose())
+  for (const { db, what } of guests) {
+    if (what !== undefined) await expect(db.query('SELECT 1')).rejects.toMatchObject(lossOf(what))
+    expect(await db.query('SELECT 1')).toHaveLength(1)
+  }
+
+  const { db } = guests[0]!
+  await db.pool.query("SET app.tenant = 'b'")
+  await server.kill()
+  await expect.poll(() => db.pool.totalCount).toBe(0)
+  await expect(db.transaction(async () => {})).rejects.toMatchObject(lossOf('changed settings'))
+  expect(await db.query('SELECT 1')).toHaveLength(1)
+})
+
+test.each(STATES)('so is a program whose session is terminated: %s', async (take, what) => {
+  const db = await open()
+  const other = await db.pool.connect()
+  await db.execute(take)
+  await other.query('SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE pid <> pg_backend_pid()')
+  other.release()
+  await expect(db.query('SELECT 1')).rejects.toMatchObject(lossOf(what))
+  expect(await db.query('SELECT 1')).toHaveLength(1)
+})
+
 test('drizzle, kysely and knex work over its pool', async () => {
   const db = await open()
   const users = pgTable('users', { id: integer().primaryKey(), name: text() })

@@ -37,6 +37,7 @@ function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Va
   }
   const start = (): unknown => {
     if (scope === 'transaction') return session.transaction.ensure().lockTarget(target, mode, policy)
+    session.mayHoldLocks = true
     const taken = session.kv.lockSession(session.pid, target, mode, policy, session.settings.number('lock_timeout'))
     return taken instanceof Promise ? taken.then(noted) : noted(taken)
   }
