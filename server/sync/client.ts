@@ -8,12 +8,12 @@
  *     await client.tick()
  */
 import { setMaxListeners } from 'node:events'
-import type pg from 'pg'
 import { isText, readHistory } from '../../replication/sync/message.ts'
 import { isThere, valuesOf } from '../../replication/sync/values.ts'
 import { STORE } from '../../sql/ddl/tables/sync-schema.ts'
 import { Config, Database } from '../library/alopex.ts'
 import { waitForPeers } from './barrier.ts'
+import { Claim } from './claim.ts'
 import { Discovery } from './discovery.ts'
 import { Exchange } from './exchange.ts'
 import { Ledger } from './ledger.ts'
@@ -36,7 +36,7 @@ interface Parts {
   readonly exchange: Exchange
   readonly closing: AbortController
   readonly calls: Set<Promise<unknown>>
-  claim: pg.PoolClient | undefined
+  readonly claim: Claim | undefined
   listening?: Promise<{ host: string; port: number }> | undefined
   discovery?: Discovery
   timer?: NodeJS.Timeout
@@ -71,10 +71,10 @@ export class Client {
     checkOptions(options)
     const config = Config.default().path(options.path)
     const database = await Database.open(options.autoFlush ? config : config.set('synchronous_commit', 'off'))
-    let claim: pg.PoolClient | undefined
+    const claim = this.isCommand ? undefined : new Claim(database, options.path)
     try {
-      if (!this.isCommand) claim = await claimFolder(database, options.path)
-      const ledger = new Ledger(database, options)
+      await claim?.hold()
+      const ledger = new Ledger(database, options, claim)
       const identity = await ledger.identify(options.path, wanted)
       const key = options.secret === undefined ? undefined : keyOf(options.secret)
       const transport = new Transport(key)
@@ -84,7 +84,7 @@ export class Client {
       const parts = { options, id: identity.id, key, database, ledger, transport, exchange, closing, claim }
       return tickByItself({ ...parts, calls: new Set() })
     } catch (error) {
-      claim?.release(true)
+      await claim?.release()
       await database.close()
       throw error
     }
@@ -101,7 +101,7 @@ export class Client {
       await Promise.all(parts.calls)
       await parts.discovery?.close()
       await parts.exchange.close()
-      parts.claim?.release(true)
+      await parts.claim?.release()
       await parts.database.close()
     })
   }
@@ -268,20 +268,6 @@ export class Client {
     const result = this.#life.then(() => resultOf(work))
     this.#life = result
     return result
-  }
-}
-
-/** A session holds a lock for as long as the client is open; it ends with the process, however that ends. */
-async function claimFolder(database: Database, path: string): Promise<pg.PoolClient> {
-  const session = await database.pool.connect()
-  try {
-    const { rows } = await session.query("SELECT pg_try_advisory_lock(hashtext('alopex_sync'), 1) AS is_free")
-    if (rows[0].is_free !== true)
-      throw new SyncError('locked', `${path} is locked by another client: each node needs a path of its own`)
-    return session
-  } catch (error) {
-    session.release(true)
-    throw error
   }
 }
 

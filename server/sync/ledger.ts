@@ -10,6 +10,7 @@ import type { RetryPolicy } from '../../replication/sync/delivery.ts'
 import { SYNC_SCHEMA, SYNC_VERSION, syncSchema, TEXT_FORMS } from '../../sql/ddl/tables/sync-schema.ts'
 import type { Database } from '../library/alopex.ts'
 import type { Runner } from '../library/runner.ts'
+import type { Claim } from './claim.ts'
 import { MEMORY } from './options.ts'
 import { SyncError } from './result.ts'
 import { KEEP_PROGRAMS_PATH, OWN_PATH, readTables, type Table } from './table.ts'
@@ -99,10 +100,12 @@ export class Step {
 export class Ledger {
   readonly database: Pick<Database, 'query' | 'transaction'>
   readonly #policy: RetryPolicy
+  readonly #claim: Claim | undefined
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(database: Ledger['database'], policy: RetryPolicy) {
+  constructor(database: Ledger['database'], policy: RetryPolicy, claim?: Claim) {
     this.database = database
+    this.#claim = claim
     this.#policy = policy
   }
 
@@ -125,7 +128,10 @@ export class Ledger {
         await sql.execute('UPDATE alopex_sync.node SET sequence = $1, retries = $2', [step.sequence, step.retries])
       return result
     }
-    return this.inTurn(() => this.database.transaction(inTransaction, { isolation: 'repeatable read', retries: 10 }))
+    return this.inTurn(async () => {
+      await this.#claim?.hold()
+      return await this.database.transaction(inTransaction, { isolation: 'repeatable read', retries: 10 })
+    })
   }
 
   /**

@@ -7,8 +7,10 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../replication/sync/message.ts'
+import { Database } from '../../server/library/alopex.ts'
 import { Client, ClientOptions, Peer } from '../../server/sync/sync.ts'
 import { Line, requireLoopback } from '../../server/sync/transport.ts'
+import { startAlopex } from '../support/server.ts'
 import { failure, freePort, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
 /** outbox, queued, in flight, acknowledged, failed, retries */
@@ -100,6 +102,33 @@ test('a row that is too large is a dead letter, and holds up no other', async ()
   await inSync(a)
   expect(await ok(b.get('large'))).toHaveLength(200_000)
   expect(await counters(a)).toBe('0 0 0 3 0 0')
+})
+
+test('a client keeps its folder when the program that had the store ends, and when a server takes it over', async () => {
+  const path = temporaryFolder()
+  const host = await Database.open(path)
+  const a = await startNode('a', { path })
+  const isLocked = async (): Promise<void> => {
+    const locks = "SELECT FROM pg_locks WHERE locktype = 'advisory'"
+    await expect.poll(() => a.sql(locks).catch(() => [])).toHaveLength(1)
+    expect(await failure(new Client(ClientOptions.persistent('a', path)).open())).toMatch(/^locked/)
+  }
+  await host.close()
+  await isLocked()
+  const server = await startAlopex({ folder: path })
+  onTestFinished(() => server.dispose())
+  await isLocked()
+})
+
+test('a client whose folder another one has taken meanwhile does not sync until that has closed', async () => {
+  const a = await startNode('a')
+  const other = await a.database.pool.connect()
+  await other.query(`SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory';
+    SELECT pg_advisory_lock(hashtext('alopex_sync'), 1)`)
+  expect(await failure(a.tick())).toMatch(/^locked/)
+  await other.query('SELECT pg_advisory_unlock_all()')
+  other.release()
+  await expect.poll(async () => (await a.tick()).isOk()).toBe(true)
 })
 
 test('mistakes are errors, not exceptions', async () => {
