@@ -38,7 +38,7 @@ export interface Host {
   /** Whom commits of a group with these members wait for, beside a majority. */
   awaited(members: Members): ReadonlySet<NodeId>
   /** The coordinator cannot go on: what is open over the store has to be opened anew. */
-  resign(): void
+  resign(why: string): void
   /** This node lacks entries that are not kept anywhere, and some member is too old to copy a single range. */
   copyNeeded(): void
   /** All groups are to be closed, and opened again after `write`. */

@@ -123,7 +123,7 @@ export class Links {
       send: (to, message) => send(to, { ...message, range }),
       superseded: () => {
         this.#closeLinks()
-        resign()
+        resign(`range ${range} has heard of a later coordinator`)
       },
     })
     await this.#links.get(range)?.close()

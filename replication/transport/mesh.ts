@@ -131,6 +131,11 @@ export class Mesh {
     this.#peers.get(to)?.send(message)
   }
 
+  /** The others take this node for dead, and need not wait for its silence. It dials them again in a moment. */
+  hangUp(): void {
+    for (const peer of this.#peers.values()) peer.hangUp()
+  }
+
   /** Over the connection that the other node has made. */
   answer(to: NodeId, message: object): void {
     const heard = this.#heard.get(to)
@@ -282,6 +287,10 @@ class Peer {
     if (!this.#isProved || socket === undefined || socket.writableLength > BUFFERED_BYTES_MAX) return
     if (this.#parts.length === 0) process.nextTick(() => writeParts(socket, this.#parts.splice(0)))
     this.#parts.push(...encodeFrame(message))
+  }
+
+  hangUp(): void {
+    this.#socket?.destroy()
   }
 
   close(): void {

@@ -353,7 +353,7 @@ export class Node implements Cluster {
       awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),
       version: () => this.#roster.version,
       waitMs: () => this.#options.clusterTimeoutMs(),
-      resign: () => this.#serving.resign(),
+      resign: (why) => this.#serving.resign(why),
       beginAnew: (write) => this.#recovery.beginAnew(write),
       copyNeeded: () => this.#group.leader !== this.#self && this.#recovery.copyAnew(this.#group.leader),
       failed: (error) => this.#recovery.failure === undefined && this.#recovery.failed(error),

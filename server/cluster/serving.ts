@@ -117,7 +117,8 @@ export class Serving {
   }
 
   /** It cannot go on as the coordinator of its ranges, whatever its term in the system range. */
-  resign(): void {
+  resign(why: string): void {
+    this.#options.log.warn(`this node cannot go on coordinating, and its sessions end: ${why}`)
     this.#openedIn = 0
     void this.reopen()
   }

@@ -74,7 +74,7 @@ export interface Coordinating {
   /** How long a commit waits for a range that has no leader. */
   waitMs(): number
   /** Nothing more can be committed: the store has to be opened anew. */
-  resign(): void
+  resign(why: string): void
 }
 
 export type LogRole =

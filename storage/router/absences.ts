@@ -21,14 +21,14 @@ const debtKeyOf = (range: RangeId) => rangeKey(`debt/${range}`)
 export class Absences {
   readonly #services: Services
   readonly #clock: Clock
-  readonly #failed: () => void
+  readonly #failed: (error: unknown) => void
   readonly #away = new Set<RangeId>()
   /** Each is called whenever a range is back, until it says that it is done. */
   readonly #waiters = new Set<() => boolean>()
   #closedBy: Error | undefined
 
   /** `failed`: a debt could not be paid, for another reason than its range's absence. */
-  constructor(services: Services, clock: Clock, failed: () => void) {
+  constructor(services: Services, clock: Clock, failed: (error: unknown) => void) {
     this.#services = services
     this.#clock = clock
     this.#failed = failed
@@ -89,7 +89,7 @@ export class Absences {
       },
       (error: unknown) => {
         if (!isRefusal(error)) throw error
-        this.#failed()
+        this.#failed(error)
       },
     )
   }

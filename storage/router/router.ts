@@ -111,7 +111,7 @@ export class Router implements RangeLog {
     this.#system = new RangeService(this.#directory.ranges[0]!, system, options.engine)
     this.#services.set(SYSTEM_RANGE, this.#system)
     this.#coordinator = new Coordinator(this.#services, options.clock, () => this.#waitMs)
-    this.#absences = new Absences(this.#services, options.clock, () => this.#end())
+    this.#absences = new Absences(this.#services, options.clock, (error) => this.#end(error))
     this.#rounds = new Rounds(this.#services, options.clock)
   }
 
@@ -147,7 +147,7 @@ export class Router implements RangeLog {
         if (goesOn()) await work()
       } catch (error) {
         if (!isRefusal(error)) throw error
-        if (isUnknown(error)) this.#end()
+        if (isUnknown(error)) this.#end(error)
       }
       this.#repeating.delete(pauseMs)
       this.#repeat(pauseMs, isNeeded, work)
@@ -233,7 +233,7 @@ export class Router implements RangeLog {
 
   /** As in one Raft group, no commit is written behind one that its log has refused before it could know. */
   #refused(error: Error): void {
-    if (isUnknown(error)) this.#end()
+    if (isUnknown(error)) this.#end(error)
     if (isAway(error)) this.#absences.add(error.reason.range)
     if (!(error instanceof KvError) || isAway(error)) return
     for (const commits of this.#waiting) commits.refusal = notCommitted(error) as Error
@@ -364,11 +364,11 @@ export class Router implements RangeLog {
     }
   }
 
-  #end(): void {
+  #end(cause: unknown): void {
     if (this.#ended !== undefined) return
     this.#ended = new KvError({ kind: 'not-leader', leader: undefined }, 'an earlier commit has no outcome yet')
     this.#absences.close(this.#ended)
-    if (!this.#isClosing) this.#system.log.coordinating?.resign()
+    if (!this.#isClosing) this.#system.log.coordinating?.resign((cause as Error).message)
   }
 
   // ---- splits, merges and moves
@@ -477,11 +477,11 @@ export class Router implements RangeLog {
     const staying = new Set(isWhole(after) ? [] : after.ranges.map(({ id }) => id))
     for (const { id } of before.ranges) if (!staying.has(id)) batch.deleteRaw('raft', noteKeyOf(id))
     await this.#system.append(batch, true).catch((error: unknown) => {
-      if (isUnknown(error)) this.#end()
+      if (isUnknown(error)) this.#end(error)
       throw error
     })
     await this.#follow(after).catch((error: unknown) => {
-      this.#end()
+      this.#end(error)
       throw new KvError({ kind: 'commit-unknown' }, (error as Error).message)
     })
     for (const { id } of after.ranges)

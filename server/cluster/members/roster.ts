@@ -76,6 +76,12 @@ export class Roster {
     this.ranges?.close()
   }
 
+  /** Of a node that runs on without its groups: others are to lead at once what it has led. */
+  stepAside(): void {
+    this.closeGroups()
+    this.#mesh.hangUp()
+  }
+
   contacts(): Map<NodeId, Contact> {
     const members = [...this.group.contacts].filter(([node]) => node !== CLUSTER)
     return new Map(members.map(([node, data]) => [node, readContact(data)]))

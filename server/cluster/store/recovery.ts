@@ -68,7 +68,7 @@ export class Recovery {
     const { roster, serving } = this.#parts
     const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
     this.failure = error
-    if (roster.ranges !== undefined) roster.closeGroups()
+    roster.stepAside()
     void serving.reopen()
     if (passing === undefined) log.fatal(`this node takes no part any more: ${error.message}`)
     else {
@@ -194,7 +194,7 @@ export class Recovery {
     if (state.isCopying || state.isClosing) return
     state.isCopying = true
     this.#options.log.warn('this node takes a new copy of range 1: it lacks too much of the log')
-    roster.closeGroups()
+    roster.stepAside()
     this.#orExit('this node could not follow: start it again', async () => {
       await serving.close()
       await write()
