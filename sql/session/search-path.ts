@@ -7,7 +7,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import type { SessionSettings } from './settings/settings.ts'
-import { type StatementCache, statementCache } from './statement.ts'
+import { ownCaches, type StatementCache, type StatementCaches, statementCache } from './statement.ts'
 
 const EARLIER_PATHS_MAX = 8
 
@@ -34,6 +34,7 @@ export class SearchPaths {
   #known: Path | undefined
   /** Those before it: a function with SET search_path or SECURITY DEFINER comes back to its own, and keeps its plans. */
   #earlierPaths: readonly Path[] = []
+  #ownCaches: StatementCaches | undefined
 
   constructor(session: Seeker) {
     this.#session = session
@@ -94,6 +95,7 @@ export class SearchPaths {
         this.#session.databaseOid,
         path,
         `${this.#session.settings.planning}|${this.#session.tempNamespace}|${catalog.hasRowSecurity ? this.#session.userOid : ''}`,
+        this.#session.tempNamespace === 0 ? undefined : (this.#ownCaches ??= ownCaches()),
       ),
     }
     return this.#known

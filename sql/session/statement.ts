@@ -131,6 +131,7 @@ export interface StatementHost {
 
 const CACHE_STATEMENTS = 2000
 const CACHED_PATHS = 256
+const OWN_CACHED_PATHS = 16
 const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
 /** Of the texts in one cache: trees and plans take up to a hundred times as much. */
 const CACHE_CHARACTERS = 2_000_000
@@ -172,8 +173,17 @@ export class StatementCache {
 }
 
 /** Bounded, because schemas and databases come and go. A session keeps the one it is using. */
-const caches = new LRUCache<string, StatementCache>({ max: CACHED_PATHS })
-export function statementCache(database: Oid, path: readonly Oid[], planning: string): StatementCache {
+export type StatementCaches = LRUCache<string, StatementCache>
+const sharedCaches: StatementCaches = new LRUCache({ max: CACHED_PATHS })
+/** For a session with a temporary schema: no other has its paths, and what it has kept ends with it. */
+export const ownCaches = (): StatementCaches => new LRUCache({ max: OWN_CACHED_PATHS })
+
+export function statementCache(
+  database: Oid,
+  path: readonly Oid[],
+  planning: string,
+  caches = sharedCaches,
+): StatementCache {
   const key = `${database}|${path.join(',')}|${planning}`
   let cache = caches.get(key)
   if (cache === undefined) caches.set(key, (cache = new StatementCache()))

@@ -1,4 +1,7 @@
 /** What the cache that all sessions share keeps, and what it does not. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClientSession } from '../../sql/session/client-session.ts'
 import type { Sink } from '../../sql/session/session.ts'
@@ -30,4 +33,30 @@ test.each([10, 1_000_000])('a plan with a text of %i characters is kept only if 
     length === 10,
     length === 10,
   ])
+})
+
+test('what a session with temporary tables has kept ends with it', async () => {
+  const ignore = () => {}
+  const sink = { fields: ignore, flow: ignore, commandComplete: ignore } as unknown as Sink
+  const options = { clientAddress: undefined, clientPort: undefined, idleSink: undefined, onTerminate: ignore }
+  async function cacheOfPassingSession(): Promise<WeakRef<object>> {
+    const passing = await embedded.database.connect({
+      ...options,
+      user: 'postgres',
+      database: 'postgres',
+      parameters: new Map(),
+    })
+    await passing.query('create temporary table mine (n int)', sink)
+    await passing.query('select * from mine', sink)
+    const { cache } = (passing as ClientSession).path()
+    await passing.close()
+    return new WeakRef(cache)
+  }
+  const caches = []
+  while (caches.length < 10) caches.push(await cacheOfPassingSession())
+  await nextTurn()
+  setFlagsFromString('--expose-gc')
+  runInNewContext('gc')()
+  // The session that ran last may still be pointed to.
+  expect(caches.filter((cache) => cache.deref() !== undefined).length).toBeLessThanOrEqual(1)
 })
