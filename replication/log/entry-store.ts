@@ -19,6 +19,7 @@ import { entryBytes, type LogStore, within } from '../raft/log.ts'
 import { everyone, NO_MEMBERS } from '../raft/members.ts'
 import { type Entry, type HardState, type Members, NO_DATA, type Position, type Snapshot } from '../raft/message.ts'
 import { decodeFrame, encodeFrame } from '../transport/frames.ts'
+import { Shelf } from './shelf.ts'
 
 /** When entries that are applied take more, the oldest go; who lacks them gets a copy of everything. */
 export const KEPT_BYTES = 64 << 20
@@ -85,6 +86,7 @@ export class EntryStore implements LogStore {
   /** The last entry that may be on disk, also one that was replaced since. */
   #lastPut: number
   readonly #entries: Entry[] = []
+  readonly #shelf = new Shelf()
   /** When each was saved or read, by the steady clock. */
   readonly #times: number[] = []
   #bytes = 0
@@ -262,7 +264,7 @@ export class EntryStore implements LogStore {
   }
 
   #push(entry: Entry): void {
-    this.#entries.push(entry)
+    this.#entries.push({ ...entry, data: this.#shelf.put(entry.data) })
     this.#times.push(performance.now())
     this.#bytes += entryBytes(entry)
   }
