@@ -50,6 +50,11 @@ const began = performance.now()
 const say = (line: string): void =>
   console.log(`${((performance.now() - began) / 1000).toFixed(0).padStart(4)} s  ${line}`)
 const anyNode = (seeded: Chance): TestServer => site.node(seeded.pick(names))
+/** A short run may leave some of it out. */
+const happened: Record<string, number> = {}
+function count(what: string): void {
+  happened[what] = (happened[what] ?? 0) + 1
+}
 const aWhile = (seeded: Chance): Promise<void> => sleep(1000 + seeded.below(5000))
 
 /** What faults may break off, but must not hang. */
@@ -109,6 +114,7 @@ async function strike(seeded: Chance): Promise<void> {
   say(`${fault}: ${name}`)
   await FAULTS[fault]!(name, seeded)
   say(`${name} is well again`)
+  count(fault)
   await Promise.all(writers.map((writer) => writer.goOn(3)))
   say(`longest pauses in ms: ${writers.map((writer) => `${writer.name} ${writer.takeTimes().pauseMs}`).join(', ')}`)
   for (const each of names) if (!site.node(each).running) throw new Error(`${each} has ended by itself`)
@@ -129,7 +135,7 @@ async function changeRanges(seeded: Chance): Promise<void> {
       : []),
   ])
   const node = anyNode(seeded)
-  await attempt(text, () => askAt(node, text))
+  await attempt(text, () => askAt(node, text).then(() => count(/alopex_(\w+)/.exec(text)![1]!)))
 }
 
 const copies: Copy[] = []
@@ -185,6 +191,7 @@ try {
     for (const seeded = chance(100 * seed + 50 + at); performance.now() < end; await aWhile(seeded)) await step(seeded)
   })
   await Promise.all(loops)
+  say('no more faults')
   if (topology !== 'single') await untilWhole(site.node('a'))
   await Promise.all(writers.map((writer) => writer.goOn(2).then(() => writer.stop())))
   for (const kind of ['backup', 'snapshot'] as const) copies.push(await takeCopy(site, books, kind, site.node('a')))
@@ -192,6 +199,7 @@ try {
   for (const name of names)
     findings.of(name, await atLast(() => freshAt(site.node(name), (ask) => compare(books, ask))))
   findings.of('the peer', await compare(peerBooks, libraryDoor(peer.database).ask))
+  say('the nodes are compared')
   const synced = await gateway.wait({ timeoutMs: 60_000 })
   if (synced.isErr()) findings.add(`the peers do not come together: ${synced.error().message}`)
   const [here, there] = [
@@ -201,6 +209,7 @@ try {
   if (here !== there) findings.add(`the store has ${here}, and the peer ${there}`)
   await Promise.all([gateway.close(), peer.close(), program.close()])
   await site.stop()
+  say('the peer is compared, and all is stopped')
   for (const each of copies) findings.of(`${each.kind} ${each.name}`, await compareCopy(site, books, each))
 } catch (error) {
   findings.add((error as Error).stack ?? String(error))
@@ -208,5 +217,6 @@ try {
 }
 for (const { name, heard } of writers) for (const [words, count] of heard) console.log(`${name}, ${count} × ${words}`)
 for (const words of syncErrors) console.log(`sync, ${words}`)
+console.log(JSON.stringify(happened))
 console.log(`${JSON.stringify(books.counts())}; ${copies.length} backups and snapshots; ${findings.all.length} faults`)
 process.exit(findings.all.length === 0 ? 0 : 1)
