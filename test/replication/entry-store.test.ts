@@ -13,6 +13,7 @@ test.each([100, 2000, 5000])('entries of %i bytes do not keep alive the buffers 
   const entries = Array.from({ length: 500 }, (_, at) => ({
     index: 2 + at,
     term: 1,
+    change: undefined,
     data: Buffer.alloc(16_384, at).subarray(50, 50 + length),
   }))
   store.saved(entries)
