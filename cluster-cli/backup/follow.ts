@@ -55,10 +55,10 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
   }
 }
 
-/** The server stops, starts or has no free connection, nothing answers there, or it has let changes go and a new backup is due. */
+/** The server stops, starts, changes its primary or has no free connection, nothing answers there, or it has let changes go and a new backup is due. */
 function isPassing(error: unknown): boolean {
   const { code, syscall, message } = error as NodeJS.ErrnoException
-  if (error instanceof pg.DatabaseError) return code?.startsWith('57P') === true || code === '53300' || code === '55000'
+  if (error instanceof pg.DatabaseError) return /^(?:57P|080|40001|53300|55000)/.test(code ?? '')
   return (
     syscall === 'connect' || code === 'ECONNRESET' || code === 'EPIPE' || message.startsWith('Connection terminated')
   )

@@ -72,8 +72,10 @@ export function registerControl(): void {
       case 'TRANS_STMT_BEGIN':
       case 'TRANS_STMT_START':
         if (transaction.block === 'block') warn(session, '25001', 'there is already a transaction in progress')
-        else session.beginBlock()
+        else if (transaction.block === 'idle') session.ensureTransaction()
+        // One that fails has begun no block.
         transactionOptions(session, node.options)
+        session.beginBlock()
         return node.kind === 'TRANS_STMT_BEGIN' ? 'BEGIN' : 'START TRANSACTION'
       case 'TRANS_STMT_COMMIT': {
         if (transaction.block === 'failed') {

@@ -333,6 +333,10 @@ export class ExtendedQuery implements NamedQueries {
           this.#session.beginSync()
           return waiting.then(end)
         }
+      } else if (this.#session.transaction.block === 'idle') {
+        // BEGIN and its kin are bound without a transaction, whose end would close their portals.
+        for (const portal of this.#session.portals.values())
+          if (portal.cursor?.held !== true) this.closePortalNow(portal)
       }
       end()
       return undefined

@@ -16,6 +16,7 @@ test(
       'create role nobody login replication; create table held (id int primary key); insert into held values (1)',
     )
     const client = await connect(second)
+    await expect(client.query("select alopex_backup_changes('7f3c', null)")).rejects.toMatchObject({ code: '0A000' })
     const pidOf = async () => (await client.query('select pg_backend_pid() as pid')).rows[0].pid
     const pid = await pidOf()
     const seen = `select state, query from pg_stat_activity where pid = ${pid}`

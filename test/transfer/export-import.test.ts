@@ -72,6 +72,25 @@ test.each(['parquet', 'csv', 'jsonl'])('a database goes through a folder of %s f
   expect(await answers(join(folder, 'data'))).toEqual(await answers(join(folder, 'embedded_data')))
 })
 
+test('hstore goes through JSON lines, and what stays behind is named', PATIENT, async () => {
+  const folder = temporaryFolder()
+  await make(
+    join(folder, 'old'),
+    `CREATE EXTENSION hstore; CREATE TABLE a (h hstore); INSERT INTO a VALUES ('k=>1, n=>NULL'); CREATE TABLE b (i int);
+    CREATE RULE quiet AS ON DELETE TO b DO INSTEAD NOTHING; SELECT lo_create(0)`,
+  )
+  const { stderr } = await run(
+    process.execPath,
+    [join(ROOT, 'cluster-cli/bin/alopex-cli.js'), 'export', '--from', './old', '--to', './out.jsonl'],
+    { cwd: folder },
+  )
+  expect(stderr).toContain('not exported: large objects, rules.')
+  await server(folder, 'import', '--from', './out.jsonl')
+  const db = await Database.open(join(folder, 'data'))
+  onTestFinished(() => db.close())
+  expect(await db.query('SELECT h::text FROM a')).toEqual([{ h: '"k"=>"1", "n"=>NULL' }])
+})
+
 test('one table is one file, and goes into a store that another process has open', PATIENT, async () => {
   const folder = temporaryFolder()
   await make(

@@ -20,7 +20,7 @@ export const isPrintable = (query: Query): boolean =>
 
 /** The body as it reads now; names are qualified as the scope's search path needs. */
 export function bodyText(scope: NameScope, row: FunctionRow): string {
-  if (row.statements?.every(isPrintable) !== true) return row.body!
+  if (row.statements?.every(isPrintable) !== true) return isStandard(row) ? row.body!.replace(/;$/, '') : row.body!
   const queries = row.statements.map((query) => withPresentColumns(scope.catalog, query))
   return standardText(scope, queries, row)
 }

@@ -41,6 +41,10 @@ export const BACKUP_FUNCTIONS: FunctionTable = {
   }),
   alopex_backup_changes: ofSession((session, name: string | null, after: number | null) => {
     requireRight(session)
+    if (session.server.cluster?.isReplica === true)
+      throw sqlError('0A000', 'a replica cannot be followed: it keeps no changes for a backup', {
+        hint: 'Connect to the primary: alopex-cli replication status names it.',
+      })
     const copy = checkedName(name)
     return session.suspend(() => session.server.backups.changes(session.pid, copy, after), 'IPC') as Buffer
   }),

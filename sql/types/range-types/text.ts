@@ -64,7 +64,7 @@ export function parseRange(text: string): RangeText {
 }
 
 const quoteBound = (text: string): string =>
-  text === '' || /[\s"\\()[\],]/.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
+  text === '' || /[ \t-\r"\\()[\],]/.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
 
 export function printRange(range: RangeValue, print: (value: Value) => string): string {
   if (range.isEmpty) return EMPTY

@@ -82,7 +82,7 @@ function parseRecord(text: string, count: number): (string | null)[] {
 }
 
 const quoteField = (text: string) =>
-  text === '' || /[\s"\\(),]/.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
+  text === '' || /[ \t-\r"\\(),]/.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
 
 function printRecord(record: RecordValue, context: TypeContext): string {
   const fields = record.values.map((value, i) =>
