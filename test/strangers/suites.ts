@@ -31,7 +31,7 @@ export const SUITES: readonly Suite[] = [
   { name: 'lib-pq', what: 'Go driver, 1.10.7', needs: GO, read: goTest },
   { name: 'pgx', what: 'Go driver, version 4, with pgconn and pgtype', needs: JACKC, read: goTest },
   { name: 'php-pgsql', what: "PHP 8.2's driver", needs: PHP, source: 'php8.2', read: phpt },
-  { name: 'php-pdo', what: "PHP 8.2's PDO", needs: PHP, source: 'php8.2', read: phpt },
+  { name: 'php-pdo', what: "PHP 8.2's PDO", needs: [...PHP, 'php-xml'], source: 'php8.2', read: phpt },
   {
     name: 'mojo-pg',
     what: 'Perl: Mojo::Pg 4.27 on DBD::Pg',
