@@ -6,7 +6,7 @@ import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
-import { NOT_OF_EXTENSION, schemaOf } from '../../server/transfer/schema.ts'
+import { NOT_OF_EXTENSION, schemaOf, TRIGGER_STATES } from '../../server/transfer/schema.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { column } from './connections.ts'
 
@@ -43,8 +43,6 @@ const RIGHTS = [
      WHERE grantee <> owner AND (kind, name, grantee, privilege_type) <> ('SCHEMA', 'public', 0, 'USAGE') ORDER BY turn, oid, 1`,
   `SELECT format('GRANT %s (%I) ON %s TO %s', privilege_type, attname, ${NAME}, ${GRANTEE})
      FROM pg_attribute, aclexplode(attacl), ${RELATIONS} AND attrelid = c.oid AND NOT attisdropped ORDER BY 1`,
-  `SELECT format('ALTER VIEW %s SET (%s)', ${NAME}, array_to_string(reloptions, ', ')) FROM ${RELATIONS}
-     AND relkind = 'v' AND reloptions IS NOT NULL ORDER BY c.oid`,
   `SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY', ${NAME}) FROM ${RELATIONS} AND relrowsecurity ORDER BY c.oid`,
   `SELECT format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', ${NAME}) FROM ${RELATIONS} AND relforcerowsecurity ORDER BY c.oid`,
   `SELECT format('CREATE POLICY %I ON %s AS %s FOR %s TO %s', polname, ${NAME}, CASE WHEN polpermissive THEN 'PERMISSIVE' ELSE 'RESTRICTIVE' END,
@@ -55,10 +53,8 @@ const RIGHTS = [
 ]
 
 export async function readDefinitions(client: pg.ClientBase): Promise<Definitions> {
-  const { before, after } = await schemaOf(client, [], true)
-  const statements = [...before, ...after]
-    .filter((text) => !text.startsWith('SELECT setval(') && !isOwn(text))
-    .map(unfilled)
+  const { before, after } = await schemaOf(client, [], true, false)
+  const statements = [...before, ...after].filter((text) => !isOwn(text)).map(unfilled)
   for (const text of RIGHTS) statements.push(...(await column(client, text)))
   return { tables: await readTables(client), statements }
 }
@@ -117,10 +113,8 @@ export async function refreshViews(source: pg.ClientBase, target: pg.ClientBase)
 /** What is done after the last row, in the target's open transaction: sequences, checks, and triggers that would have fired twice. */
 export async function finish(source: pg.ClientBase, target: pg.ClientBase, { statements }: Definitions): Promise<void> {
   await copySequences(source, target)
-  const triggers = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
-      CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' ELSE 'ENABLE REPLICA' END, tgname)
-    FROM pg_trigger g, ${RELATIONS} AND tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'O' AND tgname <> '${OWN_SCHEMA}' ORDER BY g.oid`
-  await runAll(target, [...statements.filter(isUnprovenCheck), ...(await column(source, triggers))])
+  const triggers = (await column(source, TRIGGER_STATES, [null])).filter((text) => !isOwn(text))
+  await runAll(target, [...statements.filter(isUnprovenCheck), ...triggers])
 }
 
 /** Writes stand still meanwhile: three round trips, however many there are. */
@@ -148,6 +142,7 @@ const NOT_CARRIED = {
   'text search configurations': made('pg_ts_config'),
   subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
     SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
+  'types of typed tables': `${RELATIONS} AND reloftype <> 0`,
   'event triggers': 'pg_event_trigger',
   'default privileges': 'pg_default_acl',
   'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'

@@ -56,7 +56,7 @@ function runOnce(what) {
   const args = [path.join(__dirname, 'first-run.js'), what, folder]
   const { status, stderr } = spawnSync(process.execPath, args, { env, timeout: FIRST_RUN_MS_MAX, killSignal: 'SIGKILL' })
   fs.rmSync(folder, { recursive: true, force: true })
-  if (status !== 0) console.log(`alopex: the ${what} could not be run once, so its first start will be slower\n${stderr}`)
+  if (status !== 0) throw new Error(String(stderr))
 }
 
 function preparePackage() {
@@ -65,7 +65,13 @@ function preparePackage() {
     console.log(`alopex: no compiled addon fits this machine (${machine}): compiling, which takes some minutes`)
     compileSources()
   }
-  for (const what of ['server', 'library']) runOnce(what)
+  for (const what of ['server', 'library']) {
+    try {
+      runOnce(what)
+    } catch (error) {
+      console.log(`alopex: the ${what} could not be run once, so its first start will be slower\n${error.message}`)
+    }
+  }
 }
 
 if (fs.existsSync(path.join(ROOT, 'storage/engine/native/build.cjs'))) compile(ROOT)

@@ -108,7 +108,10 @@ const alopexPath = require('node:url').fileURLToPath`,
     logLevel: 'error',
   })
   await stop()
-  return { text: outputFiles[0].contents, files: Object.keys(metafile.inputs) }
+  const [{ contents }] = outputFiles
+  // What bin/kept-code.cjs knows the script by.
+  const text = Buffer.concat([contents, Buffer.from(`// ${createHash('sha1').update(contents).digest('hex')}\n`)])
+  return { text, files: Object.keys(metafile.inputs) }
 }
 
 /** A program finds their scripts from the root, a library beside itself. */

@@ -26,6 +26,7 @@ import { ANYWHERE, type Reach } from '../../sql/session/nodes/reach.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
+import { standardized, withBackslashesDoubled } from '../../sql/types/text/backslashes.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import { errorResponse, readyForQuery } from './messages.ts'
 import { Body } from './reader.ts'
@@ -74,6 +75,8 @@ interface Frame {
 interface Prepared {
   readonly parse: Buffer
   readonly sql: string
+  /** standard_conforming_strings as it was then, if the text has a backslash. */
+  readonly hadStandardStrings: boolean | undefined
   isHere: boolean
   isThere: boolean
   /** What had the name when the client sent this: it stays if this fails. */
@@ -262,7 +265,7 @@ export class Relay {
     if (frame.type === PARSE) known!.isHere = true
     if (frame.type === PARSE || known === undefined || known.isHere) return false
     known.isHere = true
-    const parsed = this.#host.session.parse(name!, known.sql, typesOf(known.parse))
+    const parsed = this.#host.session.parse(name!, this.#textNow(known, known.sql), typesOf(known.parse))
     return parsed === undefined ? false : parsed.then(() => false)
   }
 
@@ -327,9 +330,32 @@ export class Relay {
     const before = this.#prepared.get(name)
     if (before?.parse === parse) return before
     if (before !== undefined) before.replaces = undefined
-    const prepared = { parse, sql, isHere: false, isThere: false, replaces: name === '' ? undefined : before }
+    const hadStandardStrings = sql.includes('\\') ? this.#hasStandardStrings : undefined
+    const replaces = name === '' ? undefined : before
+    const prepared = { parse, sql, hadStandardStrings, isHere: false, isThere: false, replaces }
     this.#prepared.set(name, prepared)
     return prepared
+  }
+
+  get #hasStandardStrings(): boolean {
+    return this.#host.session.reportedParameters.get('standard_conforming_strings') === 'on'
+  }
+
+  /** A statement that is parsed a second time has to mean what it did the first. */
+  #textNow({ hadStandardStrings }: Prepared, sql: string): string {
+    if (hadStandardStrings === undefined || hadStandardStrings === this.#hasStandardStrings) return sql
+    if (hadStandardStrings) return withBackslashesDoubled(sql)
+    return standardized(sql, { isStandard: false, allowsEscapedQuote: true }).text
+  }
+
+  #parseNow(known: Prepared): Buffer {
+    const { parse, hadStandardStrings } = known
+    if (hadStandardStrings === undefined) return parse
+    const from = parse.indexOf(0, HEADER) + 1
+    const to = parse.indexOf(0, from)
+    // In whatever encoding: no byte of another character is a quote or a backslash.
+    const text = Buffer.from(this.#textNow(known, parse.toString('latin1', from, to)), 'latin1')
+    return message(PARSE, Buffer.concat([parse.subarray(HEADER, from), text, parse.subarray(to)]))
   }
 
   #asksOther(frame: Frame): MaybePromise<boolean> {
@@ -460,7 +486,7 @@ export class Relay {
       for (const closed of [...this.#toClose]) this.#closeThere(closed)
     if (type === CLOSE) this.#expect(CLOSE_COMPLETE, true)
     else if (known !== undefined && (type === PARSE || !known.isThere)) {
-      if (type !== PARSE) trunk.write(known.parse)
+      if (type !== PARSE) trunk.write(this.#parseNow(known))
       known.isThere = true
       this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
     }

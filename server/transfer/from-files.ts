@@ -17,8 +17,17 @@ export function runOne(client: pg.ClientBase, text: string): Promise<pg.QueryRes
 type Kind = Node extends infer Each ? (Each extends unknown ? keyof Each : never) : never
 type Tree<K extends Kind> = Extract<Node, Record<K, unknown>>[K & keyof Extract<Node, Record<K, unknown>>]
 
-const TABLE_CHANGES = new Set<string | undefined>(['AT_AddConstraint', 'AT_AttachPartition', 'AT_AddInherit'])
-const POSITION = /^SELECT setval\( ?E?'(?:[^'\\]|''|\\\\)+', -?\d+\)$/
+const TABLE_CHANGES = new Set<string | undefined>([
+  'AT_AddConstraint',
+  'AT_AttachPartition',
+  'AT_AddInherit',
+  'AT_EnableTrig',
+  'AT_EnableAlwaysTrig',
+  'AT_EnableReplicaTrig',
+  'AT_DisableTrig',
+])
+const VIEW_CHANGES = new Set<string | undefined>(['AT_SetRelOptions', 'AT_ColumnDefault'])
+const POSITION = /^SELECT setval\( ?E?'(?:[^'\\]|''|\\\\)+', -?\d+(?:, false)?\)$/
 const always = (): boolean => true
 
 /** What schema.ts writes, by the parser's names. */
@@ -32,8 +41,10 @@ const KINDS: { readonly [K in Kind]?: (tree: Tree<K>, text: string) => boolean }
   CreateSeqStmt: always,
   CreateFunctionStmt: always,
   CreateStmt: always,
-  AlterTableStmt: ({ cmds }) =>
-    cmds?.every((each) => 'AlterTableCmd' in each && TABLE_CHANGES.has(each.AlterTableCmd.subtype)) === true,
+  AlterTableStmt: ({ cmds, objtype }) => {
+    const changes = objtype === 'OBJECT_VIEW' ? VIEW_CHANGES : TABLE_CHANGES
+    return cmds?.every((each) => 'AlterTableCmd' in each && changes.has(each.AlterTableCmd.subtype)) === true
+  },
   IndexStmt: always,
   AlterSeqStmt: ({ options }) =>
     options?.every((each) => 'DefElem' in each && each.DefElem.defname === 'owned_by') === true,

@@ -56,8 +56,8 @@ async function isChanged(client: pg.ClientBase, table: Table, { name, type }: Ty
     await client.query('RELEASE alopex_json')
     return rows.length > 0
   } catch (error) {
-    // Data, constraint and syntax errors (hstore's) mean that a value cannot come back at all.
-    if (!(error instanceof pg.DatabaseError && /^(?:2[23]|42601)/.test(error.code ?? ''))) throw error
+    // Data and constraint errors, and hstore's XX000, mean that a value cannot come back at all.
+    if (!(error instanceof pg.DatabaseError && /^(?:2[23]|XX000)/.test(error.code ?? ''))) throw error
     await client.query('ROLLBACK TO alopex_json; RELEASE alopex_json')
     return true
   }

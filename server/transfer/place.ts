@@ -75,7 +75,8 @@ async function reached<T>(where: Where, work: (client: pg.ClientBase) => Promise
 /** All of it, as of one moment, or nothing: policies that would leave rows out are an error. */
 async function inTransaction<T>(client: pg.ClientBase, work: (client: pg.ClientBase) => Promise<T>): Promise<T> {
   await client.query(`SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET client_encoding = 'UTF8';
-    SET search_path = ''; SET check_function_bodies = off; SET row_security = off; SET standard_conforming_strings = on`)
+    SET search_path = ''; SET check_function_bodies = off; SET row_security = off; SET standard_conforming_strings = on;
+    SET array_nulls = on; SET xmloption = content`)
   await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ')
   try {
     const result = await work(client)

@@ -107,6 +107,11 @@ const AFTER = [
      FROM pg_attribute, ${SEQUENCES} AND d.deptype = 'a' AND attrelid = d.refobjid AND attnum = d.refobjsubid ORDER BY s.oid`,
   `SELECT format('CREATE VIEW %s AS %s', ${NAME}, pg_get_viewdef(c.oid)) ${FROM_TABLES} WHERE relkind = 'v' AND nspname ${OWN} AND $1::oid[] IS NULL
      AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')} ORDER BY c.oid`,
+  `SELECT format('ALTER VIEW %s SET (%s)', ${NAME}, array_to_string(reloptions, ', ')) ${FROM_TABLES} WHERE relkind = 'v' AND nspname ${OWN} AND $1::oid[] IS NULL
+     AND reloptions IS NOT NULL AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')} ORDER BY c.oid`,
+  `SELECT format('ALTER VIEW %s ALTER %I SET DEFAULT %s', ${NAME}, attname, pg_get_expr(adbin, adrelid))
+     ${FROM_TABLES} JOIN pg_attrdef ON adrelid = c.oid JOIN pg_attribute ON attrelid = c.oid AND attnum = adnum
+     WHERE relkind = 'v' AND nspname ${OWN} AND $1::oid[] IS NULL AND relpersistence <> 't' ORDER BY c.oid, attnum`,
   `SELECT format('CREATE MATERIALIZED VIEW %s AS %s', ${NAME}, pg_get_viewdef(c.oid)) ${FROM_TABLES} WHERE relkind = 'm' AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid`,
   `SELECT pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind = 'm' AND $1::oid[] IS NULL ORDER BY indexrelid`,
@@ -124,6 +129,19 @@ const AFTER = [
 const POSITIONS = `SELECT format('SELECT setval(%L, %s)', format('%I.%I', p.schemaname, p.sequencename), p.last_value)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NOT NULL ORDER BY s.oid`
 
+/** Those that have given no value since they were set, which pg_sequences does not show: a query for each. */
+const UNUSED_POSITIONS = `SELECT format($$SELECT format('SELECT setval(%%L, %%s, false)', %1$L, last_value) FROM %1$s WHERE NOT is_called AND last_value <> %2$L$$,
+    format('%I.%I', p.schemaname, p.sequencename), seqstart)
+  FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
+    AND has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
+
+/** A partitioned table's come before its partitions'. */
+export const TRIGGER_STATES = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
+    CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE' END, tgname)
+  FROM pg_trigger g JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE nspname ${OWN} AND NOT tgisinternal AND relpersistence <> 't' AND $1::oid[] IS NULL
+    AND tgenabled <> coalesce((SELECT above.tgenabled FROM pg_trigger above WHERE above.oid = g.tgparentid), 'O') ORDER BY tgparentid <> 0, g.oid`
+
 const ROWS = `SELECT c.oid, nspname AS schema, relname AS name, ARRAY(
     SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum) AS columns
   ${TABLES} AND relkind = 'r' ORDER BY c.oid`
@@ -137,8 +155,13 @@ export async function tablesOf(client: pg.ClientBase): Promise<Found[]> {
   return (await client.query<Found>(ROWS, [null])).rows
 }
 
-/** Of these tables with what is theirs; undefined: of the whole database. */
-export async function schemaOf(client: pg.ClientBase, tables: readonly Found[], isWhole: boolean): Promise<Schema> {
+/** Of these tables with what is theirs, or of the whole database. `isFinal`: no more rows will come, so sequences and triggers are set as they are. */
+export async function schemaOf(
+  client: pg.ClientBase,
+  tables: readonly Found[],
+  isWhole: boolean,
+  isFinal = true,
+): Promise<Schema> {
   const asked = isWhole ? null : tables.map(({ oid }) => oid)
   const statements = async (queries: readonly string[]): Promise<string[]> => {
     const found: string[] = []
@@ -148,9 +171,9 @@ export async function schemaOf(client: pg.ClientBase, tables: readonly Found[], 
     }
     return found
   }
-  return {
-    tables: tables.map(({ oid: _, ...table }) => table),
-    before: await statements(BEFORE),
-    after: await statements([...AFTER, POSITIONS]),
-  }
+  const before = await statements(BEFORE)
+  const after = await statements(isFinal ? [...AFTER, POSITIONS, TRIGGER_STATES] : AFTER)
+  for (const text of isFinal ? await statements([UNUSED_POSITIONS]) : [])
+    after.push(...(await client.query<string[]>({ text, rowMode: 'array' })).rows.flat())
+  return { tables: tables.map(({ oid: _, ...table }) => table), before, after }
 }

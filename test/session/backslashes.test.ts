@@ -17,7 +17,7 @@ async function connect({ host, port }: TestServer, options = '') {
       ({ rows }) => rows?.flat(),
       ({ code, position }: pg.DatabaseError) => `${code} at ${position}`,
     )
-  return { ask, warnings }
+  return { ask, warnings, client }
 }
 
 async function started(server: Promise<TestServer>): Promise<TestServer> {
@@ -61,9 +61,15 @@ describe.each(TARGETS)('$name', ({ start }) => {
 test.skipIf(isPostgres)('a replica knows a write with an escaped quote, and the primary reads it alike', async () => {
   const primary = await started(startAlopex({ args: ['--mode', 'primary'] }))
   const replica = await started(startAlopex({ args: ['--mode', 'replica', '--primary', `127.0.0.1:${primary.port}`] }))
-  const { ask } = await connect(replica)
+  const { ask, client } = await connect(replica)
   await ask('create table t (v text)')
   await ask('set standard_conforming_strings = off')
   expect(await ask(String.raw`insert into t values ('it\'s') returning v`)).toEqual(["it's"])
   expect(await ask(String.raw`select v from t where v = 'it\'s'`)).toEqual(["it's"])
+  // Prepared on the replica, and run on the primary under the other setting.
+  const prepared = { name: 'p', text: String.raw`select v from t where v = 'x\' or true --'` }
+  expect((await client.query(prepared)).rows).toEqual([])
+  await ask('set standard_conforming_strings = on')
+  await ask("begin; insert into t values ('y')")
+  expect((await client.query(prepared)).rows).toEqual([])
 })

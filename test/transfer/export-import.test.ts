@@ -72,12 +72,15 @@ test.each(['parquet', 'csv', 'jsonl'])('a database goes through a folder of %s f
   expect(await answers(join(folder, 'data'))).toEqual(await answers(join(folder, 'embedded_data')))
 })
 
-test('hstore goes through JSON lines, and what stays behind is named', PATIENT, async () => {
+test('hstore, options and states go through JSON lines, and what stays behind is named', PATIENT, async () => {
   const folder = temporaryFolder()
   await make(
     join(folder, 'old'),
     `CREATE EXTENSION hstore; CREATE TABLE a (h hstore); INSERT INTO a VALUES ('k=>1, n=>NULL'); CREATE TABLE b (i int);
-    CREATE RULE quiet AS ON DELETE TO b DO INSTEAD NOTHING; SELECT lo_create(0)`,
+    CREATE RULE quiet AS ON DELETE TO b DO INSTEAD NOTHING; SELECT lo_create(0);
+    CREATE SEQUENCE s; SELECT setval('s', 50, false); CREATE VIEW v WITH (security_invoker) AS SELECT * FROM b WHERE i > 0 WITH CHECK OPTION;
+    ALTER VIEW v ALTER i SET DEFAULT 7; CREATE TRIGGER t BEFORE UPDATE ON b FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+    ALTER TABLE b DISABLE TRIGGER t`,
   )
   const { stderr } = await run(
     process.execPath,
@@ -89,6 +92,11 @@ test('hstore goes through JSON lines, and what stays behind is named', PATIENT, 
   const db = await Database.open(join(folder, 'data'))
   onTestFinished(() => db.close())
   expect(await db.query('SELECT h::text FROM a')).toEqual([{ h: '"k"=>"1", "n"=>NULL' }])
+  const KEPT = `WITH put AS (INSERT INTO v DEFAULT VALUES RETURNING i) SELECT i, nextval('s')::int AS next, tgenabled::text AS state,
+    (SELECT reloptions::text FROM pg_class WHERE relname = 'v') AS options FROM put, pg_trigger WHERE tgname = 't'`
+  expect(await db.query(KEPT)).toEqual([
+    { i: 7, next: 50, state: 'D', options: '{security_invoker=true,check_option=cascaded}' },
+  ])
 })
 
 test('one table is one file, and goes into a store that another process has open', PATIENT, async () => {

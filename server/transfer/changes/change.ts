@@ -54,6 +54,7 @@ export const SETTINGS = Object.entries({
   default_transaction_read_only: 'off',
   synchronous_commit: 'on',
   check_function_bodies: 'off',
+  array_nulls: 'on',
   row_security: 'off',
   'alopex.read_from': 'primary',
 })

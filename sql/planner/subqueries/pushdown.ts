@@ -25,7 +25,8 @@ export function pushConditions(level: Level, query: Query, at: number, condition
   if (query.command !== 'select' || query.limit !== undefined || query.offset !== undefined || query.withTies) {
     return { query, rest: conditions }
   }
-  if (query.rowLocks.length > 0 || !level.shared.applies('push-conditions')) return { query, rest: conditions }
+  // Below row locks too: rows that the condition leaves out are not locked.
+  if (!level.shared.applies('push-conditions')) return { query, rest: conditions }
   const rest: Expression[] = []
   let current = query
   for (const e of conditions) {
