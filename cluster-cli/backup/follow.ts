@@ -7,6 +7,7 @@
 import pg from 'pg'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
+import { addressOf } from '../replication/replication.ts'
 import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { showMoment, showTime } from './moment.ts'
@@ -29,14 +30,17 @@ export const followServer = (
 
 async function followIn(archive: Archive, connection: pg.ClientConfig, say: (line: string) => void): Promise<never> {
   let wasThere = false
+  /** Where a replica has said that the primary is: for the next try alone. */
+  let primary: pg.ClientConfig | undefined
   for (let isAway = false; ; ) {
-    const client = new pg.Client({ ...connection, application_name: 'alopex-cli backup --follow' })
+    const client = new pg.Client({ ...connection, ...primary, application_name: 'alopex-cli backup --follow' })
     // When the connection breaks between two queries, the second says only that it cannot be sent.
     let broken: Error | undefined
     client.on('error', (error) => {
       broken ??= error
     })
     try {
+      primary = undefined
       await client.connect()
       await follow(archive, client, (line) => {
         wasThere = true
@@ -45,13 +49,29 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       })
     } catch (thrown) {
       const error = (thrown as Error).message.endsWith('is not queryable') ? (broken ?? thrown) : thrown
-      if (!wasThere || !isPassing(error)) throw error
-      if (!isAway) say(`waiting for the server: ${(error as Error).message}`)
+      const isReplica = error instanceof pg.DatabaseError && error.code === '0A000' && error.message.includes('replica')
+      if (!isReplica && (!wasThere || !isPassing(error))) throw error
+      if (isReplica) primary = await primaryOf(client)
+      if (!isAway)
+        say(
+          isReplica ? 'that is a replica: going to its primary' : `waiting for the server: ${(error as Error).message}`,
+        )
       isAway = true
     } finally {
       await client.end().catch(() => {}) // it may never have begun
     }
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+  }
+}
+
+/** undefined: there is none just now. */
+async function primaryOf(replica: pg.Client): Promise<pg.ClientConfig | undefined> {
+  try {
+    const { rows } = await replica.query<{ address: string }>("select address from alopex_nodes where role = 'primary'")
+    return rows[0] && addressOf(rows[0].address)
+  } catch (error) {
+    if (isPassing(error)) return undefined
+    throw error
   }
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { spawn } from 'node:child_process'
-import { openSync, readFileSync } from 'node:fs'
+import { existsSync, openSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { freePortFrom } from '../free-port.ts'
@@ -13,6 +13,8 @@ import { addNode, addressOf, isHere, statusOfPrimary } from './replication.ts'
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 /** A large store takes its time to be copied; a process that ends is noticed at once. */
 const LOOK_MS = 250
+/** A member that has started is in touch with its primary by then. */
+const JOINED_MS = 10_000
 
 export async function enableReplicas(
   connection: pg.ClientConfig,
@@ -33,6 +35,16 @@ export async function enableReplicas(
   }
 }
 
+/** A folder knows its cluster, whatever `--primary` says. */
+async function hasJoined(connection: pg.ClientConfig, port: number): Promise<boolean> {
+  for (const began = performance.now(); performance.now() - began < JOINED_MS; ) {
+    const { nodes } = await statusOfPrimary(connection)
+    if (nodes.some(({ address, state }) => addressOf(address).port === port && state !== 'unreachable')) return true
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+  }
+  return false
+}
+
 async function startReplica(
   connection: pg.ClientConfig,
   primary: string,
@@ -40,6 +52,7 @@ async function startReplica(
   say: (line: string) => void,
 ): Promise<void> {
   const log = `data-${port}.log`
+  const hadFolder = existsSync(`data-${port}`)
   const output = openSync(log, 'w')
   const args = [SERVER, '--mode', 'replica', '--primary', primary, '--port', String(port)]
   const child = spawn(process.execPath, args, {
@@ -57,6 +70,12 @@ async function startReplica(
         `the replica on port ${port} did not start: ${readFileSync(log, 'utf8').trim().split('\n').at(-1)}`,
       )
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+  }
+  if (hadFolder && !(await hasJoined(connection, port))) {
+    child.kill()
+    throw new Error(
+      `./data-${port} is there already, and is no replica of this server: move it away, or run this in another folder`,
+    )
   }
   child.unref()
   say(`a replica runs on port ${port}: process ${child.pid}, data in ./data-${port}, log in ./${log}`)

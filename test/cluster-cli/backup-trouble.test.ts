@@ -11,6 +11,7 @@ import { followServer } from '../../cluster-cli/backup/follow.ts'
 import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
 import { restoreAt } from '../../cluster-cli/backup/restore-at.ts'
 import { takeBackup } from '../../cluster-cli/backup/take.ts'
+import { switchOver } from '../../cluster-cli/replication/replication.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { FAKE_TIME } from '../check/nodes.ts'
 import { type StartOptions, startAlopex } from '../support/server.ts'
@@ -34,8 +35,24 @@ async function start(options: StartOptions) {
     await server.dispose()
   })
   await client.connect()
-  return { connection, run: async (text: string) => (await client.query({ text, rowMode: 'array' })).rows?.flat() }
+  return { connection, client, run: async (text: string) => (await client.query({ text, rowMode: 'array' })).rows?.flat() }
 }
+
+test('a copy goes from a replica to its primary, also after a switchover', PATIENT, async () => {
+  const first = await start({ args: ['--mode', 'primary'] })
+  const second = await start({ args: ['--mode', 'replica', '--primary', `127.0.0.1:${first.connection.port}`] })
+  // The switchover would end them.
+  for (const { client } of [first, second]) await client.end()
+  const said: string[] = []
+  const ended = followServer(new Archive(join(folder, 'switched')), second.connection, (line) => {
+    said.push(line)
+    // Nothing else ends it.
+    if (said.filter((each) => each.startsWith('every commit')).length === 2) throw new Error('enough')
+  })
+  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await switchOver(first.connection, undefined)
+  await expect(ended).rejects.toThrow('enough')
+})
 
 test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', PATIENT, async () => {
   const clock = join(folder, 'clock')

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
+import { freePortFrom } from '../../cluster-cli/free-port.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -41,6 +42,11 @@ test(
     expect(await cli('add')).toMatch(/^alopex-server --mode replica --primary 127\.0\.0\.1:\d+ --port \d+\n$/)
     const status = JSON.parse(await cli('status', '--json')) as { nodes: { role: string }[] }
     expect(status.nodes.map(({ role }) => role).sort()).toEqual(['primary', 'replica', 'replica'])
+
+    // Where the next replica's folder would be lies that of another cluster's node.
+    const port = await freePortFrom(primary.port + 1)
+    await (await startAlopex({ folder: join(folder, `data-${port}`), args: ['--mode', 'primary'] })).stop()
+    await expect(enable(3)).rejects.toThrow(`./data-${port} is there already`)
   },
   LIMIT_MS,
 )
