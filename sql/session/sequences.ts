@@ -30,14 +30,21 @@ const shared = new WeakMap<Kv, Map<string, State>>()
 const int64 = (value: bigint): Int64 =>
   value >= BigInt(Number.MIN_SAFE_INTEGER) && value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : value
 
+/** As the store has it. A value that is yet to be given is not covered: the store would give it again. */
+function storedState({ sequence }: RelationRow, value: Int64, called: boolean): State {
+  return { value, called, reserved: BigInt(value) - (called ? 0n : BigInt(sequence!.increment)), left: 0 }
+}
+
 const stateText = (value: bigint, called: boolean): Buffer => Buffer.from(`${value} ${called ? 1 : 0}`, 'latin1')
 
 /** At a clean end the store is told the last values that were given: none is skipped after the next start. */
 export function settleSequences(kv: Kv): void {
-  for (const [name, { value, called, reserved }] of shared.get(kv) ?? []) {
+  for (const [name, state] of shared.get(kv) ?? []) {
+    const { value, called, reserved } = state
     if (!called || BigInt(value) === reserved) continue
     const [database, storage] = name.split('/').map(Number)
     const key = sequenceKey(oid(database!), storage!)
+    Object.assign(state, { reserved: BigInt(value), left: 0 })
     // A dropped one has no state any more.
     if (kv.getState(key) !== undefined) kv.putState(key, stateText(BigInt(value), true))
   }
@@ -74,17 +81,8 @@ export class SequenceCache {
     let state = this.#states.get(name)
     if (state === undefined) {
       const stored = this.#kv.getState(this.#key(row))
-      if (stored === undefined)
-        state = {
-          value: row.sequence!.start,
-          called: false,
-          reserved: BigInt(row.sequence!.start) - BigInt(row.sequence!.increment),
-          left: 0,
-        }
-      else {
-        const [value, called] = Buffer.from(stored).toString('latin1').split(' ')
-        state = { value: int64(BigInt(value!)), called: called === '1', reserved: BigInt(value!), left: 0 }
-      }
+      const [value, called] = stored === undefined ? [] : Buffer.from(stored).toString('latin1').split(' ')
+      state = storedState(row, value === undefined ? row.sequence!.start : int64(BigInt(value)), called === '1')
       this.#states.set(name, state)
     }
     this.#lastRow = row
@@ -99,8 +97,7 @@ export class SequenceCache {
   /** A new sequence, or ALTER SEQUENCE RESTART (under a new storage id, so that it rolls back with its transaction). */
   create(row: RelationRow, value: Int64 = row.sequence!.start, called = false): void {
     const name = `${this.#database}/${row.storageId}`
-    const reserved = called ? BigInt(value) : BigInt(value) - BigInt(row.sequence!.increment)
-    const fresh: State = { value, called, reserved, left: 0 }
+    const fresh = storedState(row, value, called)
     // Sessions may know the state already: it stays the one there is.
     const known = this.#states.get(name)
     if (known === undefined) this.#states.set(name, fresh)
@@ -213,11 +210,7 @@ export class SequenceCache {
         '22003',
         `setval: value ${value} is out of bounds for sequence "${row.name}" (${sequence.min}..${sequence.max})`,
       )
-    const state = this.#state(row)
-    state.value = given
-    state.called = called
-    state.left = 0
-    state.reserved = called ? value : value - BigInt(sequence.increment)
+    Object.assign(this.#state(row), storedState(row, given, called))
     this.#store(row, value, called)
     this.#cached.delete(row.oid)
     if (called) this.#current.set(row.oid, given)

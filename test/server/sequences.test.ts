@@ -3,6 +3,23 @@ import { expect, onTestFinished, test } from 'vitest'
 import { psql } from '../support/psql.ts'
 import { startAlopex } from '../support/server.ts'
 
+test.each(['stop', 'kill'] as const)('the first number after a start is not given again after a %s', async (end) => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  const ask = async (sql: string): Promise<string> => (await psql(server, ['-qAtc', sql])).out.trim()
+  await ask(
+    "create sequence up; create sequence down increment -1; create sequence moved; select setval('moved', 50, false)",
+  )
+  const given: string[] = []
+  for (const _ of [1, 2]) {
+    await server[end]()
+    await server.start()
+    given.push(await ask("select nextval('up'), nextval('down'), nextval('moved')"))
+  }
+  expect(given[0]).toBe('1|-1|50')
+  expect(given[1]!.split('|').filter((number) => given[0]!.split('|').includes(number))).toEqual([])
+})
+
 test('a clean stop skips no number', async () => {
   const server = await startAlopex()
   onTestFinished(() => server.dispose())
