@@ -8,8 +8,7 @@
  *                                 └─ the session answers             → goOnFrom where it stands then
  */
 import type { Oid, Timestamp } from '../../storage/keys/brand.ts'
-import { DraftTxn } from '../../storage/kv/draft.ts'
-import type { Txn } from '../../storage/kv/kv.ts'
+import { DraftTxn, type Txn } from '../../storage/kv/kv.ts'
 import { drawFrom } from '../access/row-numbers.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'

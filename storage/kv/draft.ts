@@ -10,7 +10,18 @@ import type { Key, Timestamp } from '../keys/brand.ts'
 import { STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { foundIn, MergedPage, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import { WriteBuffer } from '../mvcc/write-buffer.ts'
-import type { Draft, LockStrength, LockTarget, Reader, Savepoint, Span, SpanOptions, TableLockMode, Txn } from './kv.ts'
+import type {
+  Draft,
+  LockStrength,
+  LockTarget,
+  OwnWrites,
+  Reader,
+  Savepoint,
+  Span,
+  SpanOptions,
+  TableLockMode,
+  Txn,
+} from './kv.ts'
 
 /** A step is its kind, a key, and what the comment says. */
 export const STEP = {
@@ -31,9 +42,6 @@ export const STEP = {
   remove: 7,
 } as const
 export const STEP_WORDS = 3
-
-/** Keys and values in turns, one character a byte; a removal has the empty value. */
-export type OwnWrites = readonly string[]
 
 /** What a transaction may write in drafts. Beyond that it is better off where its buffer is. */
 const WRITTEN_BYTES_MAX = 1 << 20

@@ -34,6 +34,8 @@ export type { Changes, Follower, KeptChanges } from '../range/feed.ts'
 export type { Route } from '../router/whereabouts.ts'
 export type { ChangeReader } from './changes.ts'
 export type { RangeState } from './cuts.ts'
+/** A transaction for a thread that has no locks. */
+export { DraftTxn } from './draft.ts'
 export type { PreparedTxn } from './prepared.ts'
 
 /** Threads that read the newest snapshot on their own, without transactions and locks. */
@@ -55,6 +57,9 @@ export type Draft = readonly [
   targets: readonly (number | string)[],
   steps: readonly (number | string)[],
 ]
+
+/** What a transaction has written, for its next draft: keys and values in turns, one character a byte. A removal has the empty value. */
+export type OwnWrites = readonly string[]
 
 export interface Span {
   readonly from: Key

@@ -13,8 +13,7 @@
  * A read needs no message: which snapshot it reads, and whether its plan still holds, stand in shared memory (`Gate`).
  */
 import type { Oid, Timestamp } from '../../../storage/keys/brand.ts'
-import type { OwnWrites } from '../../../storage/kv/draft.ts'
-import type { Draft } from '../../../storage/kv/kv.ts'
+import type { Draft, OwnWrites } from '../../../storage/kv/kv.ts'
 import type { TableLock } from '../../plan/plan.ts'
 import type { SessionFacts } from './messages.ts'
 import type { PackedPlan } from './packing.ts'

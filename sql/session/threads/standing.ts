@@ -1,8 +1,7 @@
 /** Whether another thread may have a session's connection, and what it may then do without the session. */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { LAST_KEY } from '../../../storage/keys/map.ts'
-import type { OwnWrites } from '../../../storage/kv/draft.ts'
-import type { Txn } from '../../../storage/kv/kv.ts'
+import type { OwnWrites, Txn } from '../../../storage/kv/kv.ts'
 import { ANSWER_MS_MAX, MANY_ROWS, MAY, type Standing } from '../../executor/exchange/loans.ts'
 import type { Backend } from '../backend.ts'
 import { shortPlan } from './offers.ts'
