@@ -35,7 +35,11 @@ async function start(options: StartOptions) {
     await server.dispose()
   })
   await client.connect()
-  return { connection, client, run: async (text: string) => (await client.query({ text, rowMode: 'array' })).rows?.flat() }
+  return {
+    connection,
+    client,
+    run: async (text: string) => (await client.query({ text, rowMode: 'array' })).rows?.flat(),
+  }
 }
 
 test('a copy goes from a replica to its primary, also after a switchover', PATIENT, async () => {
