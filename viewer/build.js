@@ -30,6 +30,7 @@ const REPLACED = {
   'sql/types/tsearch/stop-words.ts': 'stop-words.ts',
   'sql/executor/modify/modify.ts': 'table-operators.ts',
   'sql/types/datetime/zone-names.ts': 'zone-names.ts',
+  'sql/session/threads/lending.ts': 'lending.ts',
   'sql/transfer/copy.ts': 'writing.ts',
   'sql/routines/do.ts': 'writing.ts',
   'sql/routines/routines.ts': 'routines.ts',

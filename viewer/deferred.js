@@ -16,6 +16,7 @@ const DEFERRED = [
   'sql/catalog/functions/functions-',
   'sql/catalog/print/',
   'sql/catalog/system-tables/virtual',
+  'sql/executor/aggregate/window.ts',
   'sql/planner/explain/',
   'sql/planner/modify.ts',
   'sql/types/datetime/from-char.ts',
@@ -24,6 +25,7 @@ const DEFERRED = [
   'sql/types/geometry/areas.ts',
   'sql/types/json/path/execute.ts',
   'sql/types/json/path/parse.ts',
+  'sql/types/text/backslashes.ts',
 ]
 /** Of these only the tables wait. */
 const DEFERRED_TABLES = [

@@ -119,6 +119,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     const rows = await inPage(`return [
       await viewer.query('SELECT category, count(*)::int FROM products WHERE tags ?? ? GROUP BY 1 ORDER BY 1', ['new']),
       await viewer.query('SELECT id FROM products WHERE category = $1 ORDER BY id DESC LIMIT 2', ['toys']),
+      await viewer.query('SELECT sum(id) OVER (ORDER BY id)::int FROM products WHERE id < 3'),
       await viewer.query('SELECT double(21), now() > $1 AS later', [new Date(0)]),
       await viewer.query("SELECT to_tsvector('spanish', 'corriendo') AS words"),
       await viewer.query('SELECT id FROM products WHERE id = ANY ($1) ORDER BY 1', [[3, 1]]),
@@ -131,6 +132,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
         { category: 'toys', count: 5000 },
       ],
       [{ id: 30000 }, { id: 29997 }],
+      [{ sum: 1 }, { sum: 3 }],
       [{ double: 42, later: true }],
       [{ words: "'corr':1" }],
       [{ id: 1 }, { id: 3 }],
