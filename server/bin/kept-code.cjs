@@ -10,6 +10,7 @@
 const { closeSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs')
 const { dirname } = require('node:path')
 const { Script, runInThisContext } = require('node:vm')
+const { isMainThread } = require('node:worker_threads')
 const { crc32 } = require('node:zlib')
 const { addon } = require('./addon.cjs')
 
@@ -23,7 +24,7 @@ const UNWRITABLE = ['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT', 'ENOENT', 'E
 function runScript(file, ownRequire, onCompiled) {
   const { script, hash, hasCode } = compile(file)
   // A thread keeps none: V8's flags, which the code depends on, are the whole process's.
-  if (!hasCode && require('node:worker_threads').isMainThread) onCompiled(() => keep(script, hash, `${file}.code`))
+  if (!hasCode && isMainThread) onCompiled(() => keep(script, hash, `${file}.code`))
   const own = { exports: {} }
   script.runInThisContext()(own, own.exports, ownRequire, dirname(file))
   return own.exports
@@ -43,7 +44,8 @@ function runLibrary(file, ownRequire) {
 }
 
 function compile(file) {
-  const text = addon.mappedText?.(file) ?? readFileSync(file, 'latin1')
+  // A thread that ends unloads the addon before its texts go, and a mapped one would call into it.
+  const text = (isMainThread ? addon.mappedText?.(file) : undefined) ?? readFileSync(file, 'latin1')
   const hash = crc32(text.slice(-HASH_LINE_BYTES))
   const cachedData = intact(`${file}.code`, hash)
   const script = new Script(text, { filename: file, cachedData })
