@@ -8,14 +8,7 @@
  */
 import type { Mirrors } from '../../sql/embedded/mirrors.ts'
 import { StandIn } from '../../sql/embedded/stand-in.ts'
-import {
-  type LoanOrder,
-  MANY_ROWS,
-  type Reply,
-  type Request,
-  type Terms,
-  type Work,
-} from '../../sql/executor/exchange/loans.ts'
+import type { LoanOrder, Reply, Request, Terms, Work } from '../../sql/executor/exchange/loans.ts'
 import type { Report } from '../../sql/executor/exchange/messages.ts'
 import { NeedsSession } from '../../sql/executor/exchange/pieces.ts'
 import { SqlError } from '../../sql/types/error.ts'
@@ -77,8 +70,7 @@ class BorrowedConnection implements Pumped, Outlet {
   readonly #host: BorrowerHost
   readonly #standIn: StandIn
   readonly #answers: Answers
-  /** A draft of fewer rows gains nothing. */
-  readonly #rowsMin: number
+  readonly #isAmple: boolean
   #pumped: PumpedSocket | undefined
   /** What the socket has not taken. */
   #unsent: Uint8Array = NOTHING
@@ -95,7 +87,7 @@ class BorrowedConnection implements Pumped, Outlet {
 
   constructor(id: number, terms: Terms, host: BorrowerHost) {
     this.#host = host
-    this.#rowsMin = terms.isAmple ? 0 : MANY_ROWS
+    this.#isAmple = terms.isAmple
     this.#standIn = new StandIn(id, terms, host.mirrors)
     this.#answers = new Answers(this.#standIn)
   }
@@ -191,7 +183,7 @@ class BorrowedConnection implements Pumped, Outlet {
     let own = isEntered ? this.#kept! : ''
     this.#kept = undefined
     this.#idleTallies = 0
-    if (isEntered && this.#standIn.rows >= this.#rowsMin) this.#gainful++
+    if (isEntered && this.#isAmple) this.#gainful++
     else this.#countVain()
     if (isEntered) {
       // Without an answer the connection has ended before its commit.

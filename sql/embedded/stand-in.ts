@@ -152,10 +152,6 @@ export class StandIn implements Asker {
   get hasWork(): boolean {
     return this.#needsEntering
   }
-  /** How many it has given or changed. */
-  get rows(): number {
-    return this.#ran.reduce((sum, { rows }) => sum + rows, 0)
-  }
   /** As of what was accepted last. */
   get unnamed(): Unnamed {
     return typeof this.#unnamed === 'string' ? this.#unnamed : this.#unnamed.offer.number

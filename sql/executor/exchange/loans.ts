@@ -22,9 +22,6 @@ import type { Counts } from './pieces.ts'
 /** What takes longer is left to the session, which can be cancelled, times out and logs. */
 export const ANSWER_MS_MAX = 20
 
-/** Beside so many written rows a message costs little. */
-export const MANY_ROWS = 16
-
 export interface Terms {
   /** Of the socket. */
   readonly descriptor: number
@@ -38,7 +35,7 @@ export interface Terms {
   /** access/row-numbers.ts */
   readonly rowNumbers: BigInt64Array
   readonly standing: Standing
-  /** There are cores to spare: a draft is a gain, however small. */
+  /** There are cores to spare: a draft is a gain. */
   readonly isAmple: boolean
 }
 

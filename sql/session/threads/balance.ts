@@ -8,7 +8,7 @@ const FULL = 0.9
 /** Up to here it takes more. The gap keeps connections from going to and fro. */
 const ROOMY = 0.65
 const FREE_CORES_MIN = 0.5
-/** A small write takes more processor time on two threads than on one: it needs a whole core to gain. */
+/** A write takes more processor time on two threads than on one: it needs a whole core to gain. */
 const AMPLE_CORES = 1
 /** Of a thread's connections, those that move at once. */
 const MOVED = 1 / 4

@@ -2,7 +2,7 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import { LAST_KEY } from '../../../storage/keys/map.ts'
 import type { OwnWrites, Txn } from '../../../storage/kv/kv.ts'
-import { ANSWER_MS_MAX, MANY_ROWS, MAY, type Standing } from '../../executor/exchange/loans.ts'
+import { ANSWER_MS_MAX, MAY, type Standing } from '../../executor/exchange/loans.ts'
 import type { Backend } from '../backend.ts'
 import { shortPlan } from './offers.ts'
 import { workersOf } from './parallel.ts'
@@ -16,7 +16,7 @@ const EVERYTHING = { from: '' as Key, to: LAST_KEY }
 
 /**
  * It is between statements, nobody looks at each of them, and it has run a query of late that another thread could. Unless
- * cores are ample, that must have needed no message, or have been worth one.
+ * cores are ample, that must have needed no message.
  */
 export function isLendable(session: Backend, isAmple: boolean): boolean {
   const { transaction, settings, lastQuery } = session
@@ -34,9 +34,7 @@ export function isLendable(session: Backend, isAmple: boolean): boolean {
   const newest = session.server.catalogs.catalog(session.databaseOid)
   if (!mayBeAway(session) || transaction.catalog !== newest || standingOf(session) === NOTHING) return false
   if (lastQuery?.catalogVersion !== newest.version || shortPlan(lastQuery, session) === undefined) return false
-  const { writes, plan } = lastQuery.planned
-  if (writes.length === 0) return isAmple || transaction.block === 'idle'
-  return isAmple || ('input' in plan && plan.input.estimate.rows >= MANY_ROWS)
+  return isAmple || (lastQuery.planned.writes.length === 0 && transaction.block === 'idle')
 }
 
 /** That part of it which can change while its settings do not. */
