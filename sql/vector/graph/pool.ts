@@ -25,6 +25,15 @@ interface Thread {
   readonly waiting: Map<number, { resolve: (result: Answer['result']) => void; reject: (error: unknown) => void }>
 }
 
+/**
+ * A closed graph's memory goes when every thread that had it has collected its garbage. V8 does not count shared memory, and an idle
+ * thread never collects. So each makes a buffer that V8 does count, and drops it untouched: from 64 MB on that starts a collection,
+ * in small steps.
+ */
+const PRESSURE_BYTES = 65 << 20
+/** By then nothing points to the graph any more; those that are closed meanwhile go with it. */
+const COLLECT_MS = 2000
+
 export class GraphPool {
   /** Threads there are at most; a graph has a context for each. */
   readonly size: number
@@ -35,6 +44,7 @@ export class GraphPool {
   #graphs = 0
   #tasks = 0
   #closed = false
+  #collecting: NodeJS.Timeout | undefined
 
   /** `linkers`: how many of them link a graph in the background. */
   constructor(size = Math.min(4, Math.max(1, availableParallelism())), linkers = (): number => size) {
@@ -56,6 +66,18 @@ export class GraphPool {
   detach(graph: number): void {
     this.#attached.delete(graph)
     for (const thread of this.#threads) thread?.worker.postMessage({ kind: 'detach', graph })
+    if (!this.#closed) this.#collecting ??= setTimeout(() => this.#collect(), COLLECT_MS).unref()
+  }
+
+  #collect(): void {
+    this.#collecting = undefined
+    for (const thread of this.#threads) thread?.worker.postMessage({ kind: 'collect', bytes: PRESSURE_BYTES })
+    try {
+      void new ArrayBuffer(PRESSURE_BYTES)
+    } catch (error) {
+      // V8 has collected all that it could before it refused.
+      if (!(error instanceof RangeError)) throw error
+    }
   }
 
   /** Goes on with a search in the thread that has the least to do. */

@@ -2,7 +2,7 @@
  * A worker of the pool (pool.ts): links slots and goes on with searches, in graphs whose memory it shares. Plain JavaScript,
  * so that Node starts it as it is, whatever runs the rest of the program; all that matters happens in the kernel.
  *
- *     attach { graph, memory, module, context, header, stackTop, imageAt }     detach { graph }
+ *     attach { graph, memory, module, context, header, stackTop, imageAt }     detach { graph }     collect { bytes }
  *     run    { id, graph, image } -> { id, result: image }     a search's image; comes back when its next answer lies in it
  *     link   { id, graph, until } -> { id }                    takes the next slots until none is left; slices, searches go before
  */
@@ -30,6 +30,9 @@ const tasks = {
   },
   detach({ graph }) {
     graphs.delete(graph)
+  },
+  collect({ bytes }) {
+    void new ArrayBuffer(bytes)
   },
   run({ id, graph, image }) {
     const { exports, memory, context, header, imageAt } = graphs.get(graph)
