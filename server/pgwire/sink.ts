@@ -25,7 +25,14 @@ export function rowShape(fields: readonly Field[], formats: readonly Format[]): 
   let shapes = shapesOf.get(fields)
   if (shapes === undefined) shapesOf.set(fields, (shapes = { text: undefined, binary: undefined }))
   const slot = uniform === 0 ? 'text' : 'binary'
-  return (shapes[slot] ??= new RowShape(fields, [uniform], messages.rowDescription(fields, [uniform])))
+  return (shapes[slot] ??= new RowShape(fields, [uniform], apart(messages.rowDescription(fields, [uniform]))))
+}
+
+/** A small buffer keeps 8 kB of Node's pool alive. */
+function apart(bytes: Buffer): Buffer {
+  const own = Buffer.allocUnsafeSlow(bytes.length)
+  bytes.copy(own)
+  return own
 }
 
 function uniformFormat(columns: number, formats: readonly Format[]): Format | undefined {

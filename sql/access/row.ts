@@ -95,14 +95,25 @@ export function rowLayout(columns: readonly ColumnRow[], types: TypeLookup): Row
 }
 
 const layouts = new WeakMap<RelationRow, RowLayout>()
+/** By the first of a table's types that is a user's: those hold their catalog, which a descriptor must not (catalog/derived.ts). */
+const userLayouts = new WeakMap<Type, WeakMap<RelationRow, RowLayout>>()
 
 /** The table's layout, made once for a descriptor (and anew when a user's type has another meaning). */
 export function layoutOf(table: RelationRow, types: TypeLookup): RowLayout {
-  const known = layouts.get(table)
-  if (known?.live.every(({ type }) => type!.oid < FIRST_USER_OID || types.type(type!.oid) === type) === true)
-    return known
+  let known = layouts.get(table)
+  if (known !== undefined) return known
+  let kept = layouts
+  const first = table.columns.find(({ type, dropped }) => !dropped && type >= FIRST_USER_OID)
+  if (first !== undefined) {
+    const type = types.type(first.type)
+    kept = userLayouts.get(type) ?? new WeakMap()
+    userLayouts.set(type, kept)
+    known = kept.get(table)
+    if (known?.live.every(({ type }) => type!.oid < FIRST_USER_OID || types.type(type!.oid) === type) === true)
+      return known
+  }
   const made = rowLayout(table.columns, types)
-  layouts.set(table, made)
+  kept.set(table, made)
   return made
 }
 

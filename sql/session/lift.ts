@@ -50,6 +50,16 @@ export function decline({ places }: Lifted, catalogVersion: number): void {
 /** The statements that are kept by shape. */
 export class ShapeCache {
   readonly #shapes = new LRUCache<string, Known>({ max: SHAPES })
+  readonly #keeps: ((statement: Statement) => void) | undefined
+
+  constructor(keeps?: (statement: Statement) => void) {
+    this.#keeps = keeps
+  }
+
+  /** Those of the shape that was used last come first. */
+  statements(): Statement[] {
+    return [...this.#shapes.values()].flatMap(({ statements }) => [...statements.values()])
+  }
 
   /** The kept statement of this shape, if there is one. */
   find(shape: Shape): Lifted | undefined {
@@ -98,6 +108,7 @@ export class ShapeCache {
       uses: 0,
     }
     statements.set(key, statement)
+    this.#keeps?.(statement)
     return { statement, values: valuesAt(lifted, shape), places: known }
   }
 }

@@ -7,7 +7,8 @@ import type { Value } from '../types/value.ts'
 import type { PointRead } from './point.ts'
 import type { Portal } from './portal.ts'
 import type { Field, MaybePromise, Sink } from './session.ts'
-import type { PreparedQuery, Statement, StatementCache } from './statement.ts'
+import type { PreparedQuery, Statement } from './statement.ts'
+import type { StatementCache } from './statement-cache.ts'
 import type { Suspensions } from './suspend.ts'
 
 /** A prepared statement of this session. */

@@ -2,12 +2,14 @@
  * Where a session looks for names: search_path as schemas. What a statement's text means depends on it, so each path comes with the
  * cache of the statements that were bound under it.
  */
+
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
+import type { CatalogStore } from '../catalog/store/store.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import type { SessionSettings } from './settings/settings.ts'
-import { ownCaches, type StatementCache, type StatementCaches, statementCache } from './statement.ts'
+import { ownCaches, type StatementCache, type StatementCaches, sharedCaches } from './statement-cache.ts'
 
 const EARLIER_PATHS_MAX = 8
 
@@ -22,6 +24,7 @@ export interface Path {
 }
 
 interface Seeker {
+  readonly server: { readonly catalogs: CatalogStore }
   readonly catalog: Catalog
   readonly settings: SessionSettings
   readonly databaseOid: Oid
@@ -83,6 +86,9 @@ export class SearchPaths {
     if (!path.includes(PG_CATALOG)) path.unshift(PG_CATALOG)
     if (this.#session.tempNamespace !== 0 && !path.includes(this.#session.tempNamespace))
       path.unshift(this.#session.tempNamespace)
+    const { catalogs } = this.#session.server
+    const caches =
+      this.#session.tempNamespace === 0 ? sharedCaches(catalogs) : (this.#ownCaches ??= ownCaches(catalogs))
     this.#known = {
       setting,
       version: catalog.version,
@@ -91,11 +97,10 @@ export class SearchPaths {
       planning: this.#session.settings.planning,
       path,
       // Where policies hold each role has plans of its own.
-      cache: statementCache(
+      cache: caches.of(
         this.#session.databaseOid,
         path,
         `${this.#session.settings.planning}|${this.#session.tempNamespace}|${catalog.hasRowSecurity ? this.#session.userOid : ''}`,
-        this.#session.tempNamespace === 0 ? undefined : (this.#ownCaches ??= ownCaches()),
       ),
     }
     return this.#known

@@ -1,12 +1,11 @@
 /**
- * A statement from text to something that can run, and the cache that keeps it: by database, text, parameter types and
- * search path. What was bound to an older catalog is bound anew when it is next used.
+ * A statement from text to something that can run. It is kept (statement-cache.ts); what was bound to an older catalog is bound
+ * anew when it is next used.
  *
  *     text → parse → bind → plan → compile        each step at most once while the catalog stays the same
  */
 
 import type { Node } from '@pgsql/types'
-import { LRUCache } from 'lru-cache'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
 import type { Catalog } from '../catalog/catalog.ts'
@@ -38,7 +37,6 @@ import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 import { type Accesses, checkAccess, type ViewAccess } from './access.ts'
 import type { SessionContext } from './call-context.ts'
-import { ShapeCache } from './lift.ts'
 import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
@@ -129,66 +127,9 @@ export interface StatementHost {
   readonly tempNamespace: Oid
 }
 
-const CACHE_STATEMENTS = 2000
-const CACHED_PATHS = 256
-const OWN_CACHED_PATHS = 16
-const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
-/** Of the texts in one cache: trees and plans take up to a hundred times as much. */
-const CACHE_CHARACTERS = 2_000_000
 const CONSTANT_BYTES_MAX = 256 << 10
 
-const statementsByText = () =>
-  new LRUCache<string, Statement>({
-    max: CACHE_STATEMENTS,
-    maxSize: CACHE_CHARACTERS,
-    sizeCalculation: ({ text }) => text.length + 1,
-  })
-
-function keep(cache: LRUCache<string, Statement>, key: string, statement: Statement): void {
-  if (key.length > CACHE_TEXT_MAX || statement.prepared?.isLarge === true) return
-  statement.forget = () => cache.delete(key)
-  cache.set(key, statement)
-}
-
 export const isQueryNode = (node: Node): boolean => isQuery(node) && catalogEditOf(node) === undefined
-
-/** The kept statements of one database, search path and choice of plans, by text. Shared by all sessions that agree in them. */
-export class StatementCache {
-  /** Simple queries. */
-  readonly simple = statementsByText()
-  /** Of the extended protocol: the text may hold parameters, whose given types are part of the key. */
-  readonly #extended = statementsByText()
-  /** Simple queries with their literals lifted out. */
-  readonly shapes = new ShapeCache()
-
-  keepSimple(text: string, statement: Statement): void {
-    keep(this.simple, text, statement)
-  }
-  extended(text: string, types: readonly Oid[]): Statement | undefined {
-    return this.#extended.get(types.length === 0 ? text : `${types.join(',')}|${text}`)
-  }
-  keepExtended(text: string, types: readonly Oid[], statement: Statement): void {
-    keep(this.#extended, types.length === 0 ? text : `${types.join(',')}|${text}`, statement)
-  }
-}
-
-/** Bounded, because schemas and databases come and go. A session keeps the one it is using. */
-export type StatementCaches = LRUCache<string, StatementCache>
-const sharedCaches: StatementCaches = new LRUCache({ max: CACHED_PATHS })
-/** For a session with a temporary schema: no other has its paths, and what it has kept ends with it. */
-export const ownCaches = (): StatementCaches => new LRUCache({ max: OWN_CACHED_PATHS })
-
-export function statementCache(
-  database: Oid,
-  path: readonly Oid[],
-  planning: string,
-  caches = sharedCaches,
-): StatementCache {
-  const key = `${database}|${path.join(',')}|${planning}`
-  let cache = caches.get(key)
-  if (cache === undefined) caches.set(key, (cache = new StatementCache()))
-  return cache
-}
 
 export function makeStatement(parsed: Node, text: string, source: string, types: readonly Oid[]): Statement {
   const node = selectInto(parsed)

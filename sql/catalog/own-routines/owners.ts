@@ -2,20 +2,20 @@
  * Whether a superuser can use a feature of the schema alopex without running a lesser role's code. A feature's tables and functions
  * are those whose names begin alike.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog.ts'
+import { Derived } from '../derived.ts'
 import { OWN_SCHEMA } from './enable.ts'
 
 /** In a start-up packet: the session is a door's, for the feature whose names begin with the value. */
 export const FEATURE = 'alopex_door.feature'
 
-const known = new WeakMap<Catalog, { readonly version: number; readonly found: Map<string, string | undefined> }>()
+const known = new Derived<string, string | undefined>()
 
 /** The first thing that a lesser role can change, in words. */
 export function untrustedPart(catalog: Catalog, prefix: string): string | undefined {
-  if (known.get(catalog)?.version !== catalog.version)
-    known.set(catalog, { version: catalog.version, found: new Map() })
-  const { found } = known.get(catalog)!
+  const found = known.under(catalog)
   if (!found.has(prefix)) found.set(prefix, search(catalog, prefix))
   return found.get(prefix)
 }

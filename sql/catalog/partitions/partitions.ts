@@ -7,6 +7,7 @@
  *       ├─ m_2025   FROM ('2025-01-01') TO (MAXVALUE)        partitioned again: LIST (region)
  *       └─ m_other  DEFAULT
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Type } from '../../types/type.ts'
@@ -20,6 +21,7 @@ import type {
   RangeEnd,
   RelationRow,
 } from '../catalog.ts'
+import { Derived } from '../derived.ts'
 import { collatedType } from '../types/collations.ts'
 
 type BoundOf<K extends PartitionBound['kind']> = Extract<PartitionBound, { kind: K }>
@@ -66,13 +68,12 @@ export interface Partitions {
   find(values: Row, hash: ((values: Row) => bigint) | undefined): RelationRow | undefined
 }
 
-const known = new WeakMap<RelationRow, { readonly version: number; readonly partitions: Partitions }>()
+const arrangements = new Derived<RelationRow, Partitions>()
 
 export function partitionsOf(catalog: Catalog, table: RelationRow): Partitions {
-  const found = known.get(table)
-  if (found?.version === catalog.version) return found.partitions
-  const partitions = arranged(catalog, table)
-  known.set(table, { version: catalog.version, partitions })
+  const known = arrangements.under(catalog)
+  let partitions = known.get(table)
+  if (partitions === undefined) known.set(table, (partitions = arranged(catalog, table)))
   return partitions
 }
 

@@ -30,6 +30,8 @@ export interface CatalogStore {
   readonly version: number
   /** The newest committed catalog of a database. Throws 3D000 when there is no such database. */
   catalog(database: Oid): CatalogView
+  /** Of that catalog, without reading it; undefined: it is not in memory. */
+  versionOf(database: Oid): number | undefined
   edit(database: Oid, txn: Txn): Editor
   /** After the editor's transaction has committed. */
   publish(editor: Editor): void
@@ -135,6 +137,10 @@ class LiveCatalogs implements CatalogStore {
 
   catalog(database: Oid): CatalogView {
     return (this.#databases.get(database) ?? this.#loaded(database)).view
+  }
+
+  versionOf(database: Oid): number | undefined {
+    return this.#databases.get(database)?.view.version
   }
 
   newest(database: Oid): { readonly version: number; readonly local: Objects; readonly shared: Objects } {

@@ -3,8 +3,10 @@
  * come first, one domain's checks by name, as PostgreSQL's type cache orders them (typcache.c, load_domaintype_info).
  * https://www.postgresql.org/docs/15/sql-createdomain.html
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { Derived } from '../../catalog/derived.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { rewrite } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
@@ -22,20 +24,14 @@ export interface DomainRules {
 /** Types below are PostgreSQL's own without rules: information_schema's domains come after them. */
 const FIRST_DOMAIN = 10000
 
-interface Known {
-  readonly version: number
-  readonly rules: Map<Oid, DomainRules | undefined>
-}
-const known = new WeakMap<Catalog, Known>()
+const rules = new Derived<Oid, DomainRules | undefined>()
 
 /** Undefined for a type that is no domain, or one without rules. */
 export function domainRules(catalog: Catalog, type: Oid): DomainRules | undefined {
   if (type < FIRST_DOMAIN) return undefined
-  let kept = known.get(catalog)
-  if (kept === undefined || kept.version !== catalog.version)
-    known.set(catalog, (kept = { version: catalog.version, rules: new Map() }))
-  if (!kept.rules.has(type)) kept.rules.set(type, collect(catalog, type))
-  return kept.rules.get(type)
+  const known = rules.under(catalog)
+  if (!known.has(type)) known.set(type, collect(catalog, type))
+  return known.get(type)
 }
 
 function collect(catalog: Catalog, domain: Oid): DomainRules | undefined {

@@ -4,10 +4,12 @@
  *
  *     update p set a = 20       p1 (a < 10) │ row a = 5    →    deleted from p1, put into the partition of a = 20
  */
+
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { rowPrefix } from '../../access/keys.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import { Derived } from '../../catalog/derived.ts'
 import { hasFamily, membersOf } from '../../catalog/partitions/partitions.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -18,15 +20,14 @@ import { type Destination, destination } from './route.ts'
 /** Which table a row lies in. */
 export type Places = (key: Key) => Destination
 
-const known = new WeakMap<RelationRow, { readonly version: number; readonly places: Places }>()
+const families = new Derived<RelationRow, Places>()
 
 /** undefined: all its rows are its own. */
 export function placesOf(table: RelationRow, { catalog }: CompileEnv): Places | undefined {
   if (!hasFamily(catalog, table)) return undefined
-  const found = known.get(table)
-  if (found?.version === catalog.version) return found.places
-  const places = makePlaces(table, catalog)
-  known.set(table, { version: catalog.version, places })
+  const known = families.under(catalog)
+  let places = known.get(table)
+  if (places === undefined) known.set(table, (places = makePlaces(table, catalog)))
   return places
 }
 

@@ -7,6 +7,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { KeySpace } from '../../access/keys.ts'
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow } from '../../catalog/catalog.ts'
+import { Derived } from '../../catalog/derived.ts'
 import { columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/types/collations.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
@@ -247,12 +248,11 @@ export class ForeignKey {
   }
 }
 
-const known = new WeakMap<ConstraintRow, ForeignKey>()
+const foreignKeys = new Derived<ConstraintRow, ForeignKey>()
 export function foreignKeyOf(child: RelationRow, constraint: ConstraintRow, env: CompileEnv): ForeignKey {
-  const found = known.get(constraint)
-  if (found?.version === env.catalog.version) return found
-  const fk = new ForeignKey(child, constraint, env)
-  known.set(constraint, fk)
+  const known = foreignKeys.under(env.catalog)
+  let fk = known.get(constraint)
+  if (fk === undefined) known.set(constraint, (fk = new ForeignKey(child, constraint, env)))
   return fk
 }
 

@@ -5,6 +5,7 @@
  * Rows here are rows of values of the table's live columns, in attribute order; expressions that the catalog keeps over
  * vars of relation 0 become expressions over such a row.
  */
+
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { clusteredIndex, entryPrefix, type KeySpace, keyColumn, leftOutPrefix, rowPrefix } from '../../access/keys.ts'
@@ -21,6 +22,7 @@ import {
 import { Stamps } from '../../access/stamp.ts'
 import { isVectorIndex, vectorIndexSpec } from '../../access/vector-spec.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { Derived } from '../../catalog/derived.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { SYSTEM_PATH } from '../../catalog/names.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
@@ -98,14 +100,13 @@ export interface TableWriter {
   readonly referencing: readonly { readonly table: RelationRow; readonly constraint: ConstraintRow }[]
 }
 
-const known = new WeakMap<RelationRow, { readonly version: number; readonly writer: TableWriter }>()
+const writers = new Derived<RelationRow, TableWriter>()
 
 export function tableWriter(table: RelationRow, env: CompileEnv): TableWriter {
-  const found = known.get(table)
-  const { version } = env.catalog
-  if (found !== undefined && found.version === version) return found.writer
-  const writer = makeWriter(table, env.mode === 'often' ? env : { ...env, mode: 'often' })
-  known.set(table, { version, writer })
+  const known = writers.under(env.catalog)
+  let writer = known.get(table)
+  if (writer === undefined)
+    known.set(table, (writer = makeWriter(table, env.mode === 'often' ? env : { ...env, mode: 'often' })))
   return writer
 }
 

@@ -1,0 +1,143 @@
+/**
+ * The statements that are kept for their next use: by database, search path and choice of plans, then by text and parameter types.
+ *
+ * A plan holds the catalog that it was made under, and a text that never comes again is never planned again. So after every few
+ * changes of the catalog the statements go whose plans were out of date the time before already. Each cache is bounded, and so are
+ * all of them together.
+ */
+import { LRUCache } from 'lru-cache'
+import type { Oid } from '../../storage/keys/brand.ts'
+import type { CatalogStore } from '../catalog/store/store.ts'
+import { ShapeCache } from './lift.ts'
+import type { Statement } from './statement.ts'
+
+const CACHE_STATEMENTS = 2000
+const CACHED_PATHS = 256
+const OWN_CACHED_PATHS = 16
+const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
+/** Of the texts in one cache: trees and plans take up to a hundred times as much. */
+const CACHE_CHARACTERS = 2_000_000
+/** Of the texts in all of them. */
+const ALL_CHARACTERS = 5_000_000
+/** What the shortest statement counts as there. */
+const STATEMENT_CHARACTERS = 100
+const CHANGES_BETWEEN_SWEEPS = 8
+const CHARACTERS_BETWEEN_SWEEPS = ALL_CHARACTERS / 10
+
+const weightOf = ({ text }: Statement): number => STATEMENT_CHARACTERS + text.length
+
+const statementsByText = () =>
+  new LRUCache<string, Statement>({
+    max: CACHE_STATEMENTS,
+    maxSize: CACHE_CHARACTERS,
+    sizeCalculation: ({ text }) => text.length + 1,
+  })
+
+/** Shared by all sessions that agree in database, search path and choice of plans. */
+export class StatementCache {
+  readonly database: Oid
+  /** Simple queries. */
+  readonly simple = statementsByText()
+  /** Of the extended protocol: the text may hold parameters, whose given types are part of the key. */
+  readonly #extended = statementsByText()
+  /** Simple queries with their literals lifted out. */
+  readonly shapes: ShapeCache
+  readonly #keeps: (statement: Statement) => void
+
+  constructor(database: Oid, keeps: (statement: Statement) => void) {
+    this.database = database
+    this.#keeps = keeps
+    this.shapes = new ShapeCache(keeps)
+  }
+
+  keepSimple(text: string, statement: Statement): void {
+    this.#keep(this.simple, text, statement)
+  }
+  extended(text: string, types: readonly Oid[]): Statement | undefined {
+    return this.#extended.get(types.length === 0 ? text : `${types.join(',')}|${text}`)
+  }
+  keepExtended(text: string, types: readonly Oid[], statement: Statement): void {
+    this.#keep(this.#extended, types.length === 0 ? text : `${types.join(',')}|${text}`, statement)
+  }
+
+  #keep(cache: LRUCache<string, Statement>, key: string, statement: Statement): void {
+    if (key.length > CACHE_TEXT_MAX || statement.prepared?.isLarge === true) return
+    statement.forget = () => cache.delete(key)
+    cache.set(key, statement)
+    this.#keeps(statement)
+  }
+
+  /** Of each kind, the one that was used last comes first. */
+  lists(): readonly (readonly Statement[])[] {
+    return [[...this.simple.values()], [...this.#extended.values()], this.shapes.statements()]
+  }
+}
+
+export class StatementCaches {
+  readonly #catalogs: CatalogStore
+  /** Bounded, because schemas come and go. A session keeps the one it is using. */
+  readonly #caches: LRUCache<string, StatementCache>
+  #version: number
+  #sweptVersion = 0
+  /** Since the last sweep for each. */
+  #changes = 0
+  #characters = 0
+
+  constructor(catalogs: CatalogStore, pathsMax: number) {
+    this.#catalogs = catalogs
+    this.#caches = new LRUCache({ max: pathsMax })
+    this.#version = catalogs.version
+  }
+
+  /** Sessions ask again whenever their catalog has changed. */
+  of(database: Oid, path: readonly Oid[], planning: string): StatementCache {
+    if (this.#version !== this.#catalogs.version) {
+      this.#version = this.#catalogs.version
+      if (++this.#changes >= CHANGES_BETWEEN_SWEEPS) this.#forgetOutdated()
+    }
+    const key = `${database}|${path.join(',')}|${planning}`
+    let cache = this.#caches.get(key)
+    if (cache === undefined) this.#caches.set(key, (cache = new StatementCache(database, this.#keeps)))
+    return cache
+  }
+
+  #forgetOutdated(): void {
+    const before = this.#sweptVersion
+    this.#sweptVersion = this.#version
+    this.#changes = 0
+    for (const cache of this.#caches.values()) {
+      const newest = this.#catalogs.versionOf(cache.database)
+      const isOutdated = ({ prepared }: Statement): boolean =>
+        prepared !== undefined && prepared.catalogVersion < before && prepared.catalogVersion !== newest
+      for (const statement of cache.lists().flat()) {
+        if (isOutdated(statement)) statement.forget?.()
+        for (const [name, variant] of statement.variants ?? [])
+          if (isOutdated(variant)) statement.variants!.delete(name)
+      }
+    }
+  }
+
+  readonly #keeps = (statement: Statement): void => {
+    this.#characters += weightOf(statement)
+    if (this.#characters >= CHARACTERS_BETWEEN_SWEEPS) this.#forgetSurplus()
+  }
+
+  #forgetSurplus(): void {
+    this.#characters = 0
+    const lists = [...this.#caches.values()].flatMap((cache) => cache.lists())
+    const share = ALL_CHARACTERS / lists.flat().reduce((sum, statement) => sum + weightOf(statement), 0)
+    if (share >= 1) return
+    for (const list of lists) for (const statement of list.slice(Math.floor(list.length * share))) statement.forget?.()
+  }
+}
+
+const shared = new WeakMap<CatalogStore, StatementCaches>()
+
+export function sharedCaches(catalogs: CatalogStore): StatementCaches {
+  let caches = shared.get(catalogs)
+  if (caches === undefined) shared.set(catalogs, (caches = new StatementCaches(catalogs, CACHED_PATHS)))
+  return caches
+}
+
+/** For a session with a temporary schema: no other has its paths, and what it has kept ends with it. */
+export const ownCaches = (catalogs: CatalogStore): StatementCaches => new StatementCaches(catalogs, OWN_CACHED_PATHS)
