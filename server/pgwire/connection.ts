@@ -478,7 +478,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   #tellHolds(): void {
     const session = this.#session!
     if (this.#holds === undefined || session.transactionStatus !== 'I') return
-    const holds = session.holds?.() ?? (this.#relay?.isForGood === true ? 'state on the primary' : '')
+    const holds = session.holds?.() ?? (this.#relay?.hasStateThere === true ? 'state on the primary' : '')
     if (holds !== this.#holds) messages.parameterStatus(this.#output.to, HOLDS, holds)
     this.#holds = holds
   }

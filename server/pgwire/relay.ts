@@ -129,6 +129,8 @@ export class Relay {
   #isUndecided = false
   /** Everything goes there: something of the session is there that is not here. */
   #isForGood = false
+  /** And would be missed: SET LOCAL, for one, leaves only the name of a setting. */
+  #hasStateThere = false
   /** ReadyForQuery that the primary still owes, and the number of the last one. */
   #owed = 0
   #batch = 0
@@ -162,8 +164,8 @@ export class Relay {
     return !this.#hasCalled && this.#prepared.size === 0
   }
 
-  get isForGood(): boolean {
-    return this.#isForGood
+  get hasStateThere(): boolean {
+    return this.#hasStateThere
   }
   get hasPassedOn(): boolean {
     return (this.#hasPassedOn && this.#line !== undefined) || this.#isForGood
@@ -319,6 +321,7 @@ export class Relay {
       else prepared.deallocates = deallocates
       if (!this.#passage.isOfPrimary && (leavesState || (sets && (this.#isPassing || this.#passage.passesAll))))
         this.#isForGood = true
+      this.#hasStateThere ||= this.#isForGood && leavesState
       return found
     }
     const reach = this.#passage.reach(sql)
@@ -547,7 +550,7 @@ export class Relay {
     while (bytes.length - at >= HEADER) {
       const end = at + 1 + bytes.readInt32BE(at + 1)
       if (end > bytes.length) break
-      if (bytes[at] === READY && this.#isForGood) {
+      if (bytes[at] === READY && this.#hasStateThere) {
         this.#deliver(bytes.subarray(from, at))
         from = at
         this.#host.tellHolds()
@@ -608,7 +611,7 @@ export class Relay {
     } else if (type === PARAMETER_STATUS) {
       const [name, value] = bytes.toString('utf8', at + HEADER, end - 1).split('\0')
       if (name === 'client_encoding') this.#host.encodingChanged(value!)
-      if (name === LEFTOVERS) this.#isForGood = true
+      if (name === LEFTOVERS) this.#isForGood = this.#hasStateThere = true
       if (name === COMMITTING) this.#committing = value
       if (name === LEFTOVERS || name === COMMITTING) return false
     }

@@ -69,12 +69,18 @@ test('the guest of a replica is told when its state on the primary is lost', { t
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   const b = await start('b', '--mode', 'replica', ...following(a))
-  const db = await Database.open(b.folder)
-  onTestFinished(() => db.close())
-  await db.pool.query('CREATE TEMP TABLE mine (n int)')
+  async function guestAfter(sql: string): Promise<Database> {
+    const db = await Database.open(b.folder)
+    onTestFinished(() => db.close())
+    await db.transaction((transaction) => transaction.execute(sql))
+    return db
+  }
+  const losers = [await guestAfter('CREATE TEMP TABLE mine (n int)'), await guestAfter("SET app.tenant = 'a'")]
+  const other = await guestAfter("SET LOCAL work_mem = '1MB'; SELECT set_config('app.tenant', 'a', true)")
   await a.kill()
-  await expect.poll(() => db.pool.totalCount).toBe(0)
-  await expect(db.query('SELECT 1')).rejects.toThrow('state on the primary')
+  for (const db of [...losers, other]) await expect.poll(() => db.pool.totalCount).toBe(0)
+  for (const db of losers) await expect(db.query('SELECT 1')).rejects.toThrow('state on the primary')
+  expect(await other.query('SHOW work_mem')).toHaveLength(1)
 })
 
 test('a folder is not opened while another process copies it anew', { timeout: LIMIT_MS }, async () => {
