@@ -5,7 +5,7 @@
  */
 import { resolve } from 'node:path'
 import { StoreLockedError } from '../config/config.ts'
-import { decline, visit } from '../listening/visitors.ts'
+import { decline, type Refusal, visit } from '../listening/visitors.ts'
 import type { Topology } from '../serve.ts'
 import type { DatabaseOptions } from './config.ts'
 import { openStore } from './store.ts'
@@ -22,7 +22,7 @@ const GRACE_MS = 1000
 export type Way = { readonly store: Topology } | { readonly socket: string }
 
 /** Does the work if the program soon has no session that it would miss, and gives it none meanwhile. Otherwise says why not. */
-type WhenIdle = (work: () => Promise<void>) => Promise<string | undefined>
+type WhenIdle = (work: () => Promise<void>) => Promise<Refusal | undefined>
 
 export class Place {
   readonly #options: DatabaseOptions
@@ -75,8 +75,8 @@ export class Place {
       await store.close(GRACE_MS)
       this.#hasLeft = true
     })
-      .then((reason) => {
-        if (reason !== undefined) decline(resolve(this.#options.path), reason)
+      .then((refusal) => {
+        if (refusal !== undefined) decline(resolve(this.#options.path), refusal)
       })
       .catch((error: Error) => process.emitWarning(`the store could not be left to a server: ${error.message}`))
       .finally(() => {

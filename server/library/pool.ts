@@ -4,9 +4,11 @@
  *
  * A session that has ended is replaced. Where it took something along, a transaction or a setting say, the next call fails first.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { sqlError } from '../../sql/types/error.ts'
+import type { Refusal } from '../listening/visitors.ts'
 import { Client } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
 import type { Place } from './place.ts'
@@ -17,7 +19,7 @@ type Connected = Parameters<pg.Pool['connect']>[0]
 
 /** So long the program's new queries wait for those that run to end, at a time. */
 const PAUSE_MS = 1000
-/** After a pause in vain, there is none for so long. */
+/** After a pause in vain, there is none for so long, unless the sessions that were in its way have come back. */
 const UNPAUSED_MS = 15_000
 const LOOK_AGAIN_MS = 2
 
@@ -27,6 +29,8 @@ export class Pool extends pg.Pool implements Target {
   readonly #sessions = new Set<Client>()
   readonly #taken = new Set<Client>()
   #mayPauseAt = 0
+  /** Of the last pause in vain. */
+  #inTheWay: readonly Client[] = []
   /** Nobody gets a session before it is over. */
   #pause: Promise<void> | undefined
   /** Of a session that has ended, until the program has been told. */
@@ -40,7 +44,12 @@ export class Pool extends pg.Pool implements Target {
     this.on('connect', (client) => this.#sessions.add(client as Client))
     this.on('remove', (client) => this.#sessions.delete(client as Client))
     this.on('acquire', (client) => this.#taken.add(client as Client))
-    this.on('release', (_, client) => this.#taken.delete(client as Client))
+    this.on('release', (_, client) => {
+      this.#taken.delete(client as Client)
+      if (this.#inTheWay.length === 0) return
+      this.#inTheWay = this.#inTheWay.filter((each) => each !== client || (each.isInTransaction && !each.hasEnded))
+      if (this.#inTheWay.length === 0) this.#mayPauseAt = 0
+    })
   }
 
   async run(name: string, text: string, values: Values): Promise<Outcome> {
@@ -81,7 +90,7 @@ export class Pool extends pg.Pool implements Target {
   }
 
   /** Does the work as soon as there is no session whose end the program would notice. Otherwise says why not. */
-  async whenIdle(work: () => Promise<void>): Promise<string | undefined> {
+  async whenIdle(work: () => Promise<void>): Promise<Refusal | undefined> {
     let goOn = (): void => {}
     this.#pause = new Promise((resolve) => {
       goOn = resolve
@@ -96,12 +105,17 @@ export class Pool extends pg.Pool implements Target {
         const unnoticed = [...this.#taken].filter((client) => client.hasEnded || client.isReplaceable).length
         if (this.totalCount - this.idleCount > unnoticed || noticed.some((client) => client.isInTransaction)) continue
         const held = noticed.map((client) => client.holds).find((what) => what !== undefined)
-        if (held !== undefined) return `one of its sessions has ${held}`
+        if (held !== undefined) return { reason: `one of its sessions has ${held}`, isPassing: false }
         await work()
         return undefined
       } while (performance.now() < end)
-      if (mayPause) this.#mayPauseAt = performance.now() + UNPAUSED_MS
-      return 'it is in a transaction, or keeps a session in use'
+      if (mayPause) {
+        this.#mayPauseAt = performance.now() + UNPAUSED_MS
+        this.#inTheWay = [...this.#sessions].filter(
+          (client) => !client.isReplaceable && (this.#taken.has(client) || client.isInTransaction),
+        )
+      }
+      return { reason: 'it is in a transaction, or keeps a session in use', isPassing: true }
     } finally {
       this.#pause = undefined
       goOn()

@@ -7,6 +7,7 @@
  *     visitors/door         where the socket is (empty: beside it), told when it listens; what a dead process has left is found shut
  *     visitors/leave        touched by a server that wants the store
  *     visitors/stays        why the program does not leave it
+ *     visitors/busy         why it has not left it yet
  *     visitors/program      a program has it: as which user, and where it sees it
  *     visitors/server-PID   a server has it, and will not leave
  */
@@ -125,7 +126,12 @@ export async function visit(store: string, patienceMs: number): Promise<string |
 }
 
 /** For a server: `open`, and again while a program that has the store is asked to leave it. */
-export async function takeOver<T>(store: string, log: Log, open: () => Promise<T>): Promise<T> {
+export async function takeOver<T>(
+  store: string,
+  log: Log,
+  open: () => Promise<T>,
+  patienceMs = LEAVING_MS,
+): Promise<T> {
   const folder = visitorsOf(store)
   const read = (name: string): string | undefined => ifThere(() => readFileSync(join(folder, name), 'utf8'))
   let hasAsked = false
@@ -135,8 +141,9 @@ export async function takeOver<T>(store: string, log: Log, open: () => Promise<T
     } catch (error) {
       if (!(error instanceof StoreLockedError) || hasServer(folder)) throw error
       const refusal = (why: string): Error => new StoreLockedError(`${error.message}, which does not let go${why}`)
-      end ??= performance.now() + LEAVING_MS
-      if (performance.now() > end) throw refusal('')
+      end ??= performance.now() + patienceMs
+      const busy = hasAsked && read('busy')
+      if (performance.now() > end) throw refusal(busy ? `: ${busy}` : '')
       const program = read('program')
       // It is still opening the store, or closing it.
       if (!program) continue
@@ -144,7 +151,7 @@ export async function takeOver<T>(store: string, log: Log, open: () => Promise<T
       if (reason) throw refusal(`: ${reason}`)
       if (!hasAsked) {
         log.info(`${error.message}: asking it to leave the store to this server`)
-        rmSync(join(folder, 'stays'), { force: true })
+        for (const name of ['stays', 'busy']) rmSync(join(folder, name), { force: true })
       }
       hasAsked = true
       ifThere(() => writeFileSync(join(folder, 'leave'), ''))
@@ -152,9 +159,17 @@ export async function takeOver<T>(store: string, log: Log, open: () => Promise<T
   }
 }
 
-/** For a program: the server that has asked for the store gives up, with this reason. */
-export function decline(store: string, reason: string): void {
-  ifThere(() => writeFileSync(join(visitorsOf(store), 'stays'), reason))
+export interface Refusal {
+  readonly reason: string
+  /** It may be over in a moment. */
+  readonly isPassing: boolean
+}
+
+/** For a program: the server that has asked for the store gives up with this reason, at once or when its patience ends. */
+export function decline(store: string, { reason, isPassing }: Refusal): void {
+  const file = join(visitorsOf(store), isPassing ? 'busy' : 'stays')
+  // Written again, it would be empty for a moment.
+  if (ifThere(() => readFileSync(file, 'utf8')) !== reason) ifThere(() => writeFileSync(file, reason))
 }
 
 function standpointAt(store: string): Standpoint {

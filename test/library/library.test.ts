@@ -1,7 +1,8 @@
 /** The database inside a program: its API, values as node-postgres gives them, and what is built on that. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eq } from 'drizzle-orm'
@@ -244,12 +245,30 @@ test('a server takes the folder over between transactions of a program, and agai
   await expect.poll(async () => (await counts.next()).value).toEqual([{ count: written }])
 })
 
+test('a server waits for a transaction of seconds, beside others that never leave the program idle', async () => {
+  const folder = temporaryFolder()
+  const db = await open(folder)
+  await db.execute('CREATE TABLE t (n int)')
+  let isOver = false
+  const busy = [0, 1, 2].map(async (n) => {
+    while (!isOver) await db.execute(`SELECT pg_sleep(0.1${n})`)
+  })
+  const long = db.transaction(async (transaction) => {
+    await transaction.execute('INSERT INTO t VALUES (1)')
+    await expect.poll(() => existsSync(join(folder, 'visitors/busy')), { timeout: 30_000 }).toBe(true)
+  })
+  const server = await startAlopex({ folder }).finally(() => (isOver = true))
+  onTestFinished(() => server.dispose())
+  await Promise.all([long, ...busy])
+  expect(await sql(server, 'SELECT n FROM t')).toEqual([[1]])
+})
+
 test('a server is refused where the program would lose something, or could not reach it', async () => {
   const folder = temporaryFolder()
   const db = await open(folder)
   const log = createLog('error')
   const locked = () => Promise.reject(new StoreLockedError('locked'))
-  const refused = (why: string) => expect(takeOver(folder, log, locked)).rejects.toThrow(why)
+  const refused = (why: string) => expect(takeOver(folder, log, locked, 3000)).rejects.toThrow(why)
   for (const [take, why, giveUp] of [
     ['SELECT pg_advisory_lock(1)', 'an advisory lock', 'SELECT pg_advisory_unlock(1)'],
     ['CREATE TEMP TABLE mine (n int)', 'a temporary table', 'DROP TABLE mine'],
