@@ -10,9 +10,12 @@
  *
  * So lies the group of range 1; those of a cut store's other ranges have `g<range>/` before each key.
  *
- * What is kept is in memory too, so that members which lag a little cost no reads.
+ * The newest entries are in memory too, so that members which lag a little cost no reads. Of the others only three numbers are:
+ *
+ *     start | on disk alone          | recent |
+ *           | terms, sizes, times             |
  */
-import type { Batch, Engine } from '../../storage/engine/engine.ts'
+import { type Batch, type Engine, EngineError } from '../../storage/engine/engine.ts'
 import { type Key, key, type NodeId, nodeId, type RangeId, rangeId } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { entryBytes, type LogStore, within } from '../raft/log.ts'
@@ -27,6 +30,13 @@ export const KEPT_BYTES = 64 << 20
 const KEPT_FOR_MEMBERS_BYTES = 512 << 20
 /** So much goes at a time: more would hold up the commit that it is written with. */
 const TRIMMED_BYTES = 512 << 10
+
+/** This share of what is kept stays in memory when it is applied and no member waits for it. */
+const RECENT_SHARE = 1 / 16
+/** What an entry's objects take there. */
+const OBJECT_BYTES = 200
+/** So many entries are read from the disk at a time: some milliseconds. */
+const READ_AT_ONCE = 1000
 
 /** Room for an entry with a part of a large commit. */
 const SCRATCH_BYTES = (1 << 20) + 4096
@@ -85,8 +95,13 @@ export class EntryStore implements LogStore {
   #start: Start
   /** The last entry that may be on disk, also one that was replaced since. */
   #lastPut: number
-  readonly #entries: Entry[] = []
+  readonly #engine: Engine
+  /** The last ones; until the first `trim`, all. */
+  readonly #recent: Entry[] = []
+  #recentBytes = 0
   readonly #shelf = new Shelf()
+  readonly #terms: number[] = []
+  readonly #sizes: number[] = []
   /** When each was saved or read, by the steady clock. */
   readonly #times: number[] = []
   #bytes = 0
@@ -112,6 +127,7 @@ export class EntryStore implements LogStore {
   }
 
   private constructor(engine: Engine, start: Start, applied: number, range: RangeId) {
+    this.#engine = engine
     this.#keys = keysOf(range)
     this.#start = start
     this.applied = applied
@@ -186,7 +202,7 @@ export class EntryStore implements LogStore {
     const state: HardState = { term: this.state.term + PROMOTION_TERMS, votedFor: undefined, commit: this.lastIndex() }
     batch.putRaw('raft', this.#keys.state, encode(state))
     // All its entries count from now on; changes of members among them would undo this one.
-    const changes = this.#entries.filter(({ index, change }) => index > this.applied && change !== undefined)
+    const changes = this.#recent.filter(({ index, change }) => index > this.applied && change !== undefined)
     for (const { index, term } of changes)
       batch.putRaw('raft', this.#keys.entry(index), encode({ index, term, data: NO_DATA }))
     const members: Members = { ...NO_MEMBERS, voters: new Set([self]), learners }
@@ -199,14 +215,34 @@ export class EntryStore implements LogStore {
     return this.#start.index + 1
   }
   lastIndex(): number {
-    return this.#start.index + this.#entries.length
+    return this.#start.index + this.#terms.length
   }
   termAt(index: number): number | undefined {
-    return index === this.#start.index ? this.#start.term : this.#entries[index - this.#start.index - 1]?.term
+    return index === this.#start.index ? this.#start.term : this.#terms[index - this.#start.index - 1]
   }
   entries(from: number, to: number, bytes: number): readonly Entry[] | undefined {
     if (from <= this.#start.index) return undefined
-    return within(this.#entries.slice(from - this.#start.index - 1, to - this.#start.index - 1), bytes)
+    const first = this.#firstRecent
+    if (from >= first) return within(this.#recent.slice(from - first, to - first), bytes)
+    return this.#read(from, Math.min(to, first, from + READ_AT_ONCE), bytes)
+  }
+  get #firstRecent(): number {
+    return this.lastIndex() + 1 - this.#recent.length
+  }
+  /** undefined: they cannot be read now, and who lacks them gets a copy. */
+  #read(from: number, to: number, bytes: number): readonly Entry[] | undefined {
+    let end = from
+    for (let sum = 0; end < to; end++) {
+      sum += this.#sizes[end - this.#start.index - 1]!
+      if (sum > bytes && end > from) break
+    }
+    try {
+      const stored = [...this.#engine.scanRaw('raft', this.#keys.entry(from), this.#keys.entry(end))]
+      return stored.length < end - from ? undefined : stored.map(([, value]) => decodeFrame(value) as Entry)
+    } catch (error) {
+      if (error instanceof EngineError && error.reason === 'too-many-files') return undefined
+      throw error
+    }
   }
   snapshot(): Snapshot | undefined {
     const index = Math.min(this.agreed, this.applied)
@@ -214,9 +250,10 @@ export class EntryStore implements LogStore {
     return term === undefined ? undefined : { index, term, members: this.members, data: contactsBytes(this.contacts) }
   }
 
-  /** What was applied here and is no part of that history. */
+  /** What was applied here and is no part of that history. Of a log that has only been opened. */
   *missingFrom(other: EntryStore): Iterable<Entry> {
-    for (const entry of this.#entries) if (entry.index <= this.applied && !other.#holds(entry)) yield entry
+    invariant(this.#recent.length === this.#terms.length, 'all entries are in memory')
+    for (const entry of this.#recent) if (entry.index <= this.applied && !other.#holds(entry)) yield entry
   }
   /** More than that is missing there: it is not kept here any more. */
   hasForgottenMissing(other: EntryStore): boolean {
@@ -258,13 +295,20 @@ export class EntryStore implements LogStore {
     const [first] = entries
     if (first === undefined) return
     const kept = first.index - this.#start.index - 1
-    for (const entry of this.#entries.splice(kept)) this.#bytes -= entryBytes(entry)
-    this.#times.length = this.#entries.length
+    if (kept < this.#terms.length) {
+      for (const entry of this.#recent.splice(Math.max(0, first.index - this.#firstRecent)))
+        this.#recentBytes -= memoryOf(entry)
+      for (const size of this.#sizes.splice(kept)) this.#bytes -= size
+      this.#terms.length = this.#times.length = kept
+    }
     for (const entry of entries) this.#push(entry)
   }
 
   #push(entry: Entry): void {
-    this.#entries.push({ ...entry, data: this.#shelf.put(entry.data) })
+    this.#recent.push({ ...entry, data: this.#shelf.put(entry.data) })
+    this.#recentBytes += memoryOf(entry)
+    this.#terms.push(entry.term)
+    this.#sizes.push(entryBytes(entry))
     this.#times.push(performance.now())
     this.#bytes += entryBytes(entry)
   }
@@ -288,8 +332,7 @@ export class EntryStore implements LogStore {
   /** Bytes of the log behind an index: what a member lacks. */
   bytesBehind(index: number): number {
     let bytes = 0
-    for (let at = this.#entries.length - 1; at >= 0 && this.#entries[at]!.index > index; at--)
-      bytes += entryBytes(this.#entries[at]!)
+    for (let at = Math.max(0, index - this.#start.index); at < this.#sizes.length; at++) bytes += this.#sizes[at]!
     return bytes
   }
 
@@ -301,24 +344,35 @@ export class EntryStore implements LogStore {
 
   /** Lets old entries go, when there are many that are applied. `neededFrom`: the first that a member is waiting for. */
   trim(batch: Batch, neededFrom: number): void {
+    const settled = Math.min(this.applied, this.agreed)
+    this.#leaveToDisk(Math.min(settled + 1, neededFrom))
     if (this.#bytes <= this.keptBytes) return
     let count = 0
-    for (; count < this.#entries.length && this.#bytes > this.keptBytes - TRIMMED_BYTES; count++) {
-      const entry = this.#entries[count]!
-      if (entry.index > Math.min(this.applied, this.agreed)) break
-      if (entry.index >= neededFrom && this.#bytes <= KEPT_FOR_MEMBERS_BYTES) break
-      this.#bytes -= entryBytes(entry)
-      batch.deleteRaw('raft', this.#keys.entry(entry.index))
+    for (; count < this.#terms.length && this.#bytes > this.keptBytes - TRIMMED_BYTES; count++) {
       const { ends = [], ...before } = this.#start
-      this.#start = {
-        index: entry.index,
-        term: entry.term,
-        ends: entry.term === before.term ? ends : [...ends.slice(1 - ENDS_MAX), before],
-      }
+      const [index, term] = [before.index + 1, this.#terms[count]!]
+      if (index > settled) break
+      if (index >= neededFrom && this.#bytes <= KEPT_FOR_MEMBERS_BYTES) break
+      this.#bytes -= this.#sizes[count]!
+      batch.deleteRaw('raft', this.#keys.entry(index))
+      this.#start = { index, term, ends: term === before.term ? ends : [...ends.slice(1 - ENDS_MAX), before] }
     }
     if (count === 0) return
-    this.#entries.splice(0, count)
-    this.#times.splice(0, count)
+    for (const numbers of [this.#terms, this.#sizes, this.#times]) numbers.splice(0, count)
+    for (const entry of this.#recent.splice(0, Math.max(0, this.#recent.length - this.#terms.length)))
+      this.#recentBytes -= memoryOf(entry)
     batch.putRaw('raft', this.#keys.start, encode(this.#start))
   }
+
+  /** When there are many in memory, half of them, as far as they lie before `until`. */
+  #leaveToDisk(until: number): void {
+    const bytesMax = this.keptBytes * RECENT_SHARE
+    if (this.#recentBytes <= bytesMax) return
+    const most = Math.min(until - this.#firstRecent, this.#recent.length)
+    let count = 0
+    while (count < most && this.#recentBytes > bytesMax / 2) this.#recentBytes -= memoryOf(this.#recent[count++]!)
+    this.#recent.splice(0, count)
+  }
 }
+
+const memoryOf = ({ data }: Entry): number => data.length + OBJECT_BYTES

@@ -18,7 +18,7 @@ export interface LogStore {
   lastIndex(): number
   /** undefined: not kept any more. */
   termAt(index: number): number | undefined
-  /** [from, to), at least one, then up to `bytes`. undefined: not kept any more. */
+  /** [from, to), at least one, then up to `bytes`; it may end sooner. undefined: not kept any more. */
   entries(from: number, to: number, bytes: number): readonly Entry[] | undefined
   /** undefined: there is none yet, ask again. */
   snapshot(): Snapshot | undefined

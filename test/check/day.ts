@@ -40,8 +40,8 @@ const site = new Site(resolve(positionals[0]!))
 
 /** Over less, a store is still filling its logs and caches: the figures are told, and not judged. */
 const JUDGED_SECONDS_MIN = 3600
-/** At this rate the usual log would take an hour to fill once. */
-const SETTINGS = ['-c', 'max_wal_size=32MB']
+/** At this rate the usual log would take an hour to fill once, and the usual cache of blocks longer. */
+const SETTINGS = ['-c', 'max_wal_size=32MB', '-c', 'shared_buffers=16MB']
 /** What applications do beside their rows. */
 const CHORES = `drop table if exists report; create table report as select * from entries; create index on report (payer); analyze report;
   create temporary table passing as select * from accounts; listen chores; notify chores;
