@@ -145,6 +145,7 @@ export function contextHost(
     ...session,
     ...told,
     catalog,
+    isDefiner: false,
     isRestricted: false,
     settings: { live: session.settings, get: needsSession },
     get kv() {

@@ -14,7 +14,7 @@ export type Inside = <T>(work: () => T) => T
  */
 export function scopeOf(session: Backend, row: FunctionRow): Inside {
   const own = new Map((row.config ?? []).map((setting) => splitAt(setting, setting.indexOf('='))))
-  const inside: Inside = row.securityDefiner ? (work) => asUser(session, row.owner, work) : (work) => work()
+  const inside: Inside = row.securityDefiner ? (work) => session.context.asUser(row.owner, work) : (work) => work()
   if (own.size === 0) return inside
   return (work) => {
     for (const [name, value] of own) checkIdentity(session, name, value)
@@ -77,18 +77,6 @@ function assume(session: Backend, { userOid, isDefiner, transitions }: ReturnTyp
 }
 
 const splitAt = (text: string, at: number): [string, string] => [text.slice(0, at), text.slice(at + 1)]
-
-function asUser<T>(session: Backend, owner: Oid, work: () => T): T {
-  const { userOid, isDefiner } = session
-  session.userOid = owner
-  session.isDefiner = true
-  try {
-    return work()
-  } finally {
-    session.userOid = userOid
-    session.isDefiner = isDefiner
-  }
-}
 
 /**
  * Fills something from what its owner has written (an index's expressions, a materialized view's query), whoever asks for it. What

@@ -47,7 +47,8 @@ export interface ContextHost {
   readonly catalog: Catalog
   readonly searchPath: readonly Oid[]
   readonly tempNamespace: Oid
-  readonly userOid: Oid
+  userOid: Oid
+  isDefiner: boolean
   readonly isRestricted: boolean
   readonly settings: { readonly live: Settings; get(name: string): string }
   readonly transactionStart: number
@@ -158,6 +159,18 @@ export class SessionContext implements SessionCallContext {
   }
   callTrigger(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined> {
     return this.host.callTrigger(fn, event)
+  }
+  asUser<T>(role: Oid, work: () => T): T {
+    const { host } = this
+    const { userOid, isDefiner } = host
+    host.userOid = role
+    host.isDefiner = true
+    try {
+      return work()
+    } finally {
+      host.userOid = userOid
+      host.isDefiner = isDefiner
+    }
   }
   callRoutine(fn: Oid, call: CallInfo, args: readonly Value[]): Value {
     return this.host.callFunction(fn, call, args)

@@ -146,7 +146,8 @@ function checksOf(
   }
   switch (query.command) {
     case 'insert': {
-      const reads = onConflict !== undefined || readsTarget(modify.returning, 0, at)
+      // To name a conflict's columns or constraint is to read them.
+      const reads = (onConflict !== undefined && onConflict.indexes.length > 0) || readsTarget(modify.returning, 0, at)
       ask('inserted', 'a', 'check')
       if (reads) ask('inserted', 'r', 'using')
       if (onConflict?.kind !== 'update') break

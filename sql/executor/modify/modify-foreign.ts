@@ -39,7 +39,7 @@ import {
 import { type ForeignKey, foreignKeyOf, pick } from './foreign-key.ts'
 import { exclusionCheck, uniqueCheck } from './late-checks.ts'
 import { CHANGED, type NotYet, TableRun } from './modify-rows.ts'
-import { constraintOf, type IndexWriter, sameValue, type TableWriter, tableWriter } from './modify-table.ts'
+import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 import { newestPlace } from './recheck.ts'
 import { type Destination, destination } from './route.ts'
 import { endingsOf } from './statement-end.ts'
@@ -146,7 +146,7 @@ export class ForeignQueue {
       const fk = this.#foreignKey(table, constraint)
       if (
         constraint.foreignKey!.columns.some(
-          (column, i) => !sameValue(writer, column, old[fk.parentPositions[i]!]!, row[fk.parentPositions[i]!]!),
+          (column, i) => !sameImage(writer, column, old[fk.parentPositions[i]!]!, row[fk.parentPositions[i]!]!),
         )
       )
         this.#parent(fk, old, row)
@@ -247,18 +247,22 @@ export class ForeignQueue {
     this.#kept = 0
     const endings = this.#events.length === 0 ? undefined : endingsOf(this.#x)
     if (endings !== undefined) {
-      endings.push(() => this.finish(target))
+      endings.push(() => this.#round())
       return
     }
-    while (this.#events.length > 0) {
-      const events = this.#events
-      this.#events = []
-      for (const event of events) {
-        yield* this.#work(event)
-        if (this.#x.sliceOver()) yield SLICE_OVER
-      }
+    while (this.#events.length > 0) yield* this.#round()
+  }
+
+  /** Works off the events that are there; answers whether that has left new ones. */
+  *#round(): Waits<boolean> {
+    const events = this.#events
+    this.#events = []
+    for (const event of events) {
+      yield* this.#work(event)
+      if (this.#x.sliceOver()) yield SLICE_OVER
     }
     this.#verified = undefined
+    return this.#events.length > 0
   }
 
   *#work(event: Event): Waits<void> {
@@ -291,7 +295,9 @@ export class ForeignQueue {
         const isChange = action !== 'no-action' && action !== 'restrict'
         const fk = yield* this.#locked(event.fk, event.fk.childTable, isChange ? 'row-exclusive' : 'row-share')
         this.#verified = undefined
-        if (fk !== undefined) yield* this.#act(fk, old, now)
+        if (fk === undefined) return
+        const acting = this.#act(fk, old, now)
+        yield* isChange ? asOwnerOf(x, fk.childTable, acting) : acting
         return
       }
       case 'trigger':
@@ -399,6 +405,20 @@ export class ForeignQueue {
       if (!fk.equals(this.#x)(parent, pick(from, fk.childPositions))) return
       isNewest = true
     }
+  }
+}
+
+/** An action is the doing of the child's owner: so are the BEFORE triggers, defaults and checks that it sets off. */
+function* asOwnerOf(x: Execution, { owner }: RelationRow, steps: Waits<void>): Waits<void> {
+  const next = () => steps.next()
+  try {
+    for (;;) {
+      const step = x.context.asUser === undefined ? next() : x.context.asUser(owner, next)
+      if (step.done === true) return
+      yield step.value
+    }
+  } finally {
+    steps.return()
   }
 }
 

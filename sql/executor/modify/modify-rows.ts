@@ -36,7 +36,7 @@ import {
   checkViolation,
   type IndexWriter,
   notNullViolation,
-  sameValue,
+  sameImage,
   type TableWriter,
   uniqueViolation,
 } from './modify-table.ts'
@@ -504,7 +504,7 @@ export class TableRun {
     const { keyAttributes, position } = this.writer
     for (const attribute of keyAttributes) {
       const at = position[attribute]!
-      if (old[at] !== row[at] && !sameValue(this.writer, attribute, old[at]!, row[at]!)) return 'update'
+      if (!sameImage(this.writer, attribute, old[at]!, row[at]!)) return 'update'
     }
     return 'no-key-update'
   }

@@ -33,6 +33,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { forEachChild, mapChildren } from '../../plan/walk.ts'
 import { type ErrorFields, type SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { imageOf } from '../../types/record/record.ts'
 import type { TypeContext } from '../../types/type.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { type VectorEntry, vectorEntry } from '../../vector/entry.ts'
@@ -187,6 +188,16 @@ export function sameValue({ layout }: TableWriter, attribute: number, a: Value, 
   const { hashKey, compare } = layout.slots[attribute - 1]!.type!
   if (hashKey !== undefined) return hashKey(a) === hashKey(b)
   return compare !== undefined && compare(a, b) === 0
+}
+
+/** Whether they are stored alike too, as 1.5 and 1.50 are not. A key that is spelled anew has changed: its children follow it. */
+export function sameImage({ layout }: TableWriter, attribute: number, a: Value, b: Value): boolean {
+  if (Object.is(a, b)) return true
+  if (a === null || b === null) return false
+  const type = layout.slots[attribute - 1]!.type!
+  if (type.storage.kind === 'bytes') return imageOf(a, type).equals(imageOf(b, type))
+  // A large integer may be held as a number or as a bigint.
+  return typeof a !== typeof b && type.compare?.(a, b) === 0
 }
 
 /** By attribute number: the column's place among the live ones, or -1. */

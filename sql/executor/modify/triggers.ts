@@ -23,6 +23,7 @@ import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import type { Execution, Instruments, MutableRow, Pause } from '../operator.ts'
 import { positionsOf } from './modify-table.ts'
+import { sharedByParts } from './statement-end.ts'
 
 interface Bound {
   readonly trigger: TriggerRow
@@ -47,6 +48,14 @@ interface Changes {
 }
 const NO_CHANGES: Changes = { old: [], new: [] }
 
+/** How far a table's statement triggers are. The parts of a WITH that write are one statement to them. */
+interface Statement {
+  readonly begun: Set<TriggerOperation>
+  readonly ended: Map<TriggerOperation, Happened>
+  readonly changes: Map<TriggerOperation, Changes>
+}
+const newStatement = (): Statement => ({ begun: new Set(), ended: new Map(), changes: new Map() })
+
 /** Triggers by when they fire, as far as anybody has asked. */
 type Wanted = Record<TriggerRow['timing'], Record<TriggerRow['level'], { [K in TriggerOperation]?: readonly Bound[] }>>
 const nobodyAsked = (): Wanted => ({
@@ -60,9 +69,7 @@ export class TriggerRun {
   readonly #table: RelationRow
   readonly #triggers: readonly Bound[]
   readonly #width: number
-  readonly #begun = new Set<TriggerOperation>()
-  readonly #ended = new Map<TriggerOperation, Happened>()
-  readonly #changes = new Map<TriggerOperation, Changes>()
+  readonly #statement: Statement
   #wantedBy = nobodyAsked()
   readonly hasTransitions: boolean
   #assigned: ReadonlySet<number> | undefined
@@ -75,6 +82,7 @@ export class TriggerRun {
   constructor(table: RelationRow, triggers: readonly TriggerRow[], x: Execution, env: CompileEnv) {
     this.#x = x
     this.#table = table
+    this.#statement = sharedByParts(x, table.oid, newStatement)
     this.#width = table.columns.filter((column) => !column.dropped).length
     this.hasTransitions = triggers.some(({ oldTable, newTable }) => (oldTable ?? newTable) !== undefined)
     this.readsVersions = triggers.some((trigger) => namesSystemColumns(env.catalog.function(trigger.function)!))
@@ -149,15 +157,19 @@ export class TriggerRun {
 
   /** A row has changed in a table below this one: it is among the transition tables of a statement on this table. */
   gather(operation: TriggerOperation, old: Row | undefined, row: Row | undefined): void {
-    if (!this.#begun.has(operation) || !this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))) return
+    if (
+      !this.#statement.begun.has(operation) ||
+      !this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))
+    )
+      return
     const changes = this.#changesOf(operation)
     if (old !== undefined) changes.old.push(old.slice(0, this.#width))
     if (row !== undefined) changes.new.push(row.slice(0, this.#width))
   }
 
   #changesOf(operation: TriggerOperation): Changes {
-    let changes = this.#changes.get(operation)
-    if (changes === undefined) this.#changes.set(operation, (changes = { old: [], new: [] }))
+    let changes = this.#statement.changes.get(operation)
+    if (changes === undefined) this.#statement.changes.set(operation, (changes = { old: [], new: [] }))
     return changes
   }
 
@@ -189,8 +201,8 @@ export class TriggerRun {
 
   /** BEFORE … FOR EACH STATEMENT: once, however often foreign keys come back to the table. */
   *begin(operation: TriggerOperation): Generator<Pause, void, undefined> {
-    if (this.#begun.has(operation)) return
-    this.#begun.add(operation)
+    if (this.#statement.begun.has(operation)) return
+    this.#statement.begun.add(operation)
     for (const bound of this.#wanted('before', 'statement', operation))
       if (this.#holds(bound, undefined, undefined))
         yield* this.#call(bound.trigger, operation, undefined, undefined, NO_TRANSITIONS)
@@ -214,16 +226,16 @@ export class TriggerRun {
         ? this.#changesOf(operation)
         : undefined,
     }
-    this.#ended.set(operation, end)
+    this.#statement.ended.set(operation, end)
     return end
   }
 
   *tell(happened: Happened): Generator<Pause, void, undefined> {
     const { triggers, operation, old, row, changes, versions } = happened
     const isStatement = old === undefined && row === undefined
-    if (isStatement && this.#ended.get(operation) !== happened) return
+    if (isStatement && this.#statement.ended.get(operation) !== happened) return
     // Later changes are another statement's to those who read them.
-    if (isStatement) this.#changes.delete(operation)
+    if (isStatement) this.#statement.changes.delete(operation)
     for (const { trigger } of triggers)
       yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes ?? NO_CHANGES), versions)
   }

@@ -37,7 +37,7 @@ const equal = (wanted: boolean): FunctionBody =>
 const typeName = (type: Oid, context: TypeContext) => context.names?.typeName(type) ?? context.type(type).name
 
 /** A value as it is stored, for the comparison of images. */
-function imageOf(value: Value, type: Type): Buffer {
+export function imageOf(value: Value, type: Type): Buffer {
   const to = createByteWriter()
   const { storage } = type
   if (storage.kind === 'bytes') storage.write(value, to)

@@ -1,0 +1,30 @@
+-- The parts of a WITH that write are one statement to statement triggers and transition tables.
+create table w (id int primary key, v int);
+create table child (id int primary key, w int references w on delete cascade);
+create function told() returns trigger language plpgsql as $$ begin raise notice '% % % %', tg_table_name, tg_when, tg_op, tg_level; return null; end $$;
+create function listed() returns trigger language plpgsql as $$ begin raise notice '% % %: %', tg_table_name, tg_op, tg_level, (select array_agg(id order by id) from changed); return null; end $$;
+create trigger b before insert or update or delete on w execute function told();
+create trigger i after insert on w referencing new table as changed execute function listed();
+create trigger r after insert on w referencing new table as changed for each row execute function listed();
+create trigger u after update on w referencing new table as changed execute function listed();
+create trigger d after delete on w referencing old table as changed execute function listed();
+create trigger b before delete on child execute function told();
+create trigger d after delete on child referencing old table as changed execute function listed();
+with y as (insert into w values (1, 1)) insert into w values (2, 0);
+with y as (insert into w values (3, 1) returning id), z as (insert into w values (4, 1) returning id) select * from y, z;
+with y as (insert into w values (5, 1) returning id) insert into w select id + 1, 0 from y;
+with y as (update w set v = 7 where id = 1) update w set v = 8 where id = 2;
+with y as (update w set v = 7 where id = 1) insert into w values (2, 0), (7, 0) on conflict (id) do update set v = 9;
+with y as (update w set v = 7 where false) update w set v = 8 where false;
+insert into child values (1, 1), (2, 2), (3, 3), (4, 4);
+with y as (delete from w where id = 1) delete from w where id = 2;
+with y as (delete from child where id = 4) delete from w where id = 3;
+prepare twice(int) as with y as (insert into w values ($1, 1)) insert into w values ($1 + 1, 0);
+execute twice(10);
+execute twice(20);
+-- A function's statements and a rule's actions are statements of their own.
+create function put(int) returns int language sql as 'insert into w values ($1, 0) returning id';
+with y as (insert into w values (put(30) + 1, 1)) insert into w values (32, 0);
+create table ruled (id int);
+create rule a as on insert to ruled do also (insert into w values (new.id, 0); insert into w values (new.id + 1, 0));
+insert into ruled values (40);
