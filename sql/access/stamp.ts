@@ -27,6 +27,8 @@ const SMALL_KEYS = 2 ** 40
 /** No multiple of the clock's 4096 steps a millisecond: numbers of the next round fall between those of this one. */
 const FOLDED = 2 ** 48 - 2 * SMALL_KEYS + 1565
 const folded = (number: number): number => SMALL_KEYS + (number % FOLDED)
+/** No row has it. */
+export const NO_CTID = 2 ** 48 - 1
 
 /** The stamps of one table's rows. */
 export class Stamps {

@@ -324,7 +324,8 @@ export interface Split {
 
 /**
  * What becomes of an input row when rows that it was made of have changed since the snapshot (READ COMMITTED). Over the newest
- * live columns of each table that is locked or changed, one table after the other, and then the input row.
+ * live columns of each table that is locked or changed, with its VERSION_COLUMNS and its ctid once more (no row's, if it has changed),
+ * one table after the other, and then the input row.
  */
 export interface Recheck {
   /** The input row anew; its keys stay. */

@@ -10,11 +10,13 @@
  * So conditions between tables need their columns at the top of the plan: `partnersOf` names those the rest does not want.
  */
 import { invariant } from '../../storage/keys/invariant.ts'
+import { CTID } from '../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Recheck } from '../plan/plan.ts'
 import type { FromItem, Query } from '../plan/query.ts'
-import { replaceVars } from '../plan/walk.ts'
+import { replaceVars, some } from '../plan/walk.ts'
+import { OID } from '../types/oids.ts'
 import { conjunction, conjuncts, relationsIn } from './conditions.ts'
 import { layoutOf, ROW_KEY } from './layout.ts'
 import type { Level } from './level.ts'
@@ -33,7 +35,7 @@ interface Questions {
 const readsAny = (e: Expression, relations: ReadonlySet<number>): boolean =>
   [...relationsIn(e)].some((relation) => relations.has(relation))
 
-function relationsUnder(item: FromItem): number[] {
+export function relationsUnder(item: FromItem): number[] {
   return item.kind === 'relation' ? [item.relation] : [...relationsUnder(item.left), ...relationsUnder(item.right)]
 }
 
@@ -90,6 +92,7 @@ export function planRecheck(
   const newest = relations.flatMap((relation, i) => [
     ...liveColumns(tables[i]!).map((column) => varOf(relation, column)),
     ...versionOf(relation),
+    formerCtidOf(relation),
   ])
   const isOld = (e: Expression): boolean =>
     !(e.kind === 'var' && (e.column === ROW_KEY || e.column === TABLE_OID)) &&
@@ -129,12 +132,29 @@ export function planRecheck(
   const { subplans } = level.shared
   const recheck = {
     row: entries.map(lower),
-    holds: conjunction(conditions.map(lower)),
+    holds: conjunction(conditions.map((e) => lower(byFormerCtid(e, relations)))),
   }
   level.shared.subplans = subplans
   invariant(recheck.row.length === entries.length, 'the row keeps its shape')
   return recheck
 }
+
+/**
+ * A ctid names one version of a row. Where the key gives it, the next version has the same; yet a condition that has picked the old
+ * version by it must not take the new one. Ranges of ctids still hold the row.
+ */
+function byFormerCtid(condition: Expression, relations: readonly number[]): Expression {
+  if (some(condition, (e) => e.kind === 'call' && TID_ORDERS.has(e.operator))) return condition
+  return replaceVars(condition, (relation, column) =>
+    column === CTID && relations.includes(relation) ? formerCtidOf(relation) : undefined,
+  )
+}
+/** The row's ctid while it has not changed; after that, one that no row has. */
+const formerCtidOf = (relation: number): Expression =>
+  varOf(relation, { number: ROW_KEY - 1, type: OID.tid, typmod: -1 })
+/** <, >, <= and >=. */
+const TID_ORDERS: ReadonlySet<number | undefined> = new Set([2799, 2800, 2801, 2802])
+
 const TABLE_OID = -6
 /** The number of no relation. */
 const NOWHERE = -2

@@ -6,6 +6,7 @@
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import type { Found, LockStrength } from '../../../storage/kv/kv.ts'
+import { CTID } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -81,6 +82,8 @@ export function compileLockedPoint(
   const scan = plan.kind === 'project' ? plan.input : plan
   if (scan.kind !== 'index-scan' || scan.table !== table.oid || readsMore(plan, env) || readsMore(scan, env))
     return undefined
+  // Only the recheck knows that a ctid does not name the next version.
+  if (scan.filter !== undefined && scan.wanted.includes(CTID)) return undefined
   const index = indexOf(scan, env)
   if (!index.clustered) return undefined
   const key = pointKey(scan as IndexScan, index, env)

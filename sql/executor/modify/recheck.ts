@@ -8,7 +8,8 @@
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { type Found, type LockStrength, OTHER_PARTITION, type Txn } from '../../../storage/kv/kv.ts'
-import { VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
+import { NO_CTID } from '../../access/stamp.ts'
+import { CTID, VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Recheck } from '../../plan/plan.ts'
 import { sqlError } from '../../types/error.ts'
@@ -18,7 +19,7 @@ import { compilePredicate, compileRow } from '../expression/compile.ts'
 import { type MutableRow, Pause } from '../operator.ts'
 import { repeatable, stopOf } from '../pace.ts'
 import { placesOf } from './family.ts'
-import { sameValue, type TableWriter, tableWriter } from './modify-table.ts'
+import { sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 
 /** A table whose rows are locked or changed. */
 export interface LockedTable {
@@ -56,10 +57,12 @@ export function compileRecheck(
             const stored = writer.read(found.buffer, found.start)
             whole.push(...(to?.outside(stored) ?? stored))
             whole.push(...writer.stamps.columns(place!, found.buffer, found.start, found.end))
+            const isSame = place === old && !x.txn.isChanged(old!)
+            whole.push(isSame ? writer.stamps.column(CTID, old!, found.buffer, found.start, found.end) : NO_CTID)
           } else if (old !== null) {
             x.txn.unlock(old)
             return undefined
-          } else for (let i = 0; i < writer.live.length + VERSION_COLUMNS.length; i++) whole.push(null)
+          } else for (let i = 0; i <= writer.live.length + VERSION_COLUMNS.length; i++) whole.push(null)
           places.push(place ?? null)
         }
         whole.push(...row)
@@ -119,5 +122,5 @@ export function keepsKey(txn: Txn, key: Key, table: RelationRow, env: CompileEnv
 export const haveSameKeys = (writer: TableWriter, old: Row, now: Row): boolean =>
   [...writer.keyAttributes].every((attribute) => {
     const at = writer.position[attribute]!
-    return sameValue(writer, attribute, old[at]!, now[at]!)
+    return sameImage(writer, attribute, old[at]!, now[at]!)
   })

@@ -25,6 +25,7 @@ import { unitedPath } from '../scan/family.ts'
 import { type Derived, functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
 import { columnsUsed } from '../scan/used.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
+import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
 import {
@@ -86,7 +87,8 @@ export function planRows(
   planQuery: QueryPlanner,
 ): Planned {
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
-  const flat = groupSubqueries(level, estimator, pullUpSubqueries(level, expandCtes(level, given)))
+  const pulled = pullUpLockedLaterals(level, pullUpSubqueries(level, expandCtes(level, given)))
+  const flat = groupSubqueries(level, estimator, pulled)
   const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
   const { query: joined, conditions: tests, semis } = pullUpSublinks(level, expandCtes(level, folded))
   const query = hashExists(level, expandCtes(level, joined))

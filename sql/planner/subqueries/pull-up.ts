@@ -17,7 +17,7 @@ import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 
 /** A subquery that is nothing but FROM, WHERE and targets. */
-function isSimple(level: Level, query: Query): boolean {
+export function isSimple(level: Level, query: Query): boolean {
   return (
     query.command === 'select' &&
     query.setOperation === undefined &&
@@ -39,7 +39,7 @@ function isSimple(level: Level, query: Query): boolean {
 }
 
 /** The parts of a query in which vars of its own relations stand, rewritten. */
-function rewriteQuery(query: Query, f: (relation: number, column: number) => Expression | undefined): Query {
+export function rewriteQuery(query: Query, f: (relation: number, column: number) => Expression | undefined): Query {
   const { relations, ctes, ...rest } = query
   const replaced = replaceVars(rest, f)
   return { ...replaced, ctes, relations: relations.map((relation) => rewriteRelation(relation, f)) }
@@ -95,7 +95,7 @@ export function pullUpSubqueries(level: Level, query: Query): Query {
 }
 
 /** The relations of which something reads the row as a whole. */
-function wholeRowsUsed(query: Query): ReadonlySet<number> {
+export function wholeRowsUsed(query: Query): ReadonlySet<number> {
   const found = new Set<number>()
   replaceVars(
     query,
@@ -114,20 +114,7 @@ function pullUp(query: Query, pulled: ReadonlyMap<number, Query>): Query {
   const from = new Map<number, FromItem>()
   const f = (relation: number, column: number): Expression | undefined =>
     column > 0 ? targets.get(relation)?.[column - 1] : undefined
-  // An emptied relation keeps its place, not its contents: nothing need walk over them again.
-  const relations = query.relations.map(
-    (relation, at): Relation =>
-      pulled.has(at)
-        ? {
-            kind: 'values',
-            rows: [],
-            alias: relation.alias,
-            aliased: relation.aliased,
-            columns: relation.columns,
-            lateral: false,
-          }
-        : relation,
-  )
+  const relations = query.relations.map((relation, at) => (pulled.has(at) ? emptied(relation) : relation))
   const rowLocks = [...query.rowLocks]
   for (const [at, inner] of pulled) {
     // The subquery's relations come after ours; what it takes from outside loses one level.
@@ -151,8 +138,18 @@ function pullUp(query: Query, pulled: ReadonlyMap<number, Query>): Query {
   return rewriteQuery({ ...query, from: query.from.map(replaceFrom), relations, rowLocks }, f)
 }
 
+/** An emptied relation keeps its place, not its contents: nothing need walk over them again. */
+export const emptied = ({ alias, aliased, columns }: Relation): Relation => ({
+  kind: 'values',
+  rows: [],
+  alias,
+  aliased,
+  columns,
+  lateral: false,
+})
+
 /** FROM a, b WHERE p as one inner join tree. */
-function joinAll(items: readonly FromItem[], where: Expression | undefined): FromItem {
+export function joinAll(items: readonly FromItem[], where: Expression | undefined): FromItem {
   const tree = items.reduce(
     (left, right): FromItem => ({
       kind: 'join',
@@ -185,7 +182,7 @@ function joinAll(items: readonly FromItem[], where: Expression | undefined): Fro
 }
 
 /** The subquery as part of the enclosing query: its own vars renumbered, those of enclosing levels one level nearer. */
-function lowerOuter(query: Query, base: number): Query {
+export function lowerOuter(query: Query, base: number): Query {
   const visit = (tree: unknown, depth: number): unknown => {
     if (typeof tree !== 'object' || tree === null) return tree
     if (Array.isArray(tree)) return tree.map((each) => visit(each, depth))
@@ -398,7 +395,7 @@ export function pullUpSublinks(
 }
 
 /** A volatile function anywhere in it, in subqueries too. */
-function callsVolatile(level: Level, tree: unknown): boolean {
+export function callsVolatile(level: Level, tree: unknown): boolean {
   if (typeof tree !== 'object' || tree === null) return false
   if (Array.isArray(tree)) return tree.some((each) => callsVolatile(level, each))
   if (Object.getPrototypeOf(tree) !== Object.prototype) return false
