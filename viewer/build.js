@@ -123,6 +123,8 @@ const hosts = {
     onResolve({ filter: /^node:/ }, ({ path }) => ({ path: HOSTS[path] ?? 'node.ts', namespace: 'host' }))
     onLoad({ filter: /./, namespace: 'host' }, ({ path }) => ({ contents: hostOf(path), resolveDir: HOST }))
     onResolve({ filter: /saslprep/ }, () => ({ path: join(HOST, 'saslprep.ts') }))
+    // The package makes its encoder also where it only decodes.
+    onLoad({ filter: /lzma1\/lib\/encoder\.js$/ }, () => ({ contents: 'export class Encoder {}' }))
     onLoad({ filter: /\.[jt]s$/ }, ({ path, suffix }) => {
       const name = relative(ROOT, path)
       const other = suffix === '?' ? undefined : REPLACED[name]
