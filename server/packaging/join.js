@@ -9,7 +9,7 @@
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { readFile, rm, stat } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CACHE, checkoutScript, noteJoined, ROOT, stampOf, writeWhole } from '../bin/script-file.cjs'
@@ -170,7 +170,8 @@ const oneEngine = {
 /** Removes the oldest scripts and their code. What is running has been read. */
 async function tidy() {
   const scripts = readdirSync(CACHE).filter((name) => /\.[cm]js$/.test(name))
-  const ages = await Promise.all(scripts.map(async (name) => [name, (await stat(join(CACHE, name))).mtimeMs]))
+  // Another start may be tidying too.
+  const ages = scripts.map((name) => [name, statSync(join(CACHE, name), { throwIfNoEntry: false })?.mtimeMs ?? 0])
   ages.sort((a, b) => b[1] - a[1])
   for (const [name] of ages.slice(KEPT))
     for (const each of [name, `${name}.code`]) await rm(join(CACHE, each), { force: true })

@@ -281,7 +281,7 @@ async function primaryBehind(named: Address, way: Way): Promise<Address> {
 }
 
 const NOT_LET_IN =
-  'it does not let this node in. A token holds for an hour, and once: alopex-cli replication add prints another'
+  'it does not let this node in. A token holds for an hour, and once, at the primary or coordinator that made it: alopex-cli replication add prints another, with that address'
 
 /** The package's types leave out what it tells of logins. */
 const connectionOf = (client: pg.Client) =>
