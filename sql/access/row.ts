@@ -83,7 +83,7 @@ export function rowLayout(columns: readonly ColumnRow[], types: TypeLookup): Row
       type,
       offset,
       before,
-      notNull: column.notNull && !column.dropped,
+      notNull: column.notNull && !column.dropped && column.hadNulls !== true,
       missing: column.missing?.value ?? null,
     }
     if (isVariable(kind)) before = offset

@@ -38,6 +38,8 @@ export interface BindContext {
   readonly viewAccesses: ViewAccess[]
   /** In a rule's action: whose privileges and policies count in place of those of whoever runs the statement. */
   readonly owner?: Oid
+  /** The server's own look at a table's rows, which no policy narrows. */
+  readonly seesAllRows?: true
   /** The statement's `viewAccesses`, where this context's own are not asked (rule-context.ts). */
   readonly checked?: ViewAccess[]
   /** Asks where the text names what. It is then bound as it is written: without rules, and not moved beneath views. */

@@ -413,6 +413,8 @@ export interface ColumnRow {
   readonly storage?: RowStorage['kind']
   /** What rows written before the column was added have (text output of the value). */
   readonly missing?: { readonly value: Value }
+  /** NOT NULL came after some rows: older versions of them, which a snapshot may still see, can hold NULL. */
+  readonly hadNulls?: true
   readonly acl?: readonly string[]
   readonly statisticsTarget?: number
   readonly storageMode?: 'p' | 'e' | 'm' | 'x'

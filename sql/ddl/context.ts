@@ -11,7 +11,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../storage/kv/kv.ts'
 import type { BindContext } from '../binder/binder.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
-import type { DescriptorKind, NamespaceRow, RelationRow, RoleRow } from '../catalog/catalog.ts'
+import type { ColumnRow, DescriptorKind, NamespaceRow, RelationRow, RoleRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
 import { DESCRIBE_FUNCTIONS } from '../catalog/functions/functions-describe.ts'
 import { namespaceNamed } from '../catalog/names.ts'
@@ -252,9 +252,22 @@ export function current(ddl: Ddl, relation: Oid): RelationRow {
   if (row === undefined) throw sqlError('XX000', `could not open relation with OID ${relation}`)
   return row
 }
-export function update(ddl: Ddl, row: RelationRow): RelationRow {
+export function update(ddl: Ddl, given: RelationRow): RelationRow {
+  const row = withLateNotNulls(given, committedCatalog(ddl).relation(given.oid))
   ddl.editor.put('relation', row)
   return row
+}
+
+/** Marks the columns that are NOT NULL over stored rows for which they were not, and no others. */
+function withLateNotNulls(row: RelationRow, committed: RelationRow | undefined): RelationRow {
+  const earlier = row.kind === 'r' && committed?.storageId === row.storageId ? committed.columns : undefined
+  const isLate = ({ notNull }: ColumnRow, i: number): boolean =>
+    notNull && earlier !== undefined && (earlier[i]?.notNull !== true || earlier[i].hadNulls === true)
+  if (row.columns.every((column, i) => isLate(column, i) === (column.hadNulls === true))) return row
+  const columns = row.columns.map(
+    ({ hadNulls: _, ...column }, i): ColumnRow => (isLate(column, i) ? { ...column, hadNulls: true } : column),
+  )
+  return { ...row, columns }
 }
 
 export const KIND_WORDS: Readonly<Record<RelationRow['kind'], string>> = {

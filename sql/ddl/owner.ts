@@ -47,6 +47,7 @@ import { renameTrigger } from './tables/triggers.ts'
 import { typedTablesOf } from './tables/typed-tables.ts'
 import { moveCollation, ownCollation, renameCollation } from './types/collations.ts'
 import { renameDomainConstraint } from './types/domains.ts'
+import { followRowShapes } from './types/row-shapes.ts'
 import { requireType } from './types/type-statements.ts'
 import { changeType, freeTypeName } from './types/types.ts'
 import { renameRule } from './views/rules.ts'
@@ -597,11 +598,13 @@ async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: strin
   const family = await lockFamily(ddl, row)
   if (inheritedFromOutside(ddl, row, from) !== undefined)
     throw sqlError('42P16', `cannot rename inherited column "${from}"`)
+  const mark = ddl.editor.mark()
   for (const each of family) {
     const before = current(ddl, each)
     renameColumn(ddl, before, from, to)
     requireSyncKept(ddl, before)
   }
+  await followRowShapes(ddl, mark)
 }
 
 function renameColumn(ddl: Ddl, row: RelationRow, from: string, to: string): void {

@@ -30,7 +30,7 @@ export function ownQuery(ddl: Ddl, sql: string): Query {
 
 /**
  * Runs a query to its end, or until `visit` answers false. Rows must be copied to be kept. It reads the newest commits: a new
- * rule must also hold for rows that the transaction's snapshot does not show.
+ * rule must also hold for rows that the transaction's snapshot does not show, or that a policy hides.
  */
 export async function eachRow(
   ddl: Ddl,
@@ -39,7 +39,7 @@ export async function eachRow(
   parameters: Row = [],
 ): Promise<void> {
   const { session } = ddl
-  const prepared = planQuery(session, bindContext(session, '', [], true), query, true)
+  const prepared = planQuery(session, { ...bindContext(session, '', [], true), seesAllRows: true }, query, true)
   const txn = session.transaction.ensure()
   const execution = session.runner.newExecution(txn, prepared.planned.outerSlots, parameters)
   await txn.atNewest(() => drive(ddl, prepared.operator.run(execution), visit))

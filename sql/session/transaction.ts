@@ -7,6 +7,8 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { BeginOptions, Isolation, Kv, LongWait, Savepoint, Txn } from '../../storage/kv/kv.ts'
+import { rowSpan } from '../access/keys.ts'
+import type { RelationRow } from '../catalog/catalog.ts'
 import type { Editor } from '../catalog/store/editor.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
@@ -70,6 +72,7 @@ export class Transaction {
   startedAt = 0
   txn: Txn | undefined
   #editor: Editor | undefined
+  #earlier: (() => CatalogView) | undefined
   readonly #atSnapshot = new CatalogAtSnapshot()
   /** On a replica: the catalog that belongs to the snapshot, once a newer one has come. */
   kept: CatalogView | undefined
@@ -106,12 +109,31 @@ export class Transaction {
 
   /** Transactions that keep an old snapshot do without indexes that were filled since. */
   get catalog(): CatalogView {
-    if (this.#editor !== undefined) return this.#editor
-    if (this.kept !== undefined) return this.kept
+    if (this.#editor === undefined && this.kept !== undefined) return this.kept
     const { catalogs, databaseOid, young } = this.#host
-    const newest = catalogs.catalog(databaseOid)
+    const newest = this.#earlier?.() ?? this.#editor ?? catalogs.catalog(databaseOid)
     if (this.isolation === 'read-committed' || this.txn?.hasBegun !== true) return newest
     return this.#atSnapshot.of(newest, this.txn.snapshot, young)
+  }
+  /** An index has entries for the newest rows: it does not serve this transaction's snapshot if that shows others. */
+  noteFilled(table: RelationRow, index: RelationRow): void {
+    if (this.isolation !== 'read-committed' && this.ensure().isSpanChanged(rowSpan(this.#host.databaseOid, table)))
+      this.#atSnapshot.leaveUnread(index.storageId)
+  }
+  /** While rows are on their way to new storage, statements of functions do not see the changes that have been made since the mark. */
+  async withoutChanges<T>(since: number, work: () => Promise<T>): Promise<T> {
+    const [editor, outer] = [this.edit(), this.#earlier]
+    const until = editor.mark()
+    let made: { readonly version: number; readonly view: CatalogView } | undefined
+    this.#earlier = () => {
+      if (made?.version !== editor.version) made = { version: editor.version, view: editor.before(since, until) }
+      return made.view
+    }
+    try {
+      return await work()
+    } finally {
+      this.#earlier = outer
+    }
   }
   /** Before a table is read: see young-indexes.ts. */
   readonly refuseMoved = (table: Oid): void => {
@@ -316,6 +338,7 @@ export class Transaction {
     const editor = this.#editor
     this.txn = this.committing = undefined
     this.#editor = this.kept = undefined
+    if (editor !== undefined) this.#atSnapshot.forget()
     if (this.#levels.length > 0) this.#levels = []
     this.block = 'idle'
     if (committed) {

@@ -56,19 +56,32 @@ export class YoungIndexes {
 
 /** One session's catalog at its transaction's snapshot, kept while nothing changes. */
 export class CatalogAtSnapshot {
-  #newest: CatalogView | undefined
+  /** Filled by the transaction itself. */
+  #own: readonly Unseen[] = []
+  #version: number | undefined
   #snapshot: Timestamp | undefined
   #view: CatalogView | undefined
 
   of(newest: CatalogView, snapshot: Timestamp, indexes: YoungIndexes): CatalogView {
     const young = indexes.since(snapshot)
-    if (young === undefined) return newest
+    if (young === undefined && this.#own.length === 0) return newest
     // One that is filled later comes with a newer catalog.
-    if (this.#newest !== newest || this.#snapshot !== snapshot) {
-      this.#newest = newest
+    if (this.#version !== newest.version || this.#snapshot !== snapshot) {
+      this.#version = newest.version
       this.#snapshot = snapshot
-      this.#view = newest.without(young)
+      this.#view = newest.without(new Set([...(young ?? []), ...this.#own]))
     }
     return this.#view!
+  }
+
+  leaveUnread(storageId: number): void {
+    this.#own = [...this.#own, storageId]
+    this.#version = undefined
+  }
+
+  /** A transaction with DDL has ended. */
+  forget(): void {
+    this.#own = []
+    this.#version = this.#view = undefined
   }
 }

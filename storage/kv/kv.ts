@@ -358,6 +358,8 @@ export interface Txn {
   unlock(key: Key): void
   /** After `lock`: whether the row is no longer what the snapshot saw. Cheap when it is this transaction's own. */
   isChanged(key: Key): boolean
+  /** Whether others have committed anything there since the snapshot. */
+  isSpanChanged(span: Span): boolean
   /** With what a changed row ends a transaction above READ COMMITTED; that level goes on with the row's newest version. */
   conflict(key: Key): KvError | undefined
   /**

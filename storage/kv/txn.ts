@@ -549,6 +549,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return this.#store.range.isNewerThan(key, this.snapshot) && !this.#writes?.has(key)
   }
 
+  isSpanChanged({ from, to }: Span): boolean {
+    return this.#store.engine.changedSince(from, to, this.snapshot)
+  }
+
   conflict(key: Key): KvError | undefined {
     if (this.isolation === 'read-committed') return undefined
     if (this.hasBeneath && isBeneath(key)) return this.conflict(onTop(key))

@@ -28,7 +28,15 @@ afterAll(async () => {
 
 const RECORD = process.env.RECORD === '1'
 
-const FROM_POSTGRES = ['concurrency', 'waits', 'object-locks', 'exclusion-waits', 'utility-waits', 'restarts']
+const FROM_POSTGRES = [
+  'concurrency',
+  'waits',
+  'object-locks',
+  'exclusion-waits',
+  'utility-waits',
+  'restarts',
+  'older-snapshots',
+]
 
 for (const name of isPostgres ? FROM_POSTGRES : [...FROM_POSTGRES, 'concurrency-own']) {
   const file = new URL(`./${name}.txt`, import.meta.url)

@@ -35,7 +35,7 @@ interface Place {
 
 /** The same object where no policy holds. Throws 42501, 42P17. */
 export function secured(b: BindContext, query: Query, reader: Reader): Query {
-  if (!b.catalog.hasRowSecurity) return query
+  if (!b.catalog.hasRowSecurity || b.seesAllRows === true) return query
   return new Security(b, reader).visit(query, { role: reader.role, inside: [] })
 }
 

@@ -273,11 +273,11 @@ export class Editor extends CatalogView implements CatalogEditor {
     return this.#changes.length
   }
 
-  /** The catalog as it would be without the changes after the mark. */
-  before(mark: number): CatalogView {
+  /** The catalog as it would be without the changes after the mark, or without those between two marks. */
+  before(mark: number, until = this.mark()): CatalogView {
     const { local, shared } = this.#committed
     const objects = { local: local.fork(), shared: shared.fork() }
-    for (const change of this.#changes.slice(0, mark))
+    for (const change of this.#changes.toSpliced(mark, until - mark))
       this.#objects(change.shared, objects).set(change.kind, change.oid, change.row as RowOf[typeof change.kind])
     return new CatalogView(nextVersion(), this.databaseOid, objects.local, objects.shared)
   }

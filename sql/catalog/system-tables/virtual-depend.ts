@@ -4,6 +4,7 @@
  */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import type { FunctionSource } from '../../plan/query.ts'
 import type { AggregateDefinition, FunctionRow, RelationRow, TypeRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
 import { keyTriggersOf } from '../descriptors/key-triggers.ts'
@@ -52,7 +53,12 @@ export function references(view: CatalogView, tree: unknown, table: RelationRow 
 }
 
 interface QueryLike {
-  readonly relations: readonly { readonly kind: string; readonly oid?: Oid; readonly viewOid?: Oid }[]
+  readonly relations: readonly {
+    readonly kind: string
+    readonly oid?: Oid
+    readonly viewOid?: Oid
+    readonly calls?: readonly FunctionSource[]
+  }[]
 }
 
 function walk(
@@ -76,6 +82,12 @@ function walk(
     const target =
       relation === undefined ? (queries.length === 0 ? table?.oid : undefined) : (relation.oid ?? relation.viewOid)
     if (target !== undefined) add(address(CLASS.relation, target, Math.max(0, record['column'] as number)))
+    let place = (record['column'] as number) - 1
+    for (const { call, columns, composite } of relation?.calls ?? []) {
+      const field = composite && place >= 0 && place < columns ? fieldAddress(view, call.type, place) : undefined
+      if (field !== undefined) add(field)
+      place -= columns
+    }
   } else if (kind === 'table') {
     add(address(CLASS.relation, record['oid'] as Oid))
   } else if (kind === 'subquery' && record['viewOid'] !== undefined) {
@@ -92,9 +104,9 @@ function walk(
   else if (typeof record['function'] === 'number') add(address(CLASS.function, record['function'] as Oid))
   if (kind === 'field') {
     // A field is a column of its composite type, whose type is that one's concern.
-    const composite = view.typeRow(view.baseType((record['arg'] as { type: Oid }).type))
-    if (composite?.kind === 'c') {
-      add(address(CLASS.relation, composite.relation, (record['index'] as number) + 1))
+    const field = fieldAddress(view, (record['arg'] as { type: Oid }).type, record['index'] as number)
+    if (field !== undefined) {
+      add(field)
       walk(view, record['arg'], inner, table, add)
       return
     }
@@ -105,6 +117,15 @@ function walk(
   for (const [key, value] of Object.entries(record))
     if (!isRelation || key !== 'columns') walk(view, value, inner, table, add)
 }
+
+/** `place` counts the columns that are not dropped. undefined: the type is no composite one. */
+function fieldAddress(view: CatalogView, type: Oid, place: number): ObjectAddress | undefined {
+  const composite = view.typeRow(view.baseType(type))
+  if (composite?.kind !== 'c') return undefined
+  const live = view.relation(composite.relation)?.columns.filter((column) => !column.dropped)
+  return address(CLASS.relation, composite.relation, live?.[place]?.number ?? 0)
+}
+
 /** regclass, regconfig and regdictionary: what their constants name. */
 const NAMING_TYPES = new Map<unknown, Oid>([
   [2205, CLASS.relation],

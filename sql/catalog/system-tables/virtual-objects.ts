@@ -85,9 +85,11 @@ function builtinFunctions(view: CatalogView, type: Oid): { readonly output: numb
 
 function* enumRows(view: CatalogView, lookup: Lookup): Iterable<RowRecord> {
   for (const row of userRows(view, 'type', lookup, 'enumtypid')) {
-    for (const label of row.enumLabels ?? []) {
-      yield { oid: label.oid, enumtypid: row.oid, enumsortorder: label.order, enumlabel: label.label }
-    }
+    const labels = (row.enumLabels ?? []).toSorted((a, b) => a.order - b.order)
+    // Where a float4 cannot tell them apart, PostgreSQL has numbered them anew.
+    const isExact = labels.every(({ order }) => Math.fround(order) === order)
+    for (const [at, { oid, label, order }] of labels.entries())
+      yield { oid, enumtypid: row.oid, enumsortorder: isExact ? order : at + 1, enumlabel: label }
   }
 }
 

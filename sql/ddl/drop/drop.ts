@@ -46,6 +46,7 @@ import { tableOfPolicy, withoutPolicy } from '../tables/policies.ts'
 import { removeSequenceState, removeStorage, reorderTable } from '../tables/storage.ts'
 import { withoutTrigger } from '../tables/triggers.ts'
 import { namedCast, requireCast } from '../types/casts.ts'
+import { followRowShapes } from '../types/row-shapes.ts'
 import { removeType } from '../types/types.ts'
 import { tableOfRule, withoutRule } from '../views/rules.ts'
 import { type DropItem, dropList, type ObjectAddress, reportDrop } from './depend.ts'
@@ -96,6 +97,7 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
       continue
     }
     if (!quiet) reportDrop(ddl, list, targets, cascade)
+    const mark = ddl.editor.mark()
     const rewritten = new Map<Oid, RelationRow>()
     // Rows are moved while the types of the columns that go are still there to read them with.
     const isType = ({ address }: DropItem): boolean =>
@@ -105,6 +107,7 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
       const now = ddl.editor.relation(table)
       if (now !== undefined) await reorderTable(ddl, before, now, withoutDropped(before, now))
     }
+    await followRowShapes(ddl, mark)
     for (const { address } of list.filter(isType)) remove(ddl, graph, address, rewritten)
     return
   }

@@ -3,7 +3,7 @@ import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
-import type { Catalog, ColumnRow, ConstraintRow, IndexKey, RelationRow } from '../../catalog/catalog.ts'
+import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { expressionText, systemScope } from '../../catalog/print/deparse.ts'
 import { naturalCollation } from '../../catalog/types/collations.ts'
@@ -13,7 +13,7 @@ import { compileExpression } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'
 import type { Execution, MutableRow } from '../../executor/operator.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { rewrite, withoutImplicit } from '../../plan/walk.ts'
+import { forEachChild, rewrite, withoutImplicit } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -28,14 +28,15 @@ import { isVectorMethod } from '../indexes/index-vector.ts'
 import { parseOne, quoted } from '../query.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
+import { followRowShapes } from '../types/row-shapes.ts'
 import { refuseRowUses } from '../types/type-uses.ts'
-import { isVolatile } from '../volatility.ts'
+import { isImmutable, isVolatile } from '../volatility.ts'
 import { addConstraintToAll, childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
 import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
 import { keyOperators, usedColumns } from './constraints.ts'
 import { exclusionOperator } from './exclusion.ts'
 import { inChild } from './inherit.ts'
-import { reorderTable, rewriteTable } from './storage.ts'
+import { refillIndexes, reorderTable, rewriteTable } from './storage.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
 // ── ADD COLUMN ─────────────────────────────────────────────────────────────────────────────────────────────────
@@ -89,7 +90,9 @@ async function addBelow(ddl: Ddl, parentOid: Oid, name: string): Promise<void> {
 
 /** The column with its value in the rows that are there. */
 async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Promise<void> {
+  const mark = ddl.editor.mark()
   let row = update(ddl, { ...table, columns: [...table.columns, { ...draft.row, notNull: false }] })
+  await followRowShapes(ddl, mark)
   const column = await finishColumn(ddl, row, draft)
   row = update(ddl, withColumn(current(ddl, table.oid), { ...column, notNull: false }))
   if (table.kind === 'c') return
@@ -163,7 +166,8 @@ interface Retyping {
 /** In a table and those below it. Foreign keys, from and to them, are checked once all have their new values. */
 export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: readonly AlterTableCmd[]): Promise<void> {
   const converted = new Map<Oid, readonly number[]>()
-  for (const oid of family) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands))
+  const since = ddl.editor.mark()
+  for (const oid of family) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands, since))
   const isConverted = (table: Oid, columns: readonly number[]): boolean =>
     columns.some((number) => converted.get(table)?.includes(number) === true)
   const holders = [...converted.keys()].flatMap((oid) => [
@@ -183,9 +187,14 @@ export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: read
 
 /**
  * All such changes of one statement: each USING reads the row as it was before any of them, and rows are written once. Gives the
- * columns that were written.
+ * columns whose values may compare otherwise than before.
  */
-async function alterTypesIn(ddl: Ddl, table: RelationRow, commands: readonly AlterTableCmd[]): Promise<number[]> {
+async function alterTypesIn(
+  ddl: Ddl,
+  table: RelationRow,
+  commands: readonly AlterTableCmd[],
+  since: number,
+): Promise<number[]> {
   const changes: Retyping[] = []
   for (const command of commands) {
     const change = retyping(ddl, table, command)
@@ -196,6 +205,7 @@ async function alterTypesIn(ddl: Ddl, table: RelationRow, commands: readonly Alt
   for (const { table: other, constraint } of ddl.editor.referencing(table.oid))
     if (changes.some(({ number }) => constraint.foreignKey!.columns.includes(number)))
       await lockRelation(ddl, other.oid, 'access-exclusive')
+  const indexes = table.indexes.map((each) => current(ddl, each))
   const rewritten: Retyping[] = []
   for (const change of changes) {
     const now = current(ddl, table.oid)
@@ -208,8 +218,43 @@ async function alterTypesIn(ddl: Ddl, table: RelationRow, commands: readonly Alt
     // Rows from before the column was added still lack it.
     else if (before.missing !== undefined) update(ddl, withColumn(after, { ...next, missing: before.missing }))
   }
-  if (rewritten.length > 0) await convertRows(ddl, table, rewritten)
-  return rewritten.map(({ number }) => number)
+  if (table.kind === 'c') return []
+  const isAlike = ({ number, target }: Retyping) =>
+    comparesAlike(ddl.editor, table.columns[number - 1]!.type, target.type)
+  const changed = changes.filter((each) => rewritten.includes(each) || !isAlike(each)).map(({ number }) => number)
+  if (rewritten.length > 0) await convertRows(ddl, table, rewritten, since)
+  else
+    await refillIndexes(
+      ddl,
+      table.oid,
+      indexes.filter((each) => isStale(ddl, each)).map(({ oid }) => oid),
+    )
+  await validateColumns(ddl, current(ddl, table.oid), changed)
+  return changed
+}
+
+const TEXTS: readonly Oid[] = [OID.text, OID.varchar]
+
+/** The same bytes may be equal or in order under one type and not under another: text and citext. */
+function comparesAlike(catalog: Catalog, from: Oid, to: Oid): boolean {
+  const bases = [from, to].map((type) => catalog.baseType(type))
+  return bases[0] === bases[1] || bases.every((type) => TEXTS.includes(type))
+}
+
+function callsIn(e: Expression | undefined): Oid[] {
+  const found = e?.kind === 'call' ? [e.function] : []
+  if (e !== undefined) forEachChild(e, (child) => found.push(...callsIn(child)))
+  return found
+}
+
+/** Whether an index has other entries now, though the rows' values are the same. */
+function isStale(ddl: Ddl, { oid, index: before }: RelationRow): boolean {
+  const now = current(ddl, oid).index!
+  const calls = ({ keys, predicate }: IndexRow): string =>
+    [...keys.map((key) => key.expression), predicate].flatMap(callsIn).join()
+  const isAlike = (key: IndexKey, i: number) =>
+    key.opclass === now.keys[i]!.opclass && comparesAlike(ddl.editor, key.type, now.keys[i]!.type)
+  return !before!.keys.every(isAlike) || calls(before!) !== calls(now)
 }
 
 function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retyping {
@@ -261,7 +306,7 @@ async function changeType(ddl: Ddl, table: RelationRow, column: ColumnRow, targe
     })
 }
 
-async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyping[]): Promise<void> {
+async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyping[], since: number): Promise<void> {
   const x = ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
   const live = table.columns.filter((each) => !each.dropped)
   const conversions = changes.map(({ number, conversion }) => ({
@@ -274,13 +319,16 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
     const isOfZone = [before.type, target.type].every((type) => type === OID.timestamp || type === OID.timestamptz)
     return isOfZone || !changesValues(ddl.editor, before, conversion)
   })
-  await (isInPlaceThere ? reorderTable : rewriteTable)(ddl, table, current(ddl, table.oid), (old): MutableRow => {
+  const converted = (old: Row): MutableRow => {
     const row = [...old]
     for (const { at, convert } of conversions) row[at] = convert(old, x)
     return row
-  })
-  const now = current(ddl, table.oid)
-  const changed = (number: number): boolean => changes.some((each) => each.number === number)
+  }
+  await (isInPlaceThere ? reorderTable : rewriteTable)(ddl, table, current(ddl, table.oid), converted, since)
+}
+
+async function validateColumns(ddl: Ddl, now: RelationRow, columns: readonly number[]): Promise<void> {
+  const changed = (number: number): boolean => columns.includes(number)
   for (const column of now.columns)
     if (column.notNull && changed(column.number)) await validateNotNull(ddl, now, column)
   for (const constraint of now.constraints) {
@@ -353,9 +401,7 @@ function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expressi
     else if (e.kind === 'call' && isWidening(e)) e = e.args[0]!
     else break
   }
-  const same = e.kind === 'var' && e.column === before.number
-  // Entries of indexes on the column are the same too: the type's bytes and order are.
-  return !same
+  return !(e.kind === 'var' && e.column === before.number)
 }
 
 const isLonger = (from: number, to: number): boolean => to >= from
@@ -457,6 +503,8 @@ function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid
     const method = isBefore ? 'btree' : (index.method as IndexMethod)
     if (key.expression === undefined ? key.column !== column.number : !uses(key.expression)) return key
     const expression = key.expression && rebound(ddl, before, table, key.expression)
+    if (expression !== undefined && !isImmutable(ddl, expression))
+      throw sqlError('42P17', 'functions in index expression must be marked IMMUTABLE')
     const { type, typmod } = expression ?? column
     const retyped = { ...key, ...(expression && { expression }), type, typmod }
     const natural = naturalCollation(ddl.editor, table, retyped)
@@ -472,6 +520,8 @@ function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid
     return stays ? next : withFolding(ddl, next, index.method)
   })
   const predicate = uses(index.predicate) ? rebound(ddl, before, table, index.predicate!) : index.predicate
+  if (predicate !== index.predicate && !isImmutable(ddl, predicate!))
+    throw sqlError('42P17', 'functions in index predicate must be marked IMMUTABLE')
   const columns = row.columns.map((each, i) => {
     const key = keys[i]
     if (key !== undefined) return { ...each, type: key.type, typmod: key.typmod, collation: key.collation }
@@ -497,7 +547,8 @@ function retypeExclusion(ddl: Ddl, tableOid: Oid, index: Oid, keys: readonly Ind
     if (constraint.exclusion === undefined || constraint.index !== index) return constraint
     const exclusion = constraint.exclusion.map((operator, i) => {
       const { name, namespace } = ddl.editor.operator(operator)!
-      return exclusionOperator(ddl, keys[i]!, { schema: ddl.editor.namespace(namespace)!.name, name })
+      const schema = ddl.session.searchPath.includes(namespace) ? undefined : ddl.editor.namespace(namespace)!.name
+      return exclusionOperator(ddl, keys[i]!, { schema, name })
     })
     return { ...constraint, exclusion }
   })

@@ -3,6 +3,7 @@
  * storage ids are written by this transaction alone; the old ones are taken away once no snapshot sees them.
  */
 
+import type { Oid } from '../../../storage/keys/brand.ts'
 import { sequenceKey } from '../../../storage/keys/map.ts'
 import { KvError } from '../../../storage/range/errors.ts'
 import { removeStorage as scheduleRemoval } from '../../access/index-build.ts'
@@ -34,6 +35,7 @@ export async function fillIndex(ddl: Ddl, table: RelationRow, index: RelationRow
   hooks.ended.push((committed) => {
     if (committed) server.young.filled(index.storageId, kv.now(), kv.watermark())
   })
+  ddl.session.transaction.noteFilled(table, index)
   const vector = { keys: index.index!.keys, options: index.options }
   if (isVectorMethod(method)) checkVectorKeys(ddl, vector, method)
   const done = { rows: 0 }
@@ -72,17 +74,26 @@ export async function refillIndex(ddl: Ddl, index: RelationRow): Promise<void> {
   await fillIndex(ddl, current(ddl, index.index!.table), next)
 }
 
+/** After a change of what their entries are made of. If the rows lie under one of them, these move. */
+export async function refillIndexes(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): Promise<void> {
+  const table = current(ddl, tableOid)
+  if (indexes.some((each) => current(ddl, each).index!.clustered)) await reorderTable(ddl, table, table)
+  else for (const each of indexes) await refillIndex(ddl, current(ddl, each))
+}
+
 const execution = (ddl: Ddl) => ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
 
 /**
  * Every row of `before` written again as `after` has it (columns, clustered key), and the indexes made anew. `convert`
- * makes a row of after's live columns from one of before's; without it they are the same columns.
+ * makes a row of after's live columns from one of before's; without it they are the same columns. The functions that it calls see
+ * the old rows, under the catalog without the changes from the mark `since` on.
  */
 export async function rewriteTable(
   ddl: Ddl,
   before: RelationRow,
   after: RelationRow,
   convert?: (old: Row) => MutableRow,
+  since = ddl.editor.mark(),
 ): Promise<RelationRow> {
   const columns = after.columns.map(({ missing: _, ...column }) => column)
   const next = withNewStorage(ddl, { ...after, columns })
@@ -95,7 +106,7 @@ export async function rewriteTable(
     bare(next),
     convert,
   )
-  await drivePauses(ddl, moved)
+  await ddl.session.transaction.withoutChanges(since, () => drivePauses(ddl, moved))
   removeStorage(ddl, before)
   for (const each of next.indexes) await refillIndex(ddl, current(ddl, each))
   return current(ddl, after.oid)

@@ -14,11 +14,14 @@ const place = (ddl: Ddl, table: RelationRow) => ({
   table: table.name,
 })
 
-/** 23502 */
+/** 23502. A row of NULLs is no NULL here, though IS NULL says so. */
 export async function validateNotNull(ddl: Ddl, table: RelationRow, column: ColumnRow): Promise<void> {
   const found = await firstRow(
     ddl,
-    ownQuery(ddl, `SELECT 1 FROM ONLY ${fullName(ddl, table)} WHERE ${quoted(column.name)} IS NULL LIMIT 1`),
+    ownQuery(
+      ddl,
+      `SELECT 1 FROM ONLY ${fullName(ddl, table)} WHERE pg_catalog.num_nulls(${quoted(column.name)}) OPERATOR(pg_catalog.=) 1 LIMIT 1`,
+    ),
   )
   if (found !== undefined) {
     throw sqlError('23502', `column "${column.name}" of relation "${table.name}" contains null values`, {

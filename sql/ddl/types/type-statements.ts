@@ -18,7 +18,7 @@ import {
   update,
 } from '../context.ts'
 import { draftColumn } from '../tables/columns.ts'
-import { changeLabel } from './enum-labels.ts'
+import { changeLabel, orderBetween } from './enum-labels.ts'
 import { freeTypeName, putEnumType, putRowType } from './types.ts'
 
 const LABEL_BYTES_MAX = 63
@@ -74,9 +74,10 @@ export function registerTypes(): void {
     if (last === 'before' || last === 'after') {
       const at = labels.findIndex((each) => each.label === neighbour)
       if (at < 0) throw sqlError('22023', `"${neighbour}" is not an existing enum label`)
-      const lower = labels[node.newValIsAfter === true ? at : at - 1]?.order
-      const upper = labels[node.newValIsAfter === true ? at + 1 : at]?.order
-      order = lower === undefined ? upper! - 1 : upper === undefined ? lower + 1 : (lower + upper) / 2
+      const lower = labels[node.newValIsAfter === true ? at : at - 1]
+      const upper = labels[node.newValIsAfter === true ? at + 1 : at]
+      if (lower === undefined) order = upper!.order - 1
+      else if (upper !== undefined) order = orderBetween(row, lower, upper)
     }
     ddl.editor.put('type', {
       ...row,

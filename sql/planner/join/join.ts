@@ -233,8 +233,9 @@ function asksUnmatched(c: JoinContext, e: Expression, inner: FromItem, on: reado
   const table = catalog.relation(relation.oid)
   const isStored =
     table?.kind === 'r' && !table.virtual && table.foreign === undefined && catalog.children(relation.oid).length === 0
+  const tested = isStored ? table.columns[arg.column - 1] : undefined
   return (
-    (isStored && table.columns[arg.column - 1]?.notNull === true) ||
+    (tested?.notNull === true && tested.hadNulls !== true) ||
     on.some((each) =>
       rejectsNulls(c.level, each, (column) => column.relation === arg.relation && column.column === arg.column),
     )

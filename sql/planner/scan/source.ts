@@ -67,7 +67,7 @@ function rowOf(level: Level, relation: Relation, at: number): Expression {
       type,
       typmod,
     })),
-    names: live.map((column) => column.name),
+    names: wholeRowNames(level, relation),
     type: wholeRowType(level, relation),
     typmod: -1,
   }
@@ -317,7 +317,7 @@ function addWholeRow(level: Level, path: Path, relation: Relation, at: number, l
   const record: Expression = {
     kind: 'row',
     fields,
-    names: live.map((column) => relation.columns[column - 1]!.name),
+    names: wholeRowNames(level, relation),
     type: row.type,
     typmod: -1,
   }
@@ -342,6 +342,15 @@ export function wholeRowType(level: Level, relation: Relation) {
   if (relation.kind === 'function' && relation.calls.length === 1 && relation.calls[0]!.composite)
     return relation.calls[0]!.call.type
   return OID.record
+}
+
+/** A row of a named type has that one's names, whatever FROM calls its columns. */
+function wholeRowNames(level: Level, relation: Relation): string[] {
+  const { catalog } = level.shared
+  const shown = relation.columns.filter(({ type }) => type !== 0)
+  const named = catalog.typeRow(catalog.baseType(wholeRowType(level, relation)))?.relation
+  const own = named ? catalog.relation(named)?.columns.filter(({ dropped }) => !dropped) : undefined
+  return (own?.length === shown.length ? own : shown).map(({ name }) => name)
 }
 
 export function functionRows(level: Level, calls: readonly Expression[]): number {
