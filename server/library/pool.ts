@@ -19,7 +19,9 @@ type Connected = Parameters<pg.Pool['connect']>[0]
 
 /** So long the program's new queries wait for those that run to end, at a time. */
 const PAUSE_MS = 1000
-/** After a pause in vain, there is none for so long, unless the sessions that were in its way have come back. */
+/** Those that were in its way have ended: the next pause is twice as long as they took, up to this. */
+const PAUSE_MS_MAX = 6000
+/** Until they have, there is no other for so long. */
 const UNPAUSED_MS = 15_000
 const LOOK_AGAIN_MS = 2
 
@@ -28,9 +30,8 @@ export class Pool extends pg.Pool implements Target {
   #isDraining = false
   readonly #sessions = new Set<Client>()
   readonly #taken = new Set<Client>()
-  #mayPauseAt = 0
-  /** Of the last pause in vain. */
-  #inTheWay: readonly Client[] = []
+  /** The last pause that was in vain: when it began, which sessions it still waits for, and how long the next may be. */
+  #inVain: { readonly at: number; readonly inTheWay: Set<Client>; nextMs: number } | undefined
   /** Nobody gets a session before it is over. */
   #pause: Promise<void> | undefined
   /** Of a session that has ended, until the program has been told. */
@@ -46,9 +47,7 @@ export class Pool extends pg.Pool implements Target {
     this.on('acquire', (client) => this.#taken.add(client as Client))
     this.on('release', (_, client) => {
       this.#taken.delete(client as Client)
-      if (this.#inTheWay.length === 0) return
-      this.#inTheWay = this.#inTheWay.filter((each) => each !== client || (each.isInTransaction && !each.hasEnded))
-      if (this.#inTheWay.length === 0) this.#mayPauseAt = 0
+      if (this.#inVain !== undefined) this.#cameBack(client as Client)
     })
   }
 
@@ -58,6 +57,7 @@ export class Pool extends pg.Pool implements Target {
     else this.#atHand = undefined
     try {
       const outcome = await client.run(name, text, values)
+      if (this.#inVain !== undefined) this.#cameBack(client)
       const goesOn = this.#pause === undefined || client.isInTransaction
       if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && goesOn) this.#atHand = client
       else this.#release(client)
@@ -97,8 +97,9 @@ export class Pool extends pg.Pool implements Target {
     })
     try {
       if (this.#atHand?.isInTransaction !== true) this.#putBack()
-      const mayPause = performance.now() >= this.#mayPauseAt
-      const end = performance.now() + (mayPause ? PAUSE_MS : 0)
+      const at = performance.now()
+      if (this.#inVain !== undefined && at - this.#inVain.at > UNPAUSED_MS) this.#inVain = undefined
+      const pauseMs = this.#inVain?.nextMs ?? PAUSE_MS
       do {
         await sleep(LOOK_AGAIN_MS)
         const noticed = [...this.#sessions].filter((client) => !client.hasEnded && !client.isReplaceable)
@@ -108,18 +109,24 @@ export class Pool extends pg.Pool implements Target {
         if (held !== undefined) return { reason: `one of its sessions has ${held}`, isPassing: false }
         await work()
         return undefined
-      } while (performance.now() < end)
-      if (mayPause) {
-        this.#mayPauseAt = performance.now() + UNPAUSED_MS
-        this.#inTheWay = [...this.#sessions].filter(
+      } while (performance.now() < at + pauseMs)
+      if (pauseMs > 0) {
+        const inTheWay = [...this.#sessions].filter(
           (client) => !client.isReplaceable && (this.#taken.has(client) || client.isInTransaction),
         )
+        this.#inVain = { at, inTheWay: new Set(inTheWay), nextMs: 0 }
       }
       return { reason: 'it is in a transaction, or keeps a session in use', isPassing: true }
     } finally {
       this.#pause = undefined
       goOn()
     }
+  }
+
+  #cameBack(client: Client): void {
+    const inVain = this.#inVain!
+    if ((client.isInTransaction && !client.hasEnded) || !inVain.inTheWay.delete(client)) return
+    if (inVain.inTheWay.size === 0) inVain.nextMs = Math.min(PAUSE_MS_MAX, 2 * (performance.now() - inVain.at))
   }
 
   /** Ends the pool once those who wait for a session have one: `end` would leave them waiting forever. */

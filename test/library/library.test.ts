@@ -245,13 +245,14 @@ test('a server takes the folder over between transactions of a program, and agai
   await expect.poll(async () => (await counts.next()).value).toEqual([{ count: written }])
 })
 
-test('a server waits for a transaction of seconds, beside others that never leave the program idle', async () => {
+test('a server waits for a transaction of seconds, and for such that follow each other without a gap', async () => {
   const folder = temporaryFolder()
   const db = await open(folder)
   await db.execute('CREATE TABLE t (n int)')
   let isOver = false
-  const busy = [0, 1, 2].map(async (n) => {
-    while (!isOver) await db.execute(`SELECT pg_sleep(0.1${n})`)
+  const busy = [0, 500, 1000].map(async (laterMs) => {
+    await db.execute(`SELECT pg_sleep(${laterMs / 1000})`)
+    while (!isOver) await db.execute('SELECT pg_sleep(1.7)')
   })
   const long = db.transaction(async (transaction) => {
     await transaction.execute('INSERT INTO t VALUES (1)')
