@@ -32,6 +32,9 @@ export const fitsLoop = (e: Expression, env: CompileEnv): boolean => !mayStop(e,
 /** Whether reading more of a plan's rows than were asked for could be noticed. */
 export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)
 
+/** Whether running a plan once more may give another answer, or be noticed. */
+export const isVolatilePlan = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, () => true)
+
 /** Whether a subquery in one of the plan's expressions has side effects. If it waits for a lock, its statement may start over. */
 export const hasEffectsInSubquery = (plan: Plan, catalog: Catalog): boolean =>
   expressionsOf(plan).some((e) => some(e, (node) => node.kind === 'subplan' && hasEffects(node.plan, catalog))) ||

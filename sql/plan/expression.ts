@@ -53,6 +53,8 @@ export type Expression =
       readonly setReturning: boolean
       /** The arguments that were given, in the order and with the names they were given, when `args` has more or others. */
       readonly written?: readonly WrittenArgument[]
+      /** Planner: tells a volatile call from an equal one before it. */
+      readonly repetition?: number
     } & Typed)
   /** Binary-compatible: the same value under another type. */
   | ({ readonly kind: 'relabel'; readonly arg: Expression; readonly display: Display } & Typed)
@@ -179,7 +181,8 @@ export type Expression =
 
 export type SubqueryLink =
   | { readonly kind: 'exists' }
-  | { readonly kind: 'scalar' }
+  /** `item`: of `SET (a, b) = (SELECT …)`, which stands once for each column; what tells it from the list's other items. */
+  | { readonly kind: 'scalar'; readonly item?: number }
   | { readonly kind: 'array' }
   /** left op ANY/ALL (subquery). */
   | {

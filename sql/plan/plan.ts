@@ -481,6 +481,8 @@ export interface SubplanExpression {
   readonly isAskedLast?: true
   /** The same parameters give the same answer: it may be kept for them. */
   readonly isRemembered?: true
+  /** Of `SET (a, b) = (SELECT …)`: it runs once a row, and the columns read its answer from this outer slot. */
+  readonly answerSlot?: number
   /** Number in EXPLAIN: SubPlan 1, InitPlan 1. */
   readonly number: number
 }

@@ -73,6 +73,12 @@ interface PlannedSubquery {
   number(): number
 }
 
+type Subquery = Expression & { kind: 'subquery' }
+interface AssignedRow {
+  readonly first: Subquery
+  readonly slot: number
+}
+
 /** A key of an order, as the place of an output column. */
 export interface OutputKey {
   readonly column: number
@@ -91,6 +97,7 @@ export class Level {
   /** For the enclosing level: the order in which the plan gives its rows. */
   outputOrder: readonly OutputKey[] = []
   readonly #planSubquery: (level: Level, query: Query) => Plan
+  readonly #assignedRows: AssignedRow[] = []
   readonly #planned = new Map<Query, PlannedSubquery>()
 
   constructor(parent: Level | undefined, shared: Shared, planSubquery: (level: Level, query: Query) => Plan) {
@@ -175,7 +182,8 @@ export class Level {
           if (node.level > 0) return this.#outer(node)
           break
         case 'subquery': {
-          const { child, plan, number } = this.planOnce(node.query, node.link)
+          const item = node.link.kind === 'scalar' && node.link.item !== undefined ? this.#itemOf(node) : undefined
+          const { child, plan, number } = this.planOnce(item?.first.query ?? node.query, node.link)
           const link =
             node.link.kind === 'any' || node.link.kind === 'all'
               ? { ...node.link, left: node.link.left.map(visit) }
@@ -189,6 +197,7 @@ export class Level {
             type: node.type,
             typmod: node.typmod,
             number: number(),
+            ...(item === undefined ? {} : { answerSlot: item.slot }),
             ...(params.length > 0 && this.shared.applies('cheap-conditions-first') ? { isAskedLast: true } : {}),
             ...(params.length > 0 && this.#remembers(node) ? { isRemembered: true } : {}),
           }
@@ -201,7 +210,14 @@ export class Level {
     return visit(e)
   }
 
-  #remembers({ link, query }: Expression & { kind: 'subquery' }): boolean {
+  /** One plan and one slot for all columns of `SET (a, b) = (SELECT …)`. */
+  #itemOf(node: Subquery): AssignedRow {
+    let item = this.#assignedRows.find(({ first }) => sameExpression(first, node))
+    if (item === undefined) this.#assignedRows.push((item = { first: node, slot: this.newSlot() }))
+    return item
+  }
+
+  #remembers({ link, query }: Subquery): boolean {
     if (link.kind === 'any' || link.kind === 'all') return false
     return this.shared.applies('remember-subqueries') && isRepeatable(this.shared.catalog, query)
   }

@@ -147,9 +147,10 @@ function writePart(
   }
   const { field, index, all } = fieldOf(b, name, whole, steps[0]!, location)
   const next = writePart(b, scope, name, field, steps.slice(1), value, location)
-  const fields = all.map(
-    (each, i): Expression => (i === index ? next : { kind: 'field', arg: whole, index: i, ...each }),
-  )
+  // What earlier assignments have put into other fields is computed once.
+  const kept = (i: number): Expression =>
+    whole.kind === 'row' ? whole.fields[i]! : { kind: 'field', arg: whole, index: i, ...all[i]! }
+  const fields = all.map((_, i) => (i === index ? next : kept(i)))
   const names = all.map((each) => each.name)
   return intoOwnType(b, whole.type, { kind: 'row', fields, names, type: baseType(b, whole.type), typmod: -1 })
 }
@@ -193,14 +194,14 @@ export function bindAssignments(
   nodes: readonly Node[],
 ): { column: number; value: Expression }[] {
   const values = new Map<number, Expression>()
-  for (const node of nodes) {
+  for (const [position, node] of nodes.entries()) {
     if (!('ResTarget' in node)) throw notSupported('this assignment')
     const { name, val, indirection, location } = node.ResTarget
     const isNamed = (each: { readonly name: string }): boolean => each.name === name
     if (row.kind === 'r' && SYSTEM_COLUMNS.some(isNamed) && !row.columns.some(isNamed))
       throw errorAt(b, '0A000', `cannot assign to system column "${name}"`, location)
     const column = findTargetColumn(b, row, name!, location)
-    const value = within(scope, 'update', () => assignedValue(b, scope, val!))
+    const value = within(scope, 'update', () => assignedValue(b, scope, val!, position))
     const steps = indirection ?? []
     if (column.generated !== undefined && value.kind !== 'default') {
       throw errorAt(b, '428C9', `column "${column.name}" can only be updated to DEFAULT`, undefined, {
@@ -233,7 +234,7 @@ export function bindAssignments(
 }
 
 /** (a, b) = (x, y) and (a, b) = (SELECT …) come as one MultiAssignRef a column. */
-function assignedValue(b: BindContext, scope: Scope, node: Node): Expression {
+function assignedValue(b: BindContext, scope: Scope, node: Node, position: number): Expression {
   if (!('MultiAssignRef' in node)) return bindOrDefault(b, scope, node)
   const { source, colno, ncolumns } = node.MultiAssignRef
   const at = (colno ?? 1) - 1
@@ -267,7 +268,8 @@ function assignedValue(b: BindContext, scope: Scope, node: Node): Expression {
     if (inner.columns.length !== ncolumns)
       throw errorAt(b, '42601', 'number of columns does not match number of values', source.SubLink.location)
     const info = inner.columns[at]!
-    return { kind: 'field', arg: record, index: at, name: info.name, type: info.type, typmod: info.typmod }
+    const arg: Expression = { ...record, link: { kind: 'scalar', item: position - at } }
+    return { kind: 'field', arg, index: at, name: info.name, type: info.type, typmod: info.typmod }
   }
   const place = locationOf(source!)
   throw errorAt(b, '0A000', 'source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression', place)

@@ -6,10 +6,12 @@
 import { commonCollation } from '../../plan/collation.ts'
 import type { SubqueryLink } from '../../plan/expression.ts'
 import type { Plan, SubplanExpression } from '../../plan/plan.ts'
+import { Calls } from '../../types/calls.ts'
 import { withInterludes } from '../../types/deadline.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
+import { isVolatilePlan } from '../effects.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
 import { rowBytes } from '../memory/memory.ts'
@@ -27,6 +29,8 @@ export interface SubplanSite {
   readonly operator: () => Operator
   /** A kept answer holds only while these stay the same. */
   readonly watched: Surroundings
+  /** It runs for each row, and must not run twice for one. */
+  readonly isVolatile: boolean
   readonly quantified: QuantifiedSite | undefined
 }
 interface QuantifiedSite {
@@ -46,6 +50,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
     expression: e,
     operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined })),
     watched: surroundingsOf(e.plan),
+    isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }
 }
@@ -156,6 +161,21 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
 
 /** The subquery as one execution asks it, with the values left of its operator. Parameters stand in their outer slots. */
 export function bindSubplan(site: SubplanSite, x: Execution): (left: Row) => Value {
+  const ask = bindLink(site, x)
+  if (!site.isVolatile) return ask
+  // An evaluation that stops after it and is repeated gets the same answer (types/calls.ts).
+  return (left) => {
+    const { retry } = x.context
+    if (retry === undefined) return ask(left)
+    const calls = (retry.calls ??= new Calls())
+    if (calls.isKnown) return calls.take() as Value
+    const answer = ask(left)
+    calls.add(answer)
+    return answer
+  }
+}
+
+function bindLink(site: SubplanSite, x: Execution): (left: Row) => Value {
   const { link, params } = site.expression
   if (link.kind === 'any' || link.kind === 'all') return bindQuantified(site, site.quantified!, x)
   const answer = { exists, scalar, array }[link.kind]

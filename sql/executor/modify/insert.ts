@@ -13,12 +13,11 @@ import { successor } from '../../../storage/keys/map.ts'
 import { type LockStrength, OWN_WRITE } from '../../../storage/kv/kv.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { indexLine } from '../../catalog/partitions/partitions.ts'
-import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
-import { compilePredicate, compileRow } from '../expression/compile.ts'
+import { compilePredicate } from '../expression/compile.ts'
 import {
   type Execution,
   type MutableRow,
@@ -29,11 +28,11 @@ import {
   type Steps,
 } from '../operator.ts'
 import { Pace, repeatable, stopOf } from '../pace.ts'
+import { compileAssignments } from './assignments.ts'
 import type { ExclusionRun } from './exclusion.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
 import { CHANGED, changedByTrigger, type IndexRun, outlastAny, type TableRun } from './modify-rows.ts'
-import { positionsOf } from './modify-table.ts'
 import { beginModification } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
 import { isChanged } from './recheck.ts'
@@ -72,7 +71,7 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
       conflict.kind === 'update'
         ? {
             where: conflict.where && compilePredicate(conflict.where, env),
-            values: compileRow(withAssignments(table, conflict.assignments), env),
+            values: compileAssignments(table, conflict.assignments, env),
           }
         : undefined,
     checks: compileViewChecks(plan.checks, table, env),
@@ -83,19 +82,6 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
       return inserted(insert, x)
     },
   }
-}
-
-/** The new row of live columns as expressions over a row that begins with the old one. */
-export function withAssignments(
-  table: RelationRow,
-  assignments: readonly { readonly column: number; readonly value: Expression }[],
-): Expression[] {
-  const position = positionsOf(table)
-  const row = table.columns
-    .filter((column) => !column.dropped)
-    .map((column, index): Expression => ({ kind: 'column', index, type: column.type, typmod: column.typmod }))
-  for (const { column, value } of assignments) row[position[column]!] = value
-  return row
 }
 
 function* inserted(insert: Insert, x: Execution): Steps {

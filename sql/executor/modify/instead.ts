@@ -9,7 +9,6 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
-import { compileRow } from '../expression/compile.ts'
 import {
   type Execution,
   type MutableRow,
@@ -20,7 +19,7 @@ import {
   type Steps,
 } from '../operator.ts'
 import { repeatable, stopOf } from '../pace.ts'
-import { withAssignments } from './insert.ts'
+import { compileAssignments } from './assignments.ts'
 import { beginModification } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
 import { compileReturning, type Returning } from './returning.ts'
@@ -51,7 +50,7 @@ export function compileInstead(plan: ModifyPlan, env: CompileEnv): Operator | un
     width: view.columns.filter((column) => !column.dropped).length,
     env,
     input: env.compilePlan(plan.input, env),
-    values: plan.kind === 'update' ? compileRow(withAssignments(view, plan.assignments), env) : undefined,
+    values: plan.kind === 'update' ? compileAssignments(view, plan.assignments, env) : undefined,
     returning: plan.returning && compileReturning(plan.returning, env),
     checks: plan.kind === 'insert' ? compileViewChecks(plan.checks, view, env) : undefined,
   }

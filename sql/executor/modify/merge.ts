@@ -12,8 +12,8 @@ import type { Compiled, CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow } from '../expression/compile.ts'
 import { type Execution, type MutableRow, type Operator, Pause, SLICE_OVER, type Steps } from '../operator.ts'
 import { Pace, repeatable, stopOf } from '../pace.ts'
+import { compileAssignments } from './assignments.ts'
 import { assignedIn, bindPlaces, type Place, type Places, placesOf } from './family.ts'
-import { withAssignments } from './insert.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
 import { CHANGED, changedByTrigger, type TableRun } from './modify-rows.ts'
@@ -49,15 +49,15 @@ export function compileMerge(plan: MergePlan, env: CompileEnv): Operator {
   const clauses = plan.actions.map((action): Clause => {
     const values =
       action.kind === 'update'
-        ? withAssignments(table, action.assignments)
+        ? compileAssignments(table, action.assignments, env)
         : action.kind === 'insert'
-          ? action.values
+          ? compileRow(action.values, env)
           : undefined
     return {
       matched: action.matched,
       kind: action.kind,
       condition: action.condition && compilePredicate(action.condition, env),
-      values: values && compileRow(values, env),
+      values,
     }
   })
   const keyed = { table, key: plan.input.columns.length - 1, strength: 'no-key-update' } as const

@@ -9,7 +9,6 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
-import { compileRow } from '../expression/compile.ts'
 import {
   type Execution,
   type MutableRow,
@@ -21,8 +20,8 @@ import {
 } from '../operator.ts'
 import { Pace, repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
+import { compileAssignments } from './assignments.ts'
 import { assignedIn, bindPlaces, type Place, type Places, placesOf } from './family.ts'
-import { withAssignments } from './insert.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
 import { CHANGED, isDone } from './modify-rows.ts'
@@ -64,7 +63,7 @@ export function compileUpdate(plan: UpdatePlan, env: CompileEnv): Operator {
     live: table.columns.filter((column) => !column.dropped).length,
     returnsVersions: plan.versions === true,
     target: targetRows(plan.input, table, mayChangeKey || mayRead ? undefined : 'no-key-update', env),
-    values: compileRow(withAssignments(table, plan.assignments), env),
+    values: compileAssignments(table, plan.assignments, env),
     returning: plan.returning && compileReturning(plan.returning, env),
     checks: compileViewChecks(plan.checks, table, env),
     policies: compilePolicies(plan.policies, table, env),

@@ -26,7 +26,7 @@ import { type Derived, functionRows, scanPaths, spellRow, wholeRowType } from '.
 import { columnsUsed } from '../scan/used.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
-import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
+import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
 import {
   cheapestFor,
@@ -41,6 +41,7 @@ import {
   sortPath,
 } from './order.ts'
 import { planSetQuery } from './set-operation.ts'
+import { numberVolatileCalls } from './volatile-calls.ts'
 import { rankedOrder, windowPath } from './window.ts'
 import { planCtes, withCtes } from './with.ts'
 
@@ -197,7 +198,7 @@ const lockKeys = (query: Query): Expression[] =>
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts } = planRows(
     level,
-    given,
+    numberVolatileCalls(level, given),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )
@@ -311,6 +312,9 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
       path.order,
     )
   }
+  // The rows that OFFSET skips are computed too, where that can be noticed.
+  if (offset !== undefined && !ties && visible.some(({ expression }) => callsVolatile(level, expression)))
+    path = targetPath(level, path, visible, false)
   const limited = limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined)
   path = targetPath(level, { ...path, plan: offsetBelowJoins(level, limited) }, visible, false)
   // A locked row may be another by now.
