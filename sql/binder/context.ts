@@ -6,6 +6,7 @@
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { isTemporarySchema, namespaceNamed } from '../catalog/names.ts'
+import { mayUseSchema, schemaDenied } from '../catalog/privileges/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { ColumnInfo, Query } from '../plan/query.ts'
 import { forEachChild } from '../plan/walk.ts'
@@ -20,6 +21,8 @@ export interface BindContext {
   readonly catalog: Catalog
   /** Namespace oids in order, pg_catalog included (first unless it is listed); the temporary schema first of all. */
   readonly searchPath: readonly Oid[]
+  /** Who binds the statement. */
+  readonly user?: Oid
   readonly typeContext: TypeContext
   readonly source: string
   /** Types of $1…; 0 while unknown. `fixed`: no others may appear (42P02). */
@@ -32,7 +35,7 @@ export interface BindContext {
   labels?: Map<string, Oid>
   /** Every table, view and sequence named: for locks and invalidation. */
   readonly relationsUsed: Set<Oid>
-  /** Privileges wanted on what the statement itself names, as letters of PostgreSQL's ACLs (r, a, w, d). */
+  /** Privileges wanted on what the statement itself names, as letters of PostgreSQL's ACLs (r, a, w, d; U of schemas). */
   readonly accesses: Map<Oid, string>
   /** Privileges wanted on what the views that it names are made of. */
   readonly viewAccesses: ViewAccess[]
@@ -45,7 +48,13 @@ export interface BindContext {
   /** Asks where the text names what. It is then bound as it is written: without rules, and not moved beneath views. */
   readonly mentions?: (Mention | Sense)[] | undefined
   /** The statement stands in this function's body: a name that is no column may be one of its parameters. */
-  readonly routine?: { readonly oid?: Oid; readonly name: string; readonly parameters: readonly (string | undefined)[] }
+  readonly routine?: {
+    readonly oid?: Oid
+    readonly name: string
+    readonly parameters: readonly (string | undefined)[]
+    /** The body is RETURN or BEGIN ATOMIC, as the catalog keeps it. */
+    readonly isKept?: boolean
+  }
   /** PL/pgSQL's variables, where the statement stands among some. */
   readonly variables?: Variables
   /** The columns of what REFERENCING names, where the statement stands in a trigger's function. */
@@ -249,6 +258,19 @@ export function findRelation(b: BindContext, schema: string | undefined, name: s
 export function requireNamespace(b: BindContext, name: string, location?: number): Oid {
   const found = namespaceNamed(b, name)
   if (found === undefined) throw errorAt(b, '3F000', `schema "${name}" does not exist`, location)
+  return found
+}
+
+/**
+ * The schema that stands before a function or operator. Throws 42501 without USAGE on it, and has that asked again of others who
+ * run the statement. Texts that the catalog keeps were checked when they were written.
+ */
+export function requireRoutineNamespace(b: BindContext, name: string, location?: number): Oid {
+  const found = requireNamespace(b, name, location)
+  const role = b.owner ?? b.user
+  if (role === undefined || found === PG_CATALOG || b.routine?.isKept === true || b.mentions !== undefined) return found
+  if (!mayUseSchema(b.catalog, role, found)) throw errorAt(b, '42501', schemaDenied(b.catalog, found), location)
+  if (b.owner === undefined) b.accesses.set(found, 'U')
   return found
 }
 

@@ -91,7 +91,7 @@ export function routineContext(session: Backend, row: FunctionRow, source: strin
   }
 }
 
-const namesIn = (row: FunctionRow) => ({ name: row.name, parameters: parameterNames(row) })
+const namesIn = (row: FunctionRow) => ({ name: row.name, parameters: parameterNames(row), isKept: isStandard(row) })
 
 const statementOf = (row: FunctionRow, node: Node, source: string, types: readonly Oid[]): Statement => ({
   ...makeStatement(node, source, source, types),

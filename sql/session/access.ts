@@ -5,14 +5,21 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ViewAccess } from '../binder/binder.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog/catalog.ts'
-import { allows, columnAllows, isSuperuser, type Securable, securable } from '../catalog/privileges/privileges.ts'
+import {
+  allows,
+  columnAllows,
+  isSuperuser,
+  mayUseSchema,
+  type Securable,
+  schemaDenied,
+  securable,
+} from '../catalog/privileges/privileges.ts'
 import type { Query } from '../plan/query.ts'
 import { sqlError } from '../types/error.ts'
-import { PG_CATALOG } from '../types/oids.ts'
 
 export type { ViewAccess } from '../binder/binder.ts'
 
-/** Letters of acl.ts wanted, by relation: 'r' select, 'a' insert, 'w' update, 'd' delete. */
+/** Letters of acl.ts wanted, by relation: 'r' select, 'a' insert, 'w' update, 'd' delete; 'U' by schema. */
 export type Accesses = ReadonlyMap<Oid, string>
 
 const WORDS: Readonly<Record<string, string>> = { v: 'view', m: 'materialized view', S: 'sequence' }
@@ -26,11 +33,16 @@ export interface Wanted {
 /** Throws 42501 `permission denied for table x`. A view's query is checked for its owner, whoever runs the statement. */
 export function checkAccess(catalog: Catalog, role: Oid, { accesses, viewAccesses }: Wanted, query: Query): void {
   if (accesses.size > 0 && !isSuperuser(catalog, role)) {
-    for (const [relation, letters] of accesses) checkRelation(catalog, role, { relation, letters, query })
+    for (const [object, letters] of accesses) {
+      checkSchema(catalog, role, letters === 'U' ? object : catalog.relation(object)?.namespace)
+      checkRelation(catalog, role, { relation: object, letters, query })
+    }
   }
   for (const wanted of viewAccesses) {
     const of = wanted.role ?? role
-    if (!isSuperuser(catalog, of)) checkRelation(catalog, of, wanted)
+    if (isSuperuser(catalog, of)) continue
+    checkSchema(catalog, of, catalog.relation(wanted.relation)?.namespace)
+    checkRelation(catalog, of, wanted)
   }
 }
 
@@ -41,7 +53,6 @@ export function checkAccess(catalog: Catalog, role: Oid, { accesses, viewAccesse
 function checkRelation(catalog: Catalog, role: Oid, wanted: Omit<ViewAccess, 'role'>): void {
   const row = catalog.relation(wanted.relation)
   if (row === undefined) return
-  checkSchema(catalog, role, row)
   const object = securable(catalog, row.kind === 'S' ? 'sequence' : 'relation', row.oid)
   if (object === undefined) return
   for (const letter of wanted.letters) {
@@ -142,9 +153,7 @@ function useOf(query: Query, relation: number, catalog: Catalog): TableUse {
   }
 }
 
-function checkSchema(catalog: Catalog, role: Oid, row: RelationRow): void {
-  if (row.namespace === PG_CATALOG || row.session !== undefined) return
-  const schema = securable(catalog, 'namespace', row.namespace)
-  if (schema === undefined || allows(catalog, role, schema, 'U')) return
-  throw sqlError('42501', `permission denied for schema ${catalog.namespace(row.namespace)?.name ?? ''}`)
+function checkSchema(catalog: Catalog, role: Oid, namespace: Oid | undefined): void {
+  if (namespace !== undefined && !mayUseSchema(catalog, role, namespace))
+    throw sqlError('42501', schemaDenied(catalog, namespace))
 }

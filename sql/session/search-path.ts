@@ -6,6 +6,7 @@
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
+import { mayUseSchema } from '../catalog/privileges/privileges.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import type { SessionSettings } from './settings/settings.ts'
@@ -51,6 +52,13 @@ export class SearchPaths {
     return own !== undefined && catalog.relationByName(own.oid, OWN_SCHEMA_MARK) !== undefined ? undefined : name
   }
 
+  /** A schema that the role may not look into is passed over, like one that does not exist. */
+  #usable(name: string): Oid | undefined {
+    const { catalog, userOid } = this.#session
+    const found = catalog.namespaceByName(name)?.oid
+    return found !== undefined && mayUseSchema(catalog, userOid, found) ? found : undefined
+  }
+
   /** The effective path: temporary schema, pg_catalog where it is not listed, then the listed schemas that exist. */
   now(): Path {
     const { catalog } = this.#session
@@ -80,7 +88,7 @@ export class SearchPaths {
     const path: Oid[] = []
     for (const name of splitIdentifiers(setting)) {
       const schema = name === '$user' ? (user ?? '') : name
-      const found = schema === 'pg_temp' ? this.#session.tempNamespace : catalog.namespaceByName(schema)?.oid
+      const found = schema === 'pg_temp' ? this.#session.tempNamespace : this.#usable(schema)
       if (found !== undefined && found !== 0 && !path.includes(found)) path.push(found)
     }
     if (!path.includes(PG_CATALOG)) path.unshift(PG_CATALOG)
@@ -114,7 +122,7 @@ export class SearchPaths {
       const namespace =
         name === 'pg_temp'
           ? this.#session.tempNamespace
-          : (this.#session.catalog.namespaceByName(name === '$user' ? (user ?? '') : name)?.oid ?? oid(0))
+          : (this.#usable(name === '$user' ? (user ?? '') : name) ?? oid(0))
       if (namespace !== 0 && !found.includes(namespace)) found.push(namespace)
     }
     return found
@@ -125,8 +133,8 @@ export class SearchPaths {
     const listed = splitIdentifiers(this.#session.settings.get('search_path'))
     const user = this.#userSchema
     for (const name of listed) {
-      const found = this.#session.catalog.namespaceByName(name === '$user' ? (user ?? '') : name)
-      if (found !== undefined) return found.oid
+      const found = this.#usable(name === '$user' ? (user ?? '') : name)
+      if (found !== undefined) return found
     }
     return undefined
   }

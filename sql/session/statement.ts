@@ -184,6 +184,7 @@ export function bindContext(
   return {
     catalog: host.catalog,
     searchPath: host.searchPath,
+    user: host.context.userOid,
     typeContext: contextOf(host, reading),
     source,
     parameters: [...types],

@@ -15,7 +15,7 @@ import {
   errorAt,
   mention,
   pathRank,
-  requireNamespace,
+  requireRoutineNamespace,
   typeName,
 } from '../context.ts'
 import { canCoerce, coerceType, isPolymorphic, resolvePolymorphic } from './coerce.ts'
@@ -126,7 +126,7 @@ interface OperatorCandidate extends Candidate {
 }
 
 function operatorsNamed(b: BindContext, op: OperatorName, kind: 'b' | 'l', location?: number): OperatorCandidate[] {
-  const namespace = op.schema === undefined ? undefined : requireNamespace(b, op.schema, location)
+  const namespace = op.schema === undefined ? undefined : requireRoutineNamespace(b, op.schema, location)
   const found = b.catalog
     .operatorsByName(op.name)
     .filter(
@@ -283,7 +283,7 @@ function functionsNamed(
   variadicCall: boolean,
   location?: number,
 ): FunctionCandidate[] {
-  const namespace = schema === undefined ? undefined : requireNamespace(b, schema, location)
+  const namespace = schema === undefined ? undefined : requireRoutineNamespace(b, schema, location)
   const found: FunctionCandidate[] = []
   for (const row of b.catalog.functionsByName(name)) {
     if (namespace === undefined ? pathRank(b, row.namespace) < 0 : row.namespace !== namespace) continue

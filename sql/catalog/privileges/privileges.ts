@@ -5,6 +5,7 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog.ts'
+import { isTemporarySchema } from '../names.ts'
 import { type AclObject, aclAllows, defaultAcl } from './acl.ts'
 
 const PG_CATALOG = oid(11)
@@ -109,6 +110,16 @@ export function allows(catalog: Catalog, role: Oid, object: Securable, letter: s
   }
   return object.kind === 'namespace' && letter === 'U' && (roles.has(READ_ALL_DATA) || roles.has(WRITE_ALL_DATA))
 }
+
+/** USAGE, which nobody needs for pg_catalog or a temporary schema. */
+export function mayUseSchema(catalog: Catalog, role: Oid, namespace: Oid): boolean {
+  if (namespace === PG_CATALOG || isTemporarySchema(catalog, namespace)) return true
+  const schema = securable(catalog, 'namespace', namespace)
+  return schema === undefined || allows(catalog, role, schema, 'U')
+}
+
+export const schemaDenied = (catalog: Catalog, namespace: Oid): string =>
+  `permission denied for schema ${catalog.namespace(namespace)?.name ?? ''}`
 
 /** Privilege on one column: the table's, or the column's own. */
 export function columnAllows(

@@ -494,7 +494,7 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
     nodes.forEach((each, i) => {
       if (polymorphic || !isQueryNode(each)) return
       const context = routineContext(session, row, source, row.argTypes)
-      const query = bind(context, each)
+      const query = bind({ ...context, routine: { ...context.routine!, isKept: false } }, each)
       for (const relation of context.relationsUsed) used.add(relation)
       queries.push(query)
       if (i === nodes.length - 1) final = query
