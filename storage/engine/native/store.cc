@@ -40,9 +40,9 @@ constexpr uint64_t kLogBytesMax = uint64_t{256} << 20; // write-ahead log kept b
 constexpr uint64_t kReserve = uint64_t{8} << 20;       // held beside what is in memory; writes end when half of it is gone
 constexpr uint64_t kReserveToGoOn = kReserve / 8 * 5;
 constexpr uint64_t kReserveToMakeRoom = kReserve / 8;  // of which only what makes room may take the rest
-constexpr int kOldLogWaits = 200;                      // times 10 ms: another thread removes the log of what was flushed
-constexpr int kCompactionWaits = 1500;                 // times 10 ms, at most
-constexpr int kOldFilesWaits = 200;                    // times 10 ms: after a compaction, until its files are gone
+constexpr std::chrono::seconds kOldLogWait{2};         // another thread removes the log of what was flushed
+constexpr std::chrono::seconds kCompactionWait{15};    // at most
+constexpr std::chrono::seconds kOldFilesWait{2};       // after a compaction, until its files are gone
 constexpr uint64_t kEntryBytes = 16;                   // that an entry may take in a data file beyond those in the log
 constexpr uint64_t kRewrittenBuffersMax = 16;          // write buffers' worth of files written anew at once: 1 GB, some seconds
 constexpr uint32_t kRewritersMax = 4;                  // threads for that, each with whole files of the last level
@@ -353,15 +353,17 @@ Status Store::MakeRoom(uint64_t bytes, bool makes_room) {
   if (background_->flushed.exchange(false)) CountMemory();
   const auto has_room = [&](uint64_t beside) { return files_->reserve()->Hold(in_memory_ + 2 * bytes + beside); };
   bool found = has_room(kReserve) || has_room(least);
-  int until = 0;
+  // By the clock: a look for room that fails takes long where the file system clears what it gives.
+  const auto now = std::chrono::steady_clock::now;
+  std::chrono::steady_clock::time_point until{};
   if (!found && in_memory_ > kReserve / 4 && Flush().ok()) {
     CountMemory();
     found = has_room(least);
-    until = kOldLogWaits;
+    until = now() + kOldLogWait;
   }
-  for (int waited = 0; !found; waited++) {
-    if (IsCompacting()) until = std::max(until, std::min(waited + kOldFilesWaits, kCompactionWaits));
-    if (waited >= until) break;
+  for (const auto latest = now() + kCompactionWait; !found;) {
+    if (IsCompacting()) until = std::max(until, std::min(now() + kOldFilesWait, latest));
+    if (now() >= until) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
     found = has_room(least);
   }
