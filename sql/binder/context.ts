@@ -87,6 +87,8 @@ export type Sense = { readonly location: number } & (
   | { readonly kind: 'reference' | 'star' | 'implied'; readonly columns: readonly MeantColumn[] }
   /** Of a user's type. */
   | { readonly kind: 'literal'; readonly type: Oid; readonly value: Value }
+  /** A date or time, which settings may have a say in. */
+  | { readonly kind: 'moment'; readonly type: Oid; readonly value: Value }
 )
 export interface MeantColumn {
   readonly name: string

@@ -538,7 +538,12 @@ export interface TypeRow {
   readonly baseType: Oid
   readonly typmod: number
   readonly collation: Oid
-  readonly enumLabels?: readonly { readonly oid: Oid; readonly label: string; readonly order: number }[]
+  readonly enumLabels?: readonly {
+    readonly oid: Oid
+    readonly label: string
+    readonly order: number
+    readonly firstName?: string
+  }[]
   /** Checks over VALUE (column 1 of relation 0, of the type below), default a value of that type. */
   readonly domain?: {
     readonly default?: Expression

@@ -20,6 +20,7 @@ import { bodyStatements, routineContext } from '../routines/sql-language.ts'
 import { bindContext } from '../session/statement.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
+import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 import type { Ddl } from './context.ts'
 import {
@@ -41,6 +42,7 @@ interface Meaning {
   readonly names: readonly Named[]
   readonly columns: readonly Placed<Extract<Sense, { columns: unknown }>>[]
   readonly literals: readonly Placed<Extract<Sense, { kind: 'literal' }>>[]
+  readonly moments: readonly Placed<Extract<Sense, { kind: 'moment' }>>[]
 }
 /** What a stored text is read under: another catalog than the session's, and schemas behind those of its owner. */
 interface Under {
@@ -97,6 +99,7 @@ function meaningOf(b: BindContext, text: string, work: (b: BindContext) => void)
       .map((each) => ({ ...each, ...nameOf(b.catalog, each) })),
     columns: placed.filter((each) => 'columns' in each),
     literals: placed.filter((each) => each.kind === 'literal'),
+    moments: placed.filter((each) => each.kind === 'moment'),
   }
 }
 
@@ -122,9 +125,18 @@ function nameEdits(catalog: Catalog, text: string, names: readonly Named[]): Edi
   return names.flatMap((each) => nameEdit(text, tokens, each, nameOf(catalog, each)) ?? [])
 }
 
-function qualified(ddl: Ddl, text: string, { names }: Meaning): string {
+/** With schemas, and with dates and times as every session reads them. */
+function qualified(ddl: Ddl, text: string, { names, moments }: Meaning): string {
   const inSchemas = names.filter(({ schema }) => schema !== undefined)
-  return edited(text, nameEdits(ddl.editor, text, inSchemas))
+  const context: TypeContext = {
+    settings: { ...ddl.session.context.settings, dateStyle: 'ISO' },
+    transactionTimestamp: ddl.session.context.transactionTimestamp,
+    type: (each) => ddl.editor.type(each),
+  }
+  const pinned = moments.flatMap(({ at, type, value }) =>
+    literalEdit(text, at, context.type(type).output(value, context)),
+  )
+  return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...pinned])
 }
 
 /** Bound statements have tables in the place of the views that they change, and do not name the columns that they write. */

@@ -1,5 +1,6 @@
 /** Queries that a statement runs for itself: to check the rows of a table against a new rule, to sample it, to fill it. */
 import type { Node } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { bind } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
@@ -16,6 +17,12 @@ import type { Ddl } from './context.ts'
 export const fullName = (ddl: Ddl, row: RelationRow): string =>
   quoteQualified(ddl.editor.namespace(row.namespace)?.name, row.name)
 export const quoted = quoteIdentifier
+
+/** The operator by which keys of a type are equal, as any search path understands it. */
+export function keyEquality({ editor }: Ddl, type: Oid): string {
+  const { namespace, name } = editor.operator(editor.btree(type)!.eq)!
+  return `OPERATOR(${quoted(editor.namespace(namespace)!.name)}.${name})`
+}
 
 export function parseOne(sql: string): Node {
   const parsed = parse(sql)

@@ -13,10 +13,12 @@ import { clusteredIndex } from '../access/keys.ts'
 import { layoutOf, wholeRowReader } from '../access/row.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { KIND_OF } from '../catalog/classes.ts'
-import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
+import { formatType, quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { valueText } from '../catalog/print/deparse-expression.ts'
 import { openCatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
+import { hasByteEquality } from '../catalog/types/collations.ts'
+import { OID, PG_CATALOG } from '../types/oids.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 
 /** Of one commit; an empty value: the row was removed. */
@@ -150,11 +152,30 @@ class Table {
   }
   #equals({ column, text }: Cells[number]): string {
     const name = quoteIdentifier(column.name)
-    if (text === null) return `${name} IS NULL`
-    // Not every type has an equality: json, for one.
-    return `${this.#catalog.type(column.type).encodeKey === undefined ? `${name}::text` : name} = ${quoteLiteral(text)}`
+    if (PLAIN.has(column.type) && hasByteEquality(this.#catalog, column.collation || undefined))
+      return text === null ? `${name} IS NULL` : `${name} = ${quoteLiteral(text)}`
+    const base = this.#catalog.baseType(column.type)
+    const type = formatType({ catalog: this.#catalog, searchPath: [PG_CATALOG] }, base, -1)
+    if (this.#key.has(column.number)) return `${name} = ${literal(text)}::${type}`
+    // Equal is not the same (1.0 and 1.00), and json has no equality.
+    return `record_image_eq(ROW(${base === column.type ? name : `${name}::${type}`}), ROW(${literal(text)}::${type}))`
   }
 }
+
+/** Their equal values are the same. */
+const PLAIN: ReadonlySet<Oid> = new Set([
+  OID.bool,
+  OID.int2,
+  OID.int4,
+  OID.int8,
+  OID.text,
+  OID.varchar,
+  OID.bytea,
+  OID.uuid,
+  OID.date,
+  OID.timestamp,
+  OID.timestamptz,
+])
 
 const literal = (text: string | null): string => (text === null ? 'NULL' : quoteLiteral(text))
 /** What a statement may write. */

@@ -15,7 +15,9 @@ test(
     await untilAnswer(first, 'select count(*)::int from alopex_nodes where votes', [[3]])
     await ask(first, 'create table heard (word text)')
     await ask(first, "create table kept (id int primary key, note text); insert into kept values (1, 'shared')")
-    for (const node of [second, third]) await untilAnswer(node, 'select id from kept', [[1]])
+    await ask(first, 'create type pair as (a int, b text); create table alike (n numeric, p pair, j json)')
+    await ask(first, "insert into alike values (1.0, '(,)', '{}'), (1.00, null, '{}'), (1.00, '(,)', '{}')")
+    for (const node of [second, third]) await untilAnswer(node, 'select count(*)::int from alike', [[3]])
 
     // What the primary has answered ahead of the others, a replica's session reads.
     const session = await connect(second)
@@ -34,6 +36,7 @@ test(
     await ask(first, 'vacuum kept')
     await ask(first, "insert into heard values ('twice'), ('twice')")
     await ask(first, "update heard set word = 'again'")
+    await ask(first, "delete from alike where scale(n) = 2 and p::text = '(,)'")
     await ask(first, 'create role forgotten')
     await ask(first, 'create table "two\nlines; --" ()')
     await first.kill()
@@ -47,7 +50,7 @@ test(
     await untilAnswer(first, 'select id from kept order by id', [[1], [3]])
 
     // Any node may be asked.
-    await untilAnswer(first, "select change, sql from alopex_lost where database <> '' and sql not like '-- type %'", [
+    await untilAnswer(first, "select change, sql from alopex_lost where database <> '' and sql !~ '^-- type |alike'", [
       ['insert', "INSERT INTO public.kept (id, note) VALUES ('2', 'it''s lost');"],
       ['update', "UPDATE ONLY public.kept SET note = 'changed' WHERE id = '1' AND note = 'shared';"],
       ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
@@ -75,6 +78,7 @@ test(
       [3, 'next'],
     ])
     expect(await ask(next, 'select * from heard')).toEqual([['again'], ['again']])
+    expect(await ask(next, 'select alike::text from alike order by 1')).toEqual([['(1.0,"(,)",{})'], ['(1.00,,{})']])
     // A newer write is not overwritten.
     await ask(next, "delete from kept where id = 2; update kept set note = 'newer'")
     await expect(ask(next, statements.join('\n'))).rejects.toThrow('the row has changed since')

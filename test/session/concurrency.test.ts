@@ -6,6 +6,7 @@
  *   two sessions that create the same table: the second one finds the table, not a duplicate key of a catalog
  *   two that GRANT on the same table: both hold, where PostgreSQL says XX000 (tuple concurrently updated)
  *   a snapshot from before a new primary key or a REFRESH: 40001, where PostgreSQL shows rows
+ *   a new attribute and a new use of its type wait for each other
  *
  * RECORD=1 writes the file anew, from PostgreSQL with TEST_TARGET=postgres.
  */

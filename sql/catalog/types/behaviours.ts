@@ -36,6 +36,7 @@ export function behaviourOf(oid: Oid, source: TypeSource): Type {
       labels.map((label) => label.label),
       labels.map((label) => label.oid),
       labels.map((label) => label.order),
+      new Map(labels.flatMap(({ label, firstName }) => (firstName === undefined ? [] : [[label, firstName]]))),
     )
   }
   if (row.kind === 'c') {

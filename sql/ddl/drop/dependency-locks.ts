@@ -21,6 +21,7 @@ import {
 } from '../../catalog/system-tables/virtual-depend.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
+import { typesIn } from '../types/kept-values.ts'
 import { exact, whole } from './dependency-graph.ts'
 
 export const committedCatalog = ({ session }: Ddl): CatalogView => session.server.catalogs.catalog(session.databaseOid)
@@ -36,9 +37,22 @@ export async function lockDependencies(ddl: Ddl, mark: number, before: CatalogVi
     if (address.classOid === CLASS.relation && (await lock('skip')) === false)
       throw new Busy('55P03', 'could not obtain lock on a referenced relation', lock)
     await waitFor(ddl, lock)
-    if (descriptorAt(committedCatalog(ddl), address) !== undefined) continue
     const kind = KIND_OF.get(address.classOid)!
-    throw sqlError('42704', `referenced ${WORDS[kind] ?? kind} was concurrently dropped`)
+    if (descriptorAt(committedCatalog(ddl), address) === undefined)
+      throw sqlError('42704', `referenced ${WORDS[kind] ?? kind} was concurrently dropped`)
+    if (kind === 'type') await holdShapes(ddl, address, before)
+  }
+}
+
+/** The composite types in a type keep the attributes that the statement has seen (types/row-shapes.ts). Throws Busy. */
+async function holdShapes(ddl: Ddl, address: ObjectAddress, before: CatalogView): Promise<void> {
+  for (const { oid, relation } of typesIn(before, address.object)) {
+    const seen = before.relation(relation)
+    if (seen?.kind !== 'c') continue
+    const lock = lockOf(ddl, { ...address, object: oid }, 'access-share')
+    await waitFor(ddl, lock)
+    if (committedCatalog(ddl).relation(relation) !== seen)
+      throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
   }
 }
 

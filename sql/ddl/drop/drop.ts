@@ -46,6 +46,7 @@ import { tableOfPolicy, withoutPolicy } from '../tables/policies.ts'
 import { removeSequenceState, removeStorage, reorderTable } from '../tables/storage.ts'
 import { withoutTrigger } from '../tables/triggers.ts'
 import { namedCast, requireCast } from '../types/casts.ts'
+import { typesIn } from '../types/kept-values.ts'
 import { followRowShapes } from '../types/row-shapes.ts'
 import { removeType } from '../types/types.ts'
 import { tableOfRule, withoutRule } from '../views/rules.ts'
@@ -100,8 +101,11 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
     const mark = ddl.editor.mark()
     const rewritten = new Map<Oid, RelationRow>()
     // Rows are moved while the types of the columns that go are still there to read them with.
-    const isType = ({ address }: DropItem): boolean =>
-      address.classOid === CLASS.type || address.classOid === CLASS.extension
+    const rowTypes = relationsBehindColumns(ddl, list)
+    const isType = ({ address: { classOid, object, sub } }: DropItem): boolean =>
+      classOid === CLASS.type ||
+      classOid === CLASS.extension ||
+      (classOid === CLASS.relation && sub === 0 && rowTypes.has(object))
     for (const { address } of list.filter((item) => !isType(item))) remove(ddl, graph, address, rewritten)
     for (const [table, before] of rewritten) {
       const now = ddl.editor.relation(table)
@@ -111,6 +115,14 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
     for (const { address } of list.filter(isType)) remove(ddl, graph, address, rewritten)
     return
   }
+}
+
+/** Composite types and tables whose rows the columns that go hold. */
+function relationsBehindColumns({ editor }: Ddl, list: readonly DropItem[]): Set<Oid> {
+  const types = list.flatMap(({ address: { classOid, object, sub } }) =>
+    classOid === CLASS.relation ? (editor.relation(object)?.columns[sub - 1]?.type ?? []) : [],
+  )
+  return new Set(types.flatMap((type) => typesIn(editor, type).map(({ relation }) => relation)))
 }
 
 /** From a row of the live columns to one of those that have stayed; undefined when all have. */

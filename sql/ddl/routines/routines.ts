@@ -58,6 +58,7 @@ import {
 import { keptBody } from '../kept-texts.ts'
 import { changeSettings } from '../privileges/roles.ts'
 import { prepareTemporary } from '../tables/temporary.ts'
+import { followDefaults } from './argument-defaults.ts'
 import { isNative, nativeBody } from './native-functions.ts'
 import { requireRoutine } from './routine-names.ts'
 
@@ -144,6 +145,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   }
   if (fields.rows !== undefined && !row.returnsSet)
     throw sqlError('22023', 'ROWS is not applicable when function does not return a set')
+  if (existing !== undefined) followDefaults(ddl, existing, row)
   if (native !== undefined) {
     editor.put('function', row)
     return tag

@@ -5,7 +5,7 @@ import { bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../.
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
-import { expressionText, systemScope } from '../../catalog/print/deparse.ts'
+import { expressionText } from '../../catalog/print/deparse.ts'
 import { naturalCollation } from '../../catalog/types/collations.ts'
 import { domainDefault, hasDomainRules } from '../../catalog/types/domains.ts'
 import { compileEnv } from '../../executor/executor.ts'
@@ -166,8 +166,11 @@ interface Retyping {
 /** In a table and those below it. Foreign keys, from and to them, are checked once all have their new values. */
 export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: readonly AlterTableCmd[]): Promise<void> {
   const converted = new Map<Oid, readonly number[]>()
+  const oids = [...family]
+  // First, so that USING draws from the sequence that stays.
+  for (const oid of oids) for (const command of commands) retypeIdentity(ddl, current(ddl, oid), command)
   const since = ddl.editor.mark()
-  for (const oid of family) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands, since))
+  for (const oid of oids) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands, since))
   const isConverted = (table: Oid, columns: readonly number[]): boolean =>
     columns.some((number) => converted.get(table)?.includes(number) === true)
   const holders = [...converted.keys()].flatMap((oid) => [
@@ -209,7 +212,7 @@ async function alterTypesIn(
   const rewritten: Retyping[] = []
   for (const change of changes) {
     const now = current(ddl, table.oid)
-    await changeType(ddl, now, now.columns[change.number - 1]!, change.target)
+    changeType(ddl, now, now.columns[change.number - 1]!, change.target)
     if (table.kind === 'c') continue
     const after = current(ddl, table.oid)
     const [before, next] = [table.columns[change.number - 1]!, after.columns[change.number - 1]!]
@@ -222,13 +225,9 @@ async function alterTypesIn(
   const isAlike = ({ number, target }: Retyping) =>
     comparesAlike(ddl.editor, table.columns[number - 1]!.type, target.type)
   const changed = changes.filter((each) => rewritten.includes(each) || !isAlike(each)).map(({ number }) => number)
+  const stale = indexes.filter((each) => isStale(ddl, each, changed)).map(({ oid }) => oid)
   if (rewritten.length > 0) await convertRows(ddl, table, rewritten, since)
-  else
-    await refillIndexes(
-      ddl,
-      table.oid,
-      indexes.filter((each) => isStale(ddl, each)).map(({ oid }) => oid),
-    )
+  else await refillIndexes(ddl, table.oid, stale)
   await validateColumns(ddl, current(ddl, table.oid), changed)
   return changed
 }
@@ -241,20 +240,21 @@ function comparesAlike(catalog: Catalog, from: Oid, to: Oid): boolean {
   return bases[0] === bases[1] || bases.every((type) => TEXTS.includes(type))
 }
 
-function callsIn(e: Expression | undefined): Oid[] {
-  const found = e?.kind === 'call' ? [e.function] : []
-  if (e !== undefined) forEachChild(e, (child) => found.push(...callsIn(child)))
+function callsIn(e: Expression): Oid[] {
+  const found = e.kind === 'call' ? [e.function] : []
+  forEachChild(e, (child) => found.push(...callsIn(child)))
   return found
 }
 
-/** Whether an index has other entries now, though the rows' values are the same. */
-function isStale(ddl: Ddl, { oid, index: before }: RelationRow): boolean {
+const expressionsOf = ({ keys, predicate }: IndexRow): Expression[] =>
+  [...keys.map((key) => key.expression), predicate].filter((e) => e !== undefined)
+
+/** Whether an index has other entries now, though the rows' values are the same. `columns` compare otherwise than before. */
+function isStale(ddl: Ddl, { oid, index: before }: RelationRow, columns: readonly number[]): boolean {
   const now = current(ddl, oid).index!
-  const calls = ({ keys, predicate }: IndexRow): string =>
-    [...keys.map((key) => key.expression), predicate].flatMap(callsIn).join()
-  const isAlike = (key: IndexKey, i: number) =>
-    key.opclass === now.keys[i]!.opclass && comparesAlike(ddl.editor, key.type, now.keys[i]!.type)
-  return !before!.keys.every(isAlike) || calls(before!) !== calls(now)
+  const used = [...now.keys.map((key) => key.column), ...expressionsOf(now).flatMap(usedColumns)]
+  const calls = (index: IndexRow): string => expressionsOf(index).flatMap(callsIn).join()
+  return used.some((number) => columns.includes(number)) || calls(before!) !== calls(now)
 }
 
 function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retyping {
@@ -274,8 +274,7 @@ function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retypin
 }
 
 /** In the catalog: the column, its default, and what was bound to its old type. */
-async function changeType(ddl: Ddl, table: RelationRow, column: ColumnRow, target: Retyping['target']): Promise<void> {
-  if (column.identity !== undefined) await retypeIdentity(ddl, table, column, target.type)
+function changeType(ddl: Ddl, table: RelationRow, column: ColumnRow, target: Retyping['target']): void {
   forbidDependents(ddl, table, column)
   refuseRowUses(ddl, table)
   if (table.kind === 'c') {
@@ -338,7 +337,10 @@ async function validateColumns(ddl: Ddl, now: RelationRow, columns: readonly num
 }
 
 /** An identity column's sequence counts in its column's type. */
-async function retypeIdentity(ddl: Ddl, table: RelationRow, column: ColumnRow, type: Oid): Promise<void> {
+function retypeIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): void {
+  const column = requireColumn(table, command.name!)
+  if (column.identity === undefined) return
+  const { type } = retyping(ddl, table, command).target
   if (type === column.type) return
   for (const row of [...ddl.editor.ownAll('relation')]) {
     const owner = row.sequence?.ownedBy
@@ -485,7 +487,7 @@ function retypeOthers(ddl: Ddl, before: RelationRow, table: RelationRow, column:
 
 /** An expression over the table as it was, printed and bound again over the table as it is. */
 function rebound(ddl: Ddl, before: RelationRow, after: RelationRow, e: Expression): Expression {
-  const text = expressionText(systemScope(ddl.editor), e, before)
+  const text = expressionText({ catalog: ddl.editor, searchPath: ddl.session.searchPath }, e, before)
   const node = parseOne(`SELECT ${text}`)
   const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
   if (target === undefined || !('ResTarget' in target)) throw sqlError('XX000', `cannot read the expression ${text}`)

@@ -12,7 +12,7 @@ import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
 import { chooseConstraintName, nameAddition } from '../names.ts'
-import { firstRow, fullName, ownQuery, quoted } from '../query.ts'
+import { firstRow, fullName, keyEquality, ownQuery, quoted } from '../query.ts'
 
 /** The parts of a new foreign key. */
 export function addReferencedParts(ddl: Ddl, tableOid: Oid, whole: ConstraintRow): void {
@@ -117,7 +117,9 @@ async function requireUnreferenced(
 ): Promise<void> {
   const own = constraint.columns.map((number) => table.columns[number - 1]!)
   const theirs = constraint.foreignKey!.columns.map((number) => partition.columns[number - 1]!)
-  const on = own.map((column, i) => `pk.${quoted(theirs[i]!.name)} OPERATOR(pg_catalog.=) fk.${quoted(column.name)}`)
+  const on = own.map(
+    (column, i) => `pk.${quoted(theirs[i]!.name)} ${keyEquality(ddl, theirs[i]!.type)} fk.${quoted(column.name)}`,
+  )
   const found = await firstRow(
     ddl,
     ownQuery(

@@ -7,7 +7,7 @@ import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Ddl } from '../context.ts'
-import { eachRow, firstRow, fullName, ownQuery, parseOne, quoted } from '../query.ts'
+import { eachRow, firstRow, fullName, keyEquality, ownQuery, parseOne, quoted } from '../query.ts'
 
 const place = (ddl: Ddl, table: RelationRow) => ({
   schema: ddl.editor.namespace(table.namespace)?.name,
@@ -63,7 +63,7 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
   const on = own
     .map((column, i) => {
       const other = theirs[i]!
-      return `pk.${quoted(other.name)} OPERATOR(pg_catalog.=) fk.${quoted(column.name)}${collate(i)}`
+      return `pk.${quoted(other.name)} ${keyEquality(ddl, other.type)} fk.${quoted(column.name)}${collate(i)}`
     })
     .join(' AND ')
   const given = own

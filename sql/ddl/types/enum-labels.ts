@@ -39,7 +39,7 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
   const change = (): void => {
     ddl.editor.put('type', {
       ...type,
-      enumLabels: labels.map((each) => (each === label ? { ...each, label: to } : each)),
+      enumLabels: labels.map((each) => (each === label ? { firstName: from, ...each, label: to } : each)),
     })
     remakeAll(renaming)
   }

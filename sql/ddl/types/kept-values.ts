@@ -15,13 +15,16 @@ import type { Ddl } from '../context.ts'
 /** Expressions that know a row's columns by their places. */
 export type RowNode = Extract<Expression, { kind: 'row' | 'field' }>
 
+type Call = Extract<Expression, { kind: 'call' }>
+
 /** Each gives the same object where nothing changes. */
 export interface Remaking {
   readonly ddl: Ddl
   /** Asked of every label and every row of a named type that is found. */
-  value(type: TypeRow, value: Value): Value
+  value?(type: TypeRow, value: Value): Value
   node?(node: RowNode): RowNode
   query?(query: Query): Query
+  call?(call: Call): Call
 }
 
 /** Users' types that a value of this one is made of, itself among them. */
@@ -78,6 +81,7 @@ export function inTree(remaking: Remaking, tree: unknown): unknown {
   }
   const whole = copy ?? tree
   if (kind === 'row' || kind === 'field') return remaking.node?.(whole as RowNode) ?? whole
+  if (kind === 'call') return remaking.call?.(whole as Call) ?? whole
   if ('command' in tree && 'relations' in tree) return remaking.query?.(whole as Query) ?? whole
   if (missing === undefined) return whole
   const next = inValue(remaking, type!, missing.value)
@@ -123,7 +127,7 @@ export function inValue(remaking: Remaking, given: Oid, value: Value): Value {
   const { editor } = remaking.ddl
   const type = editor.baseType(given)
   const row = editor.typeRow(type)
-  if (row?.kind === 'e') return remaking.value(row, value)
+  if (row?.kind === 'e') return remaking.value?.(row, value) ?? value
   if (typeof value !== 'object') return value
   const all = (list: readonly Value[], typeOf: (i: number) => Oid): readonly Value[] => {
     const next = list.map((each, i) => inValue(remaking, typeOf(i), each))
@@ -136,7 +140,7 @@ export function inValue(remaking: Remaking, given: Oid, value: Value): Value {
   if (value instanceof RecordValue) {
     const values = all(value.values, (i) => value.types[i]!)
     const record = values === value.values ? value : new RecordValue(values, value.types, value.names)
-    return row?.kind === 'c' ? remaking.value(row, record) : record
+    return row?.kind === 'c' ? (remaking.value?.(row, record) ?? record) : record
   }
   if (value instanceof RangeValue && row?.range !== undefined) {
     const { subtype } = row.range

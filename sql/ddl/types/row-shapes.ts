@@ -14,7 +14,9 @@ import type { ColumnInfo, Query } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { recordOf } from '../../types/record/composite.ts'
 import type { RecordValue } from '../../types/value.ts'
-import { current, type Ddl, lockRelation } from '../context.ts'
+import { CLASS, current, type Ddl, lockRelation } from '../context.ts'
+import { hasOwnLock, lockToDrop } from '../drop/dependency-locks.ts'
+import { requireNotInUse } from '../tables/in-use.ts'
 import { refillIndexes } from '../tables/storage.ts'
 import { HOLDERS, type Remaking, type RowNode, remakeAll, typesIn } from './kept-values.ts'
 
@@ -28,6 +30,13 @@ interface Reshaping {
 export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
   const { editor } = ddl
   const shapes = reshapedSince(ddl, mark)
+  const types = [...shapes.keys()].map((object) => ({ classOid: CLASS.type, object, sub: 0 }))
+  // Others' definitions that use a composite type end first, or come afterwards.
+  const isComposite = (type: Oid): boolean => current(ddl, editor.typeRow(type)!.relation).kind === 'c'
+  await lockToDrop(
+    ddl,
+    types.filter((each) => isComposite(each.object) && hasOwnLock(ddl, each)),
+  )
   if (shapes.size === 0 || !isAnyUsed(ddl, shapes)) return
   remakeAll(remakingFor(ddl, shapes))
   const isRespelled = (type: Oid): boolean =>
@@ -39,7 +48,9 @@ export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
   for (const { oid } of [...editor.ownAll('relation')].filter(({ indexes }) => indexes.some(isStale))) {
     await lockRelation(ddl, oid, 'access-exclusive')
     const table = editor.relation(oid)
-    if (table !== undefined) await refillIndexes(ddl, oid, table.indexes.filter(isStale))
+    if (table === undefined) continue
+    requireNotInUse(ddl, table, 'ALTER TABLE')
+    await refillIndexes(ddl, oid, table.indexes.filter(isStale))
   }
 }
 

@@ -237,6 +237,7 @@ export class ForeignKey {
       const row = this.childTable.columns[column - 1]!
       if (action === 'cascade') next[at] = converted(x, this.parentTypes[i]!, row.type, row.typmod, parent![i]!)
       else next[at] = action === 'set-default' ? whole.#defaultOf(x, i) : null
+      if (next[at] === null) x.catalog.type(row.type).checkNull?.(x.context)
     })
     return next
   }
@@ -288,7 +289,7 @@ function converted(x: Execution, from: Oid, to: Oid, typmod: number, value: Valu
       ? bindNullSafe(callSite(x.catalog, cast.function, [{ type: from, typmod: -1 }], base), x.context)
       : undefined
   const result = through === undefined ? value : through(value)
-  if (result === null || (through !== undefined && typmod === -1)) return result
+  if (result === null || (through !== undefined && typmod === -1 && to === base)) return result
   return x.catalog
     .type(to)
     .input(x.catalog.type(through === undefined ? from : base).output(result, x.context), typmod, x.context)

@@ -15,7 +15,7 @@ import type { CatalogCallContext } from '../../catalog/functions/call-context.ts
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { mapChildren } from '../../plan/walk.ts'
+import { mapChildren, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { NO_TRANSITIONS, type Occasion, type Transitions, type Versions } from '../../types/trigger.ts'
 import type { Row } from '../../types/value.ts'
@@ -240,6 +240,19 @@ export class TriggerRun {
       yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes ?? NO_CHANGES), versions)
   }
 
+  /** A generated column is, when a source of it is assigned, or when a trigger may change any. */
+  #isComputedAnew(number: number, assigned: ReadonlySet<number>): boolean {
+    const { generated, default: value } = this.#table.columns[number - 1]!
+    if (generated === undefined || value === undefined) return false
+    return (
+      some(value, (part) => part.kind === 'var' && assigned.has(part.column)) ||
+      this.#triggers.some(
+        ({ trigger }) =>
+          trigger.timing === 'before' && trigger.level === 'row' && trigger.operations.includes('update'),
+      )
+    )
+  }
+
   #wanted(timing: TriggerRow['timing'], level: TriggerRow['level'], operation: TriggerOperation): readonly Bound[] {
     const known = this.#wantedBy[timing][level]
     let wanted = known[operation]
@@ -253,7 +266,7 @@ export class TriggerRun {
           (operation !== 'update' ||
             trigger.columns.length === 0 ||
             assigned === undefined ||
-            trigger.columns.some((column) => assigned.has(column))),
+            trigger.columns.some((column) => assigned.has(column) || this.#isComputedAnew(column, assigned))),
       )
       known[operation] = wanted
     }

@@ -94,7 +94,15 @@ export function groupKeys({ catalog, applies }: Shared, query: Query): Expressio
   for (const [at, named] of columns) {
     const relation = query.relations[at]
     const table = relation?.kind === 'table' ? catalog.relation(relation.oid) : undefined
-    const primary = table?.constraints.find((each) => each.type === 'p' && !each.deferrable)?.columns
+    // A key does not hold for the rows of those that inherit from its table.
+    const isInherited =
+      relation?.kind === 'table' &&
+      !relation.only &&
+      table?.partitioning === undefined &&
+      catalog.children(relation.oid).length > 0
+    const primary = isInherited
+      ? undefined
+      : table?.constraints.find((each) => each.type === 'p' && !each.deferrable)?.columns
     if (primary === undefined || named.size === primary.length || !primary.every((column) => named.has(column)))
       columns.delete(at)
     else columns.set(at, new Set(primary))

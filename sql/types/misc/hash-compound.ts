@@ -10,6 +10,7 @@ import { isArray, isScalar } from '../json/node.ts'
 import { int8Wrapped } from '../number/int.ts'
 import { OID } from '../oids.ts'
 import { flagsOf, isMultirangeType, isRangeType } from '../range-types/range-type.ts'
+import type { EnumType } from '../record/enum.ts'
 import type { TypeContext } from '../type.ts'
 import type {
   ArrayValue,
@@ -142,7 +143,10 @@ function hasherOf(type: Oid, context: TypeContext, wide: boolean): Hasher {
   if (found.elementOid !== 0 && type !== OID.int2vector && type !== OID.oidvector)
     return hashElements(hasherOf(found.elementOid, context, wide))
   if (type === OID.record || 'columns' in found) return hashRow(context)
-  if ('labels' in found) return hashText
+  if ('labels' in found) {
+    const { firstNames } = found as EnumType
+    return (label, seed) => hashText(firstNames.get(label as string) ?? label, seed)
+  }
   if (isRangeType(found)) return hashRange(hasherOf(found.bounds.oid, context, wide))
   if (isMultirangeType(found)) return hashMultirange(hashRange(hasherOf(found.rangeType.bounds.oid, context, wide)))
   const name = context.names?.typeName(type) ?? found.name
@@ -221,7 +225,7 @@ export const COMPOUND_HASH_FUNCTIONS: FunctionTable = {
   ...pair('hash_record', byArgument),
   ...pair('hash_range', byArgument),
   ...pair('hash_multirange', byArgument),
-  ...pair('hashenum', () => hashText, 'hashenumextended'),
+  ...pair('hashenum', byArgument, 'hashenumextended'),
   // A log position is held as its text, hashed as its number.
   pg_lsn_hash: scalar((lsn: string) => narrow(hashInstant(lsnNumber(lsn), undefined))),
   pg_lsn_hash_extended: scalar((lsn: string, seed: Int64) => int8Wrapped(hashInstant(lsnNumber(lsn), seed))),

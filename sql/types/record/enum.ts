@@ -24,6 +24,8 @@ import { ArrayValue, type Value } from '../value.ts'
 export interface EnumType extends Type {
   /** In their order. */
   readonly labels: readonly string[]
+  /** Of those that were renamed. They go on being hashed so, for their rows to stay in their partitions. */
+  readonly firstNames: ReadonlyMap<string, string>
 }
 
 const enumLabels = (type: Type): readonly string[] | undefined =>
@@ -36,6 +38,7 @@ export function enumType(
   labels: readonly string[],
   labelOids: readonly Oid[],
   sortOrders: readonly number[] = labels.map((_, i) => i + 1),
+  firstNames: ReadonlyMap<string, string> = new Map(),
 ): EnumType {
   const places = new Map(labels.map((label, i) => [label, i]))
   const byOid = new Map(labelOids.map((label, i) => [label as number, labels[i]!]))
@@ -52,6 +55,7 @@ export function enumType(
     oid: typeOid,
     name,
     labels,
+    firstNames,
     elementOid: oid(0),
     delimiter: ',',
     input: (text, _typmod, context) => known(text, context),

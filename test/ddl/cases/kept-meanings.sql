@@ -154,3 +154,15 @@ alter table heard_log rename to heard_before;
 set client_min_messages = warning;
 drop schema kept_strange cascade;
 drop role kept_stranger;
+-- Dates and times are read when the text is stored.
+set timezone = 'Asia/Tokyo';
+set datestyle = 'sql, dmy';
+create table moments (d date, z timestamptz);
+create table trigger_moments (a int);
+create function note_moment() returns void language sql begin atomic insert into moments values ('01/02/2020', timestamptz '2020-01-01'); end;
+create rule noting as on insert to trigger_moments do also insert into moments values ('03/04/2020'::date, '2021-01-01 12:00');
+set timezone = 'UTC';
+set datestyle = 'iso, mdy';
+select note_moment();
+insert into trigger_moments values (1);
+select * from moments order by d;

@@ -62,3 +62,28 @@ create table excluding (e text, exclude (e with =));
 insert into excluding values ('Bob');
 alter table excluding alter e type citext;
 insert into excluding values ('BOB');
+create table jobs (id int, state citext);
+create index on jobs (id) where state not in ('done', 'failed');
+insert into jobs values (1, 'DONE');
+alter table jobs alter state type text;
+select * from jobs where id = 1 and state not in ('done', 'failed');
+-- Foreign keys are checked by their type's own equality.
+alter table k alter email type citext using email || '';
+create table spelled (email citext);
+insert into spelled values ('ANN');
+alter table spelled add foreign key (email) references k;
+create extension ltree;
+create table nodes (path ltree primary key, parent ltree);
+insert into nodes values ('a', null), ('a.b', 'a');
+alter table nodes add foreign key (parent) references nodes;
+-- An action keeps to a domain.
+create domain required as int not null;
+create domain small as int check (value < 10);
+create table parents (id int primary key);
+create table orphans (p required references parents on delete set null);
+create table followers (p small references parents on update cascade);
+insert into parents values (7), (8);
+insert into orphans values (7);
+insert into followers values (8);
+do $$ begin delete from parents where id = 7; exception when others then raise notice '%', sqlerrm; end $$;
+do $$ begin update parents set id = 80 where id = 8; exception when others then raise notice '%', sqlerrm; end $$;
