@@ -352,6 +352,8 @@ class Happening {
     const where = (body as UpdateStmt).whereClause
     if (where !== undefined && 'CurrentOfExpr' in where)
       throw notSupported('WHERE CURRENT OF on a view or table with rules')
+    // As in PostgreSQL, an action that asks nothing of the rows runs once when no condition does either.
+    if (withFrom && named.size === 0 && where === undefined && sources === undefined) return { targetList: [] }
     const from = withFrom ? { fromClause: [{ RangeVar: relation }, ...(sources ?? [])], ...both([where]) } : {}
     if (event === 'delete') return { targetList: before, ...from }
     const values = new Map<string, Node | undefined>()

@@ -11,6 +11,7 @@ import type { PartitionTest } from '../../plan/plan.ts'
 import type { CallContext } from '../../types/function.ts'
 import type { ArrayValue, Row, Value } from '../../types/value.ts'
 import type { Catalog, PartitionBound, RangeEnd, RelationRow } from '../catalog.ts'
+import { hasKeyOrder } from '../types/collations.ts'
 import { keepsEqualsTogether, partitionHash } from './partition-hash.ts'
 import { columnsIn, compareEnds, type Partitions, partitionsOf } from './partitions.ts'
 
@@ -113,6 +114,8 @@ function byKeys(ask: Question, tests: readonly Simple[]): Found {
         isAsked = true
         return
       }
+      // Tests compare by bytes.
+      if (test.strategy !== 3 && !hasKeyOrder(ask.catalog, key.type, key.collation || undefined)) return
       const value = valueFor(test.value)
       if (value === undefined) return
       isAsked = true

@@ -7,6 +7,8 @@
  */
 import { holdsTerms, termClass } from '../../access/methods/methods.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import { hasKeyOrder } from '../../catalog/types/collations.ts'
+import { commonCollation, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { BitmapSource, IndexQuestion } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
@@ -194,7 +196,14 @@ function keySides(r: ScanRequest, { index }: RelationRow, e: Expression) {
   const { catalog } = r.level.shared
   return sidesOf(catalog, e).flatMap(({ column, ...side }) => {
     if (!relationsIn(column).has(r.relation) || !isKnown(r, side.value)) return []
+    const collation = commonCollation([column, side.value])
     return index!.keys.flatMap((key, at) => {
+      // Terms say nothing of another collation's order or equality.
+      if (
+        (collation ?? DEFAULT_COLLATION) !== (key.collation || DEFAULT_COLLATION) &&
+        !hasKeyOrder(catalog, key.type, collation)
+      )
+        return []
       const isKey =
         key.expression === undefined
           ? column.kind === 'var' &&

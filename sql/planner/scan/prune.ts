@@ -4,6 +4,8 @@
  */
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { survivors } from '../../catalog/partitions/prune.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
+import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { PartitionTest, Pruning } from '../../plan/plan.ts'
 import { OID } from '../../types/oids.ts'
@@ -48,6 +50,7 @@ function testOf(r: ScanRequest, e: Expression): PartitionTest | undefined {
       if (
         column === undefined ||
         e.all ||
+        !hasByteEquality(catalog, commonCollation([e.left, e.right])) ||
         isVolatile(r.level, e.right) ||
         catalog.btreeStrategy(e.operator)?.strategy !== 3
       )

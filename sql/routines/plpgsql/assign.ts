@@ -70,7 +70,14 @@ function wholeOf(frame: Frame, variable: Variable, row: Row | undefined, of: Col
     const values = row === undefined ? of.types.map(() => null) : [...row]
     return new RecordValue(values, of.types, of.names)
   }
-  return row === undefined ? null : rowOf(frame, attributesOf(frame.session.catalog, variable.type)!, row, of)
+  const fields = attributesOf(frame.session.catalog, variable.type)!
+  if (row !== undefined) return rowOf(frame, fields, row, of)
+  const { types, names } = headOf(fields)
+  return new RecordValue(
+    fields.map(() => null),
+    types,
+    names,
+  )
 }
 
 export const columnsOfValue = ({ types, names = [] }: RecordValue): Columns => ({
@@ -113,7 +120,7 @@ export function assignValue(frame: Frame, target: Target, value: Value, type: Oi
     putField(frame, variable, wanted.index, converted(frame, value, type, typmod, wanted))
     return
   }
-  if (variable.shape === 'scalar' || type === variable.type)
+  if (variable.shape === 'scalar' || type === variable.type || (variable.shape !== 'record' && !isRowType(frame, type)))
     put(frame, variable, converted(frame, value, type, typmod, variable))
   else putChecked(frame, variable, rowFor(frame, variable, value))
 }

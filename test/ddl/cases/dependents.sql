@@ -29,3 +29,21 @@ insert into stays values (1, '(a)');
 set client_min_messages = warning;
 drop schema doomed cascade;
 select * from stays;
+reset client_min_messages;
+create table holder (id int);
+create type held as (i int);
+alter table holder add x held;
+create index on holder (((x).i));
+drop type held cascade;
+-- An action that does not name OLD runs once.
+create table notes (n int);
+create table copies (n int);
+insert into notes values (1), (2), (3);
+create rule copying as on delete to notes do also insert into copies select * from notes;
+delete from notes;
+select count(*) from copies;
+-- No row makes a row of NULLs.
+create function no_animal() returns jsonb language plpgsql as $$
+declare found_one animals;
+begin select * into found_one from animals where false; return to_jsonb(found_one); end $$;
+select no_animal();
