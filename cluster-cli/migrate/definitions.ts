@@ -6,7 +6,7 @@ import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
-import { NOT_OF_EXTENSION, schemaOf, TRIGGER_STATES } from '../../server/transfer/schema.ts'
+import { IS_USERS_ROUTINE, NOT_OF_EXTENSION, schemaOf, TRIGGER_STATES } from '../../server/transfer/schema.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { column } from './connections.ts'
 
@@ -17,11 +17,11 @@ export interface Definitions {
 }
 
 const NAME = `format('%I.%I', nspname, relname)`
-const ROUTINES = `pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_proc', 'p.oid')}`
-const TYPES = `pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_type', 't.oid')}`
+export const ROUTINES = `pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE ${USERS} AND ${IS_USERS_ROUTINE}`
+export const TYPES = `pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE ${USERS} AND ${NOT_OF_EXTENSION('pg_type', 't.oid')}`
 
 /** What has an owner and rights. An owned sequence changes its owner with its table. */
-const OBJECTS = `(
+export const OBJECTS = `(
   SELECT 1 AS turn, n.oid, 'SCHEMA' AS kind, quote_ident(nspname) AS name, nspowner AS owner, nspacl AS acl, true AS "isFree"
     FROM pg_namespace n WHERE ${USERS}
   UNION ALL SELECT 2, t.oid, 'TYPE', format('%I.%I', nspname, typname), typowner, typacl, true FROM ${TYPES}
@@ -36,13 +36,19 @@ const GRANTEE = `${roleName('grantee')} || CASE WHEN is_grantable THEN ' WITH GR
 
 const RIGHTS = [
   `SELECT format('ALTER %s %s OWNER TO %I', kind, name, pg_get_userbyid(owner)) FROM ${OBJECTS}
-     WHERE "isFree" AND (kind, name) <> ('SCHEMA', 'public') ORDER BY turn, oid`,
+     WHERE "isFree" AND (kind, name, pg_get_userbyid(owner)) <> ('SCHEMA', 'public', 'pg_database_owner') ORDER BY turn, oid`,
+  `SELECT format('ALTER STATISTICS %s.%I OWNER TO %I', stxnamespace::regnamespace, stxname, pg_get_userbyid(stxowner))
+     FROM pg_statistic_ext x, ${RELATIONS} AND stxrelid = c.oid AND relkind <> 'f' ORDER BY x.oid`,
+  `SELECT format('REVOKE %s ON %s %s FROM %I', usual.privilege_type, kind, name, pg_get_userbyid(owner))
+     FROM ${OBJECTS}, aclexplode(acldefault(CASE kind WHEN 'SCHEMA' THEN 'n' WHEN 'TYPE' THEN 'T' WHEN 'SEQUENCE' THEN 's' WHEN 'TABLE' THEN 'r' ELSE 'f' END::"char", owner)) usual
+     WHERE acl IS NOT NULL AND usual.grantee = owner
+       AND NOT EXISTS (SELECT FROM aclexplode(acl) kept WHERE kept.grantee = owner AND kept.privilege_type = usual.privilege_type) ORDER BY turn, oid, 1`,
   `SELECT format('REVOKE ALL ON %s %s FROM PUBLIC', kind, name) FROM ${OBJECTS}
      WHERE acl IS NOT NULL AND NOT (kind = 'SCHEMA' AND name = 'public' AND acl::text ~ '[{,]=U') ORDER BY turn, oid`,
   `SELECT format('GRANT %s ON %s %s TO %s', privilege_type, kind, name, ${GRANTEE}) FROM ${OBJECTS}, aclexplode(acl)
      WHERE grantee <> owner AND (kind, name, grantee, privilege_type) <> ('SCHEMA', 'public', 0, 'USAGE') ORDER BY turn, oid, 1`,
   `SELECT format('GRANT %s (%I) ON %s TO %s', privilege_type, attname, ${NAME}, ${GRANTEE})
-     FROM pg_attribute, aclexplode(attacl), ${RELATIONS} AND attrelid = c.oid AND NOT attisdropped ORDER BY 1`,
+     FROM pg_attribute, aclexplode(attacl), ${RELATIONS} AND relkind <> 'f' AND attrelid = c.oid AND NOT attisdropped ORDER BY 1`,
   `SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY', ${NAME}) FROM ${RELATIONS} AND relrowsecurity ORDER BY c.oid`,
   `SELECT format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', ${NAME}) FROM ${RELATIONS} AND relforcerowsecurity ORDER BY c.oid`,
   `SELECT format('CREATE POLICY %I ON %s AS %s FOR %s TO %s', polname, ${NAME}, CASE WHEN polpermissive THEN 'PERMISSIVE' ELSE 'RESTRICTIVE' END,
@@ -50,6 +56,8 @@ const RIGHTS = [
        (SELECT string_agg(${roleName('whom')}, ', ') FROM unnest(polroles) whom))
        || coalesce(' USING (' || pg_get_expr(polqual, polrelid) || ')', '') || coalesce(' WITH CHECK (' || pg_get_expr(polwithcheck, polrelid) || ')', '')
      FROM pg_policy y, ${RELATIONS} AND polrelid = c.oid ORDER BY y.oid`,
+  `SELECT format('COMMENT ON POLICY %I ON %s IS %L', polname, ${NAME}, description) FROM pg_policy y, pg_description, ${RELATIONS}
+     AND polrelid = c.oid AND objoid = y.oid AND classoid = 'pg_policy'::regclass ORDER BY y.oid`,
 ]
 
 export async function readDefinitions(client: pg.ClientBase): Promise<Definitions> {
@@ -61,11 +69,13 @@ export async function readDefinitions(client: pg.ClientBase): Promise<Definition
 
 /** Its query may fail while the tables are empty. `refreshViews` fills it. */
 const unfilled = (statement: string): string =>
-  statement.startsWith('CREATE MATERIALIZED VIEW ') ? statement.replace(/;?$/, ' WITH NO DATA') : statement
+  statement.startsWith('CREATE MATERIALIZED VIEW ')
+    ? statement.replace(/(;| WITH NO DATA)?$/, ' WITH NO DATA')
+    : statement
 
-/** Rows that are older than such a check may break it: it is added after the last one has come. */
-export const isUnprovenCheck = (statement: string): boolean =>
-  /^ALTER (TABLE|DOMAIN) .* CHECK \(.* NOT VALID$/s.test(statement)
+/** Rows that are older than such a check may break it: it is added after the last one has come, and so are comments on constraints. */
+export const isForTheEnd = (statement: string): boolean =>
+  /^ALTER (TABLE|DOMAIN) .* CHECK \(.* NOT VALID$|^COMMENT ON CONSTRAINT /s.test(statement)
 
 const isOwn = (statement: string): boolean =>
   new RegExp(`\\b(${OWN_SCHEMA}|${SUBSCRIPTION_SCHEMA})(\\.|$)`).test(statement)
@@ -114,7 +124,7 @@ export async function refreshViews(source: pg.ClientBase, target: pg.ClientBase)
 export async function finish(source: pg.ClientBase, target: pg.ClientBase, { statements }: Definitions): Promise<void> {
   await copySequences(source, target)
   const triggers = (await column(source, TRIGGER_STATES, [null])).filter((text) => !isOwn(text))
-  await runAll(target, [...statements.filter(isUnprovenCheck), ...triggers])
+  await runAll(target, [...statements.filter(isForTheEnd), ...triggers])
 }
 
 /** Writes stand still meanwhile: three round trips, however many there are. */
@@ -127,32 +137,4 @@ async function copySequences(source: pg.ClientBase, target: pg.ClientBase): Prom
     'SELECT setval(name::regclass, last_value, is_called) FROM json_to_recordset($1) AS s (name text, last_value int8, is_called bool)',
     [JSON.stringify(states)],
   )
-}
-
-const made = (catalog: string): string => `${catalog} o WHERE o.oid >= 16384 AND ${NOT_OF_EXTENSION(catalog, 'o.oid')}`
-const NOT_CARRIED = {
-  'large objects': 'pg_largeobject_metadata',
-  'foreign tables': `${RELATIONS} AND relkind = 'f'`,
-  rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
-  aggregates: `${ROUTINES} AND prokind = 'a'`,
-  'range types': `${TYPES} AND typtype = 'r'`,
-  operators: made('pg_operator'),
-  casts: made('pg_cast'),
-  collations: made('pg_collation'),
-  'text search configurations': made('pg_ts_config'),
-  subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
-    SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
-  'types of typed tables': `${RELATIONS} AND reloftype <> 0`,
-  'event triggers': 'pg_event_trigger',
-  'default privileges': 'pg_default_acl',
-  'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'
-    AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,
-}
-
-/** The kinds of things that this database has, and a migration does not carry. */
-export async function leftBehind(client: pg.ClientBase): Promise<readonly string[]> {
-  const found: string[] = []
-  for (const [kind, from] of Object.entries(NOT_CARRIED))
-    if ((await client.query(`SELECT FROM ${from} LIMIT 1`)).rowCount === 1) found.push(kind)
-  return found
 }

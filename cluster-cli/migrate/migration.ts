@@ -17,18 +17,10 @@ import { OWN_SCHEMA, type Table } from '../../server/transfer/changes/tables.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
-import {
-  difference,
-  finish,
-  isEmpty,
-  isUnprovenCheck,
-  leftBehind,
-  readDefinitions,
-  refreshViews,
-  schemaNames,
-} from './definitions.ts'
+import { difference, finish, isEmpty, isForTheEnd, readDefinitions, refreshViews, schemaNames } from './definitions.ts'
 import { AlopexSource } from './from-alopex.ts'
 import { PostgresSource } from './from-postgres.ts'
+import { leftByMigration } from './left-behind.ts'
 import { advance, dropProgress, noteSwitched, type Progress, readProgress, writeProgress } from './progress.ts'
 import { redefined, type Source } from './source.ts'
 
@@ -154,7 +146,7 @@ export class Migration {
       await this.#to.query("BEGIN; SET LOCAL search_path = ''")
       await runAll(
         this.#to,
-        definitions.statements.filter((statement) => !isUnprovenCheck(statement)),
+        definitions.statements.filter((statement) => !isForTheEnd(statement)),
       )
       await this.#note({ phase: 'copying', definitions })
     } else {
@@ -173,7 +165,7 @@ export class Migration {
   }
 
   async tellLeftBehind(): Promise<void> {
-    const left = await leftBehind(this.#from)
+    const left = await leftByMigration(this.#from)
     if (left.length > 0) this.#route.say(`not carried over: ${left.join(', ')}`)
   }
 

@@ -40,8 +40,8 @@ export function addTransfer(
     const { exportTables } = await import('../../server/transfer/export.ts')
     const { importTables } = await import('../../server/transfer/import.ts')
     const { progressOn } = await import('../../server/transfer/progress.ts')
-    const { leftBehind } = await import('../migrate/definitions.ts')
-    return { ...place, exportTables, importTables, leftBehind, progress: progressOn(process.stderr) }
+    const { leftByExport } = await import('../migrate/left-behind.ts')
+    return { ...place, exportTables, importTables, leftByExport, progress: progressOn(process.stderr) }
   }
   const whereOf = (folder: string | undefined, server: Server) => {
     const database = server.dbname ?? process.env.PGDATABASE ?? DATABASE
@@ -55,12 +55,12 @@ export function addTransfer(
     .option('--table <name...>', 'these alone')
     .addOption(new Option('--format <format>', 'whatever the name ends in').choices(['parquet', 'csv', 'jsonl']))
     .action(async ({ from, to, format, table, ...server }: Exporting) => {
-      const { exportTables, leftBehind, progress, requireStore, withClient } = await load()
+      const { exportTables, leftByExport, progress, requireStore, withClient } = await load()
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
       const { tables, rows, left } = await withClient(whereOf(from, server), async (client) => ({
         ...(await exportTables(client, options, progress)),
-        left: table === undefined ? await leftBehind(client) : [],
+        left: table === undefined ? await leftByExport(client) : [],
       }))
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
       if (left.length > 0) process.stderr.write(`not exported: ${left.join(', ')}. pg_dump takes them along\n`)

@@ -25,6 +25,15 @@ const TABLE_CHANGES = new Set<string | undefined>([
   'AT_EnableAlwaysTrig',
   'AT_EnableReplicaTrig',
   'AT_DisableTrig',
+  'AT_AddOf',
+  'AT_SetRelOptions',
+  'AT_ReplicaIdentity',
+  'AT_ClusterOn',
+  'AT_SetStatistics',
+  'AT_SetOptions',
+  'AT_SetStorage',
+  'AT_SetLogged',
+  'AT_SetUnLogged',
 ])
 const VIEW_CHANGES = new Set<string | undefined>(['AT_SetRelOptions', 'AT_ColumnDefault'])
 const POSITION = /^SELECT setval\( ?E?'(?:[^'\\]|''|\\\\)+', -?\d+(?:, false)?\)$/
@@ -51,6 +60,8 @@ const KINDS: { readonly [K in Kind]?: (tree: Tree<K>, text: string) => boolean }
   ViewStmt: always,
   CreateTableAsStmt: ({ objtype }) => objtype === 'OBJECT_MATVIEW',
   CreateTrigStmt: always,
+  CreateStatsStmt: always,
+  AlterStatsStmt: always,
   CommentStmt: always,
   SelectStmt: (_, text) => POSITION.test(text),
 }

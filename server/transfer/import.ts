@@ -35,14 +35,18 @@ export async function importTables(
   const from = resolve(options.from)
   if (!existsSync(from)) throw new ConfigError(`there is no ${options.from}`)
   const { schema, files } = (await stat(from)).isDirectory() ? await ofFolder(from) : await ofFile(from)
+  let waiting: readonly string[] = []
   if (options.append !== true) {
     await requireExported(options.from, schema)
-    await runAll(client, schema.before)
+    // A function may need a view, which comes after the rows.
+    waiting = await runAll(client, await withoutKnownSchemas(client, schema.before), (statement) =>
+      statement.startsWith('CREATE OR REPLACE '),
+    )
   }
   let rows = 0
   for (const [i, table] of schema.tables.entries()) rows += await load(client, table, files[i]!, progress)
   progress.begin('keys and indexes')
-  if (options.append !== true) await runAll(client, schema.after)
+  if (options.append !== true) await runAll(client, [...schema.after, ...waiting])
   progress.end()
   return { tables: schema.tables.length, rows }
 }
@@ -84,8 +88,19 @@ async function ofFile(file: string): Promise<Source> {
   }
 }
 
-/** In their order; those that lack something wait for the others. */
-export async function runAll(client: pg.ClientBase, statements: readonly string[]): Promise<void> {
+/** Even with IF NOT EXISTS they would take the right to make schemas. */
+async function withoutKnownSchemas(client: pg.ClientBase, statements: readonly string[]): Promise<readonly string[]> {
+  const text = "SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace"
+  const known = new Set((await client.query<[string]>({ text, rowMode: 'array' })).rows.flat())
+  return statements.filter((statement) => !known.has(statement))
+}
+
+/** In their order; those that lack something wait for the others. Gives those that still lack something, if they `canWait` longer. */
+export async function runAll(
+  client: pg.ClientBase,
+  statements: readonly string[],
+  canWait = (_statement: string): boolean => false,
+): Promise<readonly string[]> {
   for (let rest = statements; rest.length > 0; ) {
     const later: string[] = []
     let failure: unknown
@@ -101,9 +116,13 @@ export async function runAll(client: pg.ClientBase, statements: readonly string[
         later.push(statement)
       }
     }
-    if (later.length === rest.length) throw failure
+    if (later.length === rest.length) {
+      if (later.every(canWait)) return later
+      throw failure
+    }
     rest = later
   }
+  return []
 }
 
 async function load(client: pg.ClientBase, table: Table, file: string, progress: Progress): Promise<number> {

@@ -3,7 +3,7 @@
  * catalogs. Names are whole, so the statements mean the same whatever the search path is.
  *
  *     before the rows   schemas, types, sequences, functions, tables
- *     after them        partitions, keys, checks, indexes, foreign keys, where sequences are, views, triggers, comments
+ *     after them        partitions, keys, checks, indexes, foreign keys, where sequences are, views, triggers, options, comments
  */
 import type pg from 'pg'
 
@@ -32,10 +32,12 @@ const ASKED = `($1::oid[] IS NULL OR c.oid = ANY ($1))`
 const FROM_TABLES = `FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace`
 const TABLES = `${FROM_TABLES} WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname ${OWN} AND ${ASKED}`
 
-const COLUMN = `format('%I %s', attname, format_type(atttypid, atttypmod))
-  || CASE WHEN attcollation NOT IN (0, typcollation) THEN
-       (SELECT format(' COLLATE %I.%I', nspname, collname) FROM pg_collation k JOIN pg_namespace m ON m.oid = collnamespace WHERE k.oid = attcollation)
-     ELSE '' END
+/** Where it is not the one that the type brings. */
+const collate = (own: string, ofType: string): string => `coalesce((SELECT format(' COLLATE %I.%I', m.nspname, collname)
+  FROM pg_collation k JOIN pg_namespace m ON m.oid = collnamespace WHERE k.oid = ${own} AND k.oid <> ${ofType}), '')`
+const FIELD = `format('%I %s', attname, format_type(atttypid, atttypmod)) || ${collate('attcollation', 'y.typcollation')}`
+
+const COLUMN = `${FIELD}
   || CASE WHEN attgenerated = 's' THEN format(' GENERATED ALWAYS AS (%s) STORED', pg_get_expr(adbin, adrelid))
        WHEN attidentity <> '' THEN (
          SELECT format(' GENERATED %s AS IDENTITY (SEQUENCE NAME %I.%I START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s)',
@@ -51,9 +53,13 @@ const COLUMN = `format('%I %s', attname, format_type(atttypid, atttypmod))
 const TYPE_ASKED = `($1::oid[] IS NULL OR EXISTS (
   SELECT FROM pg_attribute JOIN pg_type u ON u.oid = atttypid WHERE attrelid = ANY ($1) AND NOT attisdropped AND t.oid IN (u.oid, u.typelem)))`
 const TYPE_NAME = `format('%I.%I', nspname, typname)`
-const FROM_TYPES = `FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE nspname ${OWN} AND ${TYPE_ASKED}`
 export const NOT_OF_EXTENSION = (catalog: string, oid: string): string =>
   `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass AND e.objid = ${oid} AND e.deptype = 'e')`
+const FROM_TYPES = `FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE nspname ${OWN} AND ${TYPE_ASKED} AND ${NOT_OF_EXTENSION('pg_type', 't.oid')}`
+/** Not those that an extension or a range type brings. */
+export const IS_USERS_ROUTINE = `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = 'pg_proc'::regclass AND e.objid = p.oid AND e.deptype IN ('e', 'i'))`
+const FROM_ROUTINES = `FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
+  WHERE nspname ${OWN} AND $1::oid[] IS NULL AND prokind IN ('f', 'p') AND ${IS_USERS_ROUTINE}`
 
 const SEQUENCES = `pg_sequence JOIN pg_class s ON s.oid = seqrelid JOIN pg_namespace n ON n.oid = s.relnamespace
   LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = s.oid AND d.refclassid = 'pg_class'::regclass AND d.deptype IN ('a', 'i')
@@ -62,47 +68,56 @@ const SEQUENCES = `pg_sequence JOIN pg_class s ON s.oid = seqrelid JOIN pg_names
 /** Each gives one column of statements, in an order that works. */
 const BEFORE = [
   `SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace n WHERE nspname ${OWN} AND nspname <> 'public'
-     AND ($1::oid[] IS NULL OR EXISTS (SELECT FROM pg_class c WHERE relnamespace = n.oid AND ${ASKED})) ORDER BY oid`,
-  `SELECT format('CREATE EXTENSION IF NOT EXISTS %I', extname) || CASE WHEN $1::oid[] IS NULL THEN format(' SCHEMA %I', nspname) ELSE '' END
-     FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace WHERE extname <> 'plpgsql' ORDER BY x.oid`,
+     AND ($1::oid[] IS NULL OR n.oid IN (SELECT relnamespace FROM pg_class c WHERE ${ASKED} UNION ALL SELECT extnamespace FROM pg_extension)) ORDER BY oid`,
+  `SELECT format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA %I', extname, nspname)
+     FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace WHERE extname <> 'plpgsql' AND ($1::oid[] IS NULL OR cardinality($1) > 0) ORDER BY x.oid`,
   `SELECT format('CREATE TYPE %s AS ENUM (%s)', ${TYPE_NAME}, (SELECT string_agg(quote_literal(enumlabel), ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
      ${FROM_TYPES} AND typtype = 'e' ORDER BY t.oid`,
   `SELECT format('CREATE TYPE %s AS (%s)', ${TYPE_NAME}, (
-       SELECT string_agg(format('%I %s', attname, format_type(atttypid, atttypmod)), ', ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0 AND NOT attisdropped))
+       SELECT string_agg(${FIELD}, ', ' ORDER BY attnum) FROM pg_attribute JOIN pg_type y ON y.oid = atttypid WHERE attrelid = t.typrelid AND attnum > 0 AND NOT attisdropped))
      ${FROM_TYPES} AND typtype = 'c' AND (SELECT relkind = 'c' FROM pg_class c WHERE c.oid = typrelid) ORDER BY t.oid`,
-  `SELECT format('CREATE DOMAIN %s AS %s', ${TYPE_NAME}, format_type(typbasetype, typtypmod)) || coalesce(' DEFAULT ' || typdefault, '')
+  `SELECT format('CREATE DOMAIN %s AS %s', ${TYPE_NAME}, format_type(typbasetype, typtypmod))
+       || ${collate('t.typcollation', '(SELECT y.typcollation FROM pg_type y WHERE y.oid = t.typbasetype)')}
+       || coalesce(' DEFAULT ' || coalesce(pg_get_expr(typdefaultbin, 0), typdefault), '')
        || CASE WHEN typnotnull THEN ' NOT NULL' ELSE '' END
        || coalesce((SELECT string_agg(format(' CONSTRAINT %I %s', conname, pg_get_constraintdef(k.oid)), '' ORDER BY conname) FROM pg_constraint k WHERE contypid = t.oid AND convalidated), '')
      ${FROM_TYPES} AND typtype = 'd' ORDER BY t.oid`,
   `SELECT format('CREATE SEQUENCE %I.%I AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s', nspname, s.relname, format_type(seqtypid, NULL),
        seqstart, seqincrement, seqmin, seqmax, seqcache, CASE WHEN seqcycle THEN ' CYCLE' ELSE '' END)
      FROM ${SEQUENCES} AND d.deptype IS DISTINCT FROM 'i' ORDER BY s.oid`,
-  `SELECT pg_get_functiondef(p.oid) FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
-     WHERE nspname ${OWN} AND $1::oid[] IS NULL AND prokind IN ('f', 'p') AND ${NOT_OF_EXTENSION('pg_proc', 'p.oid')} ORDER BY p.oid`,
+  `SELECT pg_get_functiondef(p.oid) ${FROM_ROUTINES} ORDER BY p.oid`,
   `SELECT format('CREATE %sTABLE %s (%s)', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' ELSE '' END, ${NAME}, (
        SELECT string_agg(${COLUMN}, ', ' ORDER BY attnum) FROM pg_attribute a JOIN pg_type y ON y.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
        WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)) || coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '')
      ${TABLES} ORDER BY c.oid`,
 ]
 
-const CONSTRAINTS = `SELECT format('ALTER TABLE %s ADD CONSTRAINT %I %s', ${NAME}, conname, pg_get_constraintdef(k.oid))
+const options = (list: string): string =>
+  `(SELECT string_agg(format('%I = %L', option_name, option_value), ', ') FROM pg_options_to_table(${list}))`
+
+/** A key's definition is printed without its index's options, which stand before DEFERRABLE. */
+const CONSTRAINT = `coalesce((SELECT regexp_replace(pg_get_constraintdef(k.oid), '( DEFERRABLE)?( INITIALLY DEFERRED)?$', ' WITH (' || ${options('reloptions')} || ')\\&')
+  FROM pg_class x WHERE x.oid = conindid AND contype IN ('p', 'u')), pg_get_constraintdef(k.oid))`
+/** Each partition gets its own keys and indexes, under their own names, and they are attached afterwards. */
+const CONSTRAINTS = `SELECT format('ALTER TABLE %s%s ADD CONSTRAINT %I %s', CASE WHEN relkind = 'p' AND contype IN ('p', 'u') THEN 'ONLY ' END, ${NAME}, conname, ${CONSTRAINT})
   FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid JOIN pg_namespace n ON n.oid = relnamespace
-  WHERE nspname ${OWN} AND relpersistence <> 't' AND conparentid = 0 AND conislocal AND ${ASKED}`
+  WHERE nspname ${OWN} AND relkind IN ('r', 'p') AND relpersistence <> 't' AND ${ASKED}`
+
+const IS_CARRIED_FOREIGN_KEY = `conparentid = 0 AND ($1::oid[] IS NULL OR confrelid = ANY ($1))`
+const FROM_HEIRS = `${FROM_TABLES} JOIN pg_inherits ON inhrelid = c.oid JOIN (SELECT c.oid, ${NAME} AS name ${FROM_TABLES}) p ON p.oid = inhparent
+  WHERE nspname ${OWN} AND $1::oid[] IS NULL`
 
 const AFTER = [
   `SELECT format(CASE WHEN relispartition THEN 'ALTER TABLE %s ATTACH PARTITION %s %s' ELSE 'ALTER TABLE %2$s INHERIT %1$s' END, p.name, ${NAME}, pg_get_expr(relpartbound, c.oid))
-     ${FROM_TABLES} JOIN pg_inherits ON inhrelid = c.oid JOIN (SELECT c.oid, ${NAME} AS name ${FROM_TABLES}) p ON p.oid = inhparent
-     WHERE relkind IN ('r', 'p') AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid, inhseqno`,
-  `${CONSTRAINTS} AND contype IN ('p', 'u', 'x', 'c') ORDER BY contype = 'c', k.oid`,
+     ${FROM_HEIRS} AND relkind IN ('r', 'p') ORDER BY c.oid, inhseqno`,
+  `${CONSTRAINTS} AND (contype IN ('p', 'u', 'x') OR (contype = 'c' AND (conislocal OR $1::oid[] IS NOT NULL))) ORDER BY contype = 'c', k.oid`,
   `SELECT format('ALTER DOMAIN %s ADD CONSTRAINT %I %s', ${TYPE_NAME}, conname, pg_get_constraintdef(k.oid))
      FROM pg_constraint k JOIN (SELECT t.oid, nspname, typname ${FROM_TYPES}) d ON d.oid = contypid WHERE NOT convalidated ORDER BY k.oid`,
-  // Without ONLY, an index of a partitioned table makes those of its partitions.
-  `SELECT replace(pg_get_indexdef(indexrelid), ' ON ONLY ' || ${NAME}, ' ON ' || ${NAME})
-     FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
+  `SELECT pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind IN ('r', 'p') AND relpersistence <> 't' AND ${ASKED}
-       AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype IN ('p', 'u', 'x'))
-       AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = indexrelid) ORDER BY indexrelid`,
-  `${CONSTRAINTS} AND contype = 'f' AND ($1::oid[] IS NULL OR confrelid = ANY ($1)) ORDER BY k.oid`,
+       AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype IN ('p', 'u', 'x')) ORDER BY indexrelid`,
+  `SELECT format('ALTER INDEX %s ATTACH PARTITION %s', p.name, ${NAME}) ${FROM_HEIRS} AND relkind IN ('i', 'I') ORDER BY c.oid`,
+  `${CONSTRAINTS} AND contype = 'f' AND ${IS_CARRIED_FOREIGN_KEY} ORDER BY k.oid`,
   `SELECT format('ALTER SEQUENCE %I.%I OWNED BY %s.%I', n.nspname, s.relname, (SELECT ${NAME} ${FROM_TABLES} WHERE c.oid = d.refobjid), attname)
      FROM pg_attribute, ${SEQUENCES} AND d.deptype = 'a' AND attrelid = d.refobjid AND attnum = d.refobjsubid ORDER BY s.oid`,
   `SELECT format('CREATE VIEW %s AS %s', ${NAME}, pg_get_viewdef(c.oid)) ${FROM_TABLES} WHERE relkind = 'v' AND nspname ${OWN} AND $1::oid[] IS NULL
@@ -112,17 +127,92 @@ const AFTER = [
   `SELECT format('ALTER VIEW %s ALTER %I SET DEFAULT %s', ${NAME}, attname, pg_get_expr(adbin, adrelid))
      ${FROM_TABLES} JOIN pg_attrdef ON adrelid = c.oid JOIN pg_attribute ON attrelid = c.oid AND attnum = adnum
      WHERE relkind = 'v' AND nspname ${OWN} AND $1::oid[] IS NULL AND relpersistence <> 't' ORDER BY c.oid, attnum`,
-  `SELECT format('CREATE MATERIALIZED VIEW %s AS %s', ${NAME}, pg_get_viewdef(c.oid)) ${FROM_TABLES} WHERE relkind = 'm' AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid`,
+  `SELECT format('CREATE MATERIALIZED VIEW %s AS %s', ${NAME},
+       CASE WHEN relispopulated THEN pg_get_viewdef(c.oid) ELSE rtrim(pg_get_viewdef(c.oid), ';') || ' WITH NO DATA' END)
+     ${FROM_TABLES} WHERE relkind = 'm' AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid`,
   `SELECT pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind = 'm' AND $1::oid[] IS NULL ORDER BY indexrelid`,
   `SELECT pg_get_triggerdef(g.oid) FROM pg_trigger g JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace
-     WHERE nspname ${OWN} AND NOT tgisinternal AND tgparentid = 0 AND $1::oid[] IS NULL ORDER BY g.oid`,
-  `SELECT format('COMMENT ON %s IS %L', CASE
-         WHEN objsubid > 0 THEN format('COLUMN %s.%I', ${NAME}, (SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = objsubid))
-         ELSE format('%s %s', CASE relkind WHEN 'v' THEN 'VIEW' WHEN 'm' THEN 'MATERIALIZED VIEW' WHEN 'S' THEN 'SEQUENCE' WHEN 'i' THEN 'INDEX' WHEN 'I' THEN 'INDEX' WHEN 'c' THEN 'TYPE' ELSE 'TABLE' END, ${NAME}) END,
-       description)
-     FROM pg_description JOIN pg_class c ON c.oid = objoid JOIN pg_namespace n ON n.oid = relnamespace
-     WHERE classoid = 'pg_class'::regclass AND nspname ${OWN} AND ${ASKED} ORDER BY c.oid, objsubid`,
+     WHERE nspname ${OWN} AND relkind <> 'f' AND relpersistence <> 't' AND NOT tgisinternal AND tgparentid = 0 AND $1::oid[] IS NULL ORDER BY g.oid`,
+]
+
+const STORED = `nspname ${OWN} AND relkind IN ('r', 'p', 'm') AND relpersistence <> 't' AND ${ASKED}`
+const ALTER = `format('ALTER %s %s', CASE relkind WHEN 'm' THEN 'MATERIALIZED VIEW' ELSE 'TABLE ONLY' END, ${NAME})`
+const COLUMNS = `${FROM_TABLES} JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped`
+const INDEXES = `${FROM_TABLES} JOIN pg_index ON indrelid = c.oid JOIN (SELECT oid, relname AS index FROM pg_class) x ON x.oid = indexrelid`
+const STATISTICS = `${FROM_TABLES} JOIN pg_statistic_ext x ON stxrelid = c.oid`
+const STATISTICS_NAME = `format('%s.%I', stxnamespace::regnamespace, stxname)`
+
+/** What is set on things that are there. Much of it has no effect here, but a dump shows it, and takes it on to PostgreSQL. */
+const ATTRIBUTES = [
+  `SELECT format('%s OF %s', ${ALTER}, format_type(reloftype, NULL)) ${TABLES} AND reloftype <> 0 AND $1::oid[] IS NULL ORDER BY c.oid`,
+  `SELECT format('%s SET (%s)', ${ALTER}, ${options('reloptions')}) ${FROM_TABLES} WHERE ${STORED} AND reloptions IS NOT NULL ORDER BY c.oid`,
+  `SELECT format('ALTER TABLE ONLY %s REPLICA IDENTITY %s', ${NAME}, coalesce(
+       (SELECT format('USING INDEX %I', x.relname) FROM pg_index JOIN pg_class x ON x.oid = indexrelid WHERE indrelid = c.oid AND indisreplident),
+       CASE relreplident WHEN 'f' THEN 'FULL' ELSE 'NOTHING' END))
+     ${FROM_TABLES} WHERE ${STORED} AND relreplident <> 'd' ORDER BY c.oid`,
+  `SELECT format('%s CLUSTER ON %I', ${ALTER}, index) ${INDEXES} WHERE ${STORED} AND indisclustered ORDER BY c.oid`,
+  `SELECT format('%s ALTER %I SET STATISTICS %s', ${ALTER}, attname, attstattarget) ${COLUMNS} WHERE ${STORED} AND attstattarget >= 0 ORDER BY c.oid, attnum`,
+  `SELECT format('%s ALTER %I SET (%s)', ${ALTER}, attname, ${options('attoptions')}) ${COLUMNS} WHERE ${STORED} AND attoptions IS NOT NULL ORDER BY c.oid, attnum`,
+  `SELECT format('%s ALTER %I SET STORAGE %s', ${ALTER}, attname, CASE attstorage WHEN 'p' THEN 'PLAIN' WHEN 'm' THEN 'MAIN' WHEN 'e' THEN 'EXTERNAL' ELSE 'EXTENDED' END)
+     ${COLUMNS} JOIN pg_type y ON y.oid = atttypid WHERE ${STORED} AND attstorage <> typstorage ORDER BY c.oid, attnum`,
+  `SELECT format('ALTER INDEX %I.%I ALTER %s SET STATISTICS %s', nspname, index, attnum, attstattarget)
+     ${INDEXES} JOIN pg_attribute ON attrelid = indexrelid WHERE ${STORED} AND attstattarget >= 0 AND indkey[attnum - 1] = 0 ORDER BY indexrelid, attnum`,
+  // An identity's sequence begins as logged as its table.
+  `SELECT format('ALTER SEQUENCE %I.%I SET %s', nspname, s.relname, CASE s.relpersistence WHEN 'u' THEN 'UNLOGGED' ELSE 'LOGGED' END) FROM ${SEQUENCES}
+     AND s.relpersistence <> coalesce((SELECT c.relpersistence FROM pg_class c WHERE c.oid = d.refobjid AND d.deptype = 'i'), 'p') ORDER BY s.oid`,
+  `SELECT pg_get_statisticsobjdef(x.oid) ${STATISTICS} WHERE ${STORED} AND $1::oid[] IS NULL ORDER BY x.oid`,
+  `SELECT format('ALTER STATISTICS %s SET STATISTICS %s', ${STATISTICS_NAME}, stxstattarget) ${STATISTICS}
+     WHERE ${STORED} AND $1::oid[] IS NULL AND stxstattarget >= 0 ORDER BY x.oid`,
+]
+
+/** `objects` gives the oids of rows of the catalog, and what COMMENT calls them. */
+const comments = (catalog: string, objects: string): string =>
+  `SELECT format('COMMENT ON %s IS %L', name, description) FROM (${objects}) o (oid, name) JOIN pg_description ON objoid = o.oid
+     WHERE classoid = '${catalog}'::regclass AND objsubid = 0 ORDER BY o.oid`
+const COMMENTED = `nspname ${OWN} AND relkind <> 'f' AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')} AND ${ASKED}`
+
+/** Not those that a new database has anyway, which only their owner could write again. */
+const COMMENTS = [
+  comments(
+    'pg_class',
+    `SELECT c.oid, CASE relkind WHEN 'v' THEN 'VIEW ' WHEN 'm' THEN 'MATERIALIZED VIEW ' WHEN 'S' THEN 'SEQUENCE ' WHEN 'i' THEN 'INDEX ' WHEN 'I' THEN 'INDEX '
+       WHEN 'c' THEN 'TYPE ' ELSE 'TABLE ' END || ${NAME} ${FROM_TABLES} WHERE ${COMMENTED}`,
+  ),
+  `SELECT format('COMMENT ON COLUMN %s.%I IS %L', ${NAME}, attname, description) ${COLUMNS} JOIN pg_description ON objoid = c.oid AND objsubid = attnum
+     WHERE classoid = 'pg_class'::regclass AND ${COMMENTED} ORDER BY c.oid, attnum`,
+  comments(
+    'pg_constraint',
+    `SELECT k.oid, format('CONSTRAINT %I ON %s', conname, ${NAME}) ${FROM_TABLES} JOIN pg_constraint k ON conrelid = c.oid
+       WHERE ${COMMENTED} AND (contype IN ('p', 'u', 'x', 'c') OR (contype = 'f' AND ${IS_CARRIED_FOREIGN_KEY}))
+     UNION ALL SELECT k.oid, format('CONSTRAINT %I ON DOMAIN %s', conname, ${TYPE_NAME})
+       FROM pg_constraint k JOIN (SELECT t.oid, nspname, typname ${FROM_TYPES}) d ON d.oid = contypid`,
+  ),
+  comments(
+    'pg_type',
+    `SELECT t.oid, 'TYPE ' || ${TYPE_NAME} ${FROM_TYPES} AND (typtype IN ('e', 'd') OR (SELECT relkind = 'c' FROM pg_class c WHERE c.oid = typrelid))`,
+  ),
+  comments(
+    'pg_proc',
+    `SELECT p.oid, format('ROUTINE %I.%I(%s)', nspname, proname, pg_get_function_identity_arguments(p.oid)) ${FROM_ROUTINES}`,
+  ),
+  comments(
+    'pg_trigger',
+    `SELECT g.oid, format('TRIGGER %I ON %s', tgname, ${NAME}) ${FROM_TABLES} JOIN pg_trigger g ON tgrelid = c.oid WHERE ${COMMENTED} AND NOT tgisinternal AND $1::oid[] IS NULL`,
+  ),
+  comments(
+    'pg_statistic_ext',
+    `SELECT x.oid, 'STATISTICS ' || ${STATISTICS_NAME} ${STATISTICS} WHERE ${STORED} AND $1::oid[] IS NULL`,
+  ),
+  comments(
+    'pg_namespace',
+    `SELECT oid, format('SCHEMA %I', nspname) FROM pg_namespace WHERE nspname ${OWN} AND $1::oid[] IS NULL AND obj_description(oid, 'pg_namespace') <> 'standard public schema'`,
+  ),
+  comments(
+    'pg_extension',
+    `SELECT x.oid, format('EXTENSION %I', extname) FROM pg_extension x JOIN pg_available_extensions a ON a.name = extname
+       WHERE $1::oid[] IS NULL AND obj_description(x.oid, 'pg_extension') <> a.comment`,
+  ),
 ]
 
 /** The values that sequences have come to: functions, not the catalog, know them. */
@@ -139,7 +229,7 @@ const UNUSED_POSITIONS = `SELECT format($$SELECT format('SELECT setval(%%L, %%s,
 export const TRIGGER_STATES = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
     CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE' END, tgname)
   FROM pg_trigger g JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace
-  WHERE nspname ${OWN} AND NOT tgisinternal AND relpersistence <> 't' AND $1::oid[] IS NULL
+  WHERE nspname ${OWN} AND relkind <> 'f' AND NOT tgisinternal AND relpersistence <> 't' AND $1::oid[] IS NULL
     AND tgenabled <> coalesce((SELECT above.tgenabled FROM pg_trigger above WHERE above.oid = g.tgparentid), 'O') ORDER BY tgparentid <> 0, g.oid`
 
 const ROWS = `SELECT c.oid, nspname AS schema, relname AS name, ARRAY(
@@ -172,7 +262,12 @@ export async function schemaOf(
     return found
   }
   const before = await statements(BEFORE)
-  const after = await statements(isFinal ? [...AFTER, POSITIONS, TRIGGER_STATES] : AFTER)
+  const after = await statements([
+    ...AFTER,
+    ...ATTRIBUTES,
+    ...COMMENTS,
+    ...(isFinal ? [POSITIONS, TRIGGER_STATES] : []),
+  ])
   for (const text of isFinal ? await statements([UNUSED_POSITIONS]) : [])
     after.push(...(await client.query<string[]>({ text, rowMode: 'array' })).rows.flat())
   return { tables: tables.map(({ oid: _, ...table }) => table), before, after }

@@ -323,9 +323,13 @@ export class CatalogView implements Catalog {
     return [...this.local.all('extension'), ...builtin.extensions()]
   }
 
-  comment(classOid: Oid, object: Oid, subobject: number): string | undefined {
+  /** With an empty text where a built-in comment was taken away. */
+  ownComment(classOid: Oid, object: Oid, subobject: number): CommentRow | undefined {
     const name = commentName(classOid, object, subobject)
-    const own = this.local.named('comment', name)[0] ?? this.shared.named('comment', name)[0]
+    return this.local.named('comment', name)[0] ?? this.shared.named('comment', name)[0]
+  }
+  comment(classOid: Oid, object: Oid, subobject: number): string | undefined {
+    const own = this.ownComment(classOid, object, subobject)
     if (own === undefined && object >= FIRST_USER_OID) return undefined
     const text = own === undefined ? builtin.description(classOid, object, subobject) : own.text
     return text === '' ? undefined : text

@@ -310,7 +310,7 @@ function* settingRows(view: CatalogView): Iterable<RowRecord> {
 
 function* descriptionRows(view: CatalogView): Iterable<RowRecord> {
   for (const row of view.comments()) {
-    if (!isSharedClass(row.classOid))
+    if (!isSharedClass(row.classOid) && row.text !== '')
       yield { objoid: row.object, classoid: row.classOid, objsubid: row.subobject, description: row.text }
   }
 }

@@ -200,6 +200,7 @@ function* ownBuiltinRows(view: CatalogView, name: string, lookup: VirtualLookup 
   const rows = seenRows(view, name, lookup)
   const replaced = REPLACED[name]
   if (name === 'pg_attribute') return yield* builtinAttributes(view, rows)
+  if (name === 'pg_description' && view.ownCount('comment') > 0) return yield* uncommented(view, rows)
   const kind = SUPERSEDED[name]
   if (kind !== undefined) return yield* [...rows].filter((row) => view.own(kind, oid(row[0] as number)) === undefined)
   if (replaced === undefined || view.ownCount(replaced.kind) === 0) return yield* rows
@@ -215,6 +216,11 @@ function* ownBuiltinRows(view: CatalogView, name: string, lookup: VirtualLookup 
     if (replaced.acl !== undefined) copy[columns.indexOf(replaced.acl)] = aclValue(view, own.acl)
     yield copy
   }
+}
+
+/** A user's comment on something built in, such as the schema public, takes the place of the one that it had. */
+function* uncommented(view: CatalogView, rows: Iterable<Row>): Iterable<Row> {
+  for (const row of rows) if (view.ownComment(row[1] as Oid, row[0] as Oid, row[2] as number) === undefined) yield row
 }
 
 /** Privileges on the columns of a system table. */

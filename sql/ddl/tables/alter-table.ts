@@ -198,6 +198,7 @@ const ALLOWED: Partial<Record<RelationRow['kind'], readonly Subtype[]>> = {
     'AT_ResetOptions',
     'AT_SetStorage',
     'AT_SetCompression',
+    'AT_ReplicaIdentity',
     'AT_ClusterOn',
     'AT_DropCluster',
     'AT_ChangeOwner',
