@@ -14,7 +14,8 @@ import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { switchOver } from '../../cluster-cli/replication/replication.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { FAKE_TIME } from '../check/nodes.ts'
-import { type StartOptions, startAlopex } from '../support/server.ts'
+import { ask } from '../support/cluster.ts'
+import { type StartOptions, startAlopex, startCluster } from '../support/server.ts'
 
 const PATIENT = { timeout: 120_000 }
 const folder = mkdtempSync(join(tmpdir(), 'alopex-trouble-'))
@@ -56,6 +57,23 @@ test('a copy goes from a replica to its primary, also after a switchover', PATIE
   await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
   await switchOver(first.connection, undefined)
   await expect(ended).rejects.toThrow('enough')
+})
+
+test("a copy through a node of a distributed cluster goes on after the coordinator's death", PATIENT, async () => {
+  const nodes = await startCluster(3)
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))))
+  const [coordinator, other] = [nodes[0]!, nodes[2]!]
+  await expect.poll(() => ask(other, 'select count(*)::int from alopex_nodes where votes'), PATIENT).toEqual([[3]])
+  const said: string[] = []
+  const connection = { host: other.host, port: other.port, user: 'postgres', database: 'postgres' }
+  const ended = followServer(new Archive(join(folder, 'orphaned')), connection, (line) => {
+    said.push(line)
+    if (said.filter((each) => each.startsWith('every commit')).length === 2) throw new Error('enough')
+  }).catch((error: Error) => error.message)
+  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await coordinator.kill()
+  expect(await ended).toBe('enough')
+  expect(said).toContainEqual(expect.stringMatching(/^waiting for the server/))
 })
 
 test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', PATIENT, async () => {

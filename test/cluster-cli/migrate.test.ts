@@ -141,6 +141,14 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     },
   )
 
+  test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
+    const off = 'alter database nulls set array_nulls = off'
+    await make('nulls', `create table t (a text[]); insert into t values ('{NULL,"NULL"}'); ${off}`)
+    await run(target, 'postgres', `create database nulls; ${off}`)
+    expect((await migrate('nulls').ended).code).toBe(0)
+    expect(await run(target, 'nulls', 'select a[1] is null, a[2] from t')).toBe('t|NULL\n')
+  })
+
   test("an ordinary role's schema of the migration's name is not trusted", { timeout: LIMIT_MS }, async () => {
     const theirs = `create role guest; create schema alopex_migration authorization guest; set role guest;
       create function alopex_migration.refuse() returns trigger language plpgsql as 'begin return null; /* has moved to */ end'`
