@@ -31,7 +31,9 @@ import type { Kv } from '../storage/kv/kv.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
 import type { ThreadLine } from './cluster/far/messages.ts'
+import type { Contact } from './cluster/members/contact.ts'
 import { readIdentity } from './cluster/members/identity.ts'
+import { warnOfStrangePrimary } from './cluster/members/named-primary.ts'
 import type { Node } from './cluster/node.ts'
 import { foundAround, isClusterFolder, openClusterNode } from './cluster/open-node.ts'
 import type { NodeOptions } from './cluster/options.ts'
@@ -68,12 +70,16 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
   // A folder remembers its cluster, whatever it is started with.
   const identity = readIdentity(resolve(config.data))
   steering.name = identity?.name
+  let members: readonly Contact[] = identity?.apart?.members ?? []
   if (identity?.apart !== undefined) await (await steering.helm()).resume(identity)
   else if (config.mode !== undefined || isClusterFolder(resolve(config.data))) {
     const node = await openMember(config, log, configuration, steering)
     steering.shape = shapeOf(node)
+    members = node.contacts
     if (node.agreement.apart !== undefined) (await steering.helm()).part(node.agreement.apart)
   } else steering.shape = await steering.options.openAlone()
+  if (identity !== undefined && config.primary !== undefined)
+    void warnOfStrangePrimary(steering.options.nodeOptions(), identity, members)
   steering.onTls = () => configuration.reload()
   const { consistency, consistencyNodes } = config
   if (consistency !== undefined)

@@ -86,10 +86,16 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
       sayStarted(cluster, started)
     })
   local('stop')
-    .description('Stops the nodes that init or start have started.')
+    .description('Stops the nodes that init or start have started, and names those that go on running.')
     .action(async ({ data }: { readonly data: string }) => {
-      const stopped = await new LocalCluster(data).stop()
+      const cluster = new LocalCluster(data)
+      const others = await cluster.others()
+      const stopped = await cluster.stop()
       say(stopped.length === 0 ? 'no node was running' : `stopped ${stopped.map(({ name }) => name).join(', ')}`)
+      for (const { name, address } of others)
+        say(
+          `${name} at ${address} has joined later, and goes on running: end it where it was started, by Ctrl+C or SIGTERM`,
+        )
     })
   program
     .command('join')

@@ -32,6 +32,7 @@ const HOST = '127.0.0.1'
 const LOOK_MS = 50
 /** Nodes that run have elected their leaders by then; one that stops has closed its store. */
 const PATIENCE_MS = 120_000
+const ASKING_MS = 5000
 export const NODES_MAX = 9
 
 export interface LocalNode {
@@ -160,13 +161,9 @@ export class LocalCluster {
 
   /** Every member answers, has caught up, and votes if it is to. Gives the nodes that are no members. */
   async #untilServing(): Promise<readonly LocalNode[]> {
-    const at = (node: LocalNode): pg.ClientConfig => ({
-      ...this.addressOf(node),
-      user: process.env.PGUSER ?? 'postgres',
-    })
     let removed: readonly LocalNode[] = []
     const whatLacks = async (): Promise<string | undefined> => {
-      const { nodes } = await replicationStatus(await firstAnswering(this.nodes.map(at)))
+      const { nodes } = await replicationStatus(await firstAnswering(this.nodes.map(reach)))
       // Only a leader's list is sure to be the newest.
       if (!nodes.some(({ state }) => state === 'leading')) return 'no node leads'
       removed = this.nodes.filter((own) => !nodes.some(({ name }) => name === own.name))
@@ -178,7 +175,7 @@ export class LocalCluster {
       const voters = Math.min(VOTERS_MAX, nodes.length - 1 + (nodes.length % 2))
       if (nodes.filter(({ votes }) => votes).length < voters) return 'not all vote yet'
       for (const node of this.nodes)
-        if (!removed.includes(node)) await connected(at(node), (client) => client.query('select'))
+        if (!removed.includes(node)) await connected(reach(node), (client) => client.query('select'))
       return undefined
     }
     const passing = (error: Error & { readonly code?: string }): string => {
@@ -191,6 +188,20 @@ export class LocalCluster {
       if (performance.now() > end)
         throw new Error(`the nodes do not all serve: ${lack}. Their logs are in ${this.folder}`)
     }
+  }
+
+  /** The members that run and were started in another way. None where the cluster does not say: that must not keep it from being stopped. */
+  async others(): Promise<readonly { readonly name: string; readonly address: string }[]> {
+    const running = this.nodes.filter((node) => this.pidOf(node) !== undefined)
+    if (running.length === 0) return []
+    const asking = firstAnswering(running.map(reach))
+      .then(replicationStatus)
+      .then(
+        ({ nodes }) => nodes,
+        () => [],
+      )
+    const nodes = await Promise.race([asking, sleep(ASKING_MS, [], { ref: false })])
+    return nodes.filter(({ name, state }) => state !== 'unreachable' && !this.nodes.some((own) => own.name === name))
   }
 
   /** Stops the nodes that `start` has started, and gives them. */
@@ -227,6 +238,8 @@ export class LocalCluster {
     return join(this.folder, `${name}.pid`)
   }
 }
+
+const reach = ({ port }: LocalNode): pg.ClientConfig => ({ host: HOST, port, user: process.env.PGUSER ?? 'postgres' })
 
 function writeNodes(folder: string, nodes: readonly LocalNode[]): void {
   const file = join(folder, 'cluster.json')

@@ -599,6 +599,9 @@ export class Node implements Cluster {
 
   // ── What the helm asks (shapes/helm.ts) ────────────────────────────────────────────────────────────────────────
 
+  get contacts(): readonly Contact[] {
+    return [...this.#roster.contacts().values()]
+  }
   get identity(): Identity {
     return this.#state.identity
   }

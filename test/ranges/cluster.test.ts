@@ -189,4 +189,7 @@ test('a fourth node joins, the leader is decommissioned, and a check beside that
   writeFileSync(list, listed)
   expect((await cluster('start')).text).toMatch(new RegExp(`^${leader} is a member no longer, and does not run`))
   expect(readFileSync(list, 'utf8')).not.toContain(leader)
+  expect((await cluster('stop')).text).toMatch(
+    /^stopped .*\nnode4 at 127.0.0.1:\d+ has joined later, and goes on running/,
+  )
 })
