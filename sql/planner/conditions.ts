@@ -45,6 +45,14 @@ export const isVolatile = (level: Level, e: Expression): boolean =>
     return node.kind === 'subquery' || node.kind === 'subplan'
   })
 
+/** Whether it has a subquery that reads this level's rows. */
+export const runsForEachRow = (e: Expression): boolean =>
+  some(e, (node) => {
+    const reads = new Set<number>()
+    if (node.kind === 'subquery') relationsInQuery(node.query, reads)
+    return reads.size > 0
+  })
+
 /** The parts of a condition that must all hold. */
 export const conjuncts = (e: Expression | undefined): Expression[] =>
   e === undefined ? [] : e.kind === 'and' ? e.args.flatMap(conjuncts) : [e]

@@ -8,6 +8,8 @@ export const RULES = [
   'inline-ctes', // WITH q AS (…), read once → a subquery in FROM (pull-up.ts)
   'pull-up-subqueries', // FROM (SELECT … FROM a WHERE p) s → FROM a … WHERE p (pull-up.ts)
   'sublinks-to-joins', // EXISTS, IN → semijoin; NOT EXISTS → antijoin (pull-up.ts)
+  'sublinks-in-joins', // … also in the ON of inner joins, and so in the WHERE of a view or subquery in FROM (pull-up.ts)
+  'nested-sublinks', // … also inside each other (pull-up.ts)
   'hash-exists', // an EXISTS that stays, and that no index answers → a hashed IN (pull-up.ts)
   'group-subqueries', // (SELECT count(*) FROM b WHERE b.a = a.id) for most rows of a → a left join with b's groups (group-subqueries.ts)
   'drop-unused-columns', // what nobody reads of a subquery is not computed (pushdown.ts)

@@ -210,3 +210,22 @@ select s.id, (select sum(b.id) from mid m, lateral (select id from big where u =
 select c.id, o.* from customers c, lateral (select id, total, coupon from orders where customer_id = c.id order by ordered_at desc limit 1) o
 begin; update big set k = k + 1 where id % 3 = 0; delete from big where id % 7 = 0; select sum(b.id) from mid m cross join lateral (select id from big where k = m.k order by u, id limit 2) b; rollback
 begin; insert into big (id, k, u) select 10000 + m.id, m.k, b.u - 1 from mid m cross join lateral (select u from big where k = m.k order by u limit 1) b; select sum(u) from big; rollback
+
+-- EXISTS and IN inside each other, and in the conditions of joins: NULLs, outer joins around them, and what reads further out.
+select id from mid where k in (select k from big where u in (select u from small where v > 1))
+select id from mid where k in (select k from big b where id in (select u from small) and v >= (select avg(v) from big where k = b.k))
+select id from mid m where not exists (select from big b where b.u = m.u and not exists (select from small s where s.v = b.v and s.id < 9))
+select id from mid m where not exists (select from big b where b.u = m.u and b.v not in (select v from small where id < 4))
+select id from mid m where exists (select from big b where b.k = m.k and exists (select from small s where s.v = b.v and s.id > m.v * 3))
+select id from mid m where exists (select from big b where b.u = m.u and exists (select from small s where s.v = b.v and b.t = 'a' and b.k in (select k from small)))
+select id from small where u in (select m.u from mid m left join big b on b.id = m.k * 20 where not exists (select from small s where s.v = b.v))
+select id from mid where u in (select u from big where k in (select k from mid where v in (select v from small where id in (select v from small))))
+select s.id, (select count(*) from mid where k in (select k from big where u in (select u from small where v = s.v))) from small s
+select * from (select id from big b where not exists (select from mid where k = b.k) and u > (select avg(u) from mid)) s
+select s.id, x.id from small s left join (select id, k from mid m where exists (select from big where u = m.u and v = 1)) x on x.k = s.k
+select s.id, x.id from (select id, k from mid where u in (select u from big where v = 1)) x full join small s on x.k = s.k
+select s.id, m.id from small s join mid m on m.v = s.v and not exists (select from big where k = m.k and u = s.u) and m.u in (select u from big where id < 99)
+select s.id, m.id, o.id from small s join mid m on m.k = s.k and exists (select from big where id = m.u) cross join (select id from small where v in (select k from mid)) o
+with few as (select k from small) select count(*), min(id) from (select * from big where k in (select k from few) and v in (select k from few)) s
+select id from (select * from big b where exists (select from mid where u = b.u and k in (select k from small))) s order by id desc limit 5
+select g from (select k from small s where exists (select from mid where id = s.k)) x, generate_series(1, 10 / x.k) g

@@ -14,6 +14,7 @@ import {
   rejectsNulls,
   relationsIn,
   relationsInQuery,
+  runsForEachRow,
 } from '../conditions.ts'
 import { COST } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
@@ -46,6 +47,15 @@ export function planFrom(
   const pooled = [...conditions]
   for (const item of items) flatten(c, item, members, pooled)
   const inners = semis.map((semi) => semiInner(c, semi))
+  return joinWithSemis(c, members, pooled, inners)
+}
+
+function joinWithSemis(
+  c: JoinContext,
+  members: readonly Member[],
+  pooled: readonly Expression[],
+  inners: readonly SemiInner[],
+): Path[] {
   const after = joinPool(c, members, pooled, inners)
   const early = semisFirst(c, members, inners)
   return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
@@ -341,10 +351,22 @@ const isVolatileCall = (c: JoinContext, e: Expression): boolean =>
 function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
   const inside = new Set<number>()
   for (const item of semi.inner) relationsOf(item, inside)
-  const own = semi.on.filter((e) => within(e, inside) && relationsIn(e).size > 0)
+  const isOwn = (e: Expression): boolean => within(e, inside) && relationsIn(e).size > 0
+  const own = semi.on.filter(isOwn)
   const members: Member[] = []
-  const pooled = [...own]
-  for (const item of semi.inner) flatten(c, item, members, pooled)
+  const ofJoins: Expression[] = []
+  for (const item of semi.inner) flatten(c, item, members, ofJoins)
+  const pooled = [...own, ...ofJoins]
+  /** Where all its rows are read. For the few that an outer row looks up, its subqueries stay conditions. */
+  const whole = ({ nested }: SemiJoin): Path[] => {
+    if (nested === undefined) return joinPool(c, members, pooled, [])
+    const rest = nested.on.filter(isOwn)
+    // What runs a subquery for each row comes after the joins that leave rows out.
+    const last = rest.filter(runsForEachRow)
+    const first = [...rest.filter((e) => !last.includes(e)), ...ofJoins]
+    const inners = nested.semis.map((each) => semiInner(c, each))
+    return joinWithSemis(c, members, first, inners).map((path) => filtered(c, path, last))
+  }
   let alone: Path[] | undefined
   const member: Member = {
     relations: inside,
@@ -352,7 +374,7 @@ function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
     base: semi.inner.length === 1 && semi.inner[0]!.kind === 'relation',
     paths: (conditions, reachable, slots) =>
       conditions.length === 0 && reachable.size === 0
-        ? (alone ??= joinPool(c, members, pooled, []))
+        ? (alone ??= whole(semi))
         : joinPool(c, members, [...pooled, ...conditions], [], reachable, slots),
   }
   return { join: semi.join, member, between: semi.on.filter((e) => !own.includes(e)), nullAware: semi.nullAware }

@@ -33,7 +33,19 @@ export interface SemiJoin {
   readonly inner: FromItem[]
   /** All conditions between and inside. */
   readonly on: readonly Expression[]
+  /** `on` once more, with those of its EXISTS and IN as joins that ask about its own rows alone. */
+  readonly nested?: { readonly semis: readonly SemiJoin[]; readonly on: readonly Expression[] }
   readonly nullAware: boolean
+}
+
+/** All of them that may read columns, `without` the conditions that an index has answered. */
+export function partsOf(semis: readonly SemiJoin[], without: readonly Expression[]): unknown[] {
+  const asked = (on: readonly Expression[]) => on.filter((e) => !without.includes(e))
+  return semis.map(({ on, inner, nested }) => [
+    asked(on),
+    inner,
+    nested && [asked(nested.on), partsOf(nested.semis, without)],
+  ])
 }
 
 /** The same with its inside as a member. */

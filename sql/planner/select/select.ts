@@ -17,6 +17,7 @@ import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
 import { splitByPartition } from '../join/partition-wise.ts'
+import { partsOf } from '../join/semijoin.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level, OutputKey, QueryPlanner } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
@@ -97,7 +98,7 @@ export function planRows(
   const extra = extraOf(query)
   const usedBut = (but: Expression | undefined, without: readonly Expression[]) => {
     const asked = conditions.flatMap(splitAnd).filter((e) => !without.includes(e))
-    return columnsUsed({ ...query, where: undefined }, [extra, asked, semis.map((semi) => [semi.on, semi.inner])], but)
+    return columnsUsed({ ...query, where: undefined }, [extra, asked, partsOf(semis, without)], but)
   }
   const used = usedBut(undefined, [])
   const order = wantedOrder(level, query)

@@ -4,7 +4,8 @@
  *   inlineCtes          WITH q AS (select) used once → a subquery in FROM
  *   pullUpSubqueries    FROM (select … from a where p) s → FROM a … where p, with s.x replaced by its expression
  *   hashExists          an EXISTS that stays, depending on the outer row by equalities alone → a hashed IN
- *   pullUpSublinks      WHERE EXISTS/IN (select …) → semijoin; NOT EXISTS → antijoin (kept beside the query)
+ *   pullUpSublinks      WHERE EXISTS/IN (select …) → semijoin; NOT EXISTS → antijoin (kept beside the query); also from the
+ *                       conditions of inner joins, and from inside each other
  */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
@@ -12,7 +13,15 @@ import type { Expression } from '../../plan/expression.ts'
 import { type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
 import { mapChildren, raiseExpression, replaceVars, rewrite, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { collectRelations, conjuncts, isByValue, isVolatile, relationsIn } from '../conditions.ts'
+import {
+  collectRelations,
+  conjunction,
+  conjuncts,
+  isByValue,
+  isVolatile,
+  relationsIn,
+  runsForEachRow,
+} from '../conditions.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 
@@ -365,33 +374,76 @@ export function pullUpSublinks(
   level: Level,
   query: Query,
 ): { readonly query: Query; readonly conditions: Expression[]; readonly semis: SemiJoin[] } {
+  const { applies } = level.shared
   let current = query
-  const conditions: Expression[] = []
-  const semis: SemiJoin[] = []
-  const waiting = [...conjuncts(query.where)].reverse()
-  while (waiting.length > 0) {
-    const e = waiting.pop()!
-    const anti = e.kind === 'not' && e.arg.kind === 'subquery'
-    const link = e.kind === 'subquery' ? e : anti ? e.arg : undefined
-    const semi =
-      link?.kind === 'subquery' && level.shared.applies('sublinks-to-joins')
-        ? toJoin(level, current, link, anti)
-        : undefined
-    if (semi === undefined) {
-      conditions.push(e)
-      continue
+  /** Gives the conditions that stay what they are. `mayJoin` says which need not. */
+  const sort = (given: readonly Expression[], semis: SemiJoin[], mayJoin = (_: Expression) => true): Expression[] => {
+    const conditions: Expression[] = []
+    const waiting = [...given].reverse()
+    while (waiting.length > 0) {
+      const e = waiting.pop()!
+      const anti = e.kind === 'not' && e.arg.kind === 'subquery'
+      const link = e.kind === 'subquery' ? e : anti ? e.arg : undefined
+      const isLink = link?.kind === 'subquery' && applies('sublinks-to-joins') && mayJoin(e)
+      const semi = isLink ? toJoin(level, current, link, anti) : undefined
+      if (semi === undefined) {
+        conditions.push(e)
+        continue
+      }
+      // What of EXISTS (… WHERE p(outer) AND q) asks of the outer row alone is asked there: it may be an EXISTS itself.
+      const base = current.relations.length
+      const readsOnly = (each: Expression, isOfSide: (relation: number) => boolean): boolean => {
+        const reads = callsVolatile(level, each) ? [] : [...relationsIn(each)]
+        return reads.length > 0 && reads.every(isOfSide)
+      }
+      const isOuter = (each: Expression): boolean => !anti && readsOnly(each, (relation) => relation < base)
+      const isInner = (each: Expression): boolean =>
+        applies('nested-sublinks') && readsOnly(each, (relation) => relation >= base)
+      current = semi.query
+      waiting.push(...semi.join.on.filter(isOuter).reverse())
+      const inside: SemiJoin[] = []
+      const on = semi.join.on.filter((each) => !isOuter(each))
+      const rest = sort(on, inside, isInner)
+      semis.push({ ...semi.join, on, ...(inside.length > 0 && { nested: { semis: inside, on: rest } }) })
     }
-    // What of EXISTS (… WHERE p(outer) AND q) asks of the outer row alone is asked there: it may be an EXISTS itself.
-    const base = current.relations.length
-    const isOuter = (each: Expression): boolean => {
-      const reads = anti || callsVolatile(level, each) ? [] : [...relationsIn(each)]
-      return reads.length > 0 && reads.every((relation) => relation < base)
-    }
-    current = semi.query
-    waiting.push(...semi.join.on.filter(isOuter).reverse())
-    semis.push({ ...semi.join, on: semi.join.on.filter((each) => !isOuter(each)) })
+    return conditions
   }
-  return { query: current, conditions, semis }
+  const semis: SemiJoin[] = []
+  const fromJoins = (item: FromItem): FromItem => {
+    if (item.kind === 'relation' || item.type !== 'inner' || item.security === true) return item
+    const joined = { ...item, left: fromJoins(item.left), right: fromJoins(item.right) }
+    if (item.on === undefined || !some(item.on, (node) => node.kind === 'subquery')) return joined
+    const given = conjuncts(level.shared.fold(item.on))
+    if (callsVolatile(level, given)) return joined
+    const [before, found] = [current, [] as SemiJoin[]]
+    const on = sort(given, found)
+    // A subquery that stays would run for the rows that these have left out so far.
+    if (found.length === 0 || on.some(runsForEachRow)) {
+      current = before
+      return joined
+    }
+    semis.push(...found)
+    return { ...joined, on: conjunction(on) }
+  }
+  const from = mayFilterLater(level, query) && applies('sublinks-in-joins') ? query.from.map(fromJoins) : query.from
+  const conditions = sort(conjuncts(query.where), semis)
+  return { query: { ...current, from }, conditions, semis }
+}
+
+/** Whether nothing needs the rows that a join's condition leaves out to be gone by then: no lock, lateral relation or volatile condition. */
+function mayFilterLater(level: Level, query: Query): boolean {
+  const hasSublink = (item: FromItem): boolean =>
+    item.kind === 'join' &&
+    ((item.on !== undefined && some(item.on, (node) => node.kind === 'subquery')) ||
+      hasSublink(item.left) ||
+      hasSublink(item.right))
+  return (
+    query.from.some(hasSublink) &&
+    query.command === 'select' &&
+    query.rowLocks.length === 0 &&
+    !lateralInside(query.relations, query.relations.length) &&
+    !callsVolatile(level, query.where)
+  )
 }
 
 /** A volatile function anywhere in it, in subqueries too. */
