@@ -43,7 +43,7 @@ import {
   refuseKeyColumn,
   withoutParent,
 } from './alter-family.ts'
-import { attachPartition, detachPartition, disinherit, inherit, isConcurrentDetach } from './attach.ts'
+import { attachesTable, attachPartition, detachPartition, disinherit, inherit, isConcurrentDetach } from './attach.ts'
 import { bindDefault, makeOwnedSequence, nextvalOf } from './columns.ts'
 import { constraintNamed } from './constraint-rows.ts'
 import { detachConcurrently, finalizeDetach } from './detach-concurrently.ts'
@@ -183,7 +183,7 @@ function lockOf(node: AlterTableStmt): TableLockMode {
 }
 
 function lockFor(command: AlterTableCmd): TableLockMode | undefined {
-  if (isConcurrentDetach(command)) return 'share-update-exclusive'
+  if (isConcurrentDetach(command) || attachesTable(command)) return 'share-update-exclusive'
   const { subtype, def } = command
   const isForeignKey = def !== undefined && 'Constraint' in def && def.Constraint.contype === 'CONSTR_FOREIGN'
   return subtype === 'AT_AddConstraint' && isForeignKey ? 'share-row-exclusive' : LOCKS[subtype!]

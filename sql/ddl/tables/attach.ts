@@ -28,6 +28,13 @@ const commandOf = ({ def }: AlterTableCmd): Command =>
 
 // ── Partitions ─────────────────────────────────────────────────────────────────────────────────────────────────
 
+/**
+ * Others go on using the partitioned table meanwhile: a plan from before does not know the newcomer, and needs to only where its rows
+ * would lie in the default partition. That one is locked against everybody (`checkDefault`), and who has waited plans anew.
+ */
+export const attachesTable = (command: AlterTableCmd): boolean =>
+  command.subtype === 'AT_AttachPartition' && commandOf(command).bound !== undefined
+
 export async function attachPartition(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
   const { name, bound: spec } = commandOf(command)
   if (parent.index !== undefined) return attachIndexPartition(ddl, parent, name!)

@@ -32,6 +32,7 @@ interface Step extends Destination {
   /** The partition key's values. */
   key(row: Row): Row
   readonly next: ((key: Row) => RelationRow | undefined) | undefined
+  isLocked?: true
 }
 
 /** Finds the partition of rows of `table`. Throws 23514 for one that has none. */
@@ -50,7 +51,15 @@ export class Router {
   find(row: MutableRow): Destination {
     const found = this.#walk(row)
     if (found.next !== undefined) throw this.#homeless(found.table, found.key(found.inside(row)))
+    if (!found.isLocked) this.#lock(found)
     return found
+  }
+
+  /** The statement has locked those that it began with. Its catalog may have gained one since, if its transaction has run DDL. */
+  #lock(step: Step): void {
+    if (this.#x.txn.lockTarget(`relation ${step.table.oid}`, 'row-exclusive', 'skip') === false)
+      throw sqlError('55P03', `could not obtain lock on relation "${step.table.name}"`)
+    step.isLocked = true
   }
 
   /** undefined: there is none for such a row. */
