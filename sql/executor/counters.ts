@@ -78,36 +78,39 @@ export class RelationCounters {
   }
 }
 
+export type Written = 'inserted' | 'updated' | 'deleted'
+
 /** What one statement does to a table's rows. How many there are changes when the transaction commits. */
 export class TableChange {
   readonly #counted: RelationCounters
   #isEmptied = false
-  #grown = 0
-  #outdated = 0
+  #inserted = 0
+  #updated = 0
+  #deleted = 0
 
   constructor(counted: RelationCounters) {
     this.#counted = counted
   }
-  grownOf(counted: RelationCounters): number {
-    return counted === this.#counted ? this.#grown : 0
+  rowsOf(counted: RelationCounters, how: Written): number {
+    if (counted !== this.#counted) return 0
+    return how === 'inserted' ? this.#inserted : how === 'updated' ? this.#updated : this.#deleted
   }
   insert(): void {
     const counted = this.#counted
     counted.inserted++
     counted.changedSinceAnalyze++
     counted.insertedSinceVacuum++
-    this.#grown++
+    this.#inserted++
   }
   update(): void {
     this.#counted.updated++
     this.#counted.changedSinceAnalyze++
-    this.#outdated++
+    this.#updated++
   }
   delete(): void {
     this.#counted.deleted++
     this.#counted.changedSinceAnalyze++
-    this.#grown--
-    this.#outdated++
+    this.#deleted++
   }
   /** What another thread has done. */
   add(inserted: number, updated: number, deleted: number): void {
@@ -121,8 +124,9 @@ export class TableChange {
   }
   keep(round: number): void {
     if (this.#isEmptied) this.#counted.rows = 0
-    this.#counted.rows += this.#grown
-    if (this.#outdated > 0) this.#counted.die(this.#outdated, round)
+    this.#counted.rows += this.#inserted - this.#deleted
+    const outdated = this.#updated + this.#deleted
+    if (outdated > 0) this.#counted.die(outdated, round)
   }
 }
 
@@ -141,7 +145,10 @@ export class RowChanges {
   }
   /** So many rows have come to this table in the transaction. */
   grown(counted: RelationCounters): number {
-    return this.#changes.reduce((sum, change) => sum + change.grownOf(counted), 0)
+    return this.rows(counted, 'inserted') - this.rows(counted, 'deleted')
+  }
+  rows(counted: RelationCounters, how: Written): number {
+    return this.#changes.reduce((sum, change) => sum + change.rowsOf(counted, how), 0)
   }
   mark(): number {
     return this.#changes.length

@@ -224,6 +224,8 @@ export abstract class Backend implements ContextHost {
   readonly #paths = new SearchPaths(this)
   /** Settings whose new values the client is told when the statement is over, with what it knows. */
   readonly #toReport = new Map<string, string>()
+  /** From an Execute to its Sync. As in PostgreSQL, only what is different by then is reported. */
+  awaitsSync = false
   /** Inside a simple Query with several statements: they share one implicit transaction. */
   severalStatements = false
 
@@ -575,6 +577,7 @@ export abstract class Backend implements ContextHost {
 
   begin(text: string, sink: Sink | undefined): void {
     this.sink = sink
+    this.awaitsSync = false
     this.queryText = text
     this.log.begin()
     const now = performance.now()
@@ -696,10 +699,12 @@ export abstract class Backend implements ContextHost {
     }
     if (this.#toReport.size > 0) {
       for (const [name, known] of this.#toReport) {
+        // The connection has to know its encoding at once.
+        if (this.awaitsSync && name !== 'client_encoding') continue
+        this.#toReport.delete(name)
         const value = this.settings.get(name)
         if (value !== known) this.sink?.parameterStatus(name, value)
       }
-      this.#toReport.clear()
     }
     if (this.#leftovers !== undefined && this.transaction.block === 'idle') this.#leftovers.tell(this.sink)
     if (this.#whenIdle.length > 0 && this.transaction.block === 'idle') {

@@ -244,6 +244,7 @@ export class ExtendedQuery implements NamedQueries {
       const { statement } = portal
       this.#session.transaction.refreshCatalog()
       this.#session.begin(statement.text, sink)
+      this.#session.awaitsSync = true
       this.#session.log.runs(statement, portal)
       if (statement.tag === 'List') {
         sink.emptyQuery()
@@ -324,6 +325,7 @@ export class ExtendedQuery implements NamedQueries {
   sync(sink: Sink): MaybePromise<void> {
     return this.#session.guard(() => {
       this.#session.sink = sink
+      this.#session.awaitsSync = false
       const end = (): void => {
         this.#session.idle()
       }

@@ -208,6 +208,11 @@ export interface LockRow {
   /** 'nothing': it only waits for who is changing a row (`outlast`). */
   readonly mode: LockStrength | TableLockMode | 'nothing'
   readonly granted: boolean
+  /** The number of the transaction that holds it, or asks for it; 0 for a session. */
+  readonly txn: number
+  readonly isOfRow: boolean
+  /** Of a row's lock that is not granted: the transaction whose end comes first. */
+  readonly behind: number | undefined
 }
 
 export interface Savepoint {

@@ -341,6 +341,9 @@ export class LocalKv implements Kv {
       target: name === '' ? target : name,
       mode: mode as LockRow['mode'],
       granted,
+      txn: owner.id,
+      isOfRow: name !== '',
+      behind: granted || name === '' ? undefined : owner.waits.flatMap((wait) => wait.table.blockersOf(wait))[0]?.id,
     })
     return [
       ...Array.from(objects.rows(), (entry) => row(entry, '')),

@@ -32,3 +32,17 @@ test.each<[string, Buffer[], Buffer[], string[]]>([
   client.close()
   expect(lines.map((line) => line.replace(/^E ERROR (\w+).*/, '$1'))).toEqual(expected)
 })
+
+test('settings are reported at the Sync, if they are different by then', async () => {
+  const client = await RawClient.start(server.port, { user: 'postgres', database: 'alopex' })
+  const reported = async (...texts: string[]): Promise<string[]> => {
+    client.send(...texts.flatMap((text) => [parse('', text), bind('', '', []), execute()]), sync)
+    return (await client.until('Z')).filter((line) => line.startsWith('S '))
+  }
+  expect(await reported("set local application_name = 'x'", 'select')).toEqual([])
+  expect(await reported('begin', "set local application_name = 'x'", 'commit')).toEqual([])
+  expect(await reported("set application_name = 'x'", "set application_name = 'y'")).toEqual([
+    expect.stringMatching(/application_name.+y/),
+  ])
+  client.close()
+})

@@ -35,8 +35,10 @@ const FROM_POSTGRES = [
   'object-locks',
   'exclusion-waits',
   'utility-waits',
+  'attach-waits',
   'restarts',
   'older-snapshots',
+  'watching',
 ]
 
 for (const name of isPostgres ? FROM_POSTGRES : [...FROM_POSTGRES, 'concurrency-own']) {

@@ -126,7 +126,7 @@ describe('waiting', () => {
     expect(await e.ask(`SELECT pg_cancel_backend(${pid})`, 'c1')).toBe('t\nSELECT 1')
     expect(await waiting).toMatch('ERROR 57014')
     await e.ask('SELECT pg_advisory_unlock(7)', 'c1')
-    expect(await e.ask('SELECT count(*) FROM pg_locks', 'c1')).toBe('0\nSELECT 1')
+    expect(await e.ask("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'", 'c1')).toBe('0\nSELECT 1')
   })
 
   test('a lock that is set free is given to who waits', async () => {

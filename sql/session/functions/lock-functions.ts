@@ -9,6 +9,7 @@ import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import { ArrayValue, type Int64, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
+import { isNumbered } from './transaction-functions.ts'
 
 type Keys = readonly [classOid: number, objectOid: number, fields: number]
 const bigKey = (key: Int64): Keys => {
@@ -83,63 +84,78 @@ function variants(): Record<string, FunctionBody> {
 
 // ── Who holds what ───────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Row locks are shown as PostgreSQL's tuple locks are. */
-const TUPLE_MODES: Readonly<Partial<Record<LockRow['mode'], TableLockMode>>> = {
-  'key-share': 'access-share',
-  'no-key-update': 'exclusive',
-  update: 'access-exclusive',
-  nothing: 'share',
-}
-
-/** Whom a SERIALIZABLE READ ONLY DEFERRABLE transaction waits for before it begins. */
 /** Whose locks it waits for, or whose transaction's end. */
 function blockersOf({ kv, server }: Backend, pid: number): number[] {
   const awaited = server.backends.get(pid)?.awaitedEnd
   return [...kv.blockersOf(pid), ...(awaited === undefined ? [] : [awaited])]
 }
 
+/** Whom a SERIALIZABLE READ ONLY DEFERRABLE transaction waits for before it begins. */
 const awaitedForSafety = (session: Backend, pid: number): readonly number[] =>
   session.server.backends.get(pid)?.transaction.txn?.safetyAwaits ?? []
 
-function* lockRows(session: Backend): Iterable<readonly Value[]> {
-  for (const { pid, target, mode, granted } of session.kv.locks()) {
-    // The catalog's own business, unless somebody waits for it.
-    if (granted && target.startsWith('descriptor ')) continue
-    const backend = session.server.backends.get(pid)
-    const database = backend?.databaseOid ?? null
-    const row: Value[] = [
-      'object',
+/** What is locked, in the columns of pg_locks that tell it. */
+interface Tag {
+  readonly type: string
+  readonly database?: number | null
+  readonly relation?: number
+  readonly virtual?: string
+  readonly txn?: number | undefined
+  readonly object?: readonly number[]
+}
+
+/**
+ * As in PostgreSQL, the locks of rows are not listed: a transaction that has some holds a lock on its own number, and who waits for one
+ * asks for that. So the view joined with itself tells who blocks whom.
+ */
+function* lockRows({ kv, server: { backends } }: Backend): Iterable<readonly Value[]> {
+  const virtualOf = (pid: number): string => `${pid}/${backends.get(pid)?.transaction.txn?.id ?? 0}`
+  const row = (pid: number, tag: Tag, mode: LockRow['mode'], granted = true): readonly Value[] => {
+    const { type, database = null, relation = null, virtual = null, txn, object = [null, null, null] } = tag
+    const number = txn === undefined ? null : txn % 2 ** 32
+    // A prepared transaction has no process.
+    const owner = pid === 0 ? [null, null] : [virtualOf(pid), pid]
+    return [
+      type,
       database,
+      relation,
       null,
       null,
-      null,
-      null,
-      null,
-      null,
-      null,
-      null,
-      pid === 0 ? null : `${pid}/${backend?.transaction.txn?.id ?? 0}`,
-      // Of a prepared transaction.
-      pid === 0 ? null : pid,
-      modeTitle(TUPLE_MODES[mode] ?? mode),
+      virtual,
+      number,
+      ...object,
+      ...owner,
+      modeTitle(mode),
       granted,
       false,
       null,
     ]
-    const [kind, rest = ''] = target.split(' ', 2) as [string, string?]
-    if (kind === 'relation') {
-      row[0] = 'relation'
-      row[2] = Number(rest)
-    } else if (kind === 'advisory' || kind === 'object') {
-      const [of, classOid, objectOid, fields] = rest.split(':').map(Number) as [number, number, number, number]
-      row[0] = kind
-      row[1] = of
-      row[7] = classOid
-      row[8] = objectOid
-      row[9] = fields
-    } else if (!OBJECT_KINDS.has(kind)) row[0] = mode === 'nothing' ? 'transactionid' : 'tuple'
-    yield row
   }
+  /** Their processes, by their numbers. */
+  const writers = new Map<number, number>()
+  for (const { pid, transaction, awaitedEnd } of backends.values()) {
+    if (transaction.block !== 'idle') yield row(pid, { type: 'virtualxid', virtual: virtualOf(pid) }, 'exclusive')
+    if (awaitedEnd !== undefined) yield row(pid, { type: 'virtualxid', virtual: virtualOf(awaitedEnd) }, 'share', false)
+    if (transaction.txn !== undefined && isNumbered(transaction.txn)) writers.set(transaction.txn.id, pid)
+  }
+  for (const { pid, target, mode, granted, txn, isOfRow, behind } of kv.locks()) {
+    if (isOfRow) {
+      writers.set(txn, pid)
+      if (!granted) yield row(pid, { type: 'transactionid', txn: behind }, 'share', false)
+    }
+    // Descriptors are the catalog's own business, unless somebody waits for one.
+    else if (!granted || !target.startsWith('descriptor '))
+      yield row(pid, tagOf(target, backends.get(pid)?.databaseOid ?? null), mode, granted)
+  }
+  for (const [txn, pid] of writers) yield row(pid, { type: 'transactionid', txn }, 'exclusive')
+}
+
+function tagOf(target: string, database: number | null): Tag {
+  const [kind, rest = ''] = target.split(' ', 2) as [string, string?]
+  if (kind === 'relation') return { type: kind, database, relation: Number(rest) }
+  if (kind !== 'advisory' && kind !== 'object') return { type: OBJECT_KINDS.has(kind) ? 'object' : 'tuple', database }
+  const [of, classOid, objectOid, fields] = rest.split(':').map(Number) as [number, number, number, number]
+  return { type: kind, database: of, object: [classOid, objectOid, fields] }
 }
 const OBJECT_KINDS = new Set(['namespace', 'type', 'database', 'role', 'function', 'schema'])
 

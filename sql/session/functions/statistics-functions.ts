@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
 import { STATEMENT_COLUMNS } from '../../catalog/system-tables/own-views.ts'
-import type { Counters, FunctionCounts, RelationCounters } from '../../executor/counters.ts'
+import type { Counters, FunctionCounts, RelationCounters, Written } from '../../executor/counters.ts'
 import { type FunctionBody, type FunctionTable, scalar } from '../../types/function.ts'
 import { type Int64, Numeric, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
@@ -38,6 +38,11 @@ const ofRelation = (get: (counted: RelationCounters) => Value): FunctionBody =>
   ofSession((session, relation: number) => {
     const counted = countedOf(session, relation)
     return counted === undefined ? 0 : get(counted)
+  })
+const ofTransaction = (how: Written): FunctionBody =>
+  ofSession((session, relation: number) => {
+    const counted = session.counters.known(oid(relation))
+    return counted === undefined ? 0 : session.changes.rows(counted, how)
   })
 /** The last time of something; NULL when it has not happened. */
 const timeOf = (get: (counted: RelationCounters) => number | undefined): FunctionBody =>
@@ -77,11 +82,10 @@ const RELATION_FUNCTIONS: FunctionTable = prefixed('pg_stat_get_', {
   autoanalyze_count: ofRelation((counted) => counted.autoanalyzes),
   ...named(zero, '', 'tuples_hot_updated blocks_fetched blocks_hit autovacuum_count'),
   ...named(never, '', 'last_autovacuum_time snapshot_timestamp'),
-  ...named(
-    zero,
-    'xact_',
-    'blocks_fetched blocks_hit numscans tuples_deleted tuples_fetched tuples_hot_updated tuples_inserted tuples_returned tuples_updated',
-  ),
+  xact_tuples_inserted: ofTransaction('inserted'),
+  xact_tuples_updated: ofTransaction('updated'),
+  xact_tuples_deleted: ofTransaction('deleted'),
+  ...named(zero, 'xact_', 'blocks_fetched blocks_hit numscans tuples_fetched tuples_hot_updated tuples_returned'),
 })
 
 // ---- functions

@@ -17,7 +17,7 @@ function transactionId(session: Backend): Int64 {
   numbered.add(txn)
   return txn.id
 }
-const isNumbered = (txn: Txn): boolean => txn.hasWrites || numbered.has(txn)
+export const isNumbered = (txn: Txn): boolean => txn.hasWrites || numbered.has(txn)
 
 function assignedId(session: Backend): Value {
   const { txn } = session.transaction
