@@ -430,7 +430,7 @@ export function pullUpSublinks(
   return { query: { ...current, from }, conditions, semis }
 }
 
-/** Whether nothing needs the rows that a join's condition leaves out to be gone by then: no lock, lateral relation or volatile condition. */
+/** Whether a join's condition has a subquery that may be asked later: no lock, lateral relation or volatile condition would notice. */
 function mayFilterLater(level: Level, query: Query): boolean {
   const hasSublink = (item: FromItem): boolean =>
     item.kind === 'join' &&
