@@ -398,7 +398,9 @@ export function pullUpSublinks(
       }
       const isOuter = (each: Expression): boolean => !anti && readsOnly(each, (relation) => relation < base)
       const isInner = (each: Expression): boolean =>
-        applies('nested-sublinks') && readsOnly(each, (relation) => relation >= base)
+        applies('nested-sublinks') &&
+        depthOf(each) <= NESTED_DEPTH_MAX &&
+        readsOnly(each, (relation) => relation >= base)
       current = semi.query
       waiting.push(...semi.join.on.filter(isOuter).reverse())
       const inside: SemiJoin[] = []
@@ -428,6 +430,17 @@ export function pullUpSublinks(
   const from = mayFilterLater(level, query) && applies('sublinks-in-joins') ? query.from.map(fromJoins) : query.from
   const conditions = sort(conjuncts(query.where), semis)
   return { query: { ...current, from }, conditions, semis }
+}
+
+/** A nested one is planned twice, as a join and as a condition, and so is all inside it. */
+const NESTED_DEPTH_MAX = 3
+
+/** Of the queries inside each other. */
+function depthOf(tree: unknown): number {
+  if (typeof tree !== 'object' || tree === null) return 0
+  if (!Array.isArray(tree) && Object.getPrototypeOf(tree) !== Object.prototype) return 0
+  const inside = Object.values(tree).reduce<number>((most, each) => Math.max(most, depthOf(each)), 0)
+  return 'command' in tree && 'relations' in tree ? inside + 1 : inside
 }
 
 /** Whether a join's condition has a subquery that may be asked later: no lock, lateral relation or volatile condition would notice. */
