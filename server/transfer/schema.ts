@@ -50,8 +50,8 @@ const COLUMN = `${FIELD}
   || CASE WHEN attnotnull THEN ' NOT NULL' ELSE '' END`
 
 /** Types of the columns that are asked for, and the element types of their arrays. */
-const TYPE_ASKED = `($1::oid[] IS NULL OR EXISTS (
-  SELECT FROM pg_attribute JOIN pg_type u ON u.oid = atttypid WHERE attrelid = ANY ($1) AND NOT attisdropped AND t.oid IN (u.oid, u.typelem)))`
+const TYPE_ASKED = `($1::oid[] IS NULL OR t.oid IN (
+  SELECT unnest(ARRAY[u.oid, u.typelem]) FROM pg_attribute JOIN pg_type u ON u.oid = atttypid WHERE attrelid = ANY ($1) AND NOT attisdropped))`
 const TYPE_NAME = `format('%I.%I', nspname, typname)`
 export const NOT_OF_EXTENSION = (catalog: string, oid: string): string =>
   `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass AND e.objid = ${oid} AND e.deptype = 'e')`
