@@ -53,6 +53,8 @@ interface Routine {
 
 const kept = new WeakMap<Backend, Map<string, Routine>>()
 const KEPT_MAX = 500
+/** After so many new ones, those of other catalogs go: each holds its own alive. */
+const SWEPT_EVERY = 16
 
 // ── The body ───────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -174,6 +176,8 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
     result,
   }
   if (all.size >= KEPT_MAX) all.clear()
+  if (!all.has(key) && all.size % SWEPT_EVERY === 0)
+    for (const [name, each] of all) if (each.catalogVersion !== catalog.version) all.delete(name)
   all.set(key, routine)
   return routine
 }

@@ -38,6 +38,8 @@ interface Kept {
 }
 const kept = new WeakMap<Backend, Map<string, Kept>>()
 const KEPT_MAX = 500
+/** After so many new ones, those of other catalogs go: each holds its own alive. */
+const SWEPT_EVERY = 16
 
 /** The body for these types; compiled anew after a change of the catalog, whose types its variables have. */
 function compiledFor(session: Backend, row: FunctionRow, signature: Signature): Compiled {
@@ -50,6 +52,8 @@ function compiledFor(session: Backend, row: FunctionRow, signature: Signature): 
   const compiled = compileFunction(session, row, signature)
   if (all.size >= KEPT_MAX) all.clear()
   all.set(key, { row, version, compiled })
+  if (known === undefined && all.size % SWEPT_EVERY === 0)
+    for (const [name, each] of all) if (each.version !== version) all.delete(name)
   return compiled
 }
 
