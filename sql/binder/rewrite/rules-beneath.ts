@@ -33,7 +33,7 @@ function below(b: BindContext, view: RelationRow): RelationRow | undefined {
 
 export function hasRulesBeneath(b: BindContext, view: RelationRow, event: Event): boolean {
   const base = hasInstead(view, event) ? undefined : below(b, view)
-  return base !== undefined && (rulesOf(base, event).length > 0 || hasRulesBeneath(b, base, event))
+  return base !== undefined && (rulesOf(b, base, event).length > 0 || hasRulesBeneath(b, base, event))
 }
 
 /** A row under a name, whose columns are expressions. */

@@ -86,7 +86,7 @@ export function withRules(
   const { event, body } = change
   const table = findRelation(b, body.relation!.schemaname, body.relation!.relname!)
   if (table === undefined) return undefined
-  const rules = written.has(body) ? [] : rulesOf(table, event)
+  const rules = written.has(body) ? [] : rulesOf(b, table, event)
   if (rules.length === 0 && !hasRulesBeneath(b, table, event)) return undefined
   if (rules.length > 0 && (body as InsertStmt).onConflictClause !== undefined)
     throw sqlError('0A000', 'INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules')

@@ -69,7 +69,7 @@ export function withBaseColumns(
   query: Query,
   command: Query['command'],
 ): RelationRow {
-  if (b.mentions !== undefined || hasInstead(row, command) || isReplaced(row, command)) return row
+  if (b.mentions !== undefined || hasInstead(row, command) || isReplaced(b, row, command)) return row
   const base = baseOf(query)
   const oid =
     base?.relation.kind === 'table'
@@ -107,12 +107,15 @@ export const hasInstead = (view: RelationRow, command: Query['command']): boolea
     ({ timing, operations }) => timing === 'instead' && operations.some((operation) => operation === command),
   ) === true
 
-export const rulesOf = (row: RelationRow, command: Query['command']): readonly RuleRow[] =>
-  row.rules?.filter((rule) => rule.event === command && 'OA'.includes(rule.enabled)) ?? []
+export const rulesOf = (b: BindContext, row: RelationRow, command: Query['command']): readonly RuleRow[] =>
+  row.rules?.filter(
+    (rule) =>
+      rule.event === command && (b.typeContext.settings.isReplica === true ? 'RA' : 'OA').includes(rule.enabled),
+  ) ?? []
 
 /** Whether a rule does something else in place of every such change. */
-const isReplaced = (view: RelationRow, command: Query['command']): boolean =>
-  rulesOf(view, command).some((rule) => rule.instead && rule.when === undefined)
+const isReplaced = (b: BindContext, view: RelationRow, command: Query['command']): boolean =>
+  rulesOf(b, view, command).some((rule) => rule.instead && rule.when === undefined)
 
 /** The change moved to the table under the view it names; as it is when it names a table, or a view with triggers or rules of its own. */
 export function throughViews(b: BindContext, query: Query): Query {
@@ -131,7 +134,7 @@ export function throughViews(b: BindContext, query: Query): Query {
     const target = current.relations[modify.relation]!
     if (target.kind !== 'subquery') return current
     const view = b.catalog.relation(target.viewOid!)!
-    if (isReplaced(view, current.command)) return current
+    if (isReplaced(b, view, current.command)) return current
     if (hasInstead(view, current.command)) {
       const relations = current.relations.map((each) =>
         each === target ? { ...target, query: readThrough(b, view, target.query) } : each,

@@ -14,6 +14,7 @@ import { assigned, executionOf, type Wanted } from './expressions.ts'
 import { objectToWidth } from './extra-checks.ts'
 import type { Generation } from './generation.ts'
 import type { Frame } from './machine.ts'
+import { reshaped } from './reshape.ts'
 import { attributesOf, type FieldType, fieldsOf, noField, notAssigned, type Variable } from './scope.ts'
 
 /** A variable, or a field of one that is a row. */
@@ -60,17 +61,20 @@ export function assignRow(frame: Frame, targets: readonly Target[], row: Row | u
 
 /** What a variable for a whole row gets. */
 function wholeOf(frame: Frame, variable: Variable, row: Row | undefined, of: Columns): Value {
-  // A column that is such a row itself.
-  if (of.types.length === 1 && isRowType(frame, of.types[0]!)) {
-    const value = row?.[0] ?? null
-    if (variable.shape === 'record' || of.types[0] === variable.type || !(value instanceof RecordValue)) return value
-    return wholeOf(frame, variable, value.values, columnsOfValue(value))
-  }
   if (variable.shape === 'record') {
     const values = row === undefined ? of.types.map(() => null) : [...row]
     return new RecordValue(values, of.types, of.names)
   }
   const fields = attributesOf(frame.session.catalog, variable.type)!
+  // A column that is such a row itself, which PostgreSQL refuses.
+  if (of.types.length === 1 && isRowType(frame, of.types[0]!) && !isRowType(frame, fields[0]?.type ?? OID.text)) {
+    const value = row?.[0] ?? null
+    if (of.types[0] === variable.type || !(value instanceof RecordValue)) return value
+    return wholeOf(frame, variable, value.values, columnsOfValue(value))
+  }
+  // A loop's rows are from before the change, too.
+  if (row !== undefined && frame.formerNames?.get(variable)?.join() === of.names.join())
+    return reshaped(frame.session, variable.type, new RecordValue([...row], of.types, of.names))
   if (row !== undefined) return rowOf(frame, fields, row, of)
   const { types, names } = headOf(fields)
   return new RecordValue(

@@ -160,9 +160,9 @@ function finish(
   c.scope.add('found', c.found)
   compileBlock(c, block)
   compileFall(c)
-  const { instructions, places, rowLoops, found, endsTransactions, shadowing } = c
+  const { instructions, places, rowLoops, variables, found, endsTransactions, shadowing } = c
   return {
-    code: { instructions, places, rowLoops, signature },
+    code: { instructions, places, rowLoops, variables, signature },
     inputs,
     initial: Array.from(c.variables, (_, slot) => (slot === found.slot ? false : null)),
     endsTransactions,

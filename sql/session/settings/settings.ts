@@ -29,7 +29,12 @@ const OF_LITERALS: ReadonlySet<string> = new Set([
 ])
 /** Sessions share kept statements only where they agree in these: what plans are chosen by, and what texts are read by. */
 const isOfPlans = (name: string): boolean => name.startsWith('enable_') || OF_PLANS.has(name)
-const OF_PLANS: ReadonlySet<string> = new Set([DISABLED_RULES, 'standard_conforming_strings', 'backslash_quote'])
+const OF_PLANS: ReadonlySet<string> = new Set([
+  DISABLED_RULES,
+  'standard_conforming_strings',
+  'backslash_quote',
+  'session_replication_role',
+])
 
 /** One number for equal texts, in all sessions: they share bound statements. */
 const numbers = new Map<string, number>()

@@ -132,6 +132,29 @@ export const recordOf = (columns: readonly CompositeColumn[], values: readonly V
   return new RecordValue(values, types, names)
 }
 
+/**
+ * A row that was made before its type gained or lost columns, with today's. They are found by their names; one whose name is new was
+ * renamed if it stands where an unknown one of its type stood. Types stay the row's own. The same object where nothing has moved.
+ */
+export function inShapeOf(columns: readonly CompositeColumn[], record: RecordValue): RecordValue {
+  const { values, types, names } = record
+  if (names === undefined) return record
+  let next = 0
+  const places = columns.map(({ name, type }) => {
+    const isRenamed = types[next] === type && !columns.some((column) => column.name === names[next])
+    const at = names.includes(name) ? names.indexOf(name) : isRenamed ? next : -1
+    if (at >= 0) next = at + 1
+    return at
+  })
+  const isAnonymous = !columns.some(({ name }) => names.includes(name))
+  if (places.length === values.length && (isAnonymous || places.every((at, i) => at === i))) return record
+  return new RecordValue(
+    places.map((at) => values[at] ?? null),
+    places.map((at, i) => types[at] ?? columns[i]!.type),
+    headOf(columns).names,
+  )
+}
+
 /** The same `types` and `names` arrays for all values of a type: consumers may keep what they made for them. */
 const heads = new WeakMap<readonly CompositeColumn[], { types: readonly Oid[]; names: readonly string[] }>()
 function headOf(columns: readonly CompositeColumn[]) {
@@ -301,7 +324,8 @@ export function compositeType(
     storage: {
       kind: 'bytes',
       write: (value, to) => {
-        const { values, types } = value as RecordValue
+        const hasDropped = attributes.length > columns.length
+        const { values, types } = hasDropped ? inShapeOf(columns, value as RecordValue) : (value as RecordValue)
         to.int16(attributes.length)
         writeValues(
           attributes.map((at) => (typeof at === 'number' ? (values[at] ?? null) : null)),

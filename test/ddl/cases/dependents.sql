@@ -47,3 +47,13 @@ create function no_animal() returns jsonb language plpgsql as $$
 declare found_one animals;
 begin select * into found_one from animals where false; return to_jsonb(found_one); end $$;
 select no_animal();
+-- Rules of replicas.
+create rule always_noted as on insert to notes do also insert into copies values (-1);
+create rule replica_noted as on insert to notes do also insert into copies values (-2);
+create rule usually_noted as on insert to notes do also insert into copies values (-3);
+alter table notes enable always rule always_noted, enable replica rule replica_noted;
+prepare noting as insert into notes values (1);
+execute noting;
+set session_replication_role = replica;
+execute noting;
+select n, count(*) from copies where n < 0 group by n order by n;

@@ -70,3 +70,29 @@ insert into tagged values (1, array[(1, 2)::pair]);
 alter type pair add attribute d int;
 select id from tagged where tags @> array[(1, 2, null)::pair];
 select to_jsonb(i), to_jsonb(f) from items i (a, b), all_items() f (c) where a = 1 and c = 1;
+-- Variables that hold rows meanwhile.
+create type coin as (worth int, name text);
+create table coins (c coin);
+do $$ declare one coin := (1, 'x'); many coin[] := array[one]; r record; begin
+  select one as held into r;
+  alter type coin drop attribute worth;
+  alter type coin add attribute year int;
+  insert into coins values (one), (many[1]), (r.held);
+end $$;
+select * from coins;
+create table accounts (id int, junk int, balance int);
+insert into accounts values (1, 999, 10), (2, 888, 20);
+do $$ declare r accounts; begin
+  for r in select * from accounts order by id loop
+    commit;
+    if r.id = 1 then alter table accounts drop junk; end if;
+    update accounts set balance = r.balance + 1 where id = r.id;
+  end loop;
+end $$;
+select * from accounts order by id;
+-- Other rows go into a type with dropped attributes by their places.
+create function swapped() returns coin language sql as $$ select 'c'::text as year, 9 as name $$;
+create function returned() returns coin language plpgsql as $$
+declare r record; begin select 'd'::text as year, 10 as name into r; return r; end $$;
+insert into coins values (swapped()), (returned());
+select * from coins order by 1;
