@@ -15,6 +15,7 @@ class Lingering {
   static constexpr uint64_t kNanoseconds = 200'000;
 
   bool IsWanted() const { return turns_alone_ >= pause_; }
+  uint32_t peer() const { return peer_; }
 
   // A turn has read from `reads` sockets, first from `peer`.
   void Read(uint32_t reads, uint32_t peer) {

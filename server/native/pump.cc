@@ -90,6 +90,8 @@ struct Pump {
 
 bool IsClosing(const Peer* peer) { return uv_is_closing(reinterpret_cast<const uv_handle_t*>(&peer->poll)); }
 
+bool IsRead(const Peer* peer) { return peer && uv_is_active(reinterpret_cast<const uv_handle_t*>(&peer->poll)); }
+
 void ReadFrom(uv_poll_t* handle, int status, int) {
   auto* peer = static_cast<Peer*>(handle->data);
   Pump* pump = peer->pump;
@@ -191,9 +193,7 @@ void SenderHasUnsent(uv_async_t* handle) {
   if (SendAll(pump)) Call(pump, pump->on_left_over);
 }
 
-void AfterPoll(uv_check_t* handle) {
-  auto* pump = static_cast<Pump*>(handle->data);
-  if (pump->control[kReads] == 0) return;
+void Serve(Pump* pump) {
   if (++pump->turns == kBusyTurns) NoteBusyHeap();
   if (pump->may_linger) pump->lingering.Read(pump->control[kReads], pump->control[kReadsAt]);
   const bool is_crowded = pump->on_crowded && pump->crowding.Read(pump->loop, pump->control[kReads], pump->control[kReadsAt]);
@@ -202,26 +202,41 @@ void AfterPoll(uv_check_t* handle) {
   SendAndTell(pump);
 }
 
+void AfterPoll(uv_check_t* handle) {
+  auto* pump = static_cast<Pump*>(handle->data);
+  if (pump->control[kReads] > 0) Serve(pump);
+}
+
 // Whether the event loop would have something to serve now. Its own descriptor tells, as any does that is polled.
 bool HasArrivals(const Pump* pump) {
   pollfd loop = {uv_backend_fd(pump->loop), POLLIN, 0};
   return poll(&loop, 1, 0) > 0;
 }
 
-void Linger(Pump* pump) {
-  if (!pump->lingering.IsWanted() || uv_backend_timeout(pump->loop) == 0) return;
+// True: the lone client has asked again, and has been read. Whatever else there is to do goes first, the event loop's way.
+bool Linger(Pump* pump) {
+  if (!pump->lingering.IsWanted() || uv_backend_timeout(pump->loop) == 0) return false;
   const uint64_t end = uv_hrtime() + alopex::Lingering::kNanoseconds;
-  bool is_in_time = true;
+  bool has_arrived = HasArrivals(pump), is_in_time = true;
+  Peer* const peer = has_arrived ? nullptr : pump->peers[pump->lingering.peer()];
+  while (!has_arrived && is_in_time) {
+    has_arrived = HasArrivals(pump);
+    is_in_time = uv_hrtime() < end;
+  }
   // What comes late has come because this thread lost its core to the client.
-  for (bool has_arrived = false; !has_arrived && is_in_time; is_in_time = uv_hrtime() < end) has_arrived = HasArrivals(pump);
-  pump->lingering.Ended(is_in_time);
+  pump->lingering.Ended(uv_hrtime() < end);
+  if (has_arrived && IsRead(peer)) ReadFrom(&peer->poll, 0, UV_READABLE);
+  return pump->control[kReads] > 0;
 }
 
 void BeforePoll(uv_prepare_t* handle) {
   auto* pump = static_cast<Pump*>(handle->data);
   pump->stack = reinterpret_cast<const char*>(&pump);
   SendAndTell(pump);
-  Linger(pump);
+  while (Linger(pump)) {
+    uv_update_time(pump->loop);
+    Serve(pump);
+  }
 }
 
 // ── what JavaScript calls ──────────────────────────────────────────────────────────────────────────────────────────
@@ -422,10 +437,7 @@ napi_value ReadNow(napi_env env, napi_callback_info info) {
   const ptrdiff_t used = pump->stack - reinterpret_cast<const char*>(&pump);
   if (pump->stack && used < kStackMax) {
     pump->readable.clear();
-    for (Peer* peer : pump->peers) {
-      const bool reads = peer && uv_is_active(reinterpret_cast<const uv_handle_t*>(&peer->poll));
-      pump->readable.push_back({reads ? peer->fd : -1, POLLIN, 0});
-    }
+    for (Peer* peer : pump->peers) pump->readable.push_back({IsRead(peer) ? peer->fd : -1, POLLIN, 0});
     if (poll(pump->readable.data(), pump->readable.size(), 0) > 0) {
       for (size_t i = 0; i < pump->readable.size(); i++) {
         if (pump->readable[i].revents != 0) ReadFrom(&pump->peers[i]->poll, 0, UV_READABLE);

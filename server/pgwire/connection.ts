@@ -83,7 +83,6 @@ export class Connection implements CopyHost, Lendable, Pumped {
   readonly #log: Log
   readonly #onClose: () => void
   readonly #body = new Body()
-  readonly #values: (Buffer | null)[] = []
   readonly sink: WireSink
   readonly idleSink: IdleSink
   #session: Session | undefined
@@ -375,8 +374,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     if (formats.length > 1 && formats.length !== count) {
       throw new MessageError('08P01', `bind message has ${formats.length} parameter formats but ${count} parameters`)
     }
-    const values = this.#values
-    if (values.length !== count) values.length = count
+    const values = new Array<Buffer | null>(count)
     let resultFormats: readonly Format[]
     try {
       for (let i = 0; i < count; i++) {

@@ -54,6 +54,14 @@ void FreshIterator::SetBounds(const Slice& from, const Slice& to) {
   to_slice_ = to_;
 }
 
+rocksdb::Iterator* FreshIterator::UseFor(const Slice& user) {
+  // The first key behind it: one byte longer, and before its own versions.
+  to_.assign(user.data(), user.size());
+  to_.append(1 + kSuffixBytes, '\0');
+  to_slice_ = to_;
+  return Use();
+}
+
 rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
   if (kind_ == Kind::kSpan) SetBounds(from, to);
   const uint64_t epoch = store_->epoch();
@@ -67,6 +75,7 @@ rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
     options.background_purge_on_iterator_cleanup = true;
     if (kind_ == Kind::kPoint) {
       options.prefix_same_as_start = true;
+      options.iterate_upper_bound = &to_slice_;
     } else if (kind_ == Kind::kWalk) {
       options.total_order_seek = true;
       options.max_skippable_internal_keys = kWalkPurgesMax;
@@ -98,7 +107,7 @@ Status PointReader::Read(const Slice& user, uint64_t at, Version* version) {
   const Seeking seeking;
   rocksdb::Iterator* it = Walk();
   if (it == nullptr) {
-    it = iterator_.Use();
+    it = iterator_.UseFor(user);
     it->Seek(seek_);
   }
   const Slice stored = KeyAt(it);

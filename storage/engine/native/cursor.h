@@ -23,6 +23,9 @@ class FreshIterator {
   // The iterator, up to date, with stored-key bounds [from, to) (span iterators only).
   rocksdb::Iterator* Use(const Slice& from, const Slice& to);
   rocksdb::Iterator* Use() { return Use(Slice(), Slice()); }
+  // A point iterator, which ends behind the versions of `user`. Without an end, each level whose filter has ruled the key out
+  // would go on to its next file and read that one's first block.
+  rocksdb::Iterator* UseFor(const Slice& user);
   // The iterator where it stands; null when something has been written since its last use.
   rocksdb::Iterator* IfUnchanged() const;
   // Other bounds for the next seek of the iterator as it is (span iterators only).

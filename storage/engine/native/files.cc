@@ -39,6 +39,7 @@ bool EndsWith(const std::string& text, const char* end) {
 constexpr std::chrono::minutes kCompactionsWait{10};
 constexpr uint64_t kMoreRoom = uint64_t{16} << 20;
 constexpr size_t kZeroBytes = size_t{256} << 10;    // written ahead of a log's end at a time
+constexpr size_t kZeroStep = size_t{8} << 10;       // the kernel caches what one call wrote as one piece, and each fsync walks it
 constexpr uint64_t kSmallSync = uint64_t{32} << 10;  // beyond it, writing everything twice costs more than it saves
 constexpr uint32_t kSmallSyncsBeforeZeros = 16;
 
@@ -144,10 +145,11 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
     }
     if (record_end - synced_size_ > kSmallSync) small_syncs_ = 0;
     if (record_end <= zeros_end_ || small_syncs_ < kSmallSyncsBeforeZeros) return;
-    static const auto* const zeros = new std::string(kZeroBytes, '\0');
+    static const auto* const zeros = new std::string(kZeroStep, '\0');
     zeros_end_ = (record_end / kZeroBytes + 1) * kZeroBytes;
-    file_->PositionedAppend(Slice(zeros->data(), zeros_end_ - record_end), record_end, options, debug)
-        .PermitUncheckedError();
+    for (uint64_t at = record_end; at < zeros_end_; at = (at / kZeroStep + 1) * kZeroStep) {
+      if (!file_->PositionedAppend(Slice(zeros->data(), kZeroStep - at % kZeroStep), at, options, debug).ok()) return;
+    }
   }
 
   // At its place in the file: what a write left that found no room is written over.

@@ -14,6 +14,7 @@ constexpr size_t kMarkBytesMax = 64;
 constexpr size_t kKeptCapacity = size_t{4} << 20;    // memory the queue keeps between bursts
 constexpr size_t kHereBytes = size_t{16} << 10;      // of a batch that its owner may write
 constexpr std::chrono::milliseconds kQuickSync{2};
+constexpr std::chrono::milliseconds kStalledSync{10};  // one below it is forgiven, after twice kQuickSyncs quick ones
 constexpr uint32_t kQuickSyncs = 16;                 // in a row, before an owner may wait for one
 }  // namespace
 
@@ -65,8 +66,9 @@ bool Writer::WriteHere() {
 }
 
 void Writer::NoteSync(std::chrono::steady_clock::time_point began) {
-  const bool is_quick = std::chrono::steady_clock::now() - began < kQuickSync;
-  quick_syncs_ = is_quick ? std::min(quick_syncs_ + 1, kQuickSyncs) : 0;
+  const auto took = std::chrono::steady_clock::now() - began;
+  if (took < kQuickSync) quick_syncs_ = std::min(quick_syncs_ + 1, 2 * kQuickSyncs);
+  else quick_syncs_ = took < kStalledSync && quick_syncs_ == 2 * kQuickSyncs ? kQuickSyncs : 0;
 }
 
 void Writer::Stop() {
