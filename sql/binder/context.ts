@@ -270,7 +270,8 @@ export function requireNamespace(b: BindContext, name: string, location?: number
 export function requireRoutineNamespace(b: BindContext, name: string, location?: number): Oid {
   const found = requireNamespace(b, name, location)
   const role = b.owner ?? b.user
-  if (role === undefined || found === PG_CATALOG || b.routine?.isKept === true || b.mentions !== undefined) return found
+  const isKept = b.routine?.isKept === true || b.rule !== undefined || b.mentions !== undefined
+  if (role === undefined || found === PG_CATALOG || isKept) return found
   if (!mayUseSchema(b.catalog, role, found)) throw errorAt(b, '42501', schemaDenied(b.catalog, found), location)
   if (b.owner === undefined) b.accesses.set(found, 'U')
   return found

@@ -13,6 +13,7 @@ import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, FunctionRow, RelationRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
 import { isPrintable, isStandard } from '../catalog/print/routine-text.ts'
+import { mayUseSchema, schemaDenied } from '../catalog/privileges/privileges.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
 import type { ObjectAddress } from '../catalog/system-tables/virtual-depend.ts'
 import { parse } from '../parser/parser.ts'
@@ -133,7 +134,9 @@ function qualified(ddl: Ddl, text: string, { names, moments }: Meaning): string 
     transactionTimestamp: ddl.session.context.transactionTimestamp,
     type: (each) => ddl.editor.type(each),
   }
-  const pinned = moments.flatMap(({ at, type, value }) =>
+  // BETWEEN may read one literal as two types.
+  const plain = moments.filter(({ at, type }) => moments.every((other) => other.at !== at || other.type === type))
+  const pinned = plain.flatMap(({ at, type, value }) =>
     literalEdit(text, at, context.type(type).output(value, context)),
   )
   return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...pinned])
@@ -161,8 +164,17 @@ function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]
   return [...new Map(needed.map((each) => [`${each.classOid} ${each.object} ${each.sub}`, each])).values()]
 }
 
-export const actionWithSchemas = (ddl: Ddl, table: RelationRow, text: string): string =>
-  qualified(ddl, text, inAction(ddl, table, text))
+/** Throws 42501: its maker has to have USAGE on the schemas of what it calls, and nobody is asked later. */
+export function actionWithSchemas(ddl: Ddl, table: RelationRow, text: string): string {
+  const { editor, session } = ddl
+  const meaning = inAction(ddl, table, text)
+  for (const { kind, object } of meaning.names) {
+    const namespace = kind === 'function' || kind === 'operator' ? ROWS[kind](editor, object)!.namespace : PG_CATALOG
+    if (namespace !== PG_CATALOG && !mayUseSchema(editor, session.userOid, namespace))
+      throw sqlError('42501', schemaDenied(editor, namespace))
+  }
+  return qualified(ddl, text, meaning)
+}
 
 /** `bound`: what a statement with the rule in it uses. */
 export function usesOfActions(

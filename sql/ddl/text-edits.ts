@@ -97,7 +97,8 @@ export function nameEdit(text: string, tokens: readonly Token[], was: Named, now
 }
 
 /** A string in any of its quotes. */
-const STRING = /[eE]'(?:[^'\\]|\\.|'')*'|(?:[uU]&)?'(?:[^']|'')*'|(\$[^$\s]*\$).*?\1/sy
+/** It may go on in the next line. */
+const STRING = /[eE]'(?:[^'\\]|\\.|''|'[ \t\r]*\n\s*')*'|(?:[uU]&)?'(?:[^']|''|'[ \t\r]*\n\s*')*'|(\$[^$\s]*\$).*?\1/sy
 
 export function literalEdit(text: string, at: number, value: string): Edit[] {
   STRING.lastIndex = at

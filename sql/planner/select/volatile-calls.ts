@@ -18,7 +18,8 @@ export function numberVolatileCalls(level: Level, query: Query): Query {
   const seen = new ExpressionList(keys.all)
   let repetitions = 0
   const visit = (e: Expression, isAbove: boolean): Expression => {
-    if (isAbove && keys.find(e) >= 0) return e
+    // Equal sets run once, as in PostgreSQL: (next_jobs()).* names its call for each column.
+    if ((isAbove && keys.find(e) >= 0) || (e.kind === 'call' && e.setReturning)) return e
     const node = mapChildren(e, (child) => visit(child, isAbove && e.kind !== 'aggregate'))
     if (node.kind !== 'call' || !isVolatile(node)) return node
     if (seen.find(node) >= 0) return { ...node, repetition: ++repetitions }

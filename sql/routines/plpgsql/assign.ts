@@ -14,7 +14,6 @@ import { assigned, executionOf, type Wanted } from './expressions.ts'
 import { objectToWidth } from './extra-checks.ts'
 import type { Generation } from './generation.ts'
 import type { Frame } from './machine.ts'
-import { reshaped } from './reshape.ts'
 import { attributesOf, type FieldType, fieldsOf, noField, notAssigned, type Variable } from './scope.ts'
 
 /** A variable, or a field of one that is a row. */
@@ -72,10 +71,8 @@ function wholeOf(frame: Frame, variable: Variable, row: Row | undefined, of: Col
     if (of.types[0] === variable.type || !(value instanceof RecordValue)) return value
     return wholeOf(frame, variable, value.values, columnsOfValue(value))
   }
-  // A loop's rows are from before the change, too.
-  if (row !== undefined && frame.formerNames?.get(variable)?.join() === of.names.join())
-    return reshaped(frame.session, variable.type, new RecordValue([...row], of.types, of.names))
-  if (row !== undefined) return rowOf(frame, fields, row, of)
+  if (row !== undefined)
+    return frame.rowVariables?.fromEarlier(variable.type, row, of.names) ?? rowOf(frame, fields, row, of)
   const { types, names } = headOf(fields)
   return new RecordValue(
     fields.map(() => null),

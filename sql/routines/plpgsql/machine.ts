@@ -22,11 +22,11 @@ import { sliceOver } from '../../session/scheduler.ts'
 import type { Resting } from '../../session/waits.ts'
 import type { Calls, Retry } from '../../types/calls.ts'
 import { SqlError } from '../../types/error.ts'
-import { RecordValue, type Value } from '../../types/value.ts'
+import type { Value } from '../../types/value.ts'
 import { type Caller, inside } from '../context.ts'
 import { Stepper } from '../stepper.ts'
 import { type Generation, generationOf } from './generation.ts'
-import { reshaped } from './reshape.ts'
+import { RowVariables } from './reshape.ts'
 import type { Variable } from './scope.ts'
 
 /** Yields what it waits for; gives the next instruction. */
@@ -56,7 +56,7 @@ export interface RowLoop {
 
 export interface Code {
   readonly rowLoops: readonly RowLoop[]
-  readonly variables: readonly Variable[]
+  readonly ofUsersTypes: readonly Variable[]
   readonly instructions: readonly Instruction[]
   readonly places: readonly Place[]
   /** As errors call it: f(integer), inline_code_block. */
@@ -79,8 +79,7 @@ export class Frame implements Retry, Caller {
   /** One for each variable, and for what loops remember. */
   readonly values: Value[]
   #generation: Generation
-  /** For variables whose type has gained or lost columns: the names that it had. */
-  formerNames: Map<Variable, readonly string[] | undefined> | undefined
+  readonly rowVariables: RowVariables | undefined
   /** Its statements see what others have committed meanwhile, and what they have written themselves. */
   readonly isVolatile: boolean
   /** COMMIT and ROLLBACK are possible: not inside of a query or a transaction block. */
@@ -114,6 +113,7 @@ export class Frame implements Retry, Caller {
     this.code = code
     this.values = values
     this.#generation = generation
+    this.rowVariables = code.ofUsersTypes.length === 0 ? undefined : new RowVariables(session, code.ofUsersTypes)
     this.isVolatile = options.isVolatile
     this.isTop = options.isTop
     this.pace = paceOf(session)
@@ -126,15 +126,7 @@ export class Frame implements Retry, Caller {
   set generation(next: Generation) {
     const isSameCatalog = next.version === this.#generation.version
     this.#generation = next
-    if (!isSameCatalog) for (const variable of this.code.variables) this.#reshape(variable)
-  }
-  #reshape(variable: Variable): void {
-    const before = this.values[variable.slot] ?? null
-    const now = reshaped(this.session, variable.type, before)
-    if (now === before) return
-    this.values[variable.slot] = now
-    if (!(before instanceof RecordValue) || this.formerNames?.has(variable) === true) return
-    this.formerNames = (this.formerNames ?? new Map()).set(variable, before.names)
+    if (!isSameCatalog) this.rowVariables?.follow(this.values)
   }
 
   get context(): string {

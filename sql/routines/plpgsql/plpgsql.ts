@@ -162,7 +162,13 @@ function finish(
   compileFall(c)
   const { instructions, places, rowLoops, variables, found, endsTransactions, shadowing } = c
   return {
-    code: { instructions, places, rowLoops, variables, signature },
+    code: {
+      instructions,
+      places,
+      rowLoops,
+      ofUsersTypes: variables.filter(({ type }) => type >= FIRST_USER_OID),
+      signature,
+    },
     inputs,
     initial: Array.from(c.variables, (_, slot) => (slot === found.slot ? false : null)),
     endsTransactions,

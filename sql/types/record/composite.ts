@@ -133,26 +133,20 @@ export const recordOf = (columns: readonly CompositeColumn[], values: readonly V
 }
 
 /**
- * A row that was made before its type gained or lost columns, with today's. They are found by their names; one whose name is new was
- * renamed if it stands where an unknown one of its type stood. Types stay the row's own. The same object where nothing has moved.
+ * A row that was made before its type lost a column would be stored as bytes of other types. Where its width or its types show that,
+ * today's columns are found by their names.
  */
-export function inShapeOf(columns: readonly CompositeColumn[], record: RecordValue): RecordValue {
-  const { values, types, names } = record
-  if (names === undefined) return record
-  let next = 0
-  const places = columns.map(({ name, type }) => {
-    const isRenamed = types[next] === type && !columns.some((column) => column.name === names[next])
-    const at = names.includes(name) ? names.indexOf(name) : isRenamed ? next : -1
-    if (at >= 0) next = at + 1
-    return at
-  })
-  const isAnonymous = !columns.some(({ name }) => names.includes(name))
-  if (places.length === values.length && (isAnonymous || places.every((at, i) => at === i))) return record
-  return new RecordValue(
-    places.map((at) => values[at] ?? null),
-    places.map((at, i) => types[at] ?? columns[i]!.type),
-    headOf(columns).names,
-  )
+function inShapeOf(columns: readonly CompositeColumn[], record: RecordValue): RecordValue {
+  const { values, types, names = [] } = record
+  if (values.length === columns.length && columns.every(({ type }, at) => type === types[at])) return record
+  const places = columns.map(({ name, type }) => names.findIndex((each, at) => each === name && types[at] === type))
+  if (values.length === columns.length && places.every((at, i) => at === i || at < 0)) return record
+  return places.some((at) => at >= 0)
+    ? recordOf(
+        columns,
+        places.map((at) => values[at] ?? null),
+      )
+    : record
 }
 
 /** The same `types` and `names` arrays for all values of a type: consumers may keep what they made for them. */

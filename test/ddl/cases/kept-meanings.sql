@@ -166,3 +166,8 @@ set datestyle = 'iso, mdy';
 select note_moment();
 insert into trigger_moments values (1);
 select * from moments order by d;
+create function note_more() returns void language sql begin atomic
+  insert into moments select d + 1, '2022-01-01'
+    ' 10:30' from moments where '2020-02-01 10:30' between d and z + interval '31 days 18 hours'; end;
+select note_more();
+select * from moments order by d;

@@ -96,3 +96,14 @@ create function returned() returns coin language plpgsql as $$
 declare r record; begin select 'd'::text as year, 10 as name into r; return r; end $$;
 insert into coins values (swapped()), (returned());
 select * from coins order by 1;
+-- Fields follow their columns, whatever these come to be called.
+create table prices (id int, price int, price_new int, last int);
+insert into prices values (1, 10, 20, 30);
+do $$ declare r prices; begin
+  select * into r from prices;
+  alter table prices rename price to price_old;
+  alter table prices rename price_new to price;
+  alter table prices drop last, add other int;
+  insert into prices select r.*;
+end $$;
+select * from prices;

@@ -56,3 +56,9 @@ select g, nextval('s') from generate_series(1, 9) g order by g desc offset 2 lim
 select nextval('s') from d offset 2;
 select id, nextval('s') from d order by id offset 1 for update;
 select currval('s');
+-- A set that is spread over columns runs once.
+create table queue (id int, job text, tries int);
+insert into queue values (1, 'a', 10), (2, 'b', 20), (3, 'c', 30);
+create function pop() returns setof queue language sql as 'delete from queue where id = (select min(id) from queue) returning *';
+select (pop()).*;
+select count(*) from queue;
