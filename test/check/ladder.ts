@@ -165,7 +165,10 @@ try {
     ...reaching(last),
     '--switch',
   ])
-  if (said.includes('not carried over')) findings.add(said)
+  // An inheriting table is made with all its columns and joined to its parent afterwards: a limit that the manual states.
+  const left = said.split('\n').filter((line) => line.includes('not carried over'))
+  if (left.some((line) => !line.endsWith('over: that columns are only inherited (their tables declare them too)')))
+    findings.add(said)
   await Promise.all([...writers].map((writer) => writer.goOn(2)))
   endReplicas()
   await server.kill()
