@@ -42,6 +42,7 @@ interface NativePump {
   linger?(): void
   sendSoon?(): void
   useSender?(onCrowded: () => void): void
+  senderIdleMs?(): number
   /** Peer, bytes, peer, bytes … */
   unsent?(): readonly (number | Buffer)[]
   avoidHugePages?(): void
@@ -202,7 +203,8 @@ class SocketPump {
     words[entry + 2] = length
     words[OUTBOX_USED] = at + length
     words[ENTRIES] = entries + 1
-    if (entries + 1 >= this.#together) this.#sendSoon()
+    // The sender is awake: there is nothing to save by waiting for more.
+    if (entries + 1 >= this.#together || words[HANDED_OVER] !== 0) this.#sendSoon()
   }
 
   sendNow(pumped: PumpedSocket, bytes: Buffer, length: number): boolean {
@@ -335,6 +337,9 @@ export function useSpareCore(freeCores: () => number): void {
   loadPump()?.native.linger?.()
   loadPump()?.useSender(freeCores)
 }
+
+/** So much of the processor time that this process has used was only the sender's waiting. */
+export const senderIdleMs = (): number => pump?.native.senderIdleMs?.() ?? 0
 
 /** From now on the process gets none: not for its heap, nor for the store (native/heap_pages.cc). */
 export const avoidHugePages = (): void => loadPump()?.native.avoidHugePages?.()

@@ -49,7 +49,7 @@ import type { Log } from './monitoring/log.ts'
 import { PASSING, writingTeller } from './monitoring/writing.ts'
 import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
-import { hasArrivals, serveArrivals, useSpareCore } from './socket-pump.ts'
+import { hasArrivals, senderIdleMs, serveArrivals, useSpareCore } from './socket-pump.ts'
 import { freeCoresMeter } from './threads/cores.ts'
 import { workerThreads } from './threads/workers.ts'
 
@@ -66,7 +66,7 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     nodeOptions: () => nodeOptions(config, log, configuration, steering),
     openAlone: () => openSingleNode(config, log, configuration, steering),
   })
-  if (config.threads > 1) useSpareCore(freeCoresMeter())
+  if (config.threads > 1) useSpareCore(freeCoresMeter(senderIdleMs))
   // A folder remembers its cluster, whatever it is started with.
   const identity = readIdentity(resolve(config.data))
   steering.name = identity?.name

@@ -374,6 +374,13 @@ napi_value UseSender(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
+// senderIdleMs(): for how long it has lingered on a core that nobody wanted.
+napi_value SenderIdleMs(napi_env env, napi_callback_info info) {
+  napi_value ms;
+  napi_create_double(env, static_cast<double>(PumpOf(env, info)->sender.idle_nanoseconds()) / 1e6, &ms);
+  return ms;
+}
+
 // unsent(): what the sender has left over: peer, bytes, peer, bytes …
 napi_value TakeUnsent(napi_env env, napi_callback_info info) {
   Pump* pump = PumpOf(env, info);
@@ -495,7 +502,7 @@ napi_value Open(napi_env env, napi_callback_info info) {
                    {"send", Send},     {"sendBytes", SendBytes}, {"slab", Slab},
                    {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger},
                    {"sendSoon", MaySendLater}, {"useSender", UseSender}, {"unsent", TakeUnsent},
-                   {"avoidHugePages", NoHugePages}};
+                   {"senderIdleMs", SenderIdleMs}, {"avoidHugePages", NoHugePages}};
   for (const auto& f : functions) {
     napi_value function;
     napi_create_function(env, f.name, NAPI_AUTO_LENGTH, f.function, pump, &function);

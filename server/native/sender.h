@@ -2,7 +2,10 @@
 // code; handing the bytes over takes less than half of that.
 //
 //     the pump    Give, Give, …   Finish: sends what is still there by itself, and gets what the kernel has not taken
-//     the thread  takes all that was given, sends it, sleeps
+//     the thread  takes all that was given, sends it, lingers, sleeps
+//
+// Waking it would cost the pump half of what it saves, and make the answer late. So it lingers, and meanwhile leaves its core to whoever
+// wants it.
 //
 // Only one of them sends at a time, so answers leave in their order. Once the kernel has left some of a peer's bytes, all that
 // follow for that peer are kept too, and the pump is called to finish.
@@ -10,8 +13,10 @@
 #ifdef __linux__
 #include <sys/prctl.h>
 #endif
+#include <sched.h>
 #include <uv.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -64,9 +69,15 @@ class Sender {
     }
     const bool has_room = given_.bytes.size() < kBytesMax;
     lock.unlock();
-    if (count > 0) has_work_.notify_one();
+    if (count > 0) {
+      gifts_++;
+      has_work_.notify_one();
+    }
     return has_room;
   }
+
+  // The time in which it has had a core that nobody wanted. To the system that core was busy.
+  uint64_t idle_nanoseconds() const { return idle_nanoseconds_; }
 
   Unsent Finish() {
     std::unique_lock lock(mutex_);
@@ -81,6 +92,9 @@ class Sender {
 
  private:
   static constexpr size_t kBytesMax = 256 * 1024;
+  static constexpr uint64_t kLingerNanoseconds = 300'000;
+  // If giving way takes longer, another thread has run.
+  static constexpr uint64_t kVainNanoseconds = 5'000;
 
   struct Batch {
     struct Entry {
@@ -99,6 +113,12 @@ class Sender {
     Batch batch;
     std::unique_lock lock(mutex_);
     for (;;) {
+      if (given_.entries.empty()) {
+        const uint32_t gifts = gifts_;
+        lock.unlock();
+        Linger(gifts);
+        lock.lock();
+      }
       has_work_.wait(lock, [this] { return is_stopping_ || (!given_.entries.empty() && !is_finishing_); });
       if (is_stopping_) return;
       std::swap(batch, given_);
@@ -110,6 +130,17 @@ class Sender {
       is_sending_ = false;
       has_sent_.notify_one();
     }
+  }
+
+  void Linger(uint32_t gifts) {
+    uint64_t now = uv_hrtime(), idle = 0;
+    for (const uint64_t end = now + kLingerNanoseconds; gifts_ == gifts && now < end;) {
+      const uint64_t before = now;
+      sched_yield();
+      now = uv_hrtime();
+      if (now - before < kVainNanoseconds) idle += now - before;
+    }
+    idle_nanoseconds_ += idle;
   }
 
   void Send(Batch* batch) {
@@ -129,6 +160,8 @@ class Sender {
   std::mutex mutex_;
   std::condition_variable has_work_, has_sent_;
   Batch given_;
+  std::atomic<uint32_t> gifts_{0};
+  std::atomic<uint64_t> idle_nanoseconds_{0};
   bool is_sending_ = false, is_finishing_ = false, is_stopping_ = false;
   Unsent unsent_;  // of whoever sends
 };

@@ -12,14 +12,18 @@ const ownCores = (): number => Math.min(availableParallelism(), coresOfQuota(con
 
 export const autoThreads = (): number => Math.min(ownCores(), AUTO_THREADS_MAX)
 
-/** Gives what says how many cores were idle since it was last asked, of the machine's and of the process's own; 0 after a pause. */
-export function freeCoresMeter(): () => number {
+/**
+ * Gives what says how many cores were idle since it was last asked, of the machine's and of the process's own; 0 after a pause.
+ * `waitingMs`: the processor time so far in which the process has only waited.
+ */
+export function freeCoresMeter(waitingMs: () => number): () => number {
   let cores: number | undefined
   let last = { at: Number.NEGATIVE_INFINITY, idleMs: 0, usedMs: 0 }
   return () => {
     const { user, system } = process.cpuUsage()
     const before = last
-    last = { at: performance.now(), idleMs: idleMs(), usedMs: (user + system) / 1000 }
+    const waited = waitingMs()
+    last = { at: performance.now(), idleMs: idleMs() + waited, usedMs: (user + system) / 1000 - waited }
     const ms = last.at - before.at
     if (ms > READING_MS_MAX) return 0
     cores ??= ownCores()

@@ -11,6 +11,7 @@ import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
 import type { ThreadLine } from '../cluster/far/messages.ts'
+import { senderIdleMs } from '../socket-pump.ts'
 import { freeCoresMeter } from './cores.ts'
 
 export interface ThreadPlace {
@@ -59,7 +60,7 @@ export function workerThreads(
     idleMs: IDLE_MS,
     start: (events) => start(place, heapMb, events, openLine?.()),
     workedMs: () => performance.eventLoopUtilization().active,
-    freeCores: freeCoresMeter(),
+    freeCores: freeCoresMeter(senderIdleMs),
   }
 }
 
