@@ -1,7 +1,7 @@
 /** Whatever a dump of a database shows, and a migration or an export does not carry, is named: each kind by a query that finds one of it. */
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS } from '../../server/transfer/changes/tables.ts'
-import { NOT_OF_EXTENSION } from '../../server/transfer/schema.ts'
+import { IS_MADE_AS_HEIR, NOT_OF_EXTENSION } from '../../server/transfer/schema.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { OBJECTS, ROUTINES, TYPES } from './definitions.ts'
 
@@ -41,7 +41,7 @@ const NOT_CARRIED = {
   subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
     SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
   'event triggers': 'pg_event_trigger',
-  'that columns are only inherited (their tables declare them too)': `${COLUMNS} AND relkind = 'r' AND NOT relispartition AND NOT attislocal`,
+  'that columns are only inherited (their tables declare them too)': `${COLUMNS} AND relkind = 'r' AND NOT relispartition AND NOT attislocal AND NOT ${IS_MADE_AS_HEIR}`,
   'compression methods': `${COLUMNS} AND relkind IN ('r', 'p', 'm') AND attcompression <> ''`,
   'toast parameters': `${RELATIONS} AND reltoastrelid IN (SELECT oid FROM pg_class WHERE relkind = 't' AND reloptions IS NOT NULL)`,
   tablespaces: `${RELATIONS} AND reltablespace <> 0`,

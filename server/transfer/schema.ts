@@ -49,6 +49,25 @@ const COLUMN = `${FIELD}
        ELSE '' END
   || CASE WHEN attnotnull THEN ' NOT NULL' ELSE '' END`
 
+const OWN_COLUMNS = `pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped`
+const PARENTS_COLUMNS = `pg_inherits h JOIN pg_attribute b ON b.attrelid = h.inhparent WHERE h.inhrelid = c.oid AND b.attname = a.attname`
+const defaultOf = (column: string): string =>
+  `(SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = ${column}.attrelid AND adnum = ${column}.attnum)`
+/**
+ * Only INHERITS makes columns that a table does not declare itself. It also puts the parents' columns first, with their defaults. A
+ * table `c` that is not like that any more is made with all its columns, and joins its parents afterwards.
+ */
+export const IS_MADE_AS_HEIR = `(c.relkind = 'r' AND NOT c.relispartition AND EXISTS (SELECT FROM ${OWN_COLUMNS} AND NOT a.attislocal)
+  AND NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_class f ON f.oid = h.inhparent WHERE h.inhrelid = c.oid AND f.relkind <> 'r')
+  AND ARRAY(SELECT a.attnum FROM ${OWN_COLUMNS} ORDER BY 1)
+    = ARRAY(SELECT a.attnum FROM ${OWN_COLUMNS} ORDER BY (SELECT min(h.inhseqno * 10000 + b.attnum) FROM ${PARENTS_COLUMNS}), 1)
+  AND NOT EXISTS (SELECT FROM ${OWN_COLUMNS} AND EXISTS (SELECT FROM ${PARENTS_COLUMNS}
+    AND (a.attidentity <> '' OR (a.attislocal AND a.attgenerated <> '') OR a.attgenerated <> b.attgenerated OR a.attnotnull <> b.attnotnull
+      OR ${defaultOf('a')} IS DISTINCT FROM ${defaultOf('b')}))))`
+const IS_HEIR = `($1::oid[] IS NULL AND ${IS_MADE_AS_HEIR})`
+const INHERITS = `(SELECT format(' INHERITS (%s)', string_agg(format('%I.%I', m.nspname, f.relname), ', ' ORDER BY inhseqno))
+  FROM pg_inherits JOIN pg_class f ON f.oid = inhparent JOIN pg_namespace m ON m.oid = f.relnamespace WHERE inhrelid = c.oid)`
+
 /** Types of the columns that are asked for, and the element types of their arrays. */
 const TYPE_ASKED = `($1::oid[] IS NULL OR t.oid IN (
   SELECT unnest(ARRAY[u.oid, u.typelem]) FROM pg_attribute JOIN pg_type u ON u.oid = atttypid WHERE attrelid = ANY ($1) AND NOT attisdropped))`
@@ -88,7 +107,8 @@ const BEFORE = [
   `SELECT pg_get_functiondef(p.oid) ${FROM_ROUTINES} ORDER BY p.oid`,
   `SELECT format('CREATE %sTABLE %s (%s)', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' ELSE '' END, ${NAME}, (
        SELECT string_agg(${COLUMN}, ', ' ORDER BY attnum) FROM pg_attribute a JOIN pg_type y ON y.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
-       WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)) || coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '')
+       WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND (attislocal OR NOT ${IS_HEIR})))
+     || CASE WHEN ${IS_HEIR} THEN ${INHERITS} ELSE '' END || coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '')
      ${TABLES} ORDER BY c.oid`,
 ]
 
@@ -109,7 +129,7 @@ const FROM_HEIRS = `${FROM_TABLES} JOIN pg_inherits ON inhrelid = c.oid JOIN (SE
 
 const AFTER = [
   `SELECT format(CASE WHEN relispartition THEN 'ALTER TABLE %s ATTACH PARTITION %s %s' ELSE 'ALTER TABLE %2$s INHERIT %1$s' END, p.name, ${NAME}, pg_get_expr(relpartbound, c.oid))
-     ${FROM_HEIRS} AND relkind IN ('r', 'p') ORDER BY c.oid, inhseqno`,
+     ${FROM_HEIRS} AND relkind IN ('r', 'p') AND NOT ${IS_HEIR} ORDER BY c.oid, inhseqno`,
   `${CONSTRAINTS} AND (contype IN ('p', 'u', 'x') OR (contype = 'c' AND (conislocal OR $1::oid[] IS NOT NULL))) ORDER BY contype = 'c', k.oid`,
   `SELECT format('ALTER DOMAIN %s ADD CONSTRAINT %I %s', ${TYPE_NAME}, conname, pg_get_constraintdef(k.oid))
      FROM pg_constraint k JOIN (SELECT t.oid, nspname, typname ${FROM_TYPES}) d ON d.oid = contypid WHERE NOT convalidated ORDER BY k.oid`,

@@ -165,10 +165,7 @@ try {
     ...reaching(last),
     '--switch',
   ])
-  // An inheriting table is made with all its columns and joined to its parent afterwards: a limit that the manual states.
-  const left = said.split('\n').filter((line) => line.includes('not carried over'))
-  if (left.some((line) => !line.endsWith('over: that columns are only inherited (their tables declare them too)')))
-    findings.add(said)
+  if (said.includes('not carried over')) findings.add(said)
   await Promise.all([...writers].map((writer) => writer.goOn(2)))
   endReplicas()
   await server.kill()

@@ -97,6 +97,12 @@ INSERT INTO parted VALUES (1, 1, 10), (2, 20, NULL);
 
 CREATE TABLE base (id int CHECK (id > 0));
 CREATE TABLE heir (id int, more text) INHERITS (base);
+CREATE TABLE early_heir (own text, id int);
+CREATE TABLE stamped (serial serial, at date NOT NULL DEFAULT '2020-01-02', twice int GENERATED ALWAYS AS (2 * serial) STORED, id int);
+CREATE TABLE plain_heir (own text) INHERITS (base, stamped);
+CREATE TABLE grandchild (at date NOT NULL DEFAULT '2020-01-02') INHERITS (plain_heir);
+ALTER TABLE early_heir ADD CONSTRAINT base_id_check CHECK (id > 0), INHERIT base;
+INSERT INTO grandchild (id, own) VALUES (1, 'a');
 
 CREATE VIEW few (number, label) WITH (security_barrier, security_invoker) AS SELECT id, code FROM items WHERE id < 99 WITH LOCAL CHECK OPTION;
 ALTER VIEW few ALTER label SET DEFAULT 'none';
@@ -134,7 +140,8 @@ SET ROLE reader;
 GRANT SELECT ON items TO PUBLIC;
 RESET ROLE;
 GRANT EXECUTE ON FUNCTION pg_catalog.pg_reload_conf TO reader;
-CREATE TABLE plain_heir () INHERITS (base);
+CREATE TABLE changed_heir () INHERITS (base);
+ALTER TABLE changed_heir ALTER id SET DEFAULT 1;
 CREATE TYPE shell;
 CREATE TYPE span AS RANGE (subtype = float8);
 COMMENT ON TYPE span IS 'left behind';
