@@ -8,6 +8,9 @@ import type { Role } from '../raft/raft.ts'
 import type { Timing } from '../raft/timing.ts'
 import type { LeaseMessage, Promised } from './leases.ts'
 
+/** The leader knows of entries that this member has confirmed and does not have. It may have forgotten votes too: it must not go on. */
+export class LogTurnedBack extends Error {}
+
 /** With a vote comes what the voter has promised to others. */
 export type GroupMessage = (Message & { readonly promised?: Promised }) | LeaseMessage
 
@@ -51,7 +54,7 @@ export interface GroupOptions {
   hasArrivals?(): boolean
   /** A change of members was applied. */
   membersChanged?(): void
-  /** The disk failed, and the group has closed. */
+  /** The disk failed or the log was turned back, and the group has closed. */
   failed(error: Error): void
   /** Waits until these batches may be applied: readers may be in the way of garbage collection. */
   mayApply?(batches: readonly Batch[]): Promise<void> | undefined

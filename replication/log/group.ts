@@ -24,7 +24,7 @@ import { SERVER_TIMING, type Ticks, ticksOf } from '../raft/timing.ts'
 import { LOADS_VERSION, ROUNDS_VERSION, VERSION } from '../transport/version.ts'
 import { Commits, type Done, notLeader } from './commits.ts'
 import { CLUSTER, type Contacts, type EntryStore } from './entry-store.ts'
-import type { GroupMessage, GroupOptions } from './group-options.ts'
+import { type GroupMessage, type GroupOptions, LogTurnedBack } from './group-options.ts'
 import { type LeaseMessage, Leases } from './leases.ts'
 import { Reads } from './reads.ts'
 import { Rows } from './rows.ts'
@@ -228,6 +228,12 @@ export class Group {
     }
     if (message.kind === 'append' && this.isAhead && this.#isReplacedBy(message)) {
       this.#options.replaced(message.from)
+      return
+    }
+    if (message.kind === 'heartbeat' && message.term >= this.#raft.term && message.commit > this.#raft.log.lastIndex) {
+      this.#fail(
+        new LogTurnedBack(`it has confirmed entry ${message.commit} of a log that ends at ${this.#raft.log.lastIndex}`),
+      )
       return
     }
     // A member is silent while it takes a copy.

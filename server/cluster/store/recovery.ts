@@ -10,6 +10,7 @@ import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CLUSTER, contactsBytes, EntryStore } from '../../../replication/log/entry-store.ts'
+import { LogTurnedBack } from '../../../replication/log/group-options.ts'
 import type { Snapshot } from '../../../replication/raft/message.ts'
 import { EngineError } from '../../../storage/engine/engine.ts'
 import type { NodeId } from '../../../storage/keys/brand.ts'
@@ -27,6 +28,8 @@ import { reportLost, unreported } from './lost.ts'
 import { ASIDE } from './pieces.ts'
 import { beginBehind, syncStore } from './stored-log.ts'
 
+const AFTER_TURNING_BACK =
+  'Put the newest one back; or take the node out (alopex-cli replication remove), and let it join with an empty folder'
 const COPY_TRIES = 30
 /** With less room, a node whose disk was full would fail again at once. */
 const ROOM_BYTES = 16 << 20
@@ -64,8 +67,12 @@ export class Recovery {
 
   /** The others go on without this node, which answers queries with what it has. Where it only lacked room, it comes back. */
   failed(error: Error): void {
-    const { log } = this.#options
+    const { log, folder } = this.#options
     const { roster, serving } = this.#parts
+    if (error instanceof LogTurnedBack) {
+      log.fatal(`${folder} is an older copy of this node's folder: ${error.message}. ${AFTER_TURNING_BACK}`)
+      process.exit(1)
+    }
     const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
     this.failure = error
     roster.stepAside()
