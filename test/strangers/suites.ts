@@ -17,6 +17,7 @@ const GO = ['golang-go', 'golang-github-lib-pq-dev']
 const JACKC = [
   ...GO,
   'golang-github-stretchr-testify-dev',
+  'golang-github-masterminds-semver-dev',
   ...['pgx-v4', 'pgconn', 'pgtype', 'pgmock'].map((name) => `golang-github-jackc-${name}-dev`),
 ]
 const PHP = ['php-cli', 'php-pgsql']
@@ -29,7 +30,13 @@ const PYTHON = ['python3-psycopg2']
 
 export const SUITES: readonly Suite[] = [
   { name: 'lib-pq', what: 'Go driver, 1.10.7', needs: GO, read: goTest },
-  { name: 'pgx', what: 'Go driver, version 4, with pgconn and pgtype', needs: JACKC, read: goTest },
+  {
+    name: 'pgx',
+    what: 'Go driver, version 4, with pgconn and pgtype',
+    needs: JACKC,
+    source: 'golang-github-jackc-pgtype',
+    read: goTest,
+  },
   { name: 'php-pgsql', what: "PHP 8.2's driver", needs: PHP, source: 'php8.2', read: phpt },
   { name: 'php-pdo', what: "PHP 8.2's PDO", needs: [...PHP, 'php-xml'], source: 'php8.2', read: phpt },
   {

@@ -32,7 +32,7 @@ schema() { pg_dump --schema-only >dump.sql && grep -Ev '^(--|\\(un)?restrict|$)'
 # go_tests PACKAGE LEFT_OUT: each test in a process of its own, so that a panic or a hang takes no other along.
 go_tests() {
   local program=$BUILT/${1//\//-} folder=/usr/share/gocode/src/$1 name
-  [ -x "$program" ] || GO111MODULE=off CGO_ENABLED=0 GOPATH=/usr/share/gocode GOCACHE=$BUILT/go go test -vet=off -c -o "$program" "$1"
+  [ -x "$program" ] || GO111MODULE=off CGO_ENABLED=0 GOPATH=/usr/share/gocode:$HOME/go GOCACHE=$BUILT/go go test -vet=off -c -o "$program" "$1"
   for name in $("$program" -test.list '^Test' | grep -Ev "$2"); do
     (cd "$folder" && "$program" -test.v -test.timeout 40s -test.run "^$name\$") | sed "s|--- PASS: |&${1##*/}.|"
   done
