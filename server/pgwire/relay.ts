@@ -324,7 +324,8 @@ export class Relay {
       this.#hasStateThere ||= this.#isForGood && leavesState
       return found
     }
-    const reach = this.#passage.reach(sql)
+    const isDecided = !this.#passage.isOfPrimary && (this.#isPassing || this.#passage.passesAll)
+    const reach = this.#passage.reach(sql, isDecided)
     return reach instanceof Promise ? reach.then(noted) : noted(reach)
   }
 

@@ -1,5 +1,6 @@
 /** The catalog store over a real kv: bootstrap, editors, undo, publishing, rebasing, reopening. */
 import { describe, expect, test } from 'vitest'
+import type { CatalogEditor } from '../../sql/catalog/catalog.ts'
 import { openCatalogStore } from '../../sql/catalog/store/store.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import { begin, column, createTable, DATABASE, memoryKv, OWNER, PUBLIC, table } from './support.ts'
@@ -253,4 +254,26 @@ test('oids are never given out twice, not even after reopening', async () => {
       seen.add(next)
     }
   }
+})
+
+test('a store that follows another sees each change, and keeps the descriptors that have not changed', async () => {
+  const { kv, store } = await open()
+  const follower = await openCatalogStore(kv, { readOnly: true })
+  const after = async (change: (editor: CatalogEditor) => unknown) => {
+    const txn = begin(kv)
+    const editor = store.edit(DATABASE, txn)
+    change(editor)
+    await txn.commit()
+    store.publish(editor)
+    follower.reload()
+    return (name: string) => follower.catalog(DATABASE).relationByName(PUBLIC, name)
+  }
+  const first = await after((editor) => ['a', 'b', 'c'].map((name) => createTable(editor, name)))
+  const [a, b, c] = [first('a')!, first('b')!, first('c')!]
+  const second = await after((editor) => {
+    editor.put('relation', { ...b, name: 'd' })
+    editor.remove('relation', c.oid)
+  })
+  expect(second('a')).toBe(a)
+  expect(['b', 'c', 'd'].map(second)).toEqual([undefined, undefined, { ...b, name: 'd' }])
 })

@@ -17,7 +17,7 @@ import {
 import { type Kv, PAGE_HEADER_BYTES, type Span, type Txn } from '../../../storage/kv/kv.ts'
 import { sqlError } from '../../types/error.ts'
 import { bootstrapLocal, bootstrapShared, FIRST_USER_OID, NO_DATABASE } from '../builtin/bootstrap.ts'
-import type { Descriptor, DescriptorKind, RelationRow, TableStatistics } from '../catalog.ts'
+import type { Descriptor, DescriptorKind, RelationRow } from '../catalog.ts'
 import { CLASS_OF, KIND_OF } from '../classes.ts'
 import { leaveOutDangling } from '../descriptors/dangling.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
@@ -66,12 +66,17 @@ interface Loaded {
   view: CatalogView
 }
 
+/** Descriptors by key, each with the bytes that it was decoded from. */
+type Decoded = Map<string, { readonly bytes: Buffer; readonly row: Descriptor }>
+
 class LiveCatalogs implements CatalogStore {
   readonly #kv: Kv
   #version = nextVersion()
   #shared: Objects | undefined
   readonly #databases = new Map<Oid, Loaded>()
   readonly #orphans = new Map<Oid, readonly RelationRow[]>()
+  /** By database, from the first reload on: a replica reads the catalog after every DDL, and decodes only what has changed. */
+  #decoded: Map<Oid, Decoded> | undefined
   readonly nextOid: () => Oid
   readonly nextStorageId: () => number
 
@@ -114,8 +119,26 @@ class LiveCatalogs implements CatalogStore {
   }
 
   #sharedObjects(): Objects {
-    this.#shared ??= this.#read((txn) => load(txn, NO_DATABASE))
-    return this.#shared
+    if (this.#shared !== undefined) return this.#shared
+    const shared = this.#load(NO_DATABASE)
+    for (const database of this.#decoded?.keys() ?? []) if (!exists(database, shared)) this.#decoded!.delete(database)
+    this.#shared = shared
+    return shared
+  }
+
+  #load(database: Oid): Objects {
+    if (this.#decoded === undefined)
+      return this.#read((txn) => load(txn, database, (_, value) => decodeDescriptor(value)))
+    const before = this.#decoded.get(database)
+    const now: Decoded = new Map()
+    this.#decoded.set(database, now)
+    const decode = (key: string, value: Buffer): Descriptor => {
+      const known = before?.get(key)
+      const entry = known?.bytes.equals(value) ? known : { bytes: ownCopy(value), row: decodeDescriptor(value) }
+      now.set(key, entry)
+      return entry.row
+    }
+    return this.#read((txn) => load(txn, database, decode))
   }
 
   #loaded(database: Oid): Loaded {
@@ -123,7 +146,7 @@ class LiveCatalogs implements CatalogStore {
     if (loaded === undefined) {
       const shared = this.#sharedObjects()
       if (!exists(database, shared)) throw sqlError('3D000', `database with OID ${database} does not exist`)
-      const local = database === NO_DATABASE ? new Objects() : this.#read((txn) => load(txn, database))
+      const local = database === NO_DATABASE ? new Objects() : this.#load(database)
       leaveOutDangling(local)
       loaded = { local, view: new CatalogView(this.#version, database, local, shared) }
       this.#databases.set(database, loaded)
@@ -188,6 +211,7 @@ class LiveCatalogs implements CatalogStore {
     this.#version = nextVersion()
     this.#shared = undefined
     this.#databases.clear()
+    this.#decoded ??= new Map()
   }
 
   orphans(database: Oid): readonly RelationRow[] {
@@ -232,11 +256,14 @@ function writeAll(txn: Txn, database: Oid, objects: Objects): void {
   }
 }
 
-function load(txn: Txn, database: Oid): Objects {
+/** Not out of Buffer's pool, of which it would keep a whole block alive. */
+const ownCopy = (bytes: Buffer): Buffer => Buffer.from(new Uint8Array(bytes).buffer)
+
+function load(txn: Txn, database: Oid, decode: (key: string, value: Buffer) => Descriptor): Objects {
   const objects = new Objects()
   const put = <K extends DescriptorKind>(kind: K, row: Descriptor) => objects.set(kind, row.oid, row as RowOf[K])
-  eachEntry(txn, catalogSpan(database), (key, value) => put(kindOf(key), decodeDescriptor(value)))
-  eachEntry(txn, statisticsSpan(database), (_, value) => put('statistics', decodeDescriptor(value) as TableStatistics))
+  eachEntry(txn, catalogSpan(database), (key, value) => put(kindOf(key), decode(key, value)))
+  eachEntry(txn, statisticsSpan(database), (key, value) => put('statistics', decode(key, value)))
   return objects
 }
 

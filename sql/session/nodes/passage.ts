@@ -21,7 +21,7 @@ import type { MaybePromise } from '../session.ts'
 import type { SessionSettings } from '../settings/settings.ts'
 import type { Strings } from '../strings.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
-import { ANYWHERE, type Reach, reachOf } from './reach.ts'
+import { ANYWHERE, mayLast, type Reach, reachOf } from './reach.ts'
 
 const KEPT_MAX = 1000
 /** Begins what the other node is told for the session's sake: it is no statement of the client's. */
@@ -49,6 +49,8 @@ export class Passage {
   readonly isOfPrimary: boolean
   /** By text, for one version of the catalog. */
   readonly #known = new Map<string, Reach>()
+  /** What was found without a catalog. */
+  readonly #knownByText = new Map<string, Reach>()
   #version = 0
   /** The session has seen, or written, what may not be here yet. */
   isBehind = false
@@ -92,28 +94,34 @@ export class Passage {
     return this.passesWrites && (isForPrimary || isForGood || this.#readsFrom === 'primary')
   }
 
-  reach(written: string): MaybePromise<Reach> {
+  /**
+   * `isDecided`: the statement goes to the primary whatever it is, and all that counts is what it leaves in the session. That takes no
+   * catalog, which would have to be read again after every DDL, and mostly no parser.
+   */
+  reach(written: string, isDecided = false): MaybePromise<Reach> {
+    if (isDecided && !mayLast(written)) return ANYWHERE
     try {
-      return this.#reach(this.#host.strings.quietly(written))
+      return this.#reach(this.#host.strings.quietly(written), isDecided ? undefined : this.#host.catalog)
     } catch {
       return ANYWHERE // the session says what is wrong with it
     }
   }
 
-  #reach(sql: string): MaybePromise<Reach> {
-    const { catalog } = this.#host
-    if (this.#version !== catalog.version || this.#known.size >= KEPT_MAX) {
-      this.#known.clear()
+  #reach(sql: string, catalog: Catalog | undefined): MaybePromise<Reach> {
+    const kept = catalog === undefined ? this.#knownByText : this.#known
+    if (catalog !== undefined && this.#version !== catalog.version) {
+      kept.clear()
       this.#version = catalog.version
     }
-    const known = this.#known.get(sql)
+    if (kept.size >= KEPT_MAX) kept.clear()
+    const known = kept.get(sql)
     if (known !== undefined) return known
     const keep = (nodes: readonly { readonly node: Node }[]): Reach => {
       const reach = reachOf(
         nodes.map(({ node }) => node),
         catalog,
       )
-      this.#known.set(sql, reach)
+      kept.set(sql, reach)
       return reach
     }
     const parsed = parseQuery(sql)

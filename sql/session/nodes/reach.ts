@@ -54,7 +54,15 @@ class Found {
   isOwn = false
 }
 
-export function reachOf(nodes: readonly Node[], catalog: Catalog): Reach {
+/** A statement that begins otherwise than with these four words, or what would make one of those last. */
+const MAY_LAST =
+  /(?:^|;)\s*(?!(?:insert|update|delete|select)\b)[^\s;]|\btemp(?:orary)?\b|set_config|setseed|advisory|u&/i
+
+/** False: the text neither leaves state, nor sets, nor deallocates. That is far quicker to tell than to parse it. */
+export const mayLast = (sql: string): boolean => MAY_LAST.test(sql)
+
+/** Without a catalog, `isForPrimary` and `isQuery` know nothing of users' functions and views. */
+export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): Reach {
   const found = new Found()
   let writes = false
   for (const node of nodes) {
@@ -81,7 +89,7 @@ function deallocatedBy(nodes: readonly Node[]): Reach['deallocates'] {
 }
 
 /** Looks at everything in a tree: at any depth there may be a writing WITH, a locking clause, a function. */
-function search(value: unknown, catalog: Catalog, found: Found): void {
+function search(value: unknown, catalog: Catalog | undefined, found: Found): void {
   if (typeof value !== 'object' || value === null) return
   if (Array.isArray(value)) {
     for (const each of value) search(each, catalog, found)
@@ -91,13 +99,14 @@ function search(value: unknown, catalog: Catalog, found: Found): void {
     if (WRITES.has(key) || (key === 'lockingClause' && (inner as unknown[]).length > 0)) found.isForPrimary = true
     if (key === 'relpersistence' && inner === 't') found.leavesState = true
     if (key === 'relname' && OWN_RELATIONS.test(String(inner))) found.isOwn = true
-    if (key === 'relname' && viewsForPrimary(catalog).has(String(inner))) found.isForPrimary = true
+    if (key === 'relname' && catalog !== undefined && viewsForPrimary(catalog).has(String(inner)))
+      found.isForPrimary = true
     if (key === 'FuncCall') called(inner as FuncCall, catalog, found)
     search(inner, catalog, found)
   }
 }
 
-function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog, found: Found): void {
+function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undefined, found: Found): void {
   const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
   const name = last?.String?.sval ?? ''
   if (name === 'set_config') found.sets = true
@@ -111,9 +120,9 @@ function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog, found:
 const isFalse = (node: Node | undefined): boolean =>
   node !== undefined && 'A_Const' in node && node.A_Const.boolval !== undefined && node.A_Const.boolval.boolval !== true
 
-const mayWrite = (name: string, catalog: Catalog): boolean =>
+const mayWrite = (name: string, catalog: Catalog | undefined): boolean =>
   PRIMARY_FUNCTIONS.test(name) ||
-  catalog.functionsByName(name).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
+  (catalog?.functionsByName(name) ?? []).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
 
 const knownViews = new WeakMap<Catalog, { readonly version: number; readonly names: ReadonlySet<string> }>()
 
@@ -143,7 +152,7 @@ function viewsForPrimary(catalog: Catalog): ReadonlySet<string> {
   return names
 }
 
-function lookAt(node: Node, catalog: Catalog, found: Found): void {
+function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
   const [tag, body] = Object.entries(node)[0]!
   if (SETS.has(tag)) found.sets = true
   if ('VariableSetStmt' in node && node.VariableSetStmt.is_local === true) found.isForPrimary = true
