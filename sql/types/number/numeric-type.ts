@@ -114,12 +114,7 @@ function receive(from: Buffer, start: number, end: number, typmod: number): Nume
   if (scale > n.SCALE_MAX) throw sqlError('22P03', 'invalid scale in external "numeric" value')
   if (end - start < 8 + 2 * count) throw sqlError('08P01', 'insufficient data left in message')
   if (end - start > 8 + 2 * count) throw wrongBinaryLength()
-  let digits = 0n
-  for (let i = 0; i < count; i++) {
-    const digit = from.readUInt16BE(start + 8 + 2 * i)
-    if (digit > 9999) throw sqlError('22P03', 'invalid digit in external "numeric" value')
-    digits = digits * 10000n + BigInt(digit)
-  }
+  let digits = readGroups(from, start + 8, count)
   if (sign === SIGN.negative) digits = -digits
   const whole = (weight - count + 1) * 4
   // Digits beyond the stated scale are cut off, as PostgreSQL does.
@@ -128,6 +123,24 @@ function receive(from: Buffer, start: number, end: number, typmod: number): Nume
     scale,
   )
   return coerceNumeric(value, typmod)
+}
+
+const GROUPS_IN_A_ROW = 64
+
+/** Long numbers by halves: digit after digit would take time by the square of their length. */
+function readGroups(from: Buffer, start: number, count: number): bigint {
+  if (count > GROUPS_IN_A_ROW) {
+    const low = count >> 1
+    const high = count - low
+    return readGroups(from, start, high) * n.pow10(4 * low) + readGroups(from, start + 2 * high, low)
+  }
+  let digits = 0n
+  for (let i = 0; i < count; i++) {
+    const digit = from.readUInt16BE(start + 2 * i)
+    if (digit > 9999) throw sqlError('22P03', 'invalid digit in external "numeric" value')
+    digits = digits * 10000n + BigInt(digit)
+  }
+  return digits
 }
 
 const STORED = { wideScale: 250, NaN: 251, Infinity: 252, '-Infinity': 253 } as const
