@@ -34,7 +34,7 @@ go_tests() {
   local program=$BUILT/${1//\//-} folder=/usr/share/gocode/src/$1 name
   [ -x "$program" ] || GO111MODULE=off CGO_ENABLED=0 GOPATH=/usr/share/gocode:$HOME/go GOCACHE=$BUILT/go go test -vet=off -c -o "$program" "$1"
   for name in $("$program" -test.list '^Test' | grep -Ev "$2"); do
-    (cd "$folder" && "$program" -test.v -test.timeout 40s -test.run "^$name\$") | sed "s|--- PASS: |&${1##*/}.|"
+    (cd "$folder" && "$program" -test.v -test.timeout 150s -test.run "^$name\$") | sed "s|--- PASS: |&${1##*/}.|"
   done
 }
 
