@@ -47,11 +47,8 @@ export class Passage {
   readonly #cluster: Cluster
   /** This node is the primary: what is passed on are queries, and each leaves nothing behind. A session ends with its node's role. */
   readonly isOfPrimary: boolean
-  /** By text, for one version of the catalog. */
-  readonly #known = new Map<string, Reach>()
-  /** What was found without a catalog. */
-  readonly #knownByText = new Map<string, Reach>()
-  #version = 0
+  /** By text. `version`: of the catalog, if that was asked. */
+  readonly #known = new Map<string, { readonly reach: Reach; readonly version?: number }>()
   /** The session has seen, or written, what may not be here yet. */
   isBehind = false
   /** Ends what runs on the primary for this session. */
@@ -94,38 +91,36 @@ export class Passage {
     return this.passesWrites && (isForPrimary || isForGood || this.#readsFrom === 'primary')
   }
 
-  /**
-   * `isDecided`: the statement goes to the primary whatever it is, and all that counts is what it leaves in the session. That takes no
-   * catalog, which would have to be read again after every DDL, and mostly no parser.
-   */
+  /** `isDecided`: the statement goes to the primary whatever it is, and all that counts is what it leaves in the session. */
   reach(written: string, isDecided = false): MaybePromise<Reach> {
     if (isDecided && !mayLast(written)) return ANYWHERE
     try {
-      return this.#reach(this.#host.strings.quietly(written), isDecided ? undefined : this.#host.catalog)
+      return this.#reach(this.#host.strings.quietly(written), isDecided)
     } catch {
       return ANYWHERE // the session says what is wrong with it
     }
   }
 
-  #reach(sql: string, catalog: Catalog | undefined): MaybePromise<Reach> {
-    const kept = catalog === undefined ? this.#knownByText : this.#known
-    if (catalog !== undefined && this.#version !== catalog.version) {
-      kept.clear()
-      this.#version = catalog.version
+  /** The catalog is asked only where the text leaves a doubt: a replica has to read it again after every DDL. */
+  #reach(sql: string, isDecided: boolean): MaybePromise<Reach> {
+    const isEnough = (byText: Reach): boolean => isDecided || byText.isForPrimary
+    const known = this.#known.get(sql)
+    if (known !== undefined) {
+      const { reach, version } = known
+      if (version === undefined ? isEnough(reach) : isDecided || version === this.#host.catalog.version) return reach
     }
-    if (kept.size >= KEPT_MAX) kept.clear()
-    const known = kept.get(sql)
-    if (known !== undefined) return known
-    const keep = (nodes: readonly { readonly node: Node }[]): Reach => {
-      const reach = reachOf(
-        nodes.map(({ node }) => node),
-        catalog,
-      )
-      kept.set(sql, reach)
-      return reach
+    const keep = (statements: readonly { readonly node: Node }[]): Reach => {
+      const nodes = statements.map(({ node }) => node)
+      const byText = reachOf(nodes, undefined)
+      const catalog = isEnough(byText) ? undefined : this.#host.catalog
+      const found =
+        catalog === undefined ? { reach: byText } : { reach: reachOf(nodes, catalog), version: catalog.version }
+      if (this.#known.size >= KEPT_MAX) this.#known.clear()
+      this.#known.set(sql, found)
+      return found.reach
     }
     const parsed = parseQuery(sql)
-    return parsed instanceof Promise ? parsed.then(keep, () => ANYWHERE) : keep(parsed)
+    return parsed instanceof Promise ? parsed.then(keep).catch(() => ANYWHERE) : keep(parsed)
   }
 
   /** Statements that give another session the settings of this one. */
