@@ -3,7 +3,7 @@ import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { valuesIn } from '../catalog/partitions/prune.ts'
 import type { Expression, SortKey } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
-import type { BitmapSource, IndexBounds, IndexQuestion, Plan, PlanSortKey } from '../plan/plan.ts'
+import type { BitmapSource, IndexBounds, Plan, PlanSortKey } from '../plan/plan.ts'
 import type { FrameBound } from '../plan/query.ts'
 import { forEachChild, some } from '../plan/walk.ts'
 
@@ -15,8 +15,10 @@ const bounds = ({ equal, lower, upper }: IndexBounds) => [
   upper?.expression,
 ]
 
-const questions = (source: BitmapSource): readonly IndexQuestion[] =>
-  source.kind === 'index' ? source.questions : source.sources.flatMap(questions)
+function asked(source: BitmapSource): readonly (Expression | undefined)[] {
+  if (source.kind === 'range') return bounds(source.bounds)
+  return source.kind === 'index' ? source.questions.map(({ value }) => value) : source.sources.flatMap(asked)
+}
 
 /** The expressions of this node itself. */
 export function expressionsOf(plan: Plan): readonly Expression[] {
@@ -37,7 +39,7 @@ function maybeExpressionsOf(plan: Plan): readonly (Expression | undefined)[] {
     case 'index-scan':
       return [...bounds(plan.bounds), plan.filter]
     case 'bitmap-scan':
-      return [...questions(plan.source).map((question) => question.value), plan.filter]
+      return [...asked(plan.source), plan.filter]
     case 'vector-scan':
       return [
         plan.query,

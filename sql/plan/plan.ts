@@ -44,13 +44,21 @@ export interface IndexBounds {
     | { readonly kind: 'null' }
     | { readonly kind: 'any'; readonly array: Expression }
   )[]
-  readonly lower: { readonly expression: Expression; readonly inclusive: boolean } | undefined
-  readonly upper: { readonly expression: Expression; readonly inclusive: boolean } | undefined
+  readonly lower: RangeBound | undefined
+  readonly upper: RangeBound | undefined
   /** With a range and no upper/lower NULLs must not come: true when the range condition excludes them. */
   readonly notNull: boolean
 }
 
+export interface RangeBound {
+  readonly expression: Expression
+  readonly inclusive: boolean
+  /** The column's type, where it is another kind of time than the value's. The bound then only comes near. */
+  readonly as?: Oid
+}
+
 export type BitmapSource =
+  | { readonly kind: 'range'; readonly index: Oid; readonly bounds: IndexBounds }
   | { readonly kind: 'index'; readonly index: Oid; readonly questions: readonly IndexQuestion[] }
   | { readonly kind: 'and' | 'or'; readonly sources: readonly BitmapSource[] }
 
@@ -94,7 +102,7 @@ export type PlanNode =
       readonly tableRows?: number
     } & RowSource)
   /**
-   * The rows that indexes of terms propose, in the table's order. The first `rechecked` conditions of the filter are those the
+   * The rows that indexes propose, in the table's order. The first `rechecked` conditions of the filter are those the
    * indexes were asked.
    */
   | ({ readonly kind: 'bitmap-scan'; readonly source: BitmapSource; readonly rechecked: number } & RowSource)
@@ -390,6 +398,8 @@ export type PartitionTest =
       readonly column: number
       readonly strategy: 1 | 2 | 3 | 4 | 5
       readonly value: Expression
+      /** As of a RangeBound. */
+      readonly as?: Oid
     }
   | { readonly kind: 'null'; readonly column: number; readonly negated: boolean }
   /** = ANY (array) */

@@ -9,9 +9,11 @@ import type { Expression } from '../plan/expression.ts'
 import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
 import { ExpressionList } from '../plan/walk.ts'
+import { MICROS_PER_DAY } from '../types/datetime/calendar.ts'
 import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
-import { Numeric, type Value } from '../types/value.ts'
+import { OID } from '../types/oids.ts'
+import { type ArrayValue, Numeric, type Value } from '../types/value.ts'
 import { relationsIn } from './conditions.ts'
 import type { TableSizes } from './level.ts'
 import { rowsWhenNew } from './scan/new-table.ts'
@@ -34,6 +36,8 @@ const CONTAINED: Readonly<Record<string, number>> = {
 }
 /** So many values of a histogram at least tell something of the others. */
 const TRIED = 8
+/** Of a longer list the values are not looked at. */
+const LISTED_MAX = 100
 
 type CallExpression = Extract<Expression, { kind: 'call' }>
 
@@ -53,8 +57,19 @@ export interface Estimator {
   distinct(e: Expression, relations: readonly Relation[], rows: number): number
 }
 
-/** Gives the value a parameter will have, when it is known while planning. */
-export type Peek = (parameter: number) => Value | undefined
+/** The value that an expression without columns is expected to have: a parameter, or now() less a day. undefined: not known while planning. */
+export type Peek = (e: Expression) => Value | undefined
+
+export const INTEGERS: ReadonlySet<Oid> = new Set([OID.int2, OID.int4, OID.int8])
+export const TIMES: ReadonlySet<Oid> = new Set([OID.date, OID.timestamp, OID.timestamptz])
+
+/** Near enough to be compared with a column's statistics. */
+function asOfType(value: Value | undefined, from: Oid, to: Oid): Value | undefined {
+  if (value === undefined || value === null || from === to || (INTEGERS.has(from) && INTEGERS.has(to))) return value
+  if (!TIMES.has(from) || !TIMES.has(to)) return undefined
+  const day = (type: Oid): number => (type === OID.date ? MICROS_PER_DAY : 1)
+  return Math.round((Number(value) * day(from)) / day(to))
+}
 
 /** Tries a condition on values of its one column, which is column 0. undefined: it cannot be tried now, or fails for that value. */
 export type Tester = (condition: Expression) => (value: Value) => boolean | undefined
@@ -67,8 +82,12 @@ export function createEstimator(
   tester?: Tester,
 ): Estimator {
   /** undefined: not known now. */
-  const known = (e: Expression): Value | undefined =>
-    e.kind === 'const' ? e.value : e.kind === 'param' ? peek(e.index) : undefined
+  const known = (e: Expression): Value | undefined => {
+    if (e.kind === 'const') return e.value
+    if (!peeked.has(e)) peeked.set(e, relationsIn(e).size === 0 ? peek(e) : undefined)
+    return peeked.get(e)
+  }
+  const peeked = new Map<Expression, Value | undefined>()
   const looks = new Map<string, ColumnStatistics | undefined>()
   const columnStatistics = (e: Expression, relations: readonly Relation[]): ColumnStatistics | undefined => {
     const column = stripRelabel(e)
@@ -140,7 +159,7 @@ export function createEstimator(
 
   const equality = (left: Expression, right: Expression, relations: readonly Relation[]): number => {
     const stats = columnStatistics(left, relations)
-    const value = known(right)
+    const value = stats && (TIMES.has(left.type) ? asOfType(known(right), right.type, left.type) : known(right))
     if (stats !== undefined && value !== undefined) {
       if (value === null) return 0
       const type = catalog.type(left.type)
@@ -160,15 +179,8 @@ export function createEstimator(
   const range = (left: Expression, right: Expression, below: boolean, relations: readonly Relation[]): number => {
     const stats = columnStatistics(left, relations)
     const compare = catalog.type(left.type).compare
-    const wanted = known(right)
-    if (
-      stats === undefined ||
-      wanted === undefined ||
-      wanted === null ||
-      compare === undefined ||
-      right.type !== left.type
-    )
-      return RANGE
+    const wanted = stats && asOfType(known(right), catalog.baseType(right.type), catalog.baseType(left.type))
+    if (stats === undefined || wanted === undefined || wanted === null || compare === undefined) return RANGE
     const bounds = stats.histogram
     let share = 0
     stats.commonValues.forEach((value, i) => {
@@ -252,12 +264,17 @@ export function createEstimator(
       case 'var':
         return truth(e, relations)
       case 'any-array': {
-        const count =
-          e.right.kind === 'array'
-            ? e.right.elements.length
-            : e.right.kind === 'const'
-              ? arrayLength(e.right.value)
-              : 10
+        const count = elementsIn(e.right)
+        const type = catalog.typeRow(e.right.type)?.element
+        if (!e.all && e.right.kind === 'const' && e.right.value !== null && type && count <= LISTED_MAX) {
+          const shares = (e.right.value as ArrayValue).elements.map((value) =>
+            binary(e.operator, e.left, { kind: 'const', value, type, typmod: -1 }, relations),
+          )
+          return Math.min(
+            1,
+            shares.reduce((sum, share) => sum + share, 0),
+          )
+        }
         const one = binary(
           e.operator,
           e.left,
@@ -410,10 +427,11 @@ function sourceOf(e: Expression, relations: readonly Relation[]) {
 export const stripRelabel = (e: Expression): Expression =>
   e.kind === 'relabel' && e.collation === undefined ? stripRelabel(e.arg) : e
 
-const arrayLength = (value: unknown): number =>
-  typeof value === 'object' && value !== null && 'elements' in value
-    ? (value as { elements: readonly unknown[] }).elements.length
-    : 1
+/** Of an array, about. */
+export function elementsIn(e: Expression): number {
+  if (e.kind === 'const') return (e.value as ArrayValue | null)?.elements.length ?? 1
+  return e.kind === 'array' ? e.elements.length : 10
+}
 
 function fraction(low: unknown, high: unknown, value: unknown): number {
   if (low instanceof Numeric && high instanceof Numeric && value instanceof Numeric)

@@ -22,7 +22,7 @@ import { planSelect } from './select/select.ts'
 
 export interface PlannerOptions {
   readonly sizes: TableSizes
-  /** Values that parameters are known to have: for estimates only. */
+  /** For estimates only. */
   readonly peek?: Peek
   fold(e: Expression): Expression
   readonly tester: Tester

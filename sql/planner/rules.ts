@@ -10,6 +10,7 @@ export const RULES = [
   'sublinks-to-joins', // EXISTS, IN → semijoin; NOT EXISTS → antijoin (pull-up.ts)
   'sublinks-in-joins', // … also in the ON of inner joins, and so in the WHERE of a view or subquery in FROM (pull-up.ts)
   'nested-sublinks', // … also inside each other (pull-up.ts)
+  'subquery-gives-keys', // id IN (a subquery with LIMIT, groups or UNION) is a join too, where an index has id (pull-up.ts)
   'hash-exists', // an EXISTS that stays, and that no index answers → a hashed IN (pull-up.ts)
   'group-subqueries', // (SELECT count(*) FROM b WHERE b.a = a.id) for most rows of a → a left join with b's groups (group-subqueries.ts)
   'drop-unused-columns', // what nobody reads of a subquery is not computed (pushdown.ts)
@@ -19,6 +20,8 @@ export const RULES = [
   'conditions-across-equality', // a.x = s.x AND a.x = 5 → also s.x = 5, for a subquery s (derived.ts)
   'cheap-conditions-first', // before those that run a subquery for each row (conditions.ts)
   'subquery-as-bound', // id = (SELECT max(id) …) is looked up in an index (scan.ts)
+  'implied-bounds', // LIKE 'ab%', (a, b) > (1, 2), NOT and a boolean column bound an index scan (implied-bounds.ts)
+  'or-by-indexes', // a = 1 OR b = 2 is looked up in an index for each (bitmap.ts)
   'remember-subqueries', // a subquery runs once for each value that it reads of the row (level.ts)
   // Joins.
   'reduce-outer-joins', // a condition that rejects NULLs makes an inner join of an outer one (join.ts)

@@ -23,6 +23,7 @@ import type { Backend } from '../session/backend.ts'
 import type { Sink } from '../session/session.ts'
 import {
   bindContext,
+  fittedTo,
   hasSamePolicies,
   makeStatement,
   type PreparedQuery,
@@ -228,7 +229,7 @@ export function* runSqlFunction(
       ;({ statements, result } = compile())
     }
     const { prepared } = statements[at]!
-    const steps = statementSteps(session, row, prepared!, args)
+    const steps = statementSteps(session, row, fittedTo(session, prepared!, args), args)
     const next = () => steps.next()
     // The caller may stop at the first row, but what writes must end, with its checks and triggers: so the rows wait.
     const { query } = prepared!

@@ -40,6 +40,7 @@ import type { Format, MaybePromise, Sink } from './session.ts'
 import {
   changedResult,
   fieldOf,
+  fittedTo,
   isCurrent,
   type PreparedQuery,
   prepareQuery,
@@ -417,7 +418,8 @@ export class Runner implements Runs {
   }
 
   #beginPortal(portal: Portal, maxRows: number, sink: Sink, ended?: () => void): MaybePromise<string | undefined> {
-    const { planned, unpopulated } = portal.prepared!
+    portal.prepared = fittedTo(this.#session, portal.prepared!, portal.parameters)
+    const { planned, unpopulated } = portal.prepared
     if (unpopulated !== undefined)
       throw sqlError('55000', `materialized view "${unpopulated}" has not been populated`, {
         hint: 'Use the REFRESH MATERIALIZED VIEW command.',

@@ -19,6 +19,7 @@ import {
   type FoldNotes,
   givenConstants,
   givenError,
+  presentValue,
 } from '../executor/expression/evaluate.ts'
 import { isRunBySession } from '../executor/expression/functions.ts'
 import type { Operator } from '../executor/operator.ts'
@@ -37,6 +38,7 @@ import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 import { type Accesses, checkAccess, type ViewAccess } from './access.ts'
 import type { SessionContext } from './call-context.ts'
+import { Fitting } from './fitted-plans.ts'
 import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
@@ -314,7 +316,7 @@ export function planQuery(
   const env = compileEnv(host.catalog, chooseMode(planned.plan, repeated))
   const columns = outputColumns(query)
   const calls = callsRoutine(query, host.catalog)
-  return {
+  const prepared: PreparedQuery = {
     query,
     planned,
     isLarge: folded.bytes > CONSTANT_BYTES_MAX,
@@ -343,6 +345,30 @@ export function planQuery(
     once: b.dependsOnClock,
     reader: host.catalog.hasRowSecurity ? reader : undefined,
     unpopulated: unpopulatedOf(host.catalog, b.relationsUsed),
+  }
+  const fitting = b.parameters.length > 0 && !searchesVectors(host.catalog, prepared) && Fitting.of(planned)
+  if (fitting) fittings.set(prepared, { fitting, allowed })
+  return prepared
+}
+
+/** Not a field: a copy with another plan must not have it. */
+const fittings = new WeakMap<PreparedQuery, { readonly fitting: Fitting; readonly allowed: Query }>()
+
+/** The query as it is best run with these values, and with no others (fitted-plans.ts). It holds the same locks. */
+export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: readonly Value[]): PreparedQuery {
+  const known = prepared.point === undefined && values.length > 0 ? fittings.get(prepared) : undefined
+  if (known === undefined || prepared.catalogVersion !== host.catalog.version) return prepared
+  const own = known.fitting.planFor(
+    values,
+    () => host.settings.get('plan_cache_mode'),
+    () => planOnly(host, known.allowed, values, undefined, true),
+  )
+  if (own === undefined) return prepared
+  const operator = compilePlan(own.plan, compileEnv(host.catalog, chooseMode(own.plan, false)))
+  return {
+    ...prepared,
+    planned: { ...prepared.planned, plan: own.plan, outerSlots: own.outerSlots, cteSlots: own.cteSlots },
+    operator,
   }
 }
 
@@ -388,13 +414,14 @@ export function planOnly(
   query: Query,
   peek?: readonly Value[],
   folded?: FoldNotes,
+  isForPeekAlone = false,
 ): PlannedStatement {
   return plan(query, host.catalog, {
     sizes: host.sizes,
     tempNamespace: host.tempNamespace,
-    ...(peek === undefined ? {} : { peek: (parameter: number) => peek[parameter - 1] }),
+    peek: (e) => presentValue(e, host.catalog, host.context, peek),
     context: host.context,
-    fold: (e) => constantFold(e, host.catalog, host.context, folded),
+    fold: (e) => constantFold(e, host.catalog, host.context, folded, isForPeekAlone ? peek : undefined),
     tester: (e) => constantTester(e, host.catalog, host.context),
     enabled: (name) => host.settings.bool(name),
     disabledRules: rulesIn(host.settings.get(DISABLED_RULES)),

@@ -47,7 +47,7 @@ export function variantOf(
   values: readonly Value[],
 ): string {
   if (peeks.length === 0) return ''
-  const estimator = createEstimator(catalog, sizes, (parameter) => values[parameter - 1])
+  const estimator = createEstimator(catalog, sizes, (e) => (e.kind === 'param' ? values[e.index - 1] : undefined))
   let name = ''
   for (const { comparison, relations } of peeks) {
     name += `${Math.round(Math.log10(Math.max(1e-9, estimator.selectivity(comparison, relations))))},`

@@ -9,7 +9,7 @@ test('a node on an older copy of its folder stops', { timeout: LIMIT_MS }, async
     env: { ALOPEX_CONFIG: new URL('../support/patient.toml', import.meta.url).pathname },
   })
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))))
-  const [first, , third] = nodes
+  const [first, third] = [nodes[0]!, nodes[2]!]
   const copy = `${third.folder}-copy`
   await ask(first, 'create table t (id int primary key)')
   await third.stop()

@@ -8,6 +8,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { PartitionTest } from '../../plan/plan.ts'
+import { timeBound } from '../../types/datetime/time-bound.ts'
 import type { CallContext } from '../../types/function.ts'
 import type { ArrayValue, Row, Value } from '../../types/value.ts'
 import type { Catalog, PartitionBound, RangeEnd, RelationRow } from '../catalog.ts'
@@ -15,8 +16,8 @@ import { hasKeyOrder } from '../types/collations.ts'
 import { keepsEqualsTogether, partitionHash } from './partition-hash.ts'
 import { columnsIn, compareEnds, type Partitions, partitionsOf } from './partitions.ts'
 
-/** undefined: not known yet. */
-export type ValueOf = (e: Expression) => Value | undefined
+/** undefined: not known yet. `needsZone`: what it means depends on the session's time zone. */
+export type ValueOf = (e: Expression, needsZone?: boolean) => Value | undefined
 
 /** The tables with rows that may pass all tests. */
 export function survivors(
@@ -116,8 +117,11 @@ function byKeys(ask: Question, tests: readonly Simple[]): Found {
       }
       // Tests compare by bytes.
       if (test.strategy !== 3 && !hasKeyOrder(ask.catalog, key.type, key.collation || undefined)) return
-      const value = valueFor(test.value)
-      if (value === undefined) return
+      const given = valueFor(test.value, test.as !== undefined)
+      if (given === undefined) return
+      const side = test.strategy < 3 ? 'upper' : 'lower'
+      const value =
+        test.as === undefined ? given : timeBound(given, test.value.type, test.as, side, ask.context.settings)
       isAsked = true
       at.isPresent = true
       // Nothing is equal to NULL, or less.

@@ -258,10 +258,21 @@ export interface FoldNotes {
 /**
  * The expression with immutable calls on constants replaced by their values, for the planner. What throws is left as it
  * is, and noted: whether it is still there in the plan, `constantError` finds. Lazy branches are folded only as
- * far as their conditions are constant.
+ * far as their conditions are constant. `parameters`: for a plan that runs only with these.
  */
-export function constantFold(e: Expression, catalog: Catalog, context: CallContext, notes?: FoldNotes): Expression {
+export function constantFold(
+  e: Expression,
+  catalog: Catalog,
+  context: CallContext,
+  notes?: FoldNotes,
+  parameters?: readonly Value[],
+): Expression {
   const fold = (node: Expression): Expression => {
+    // A constant's collation would count as a stated one.
+    if (node.kind === 'param' && node.collation === undefined && node.type !== OID.record) {
+      const value = parameters?.[node.index - 1]
+      if (value !== undefined) return { kind: 'const', value, type: node.type, typmod: node.typmod }
+    }
     const folded = simplify(mapChildren(node, fold), catalog)
     const value = isFoldable(folded, catalog) ? constantValue(folded, catalog, context) : undefined
     if (value === undefined) return folded
@@ -274,6 +285,28 @@ export function constantFold(e: Expression, catalog: Catalog, context: CallConte
     return { kind: 'const', value, type, typmod, ...collationPart(folded) }
   }
   return fold(e)
+}
+
+const TIMES: ReadonlySet<Oid> = new Set([OID.date, OID.timestamp, OID.timestamptz, OID.interval])
+
+/** For estimates: what it gives now, where that takes only constants, these parameters, the clock and the time zone. */
+export function presentValue(
+  e: Expression,
+  catalog: Catalog,
+  context: CallContext,
+  parameters: readonly Value[] = [],
+): Value | undefined {
+  const isAtHand = (node: Expression): boolean => {
+    if (node.kind === 'const') return true
+    if (node.kind === 'param') return node.index <= parameters.length
+    if (node.kind === 'sql-value') return TIMES.has(node.type)
+    if (node.kind !== 'call' || node.setReturning || !node.args.every(isAtHand)) return false
+    const row = catalog.function(node.function)
+    if (row === undefined || row.oid >= 16384 || row.body !== undefined) return false
+    return row.volatility === 'i' || (row.volatility === 's' && TIMES.has(node.type) && !row.name.startsWith('pg_'))
+  }
+  const value = isAtHand(e) ? constantValue(e, catalog, context, parameters) : undefined
+  return value instanceof SqlError ? undefined : value
 }
 
 /** Answers a call over column 0 and constants for that column's values; undefined where `constantFold` would not. */

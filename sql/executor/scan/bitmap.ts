@@ -15,11 +15,14 @@ import { inAll, inSome, LOOSE, PACKED, type Searching, searchTerms } from './ter
 type Rows = readonly string[] | undefined
 type Finding = Searching<string>
 
+type CompileRange = (range: Extract<BitmapSource, { kind: 'range' }>) => (x: Execution) => Finding
+
 export function compileBitmap(
   source: BitmapSource,
   env: CompileEnv,
+  compileRange: CompileRange,
 ): (x: Execution) => Generator<Pause, Rows, undefined> {
-  const find = compileCounted(source, env)
+  const find = compileCounted(source, env, compileRange)
   return (x) => pausing(x, find(x))
 }
 
@@ -35,8 +38,8 @@ function* pausing(x: Execution, finding: Finding): Generator<Pause, Rows, undefi
   }
 }
 
-function compileCounted(source: BitmapSource, env: CompileEnv): (x: Execution) => Finding {
-  const find = compileSource(source, env)
+function compileCounted(source: BitmapSource, env: CompileEnv, compileRange: CompileRange): (x: Execution) => Finding {
+  const find = source.kind === 'range' ? compileRange(source) : compileSource(source, env, compileRange)
   return (x) => (x.instruments === undefined ? find(x) : counted(source, find(x), x.instruments))
 }
 
@@ -63,9 +66,13 @@ function* counted(source: BitmapSource, finding: Finding, instruments: Instrumen
   return rows
 }
 
-function compileSource(source: BitmapSource, env: CompileEnv): (x: Execution) => Finding {
+function compileSource(
+  source: Exclude<BitmapSource, { kind: 'range' }>,
+  env: CompileEnv,
+  compileRange: CompileRange,
+): (x: Execution) => Finding {
   if (source.kind !== 'index') {
-    const parts = source.sources.map((each) => compileCounted(each, env))
+    const parts = source.sources.map((each) => compileCounted(each, env, compileRange))
     return (x) => {
       const searches = parts.map((part) => part(x))
       return source.kind === 'and' ? inAll(LOOSE, searches) : inSome(LOOSE, searches, 1)

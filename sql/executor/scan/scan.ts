@@ -46,11 +46,12 @@ import { Stamps } from '../../access/stamp.ts'
 import { CTID, isVersionColumn } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Plan } from '../../plan/plan.ts'
+import type { Plan, RangeBound } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
+import { timeBound } from '../../types/datetime/time-bound.ts'
 import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
-import type { RowList } from '../../vector/row-list.ts'
+import { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
 import { Given, opening, Stepping } from '../cursor.ts'
 import { filtersRowByRow } from '../effects.ts'
@@ -704,15 +705,39 @@ export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => Bo
   const equals = equal.map((each) =>
     each.kind === 'value' ? boundValue(each.expression, env) : each.kind === 'any' ? boundValue(each.array, env) : none,
   )
-  const low = lower === undefined ? none : boundValue(lower.expression, env)
-  const high = upper === undefined ? none : boundValue(upper.expression, env)
+  const endOf = (bound: RangeBound | undefined, side: 'lower' | 'upper'): ((x: Execution) => Value) => {
+    if (bound === undefined) return none
+    const { expression, as } = bound
+    const value = boundValue(expression, env)
+    return as === undefined ? value : (x) => timeBound(value(x), expression.type, as, side, x.context.settings)
+  }
+  const [low, high] = [endOf(lower, 'lower'), endOf(upper, 'upper')]
   return (x) => ({ equal: equals.map((value) => value(x)), lower: low(x), upper: high(x) })
 }
 
+/** With more rows in one range of an index, the whole table is read instead. */
+const PROPOSED_MAX = 100_000
+
 /** The rows that indexes propose, or all when they cannot tell. */
 function compileBitmapScan(plan: BitmapScan, source: ScanSource, env: CompileEnv): Operator {
-  const find = compileBitmap(plan.source, env)
   const prefix = rowPrefix(env.catalog.databaseOid, source.table)
+  const find = compileBitmap(plan.source, env, ({ index, bounds }) => {
+    const scan = { ...plan, kind: 'index-scan', index, bounds, reverse: false, unique: false } as const
+    const keysOf = compileKeys(scan, env)
+    return function* (x) {
+      x.counters.relation(index).scans++
+      const rows = new RowList()
+      for (const _ of keysOf(x, rows)) {
+        if (rows.count > PROPOSED_MAX) return undefined
+        yield 0
+      }
+      if (rows.count > PROPOSED_MAX) return undefined
+      x.counters.relation(index).rowsRead += rows.count
+      const keys = rows.keys().map((key) => key.slice(prefix.length))
+      rows.release()
+      return keys.sort()
+    }
+  })
   return {
     *run(x) {
       const rows = yield* find(x)

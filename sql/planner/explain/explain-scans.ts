@@ -41,6 +41,8 @@ type ScanPlan = Extract<
   }
 >
 
+type AskedIndex = Extract<BitmapSource, { index: Oid }>
+
 /** Prints expressions over a row of `entries` at `node`. */
 type Printing = (entries: readonly Entry[], slots: Slots, node: ExplainNode, level: QueryLevel) => Print
 
@@ -225,25 +227,30 @@ export class Scans {
       const print = this.#printing(entries, slots, node, level)
       const shown = (e: Expression): string => print(e, this.#verbose)
       node.lines.push({ key: 'Recheck Cond', value: allOf(conditions.slice(0, plan.rechecked).map(shown)) })
-      addChild(node, { node: this.#bitmapSource(plan, plan.source, shown), entries: [] }, 'Outer')
+      const outside = this.#printing([], slots, node, level)
+      const asked = (source: AskedIndex): string[] =>
+        source.kind === 'index'
+          ? source.questions.map(({ condition }) => shown(condition))
+          : this.#indexConditions(plan, source.bounds, this.#catalog.relation(source.index), outside)
+      addChild(node, { node: this.#bitmapSource(plan, plan.source, asked), entries: [] }, 'Outer')
       return entries
     })
   }
 
-  #bitmapSource(plan: Plan, source: BitmapSource, shown: (e: Expression) => string): ExplainNode {
-    if (source.kind === 'index') {
+  #bitmapSource(plan: Plan, source: BitmapSource, asked: (source: AskedIndex) => string[]): ExplainNode {
+    if ('index' in source) {
       const name = this.#catalog.relation(source.index)?.name ?? '?'
       const node = newNode(plan, 'Bitmap Index Scan')
       node.plans.splice(0, 1, source)
       node.title = `Bitmap Index Scan on ${quoteIdentifier(name)}`
       node.target.push(['Index Name', name])
-      node.lines.push({ key: 'Index Cond', value: allOf(source.questions.map(({ condition }) => shown(condition))) })
+      node.lines.push({ key: 'Index Cond', value: allOf(asked(source)) })
       return node
     }
     const node = newNode(plan, source.kind === 'and' ? 'BitmapAnd' : 'BitmapOr')
     node.plans.splice(0, 1, source)
     for (const each of source.sources)
-      addChild(node, { node: this.#bitmapSource(plan, each, shown), entries: [] }, 'Member')
+      addChild(node, { node: this.#bitmapSource(plan, each, asked), entries: [] }, 'Member')
     return node
   }
 

@@ -1,9 +1,9 @@
 /**
- * Ways to read a table by its indexes of terms. A condition that an operator class serves becomes a question to the index; what
- * it proposes is asked again, so that the conditions stay in the filter.
+ * Ways to read the rows that indexes propose. A condition that an operator class of terms serves becomes a question to the index; the
+ * alternatives of an OR may also be ranges of b-trees. What is proposed is asked again, so that the conditions stay in the filter.
  *
  *     tags @> '{red}' and doc @> '{"a": 1}'       two ways: by the index of tags, by that of doc
- *     name ilike '%x%' or mail ilike '%x%'        one way: both indexes, and their rows together
+ *     name ilike '%x%' or id = 5                  one way: both indexes, and their rows together
  */
 import { holdsTerms, termClass } from '../../access/methods/methods.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
@@ -17,13 +17,20 @@ import { conjunction, conjuncts, filterOf, isVolatile, rebase, relationsIn } fro
 import { COST, DISABLED, stripRelabel } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import { type Path, pathOf } from '../path.ts'
-import { impliedBy } from './implies.ts'
+import { indexesByKey, keyRange, predicateOf } from './key-range.ts'
 import type { ScanRequest } from './scan.ts'
 
 interface Answered {
   readonly source: BitmapSource
   /** How many times an index is gone into. */
   readonly searches: number
+  /** Of the table's rows, those that are proposed. */
+  readonly share: number
+}
+
+interface Indexes {
+  readonly ofTerms: readonly RelationRow[]
+  readonly byKey: readonly RelationRow[]
 }
 
 export function bitmapPaths(
@@ -38,8 +45,10 @@ export function bitmapPaths(
   const indexes = row.indexes
     .map((oid) => catalog.relation(oid))
     .filter((index) => index?.index !== undefined && holdsTerms(index.index.method))
-    .filter((index): index is RelationRow => index!.index!.valid && !index!.index!.unread && serves(r, index!))
-  if (indexes.length === 0) return []
+    .filter((index): index is RelationRow => index!.index!.valid && !index!.index!.unread)
+    .filter((index) => predicateOf(r, index, r.conditions) !== undefined)
+  const alternatives = r.conditions.filter((e) => e.kind === 'or')
+  if (indexes.length === 0 && alternatives.length === 0) return []
   // PostgreSQL reads these two kinds by plain index scans as well.
   const isPlain = indexes.some(({ index }) => index!.method === 'gist' || index!.method === 'spgist')
   const isEnabled =
@@ -47,18 +56,19 @@ export function bitmapPaths(
   const ways: { readonly answered: Answered; readonly conditions: readonly Expression[] }[] = []
   for (const index of indexes) {
     const conditions = r.conditions.filter((e) => questionOf(r, index, e, lower) !== undefined)
-    const answered = ask(r, [index], conditions, lower)
+    const answered = ask(r, { ofTerms: [index], byKey: [] }, conditions, lower)
     if (answered !== undefined) ways.push({ answered, conditions })
   }
-  for (const e of r.conditions) {
-    const answered = e.kind === 'or' ? anyOf(r, indexes, e.args, lower) : undefined
+  const byKey = r.level.shared.applies('or-by-indexes') ? indexesByKey(catalog, row) : []
+  for (const e of alternatives) {
+    const answered = anyOf(r, { ofTerms: indexes, byKey }, e, lower)
     if (answered !== undefined) ways.push({ answered, conditions: [e] })
   }
   const paths = ways.map(({ answered, conditions }) => {
     const rest = r.conditions.filter((e) => !conditions.includes(e))
     const share = (list: readonly Expression[]): number =>
       list.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
-    const found = Math.max(1, total * share(conditions))
+    const found = Math.max(1, total * answered.share)
     const disabled = isEnabled ? 0 : DISABLED
     const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + r.conditions.length * COST.operator
     const cost = disabled + 2 * COST.seek * answered.searches + found * perRow
@@ -71,7 +81,7 @@ export function bitmapPaths(
         rechecked: conditions.length,
       },
       given,
-      found * share(rest),
+      Math.min(found, Math.max(1, total * share(conditions)) * share(rest)),
       disabled,
       cost,
       new Set([r.relation]),
@@ -128,52 +138,59 @@ const rowSource = (r: ScanRequest, { oid, alias }: Relation & { kind: 'table' },
   withKey: r.wanted.has(ROW_KEY),
 })
 
-/** An index of some rows serves where the conditions leave out the others. */
-function serves(r: ScanRequest, { index }: RelationRow): boolean {
-  const { catalog } = r.level.shared
-  return conjuncts(index!.predicate).every((part) => {
-    const wanted = r.level.shared.fold(rebase(part, r.relation))
-    return r.conditions.some((e) => impliedBy(catalog, e, wanted))
-  })
-}
-
-/** What the first index that can answers to conditions that all hold; those that none can answer are passed over. */
+/** The least that an index proposes for conditions that all hold; those that none can answer are passed over. */
 function ask(
   r: ScanRequest,
-  indexes: readonly RelationRow[],
+  indexes: Indexes,
   conditions: readonly Expression[],
   lower: (e: Expression) => Expression,
 ): Answered | undefined {
-  for (const index of indexes) {
-    const questions = conditions
-      .map((e) => questionOf(r, index, e, lower))
-      .filter((question): question is IndexQuestion => question !== undefined)
+  const answers: Answered[] = []
+  for (const index of indexes.ofTerms) {
+    const questions: IndexQuestion[] = []
+    let share = 1
+    for (const e of conditions) {
+      const question = questionOf(r, index, e, lower)
+      if (question === undefined) continue
+      questions.push(question)
+      share *= r.estimator.selectivity(e, r.relations)
+    }
     if (questions.length > 0)
-      return { source: { kind: 'index', index: index.oid, questions }, searches: questions.length }
+      answers.push({ source: { kind: 'index', index: index.oid, questions }, searches: questions.length, share })
+  }
+  // What holds for all alternatives may give an index its first columns. A list may be a subquery, which must run only once.
+  const known = [...conditions, ...r.conditions.filter((e) => e.kind !== 'or')].filter((e) => !isVolatile(r.level, e))
+  for (const index of indexes.byKey) {
+    const range = keyRange(r, index, known, false)
+    if (range === undefined || ![...range.used.values()].some((e) => conditions.includes(e))) continue
+    const { bounds, multiple, share } = range
+    answers.push({ source: { kind: 'range', index: index.oid, bounds }, searches: multiple, share })
   }
   for (const e of conditions) {
-    const answered = e.kind === 'or' ? anyOf(r, indexes, e.args, lower) : undefined
-    if (answered !== undefined) return answered
+    const answered = anyOf(r, indexes, e, lower)
+    if (answered !== undefined) answers.push(answered)
   }
-  return undefined
+  return answers.sort((a, b) => a.share - b.share)[0]
 }
 
 /** Alternatives, when an index can answer each of them. */
 function anyOf(
   r: ScanRequest,
-  indexes: readonly RelationRow[],
-  alternatives: readonly Expression[],
+  indexes: Indexes,
+  e: Expression,
   lower: (e: Expression) => Expression,
 ): Answered | undefined {
+  if (e.kind !== 'or') return undefined
   const sources: BitmapSource[] = []
-  let searches = 0
-  for (const each of alternatives) {
+  let [searches, share] = [0, 0]
+  for (const each of e.args) {
     const answered = ask(r, indexes, conjuncts(each), lower)
     if (answered === undefined) return undefined
     sources.push(answered.source)
     searches += answered.searches
+    share += answered.share
   }
-  return { source: { kind: 'or', sources }, searches }
+  return { source: { kind: 'or', sources }, searches, share }
 }
 
 /** A condition as a question to an index; undefined where none of its columns has an operator class for it. */

@@ -10,7 +10,7 @@ import { collatedType, hasByteEquality } from '../../catalog/types/collations.ts
 import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { sameExpression } from '../../plan/walk.ts'
-import type { Value } from '../../types/value.ts'
+import type { ArrayValue, Value } from '../../types/value.ts'
 import { stripRelabel } from '../estimate.ts'
 
 export function impliedBy(catalog: Catalog, given: Expression, wanted: Expression): boolean {
@@ -60,15 +60,16 @@ interface Comparison {
   readonly values: readonly Value[]
 }
 
+const LISTED_MAX = 100
 const TURNED = { 1: 5, 2: 4, 3: 3, 4: 2, 5: 1 } as const
 
 /** `column op constant`, or the reverse, or `column = any (constants)`. */
 function comparison(catalog: Catalog, e: Expression): Comparison | undefined {
-  if (e.kind === 'any-array' && !e.all && e.right.kind === 'array') {
+  if (e.kind === 'any-array' && !e.all && e.right.kind === 'const' && e.right.value !== null) {
     const found = catalog.btreeStrategy(e.operator)
-    const values = e.right.elements.map((each) => (each.kind === 'const' ? each.value : null))
-    const type = e.right.elements[0]?.type
-    if (found?.strategy !== 3 || type === undefined || values.includes(null)) return undefined
+    const values = (e.right.value as ArrayValue).elements
+    const type = catalog.typeRow(e.right.type)?.element
+    if (found?.strategy !== 3 || !type || values.length > LISTED_MAX || values.includes(null)) return undefined
     return { column: stripRelabel(e.left), strategy: 3, family: found.family, type, values }
   }
   if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined

@@ -13,7 +13,8 @@ import type { Value } from '../../types/value.ts'
 import { isVolatile, relationsIn } from '../conditions.ts'
 import { stripRelabel } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
-import { columnCondition, isComparable, type ScanRequest } from './scan.ts'
+import { columnCondition, isComparable, isOtherTime } from './key-range.ts'
+import type { ScanRequest } from './scan.ts'
 
 export const partitionTests = (r: ScanRequest): PartitionTest[] => r.conditions.flatMap((e) => testOf(r, e) ?? [])
 
@@ -63,15 +64,23 @@ function testOf(r: ScanRequest, e: Expression): PartitionTest | undefined {
     default: {
       const found = columnCondition(r, e)
       const column = found && own(found.column)
-      if (column === undefined || !isComparable(column.type, found!.value.type)) return undefined
-      return { kind: 'compare', column: column.column, strategy: found!.strategy, value: lower(found!.value) }
+      if (found === undefined || column === undefined) return undefined
+      const { strategy, value } = found
+      const test = { kind: 'compare', column: column.column } as const
+      if (isComparable(column.type, value.type)) return { ...test, strategy, value: lower(value) }
+      if (!isOtherTime(column.type, value.type)) return undefined
+      const ends = strategy === 3 ? ([2, 4] as const) : ([strategy < 3 ? 2 : 4] as const)
+      return {
+        kind: 'and',
+        tests: ends.map((end) => ({ ...test, strategy: end, value: lower(value), as: column.type })),
+      }
     }
   }
 }
 
-const constantOf = (e: Expression): Value | undefined => {
+const constantOf = (e: Expression, needsZone = false): Value | undefined => {
   const plain = stripRelabel(e)
-  return plain.kind === 'const' ? plain.value : undefined
+  return plain.kind === 'const' && !needsZone ? plain.value : undefined
 }
 
 /** What is left of a partitioned table's members by constants alone. */
@@ -88,5 +97,6 @@ export function pruningOf(
 }
 const waits = (test: PartitionTest): boolean => {
   if (test.kind === 'and' || test.kind === 'or') return test.tests.some(waits)
-  return test.kind !== 'null' && constantOf(test.kind === 'any' ? test.array : test.value) === undefined
+  if (test.kind === 'null') return false
+  return (test.kind === 'any' ? constantOf(test.array) : constantOf(test.value, test.as !== undefined)) === undefined
 }

@@ -1,30 +1,23 @@
 /**
- * Ways to read one relation: all of it, or a part through an index whose leading columns the conditions pin down. Values
- * for the bounds may come from other relations (`available`): then the path is the inner side of a nested loop.
- *
- *   conditions   a = $1 and b > t.x and c like 'q%'      index (a, b)
- *   bounds       equal [ $1 ], lower t.x                  filter  c like 'q%'
+ * Ways to read one relation: all of it, or a part through an index whose leading columns the conditions pin down (key-range.ts).
+ * Values for the bounds may come from other relations (`available`): then the path is the inner side of a nested loop.
  */
-import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { systemColumn } from '../../catalog/builtin/system-columns.ts'
-import type { Catalog, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
-import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../../catalog/types/collations.ts'
-import { collationOf, commonCollation } from '../../plan/collation.ts'
+import type { Catalog, IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { hasKeyOrder } from '../../catalog/types/collations.ts'
+import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { IndexBounds } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
-import { sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjuncts, filterOf, isVolatile, rebase, relationsIn } from '../conditions.ts'
-import { COST, DISABLED, type Estimator, stripRelabel } from '../estimate.ts'
+import { filterOf, rebase, relationsIn } from '../conditions.ts'
+import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level } from '../level.ts'
 import { passSlots } from '../outer.ts'
 import { type Order, type Path, pathOf, type WantedOrder } from '../path.ts'
-import { isRepeatable } from '../repeatable.ts'
 import { bitmapPaths } from './bitmap.ts'
-import { impliedBy } from './implies.ts'
+import { columnCondition, indexesByKey, keyRange } from './key-range.ts'
 
 export interface ScanRequest {
   readonly level: Level
@@ -110,21 +103,13 @@ export function tablePaths(r: ScanRequest): Path[] {
     tied: total / r.estimator.distinct(key.expression, r.relations, total),
   }))
   paths.push(pathOf(node, entries, matching, disabled, cost, inside, counted))
-  for (const oid of row.indexes) {
-    const index = r.level.shared.catalog.relation(oid)
-    if (index?.index === undefined || !READ_BY_KEY.has(index.index.method)) continue
-    if (!index.index.valid || index.index.unread) continue
-    paths.push(...indexPaths(r, relation, index, entries, lower, total))
-  }
+  for (const index of indexesByKey(catalog, row)) paths.push(...indexPaths(r, relation, index, entries, lower, total))
   paths.push(...bitmapPaths(r, relation, row, entries, lower, total))
   return paths
 }
 
 /** What it costs to ask a foreign server. */
 const ROUND_TRIP = 100
-
-/** A hash index holds the same entries as a b-tree. As in PostgreSQL it answers equality alone, and has no order. */
-const READ_BY_KEY: ReadonlySet<string> = new Set(['btree', 'hash'])
 
 export function entriesOf(relation: Relation, at: number, wanted: readonly number[], withKey: boolean): Expression[] {
   const entries = wanted.map((column): Expression => {
@@ -175,68 +160,6 @@ const LOOKUP_COLUMNS: readonly ReadonlySet<string>[] = [
   ),
 ]
 
-export interface ColumnCondition {
-  readonly column: Expression
-  readonly strategy: 1 | 2 | 3 | 4 | 5
-  readonly value: Expression
-  readonly family: Oid
-  readonly source: Expression
-}
-
-/** `column op value` (either way round) where value does not read this relation. */
-export function columnCondition(
-  r: ScanRequest,
-  e: Expression,
-  takesSubqueries = false,
-  key?: IndexKey,
-): ColumnCondition | undefined {
-  if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
-  const catalog = r.level.shared.catalog
-  if (!followsEntries(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3, key)) return undefined
-  const usable = (value: Expression): boolean =>
-    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
-    (!isVolatile(r.level, value) || (takesSubqueries && relationsIn(value).size === 0 && isRepeatable(catalog, value)))
-  const [left, right] = [e.args[0]!, e.args[1]!]
-  if (relationsIn(left).has(r.relation) && usable(right)) {
-    const strategy = catalog.btreeStrategy(e.operator)
-    return (
-      strategy && {
-        column: stripRelabel(left),
-        strategy: strategy.strategy,
-        family: strategy.family,
-        value: right,
-        source: e,
-      }
-    )
-  }
-  if (relationsIn(right).has(r.relation) && usable(left)) {
-    const commutator = catalog.operator(e.operator)?.commutator
-    const strategy = commutator === undefined || commutator === 0 ? undefined : catalog.btreeStrategy(commutator)
-    return (
-      strategy && {
-        column: stripRelabel(right),
-        strategy: strategy.strategy,
-        family: strategy.family,
-        value: left,
-        source: e,
-      }
-    )
-  }
-  return undefined
-}
-
-const INTEGERS = new Set<Oid>([OID.int2, OID.int4, OID.int8])
-
-/** The index's bounds read values of the column's own type; integers of other widths are clamped by the scan. */
-export function isComparable(columnType: Oid, valueType: Oid): boolean {
-  return (
-    columnType === valueType ||
-    (INTEGERS.has(columnType) && INTEGERS.has(valueType)) ||
-    (TEXTS.has(columnType) === TEXTS.has(valueType) && TEXTS.has(columnType))
-  )
-}
-const TEXTS = new Set<Oid>([OID.text, OID.varchar, OID.name])
-
 function indexPaths(
   r: ScanRequest,
   relation: Relation & { kind: 'table' },
@@ -246,117 +169,30 @@ function indexPaths(
   total: number,
 ): Path[] {
   const info = index.index!
-  const catalog = r.level.shared.catalog
-  if (
-    info.predicate !== undefined &&
-    !conjuncts(info.predicate).every((part) => {
-      const wanted = r.level.shared.fold(rebase(part, r.relation))
-      return r.conditions.some((e) => impliedBy(catalog, e, wanted))
-    })
-  )
-    return []
+  const { catalog, applies } = r.level.shared
   const isHash = info.method === 'hash'
-  const { applies } = r.level.shared
   const parameterized = r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
-  const matchesOf = (key?: IndexKey) =>
-    r.conditions.map((e) => columnCondition(r, e, !parameterized && applies('subquery-as-bound'), key))
-  const byBytes = matchesOf()
-  const used = new Set<Expression>()
-  const equal: IndexBounds['equal'][number][] = []
-  let lowerBound: IndexBounds['lower']
-  let upperBound: IndexBounds['upper']
-  /** Subqueries are answered before the scan begins. */
-  const answers: { readonly slot: number; readonly expression: Expression }[] = []
-  const outerOnly = (e: Expression): Expression => r.level.lower(e, layoutOf([]), r.slotOf)
-  const boundOf = (e: Expression): Expression => {
-    if (!isVolatile(r.level, e)) return outerOnly(e)
-    answers.push({ slot: r.level.newSlot(), expression: outerOnly(e) })
-    return { kind: 'outer', slot: answers.at(-1)!.slot, type: e.type, typmod: e.typmod }
-  }
-  const isKey = (e: Expression, at: number): boolean => {
-    const key = info.keys[at]!
-    if (key.expression !== undefined) return sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
-    return e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column === key.column
-  }
-  let multiple = 1
-  for (let at = 0; at < info.keys.length; at++) {
-    const key = info.keys[at]!
-    const matches = key.folded === true ? matchesOf(key) : byBytes
-    const family = catalog.opclass(key.opclass)?.family
-    // Operators are known by the families of b-trees.
-    const isOfFamily = (each: Oid | undefined): boolean => isHash || each === family
-    const fits = (match: ColumnCondition | undefined): match is ColumnCondition =>
-      match !== undefined &&
-      isOfFamily(match.family) &&
-      isKey(match.column, at) &&
-      isComparable(key.type, match.value.type)
-    const equality = matches.find((match): match is ColumnCondition => fits(match) && match.strategy === 3)
-    if (equality !== undefined) {
-      equal.push({ kind: 'value', expression: boundOf(equality.value) })
-      used.add(equality.source)
-      continue
-    }
-    const isNull = r.conditions.find(
-      (e) => !isHash && e.kind === 'is-null' && !e.negated && !e.argIsRow && isKey(stripRelabel(e.arg), at),
-    )
-    if (isNull !== undefined) {
-      equal.push({ kind: 'null' })
-      used.add(isNull)
-      continue
-    }
-    const any = r.conditions.find(
-      (e) =>
-        e.kind === 'any-array' &&
-        !e.all &&
-        keyHasEquality(catalog, key, commonCollation([e.left, e.right])) &&
-        isKey(stripRelabel(e.left), at) &&
-        catalog.btreeStrategy(e.operator)?.strategy === 3 &&
-        isOfFamily(catalog.btreeStrategy(e.operator)?.family) &&
-        ![...relationsIn(e.right)].includes(r.relation) &&
-        [...relationsIn(e.right)].every((each) => r.available.has(each)),
-    )
-    if (
-      any !== undefined &&
-      any.kind === 'any-array' &&
-      isComparable(key.type, catalog.typeRow(any.right.type)?.element ?? any.right.type) &&
-      multiple === 1
-    ) {
-      equal.push({ kind: 'any', array: outerOnly(any.right) })
-      used.add(any)
-      multiple = any.right.kind === 'array' ? any.right.elements.length : 10
-      continue
-    }
-    if (isHash) return []
-    for (const match of matches) {
-      if (!fits(match)) continue
-      const inclusive = match.strategy === 2 || match.strategy === 4
-      if ((match.strategy === 4 || match.strategy === 5) && lowerBound === undefined) {
-        lowerBound = { expression: boundOf(match.value), inclusive }
-        used.add(match.source)
-      } else if ((match.strategy === 1 || match.strategy === 2) && upperBound === undefined) {
-        upperBound = { expression: boundOf(match.value), inclusive }
-        used.add(match.source)
-      }
-    }
-    break
-  }
-  const usedIn = [...used]
-  if (used.size === 0 && parameterized) return []
-  const rest = r.conditions.filter((e) => !used.has(e))
+  const range = keyRange(r, index, r.conditions, !parameterized && applies('subquery-as-bound'))
+  if (range === undefined || (range.used.size === 0 && parameterized)) return []
+  const { bounds, used, settled, answers, multiple, share, held } = range
+  const { equal } = bounds
+  const usedIn = [...used.keys()]
+  const rest = r.conditions.filter((e) => !settled.has(e))
   if (
     parameterized &&
     rest.some((e) => [...relationsIn(e)].some((each) => each !== r.relation && !r.available.has(each)))
   )
     return []
   const unique =
-    info.unique &&
-    equal.length === info.keys.length &&
-    equal.every((each) => each.kind === 'value') &&
-    lowerBound === undefined &&
-    upperBound === undefined
-  const share = r.estimator.share(usedIn, r.relations)
+    info.unique && equal.length === info.keys.length && equal.every((each) => each.kind === 'value') && !bounds.notNull
   const found = unique ? 1 : Math.max(1, total * share)
-  const rows = unique ? Math.min(1, found) : found * r.estimator.share(rest, r.relations)
+  // Else `found` has already counted some of what the rest leaves out.
+  const isPlain = used.size === settled.size && info.predicate === undefined
+  const rows = unique
+    ? Math.min(1, found)
+    : isPlain
+      ? found * r.estimator.share(rest, r.relations)
+      : Math.min(found, total * r.estimator.share(r.conditions, r.relations))
   // When the bounds say all that is asked of the rows, the index's entries are enough.
   const isCounted =
     applies('count-index-entries') &&
@@ -378,15 +214,9 @@ function indexPaths(
         : { ...key, tied: total / r.estimator.distinct(key.expression, r.relations, total) },
     )
   // Backwards, and without bounds, an index is never preferred for reading everything.
-  const pages = used.size === 0 ? Math.max(1, total / 80) * COST.page * 1.5 : 0
+  const pages = used.size === 0 ? Math.max(1, (total * held) / 80) * COST.page * 1.5 : 0
   const disabled = r.level.shared.enabled('enable_indexscan') ? 0 : DISABLED
   const cost = disabled + COST.seek * multiple + pages + found * (perRow + rest.length * COST.operator)
-  const bounds: IndexBounds = {
-    equal,
-    lower: lowerBound,
-    upper: upperBound,
-    notNull: lowerBound !== undefined || upperBound !== undefined,
-  }
   const make = (reverse: boolean): Path => {
     const path = scanPath(reverse)
     return answers.length === 0 ? path : { ...path, plan: passSlots(path.plan, answers) }
@@ -420,23 +250,6 @@ function indexPaths(
   // The rows' own order needs no bounds: that is the sequential scan.
   if (used.size === 0 && info.clustered) return [make(true)]
   return isHash || unique || multiple > 1 ? [make(false)] : [make(false), make(true)]
-}
-
-/**
- * Index entries lie in the order of their bytes, whatever the collation: under one that has another order they serve `=`
- * alone. A folded key serves the `=` of its own collation, and nothing else.
- */
-function followsEntries(
-  catalog: Catalog,
-  e: Expression & { kind: 'call' },
-  isEquality: boolean,
-  key?: IndexKey,
-): boolean {
-  const collation = commonCollation(e.args)
-  if (key?.folded === true)
-    return isEquality && key.collation === collation && e.args.every((arg) => arg.type !== OID.name)
-  if (isEquality) return hasByteEquality(catalog, collation)
-  return e.args.every((arg) => hasKeyOrder(catalog, arg.type, collation))
 }
 
 /** What an index has under a collation of its own: (name COLLATE "C"). */

@@ -9,9 +9,10 @@
  */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
-import { mapChildren, raiseExpression, replaceVars, rewrite, some } from '../../plan/walk.ts'
+import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
+import { mapChildren, raiseExpression, raiseOuter, replaceVars, rewrite, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import {
   collectRelations,
@@ -477,7 +478,7 @@ function toJoin(
 ): { readonly query: Query; readonly join: SemiJoin } | undefined {
   const inner = pullUpSubqueries(level, e.query)
   const exists = e.link.kind === 'exists'
-  const shape: Query = exists
+  const plain: Query = exists
     ? {
         ...inner,
         targets: [],
@@ -489,7 +490,9 @@ function toJoin(
             : inner.limit,
       }
     : { ...inner, orderBy: [], distinct: inner.distinct.kind === 'all' ? { kind: 'none' } : inner.distinct }
-  if (!isSimple(level, { ...shape, targets: shape.targets.filter((target) => !target.junk) })) return undefined
+  const isPlain = isSimple(level, { ...plain, targets: plain.targets.filter((target) => !target.junk) })
+  if (!isPlain && !givesKeys(level, query, e)) return undefined
+  const shape = isPlain ? plain : selectAllOf(e.query)
   if (e.link.kind === 'any' && anti) return undefined // NOT IN stays a hashed subplan, which has the right NULLs
   if (e.link.kind !== 'any' && !exists) return undefined
   const base = query.relations.length
@@ -522,6 +525,44 @@ function toJoin(
   return {
     query: { ...query, relations: [...query.relations, ...moved.relations] },
     join: { join: anti ? 'anti' : 'semi', inner: [...moved.from], on, nullAware: false },
+  }
+}
+
+/** A table of fewer rows is read in no time. */
+const LOOKED_UP_ROWS_MIN = 2000
+
+/** `id IN (SELECT … LIMIT 10)`: the subquery is the same for all rows, and an index can look its values up. */
+function givesKeys(level: Level, query: Query, { link, query: inner }: Expression & { kind: 'subquery' }): boolean {
+  const { applies, catalog, sizes } = level.shared
+  if (link.kind !== 'any' || readsOutside(inner, -1) || !applies('subquery-gives-keys')) return false
+  const rowsOf = (table: Oid): number =>
+    catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), sizes.rows(table))
+  return link.left.some((left) => {
+    const column = left.kind === 'relabel' ? left.arg : left
+    const relation = column.kind === 'var' && column.level === 0 ? query.relations[column.relation] : undefined
+    return relation?.kind === 'table' && hasIndexOn(level, query, column) && rowsOf(relation.oid) >= LOOKED_UP_ROWS_MIN
+  })
+}
+
+/** SELECT * FROM (query), under the name that PostgreSQL gives it. */
+function selectAllOf(query: Query): Query {
+  const shown = query.targets.filter((target) => !target.junk)
+  const columns = shown.map(({ name, expression: e }) => ({
+    name,
+    type: e.type,
+    typmod: e.typmod,
+    ...collationPart(e),
+  }))
+  return {
+    ...EMPTY_QUERY,
+    relations: [
+      { kind: 'subquery', query: raiseOuter(query, 1), alias: 'ANY_subquery', aliased: true, columns, lateral: false },
+    ],
+    from: [{ kind: 'relation', relation: 0 }],
+    targets: columns.map(({ name: _, ...typed }, i) => ({
+      ...shown[i]!,
+      expression: { kind: 'var', level: 0, relation: 0, column: i + 1, ...typed },
+    })),
   }
 }
 

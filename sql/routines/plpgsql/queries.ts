@@ -19,6 +19,7 @@ import type { Field } from '../../session/session.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
 import {
   bindContext,
+  fittedTo,
   hasSamePolicies,
   isQueryNode,
   makeStatement,
@@ -215,6 +216,7 @@ export function* queryRows<F extends Asking>(
     renew(frame)
     ;({ prepared } = planned.again(frame))
   }
+  prepared = fittedTo(session, prepared, parameters)
   const { writes, command, outerSlots } = prepared.planned
   if (prepared.unpopulated !== undefined)
     throw sqlError('55000', `materialized view "${prepared.unpopulated}" has not been populated`, {

@@ -89,7 +89,7 @@ function* effectRows(session: Backend): Iterable<readonly Value[]> {
   }
 }
 
-/** Named ones; counts of generic and custom plans: every plan here is generic. */
+/** Named ones; plans for one run's values are not counted. */
 function* preparedRows(session: Backend): Iterable<readonly Value[]> {
   for (const [name, { statement, types, fromSql, at, text }] of session.prepared) {
     if (name === '') continue

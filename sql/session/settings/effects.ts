@@ -16,7 +16,7 @@ const WORKS: ReadonlySet<string> = new Set(
    check_function_bodies client_encoding client_min_messages data_directory deadlock_timeout
    default_text_search_config default_transaction_deferrable default_transaction_isolation
    default_transaction_read_only enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop
-   enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join
+   enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join plan_cache_mode
    max_parallel_maintenance_workers max_parallel_workers_per_gather max_parallel_workers parallel_setup_cost parallel_tuple_cost
    min_parallel_table_scan_size parallel_leader_participation force_parallel_mode
    enable_seqscan enable_sort escape_string_warning extra_float_digits hba_file huge_pages idle_in_transaction_session_timeout

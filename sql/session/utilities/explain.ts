@@ -13,7 +13,7 @@ import type { Backend } from '../backend.ts'
 import { newPortal, type Portal } from '../portal.ts'
 import type { Field } from '../session.ts'
 import { allSettings } from '../settings/definitions.ts'
-import { fieldOf, isQueryNode, type PreparedQuery, type Statement } from '../statement.ts'
+import { fieldOf, fittedTo, isQueryNode, type PreparedQuery, type Statement } from '../statement.ts'
 import { shownPlan } from '../threads/parallel.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { executeParameters, preparedStatement } from './prepare.ts'
@@ -105,12 +105,8 @@ function planned(session: Backend, node: Node, statement: Statement, call: Utili
     const inner = preparedStatement(session, node.ExecuteStmt.name!)
     if (!inner.isQuery) return undefined
     const prepared = session.extended.preparedQuery(node.ExecuteStmt.name!)
-    return {
-      prepared,
-      parameters: executeParameters(session, node.ExecuteStmt, prepared.parameterTypes, statement, call.parameters),
-      statement: inner,
-      creates: false,
-    }
+    const parameters = executeParameters(session, node.ExecuteStmt, prepared.parameterTypes, statement, call.parameters)
+    return { prepared: fittedTo(session, prepared, parameters), parameters, statement: inner, creates: false }
   }
   if ('DeclareCursorStmt' in node) return planned(session, node.DeclareCursorStmt.query!, statement, call)
   if ('CreateTableAsStmt' in node) {

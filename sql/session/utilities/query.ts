@@ -9,6 +9,7 @@ import type { Backend } from '../backend.ts'
 import type { Sink } from '../session.ts'
 import {
   bindContext,
+  fittedTo,
   type PreparedQuery,
   planQuery,
   refuseFailed,
@@ -39,12 +40,11 @@ export function innerQuery(
   parameters: readonly Value[] | undefined,
 ): InnerQuery {
   const b = contextOf(session, statement, parameters)
-  const prepared: PreparedQuery = {
-    ...withInterludes(() => planQuery(session, b, bind(b, node), false)),
-    again: () => innerQuery(session, statement, node, undefined).prepared,
-  }
-  if (parameters !== undefined) refuseFailed(prepared)
-  return { prepared, parameters: settled(session, statement, prepared, parameters ?? []) }
+  const general = withInterludes(() => planQuery(session, b, bind(b, node), false))
+  if (parameters !== undefined) refuseFailed(general)
+  const values = settled(session, statement, general, parameters ?? [])
+  const again = () => innerQuery(session, statement, node, undefined).prepared
+  return { prepared: { ...fittedTo(session, general, values), again }, parameters: values }
 }
 
 /** Parameters whose types only the binding has found came as text. */

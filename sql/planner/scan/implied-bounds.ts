@@ -1,0 +1,82 @@
+/**
+ * Comparisons that follow from a condition which is none itself. They can bound an index scan; the condition is still asked of each row.
+ *
+ *     name LIKE 'ab%c'        name ~>=~ 'ab' AND name ~<~ 'ac'        also ~ '^ab', ^@ 'ab' and starts_with
+ *     (a, b) > (1, 2)         a >= 1
+ *     NOT a > 5               a <= 5
+ *     done, NOT done          done = true, done = false
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+import type { Expression } from '../../plan/expression.ts'
+import { OID } from '../../types/oids.ts'
+
+const BOOLEAN_EQUAL = 91 as Oid
+/** By bytes, whatever the collation: the order of an index's entries. */
+const BYTES_BELOW = 2314 as Oid
+const BYTES_FROM = 2317 as Oid
+
+/** What every text that matches begins with, by the function's oid. */
+const PREFIXES: Readonly<Record<number, (pattern: string) => string>> = {
+  850: (like) => /^(?:[^%_\\]|\\.)*/su.exec(like)![0].replaceAll(/\\(.)/gsu, '$1'),
+  // Its last character may be one that is repeated no times.
+  1254: (expression) => (expression.includes('|') ? '' : (/^\^([\w ,:/@-]*)(?![*?{])/.exec(expression)?.[1] ?? '')),
+  3696: (start) => start,
+}
+
+export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
+  const compared = (operator: Oid | undefined, ...args: Expression[]): Expression[] => {
+    const row = operator !== undefined && catalog.btreeStrategy(operator) ? catalog.operator(operator) : undefined
+    if (row === undefined) return []
+    const call = { kind: 'call', function: row.function, operator: row.oid, args, display: 'operator' } as const
+    return [{ ...call, variadic: false, setReturning: false, type: OID.bool, typmod: -1 }]
+  }
+  const is = (arg: Expression, value: boolean): Expression[] =>
+    arg.kind === 'var' ? compared(BOOLEAN_EQUAL, arg, constant(value, OID.bool)) : []
+  switch (e.kind) {
+    case 'var':
+      return is(e, true)
+    case 'boolean-test':
+      return e.negated || e.test === 'unknown' ? [] : is(e.arg, e.test === 'true')
+    case 'not':
+      return e.arg.kind === 'call' &&
+        e.arg.operator !== undefined &&
+        catalog.operator(e.arg.operator)?.owner === undefined
+        ? compared(catalog.operator(e.arg.operator)?.negator, ...e.arg.args)
+        : is(e.arg, false)
+    case 'row-compare': {
+      const first = catalog.btreeStrategy(e.operators[0]!) && catalog.operator(e.operators[0]!)
+      const orEqual = catalog
+        .operatorsByName(`${e.op[0]}=`)
+        .find(({ left, right, owner }) => left === first?.left && right === first.right && owner === undefined)
+      return compared(orEqual?.oid, e.left[0]!, e.right[0]!)
+    }
+    case 'call': {
+      const [text, pattern] = e.args
+      const prefix =
+        pattern?.kind === 'const' && typeof pattern.value === 'string' && PREFIXES[e.function]?.(pattern.value)
+      if (!prefix) return []
+      const end = behind(prefix)
+      return [
+        ...compared(BYTES_FROM, text!, constant(prefix, OID.text)),
+        ...(end === undefined ? [] : compared(BYTES_BELOW, text!, constant(end, OID.text))),
+      ]
+    }
+    default:
+      return []
+  }
+}
+
+const constant = (value: string | boolean, type: Oid): Expression => ({ kind: 'const', value, type, typmod: -1 })
+
+const LAST_CHARACTER = 0x10ffff
+const SURROGATES = { from: 0xd800, end: 0xe000 }
+
+/** The least text behind all that begin so. */
+function behind(prefix: string): string | undefined {
+  const characters = [...prefix]
+  const at = characters.findLastIndex((character) => character.codePointAt(0) !== LAST_CHARACTER)
+  if (at < 0) return undefined
+  const next = characters[at]!.codePointAt(0)! + 1
+  return characters.slice(0, at).join('') + String.fromCodePoint(next === SURROGATES.from ? SURROGATES.end : next)
+}

@@ -1,0 +1,258 @@
+/**
+ * The part of an index that conditions pin down: values for its leading columns, and a range of the next.
+ *
+ *   conditions   a = $1 and b > t.x and c like 'q%'      index (a, b)
+ *   bounds       equal [ $1 ], lower t.x                  filter  c like 'q%'
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
+import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../../catalog/types/collations.ts'
+import { commonCollation } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { IndexBounds } from '../../plan/plan.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { OID } from '../../types/oids.ts'
+import { conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
+import { elementsIn, INTEGERS, stripRelabel, TIMES } from '../estimate.ts'
+import { layoutOf } from '../layout.ts'
+import { isRepeatable } from '../repeatable.ts'
+import { impliedBounds } from './implied-bounds.ts'
+import { impliedBy } from './implies.ts'
+import type { ScanRequest } from './scan.ts'
+
+export interface KeyRange {
+  readonly bounds: IndexBounds
+  /** The comparisons that the bounds are made of, each with the condition that it is or follows from. */
+  readonly used: ReadonlyMap<Expression, Expression>
+  /** The conditions that need not be asked any more. */
+  readonly settled: ReadonlySet<Expression>
+  /** Subqueries, which are answered before the scan begins. */
+  readonly answers: readonly { readonly slot: number; readonly expression: Expression }[]
+  /** How many times the index is gone into. */
+  readonly multiple: number
+  /** Of the table's rows: those in the index, and those between the bounds. */
+  readonly held: number
+  readonly share: number
+}
+
+/** A hash index holds the same entries as a b-tree. As in PostgreSQL it answers equality alone, and has no order. */
+export const indexesByKey = (catalog: Catalog, table: RelationRow): RelationRow[] =>
+  table.indexes.flatMap((oid) => {
+    const row = catalog.relation(oid)
+    const index = row?.index
+    return index?.valid && !index.unread && (index.method === 'btree' || index.method === 'hash') ? [row!] : []
+  })
+
+/** The parts of an index's predicate; undefined: the conditions may want rows that it does not have. */
+export function predicateOf(r: ScanRequest, { index }: RelationRow, conditions: readonly Expression[]) {
+  const { catalog, fold } = r.level.shared
+  const parts = conjuncts(index!.predicate).map((part) => fold(rebase(part, r.relation)))
+  return parts.every((part) => conditions.some((e) => impliedBy(catalog, e, part))) ? parts : undefined
+}
+
+/** text_pattern_ops and bpchar_pattern_ops, with the families whose indexes have the same entries. */
+const BYTE_FAMILIES: ReadonlyMap<number, number> = new Map([
+  [2095, 1994],
+  [2097, 426],
+])
+const byEntries = (family: number | undefined): number | undefined => BYTE_FAMILIES.get(family ?? 0) ?? family
+
+/** Of lists for several columns. */
+const COMBINATIONS_MAX = 10_000
+const hasLength = ({ kind }: Expression): boolean => kind === 'const' || kind === 'array'
+
+/** undefined: the index cannot serve them. */
+export function keyRange(
+  r: ScanRequest,
+  index: RelationRow,
+  conditions: readonly Expression[],
+  takesSubqueries: boolean,
+): KeyRange | undefined {
+  const predicate = predicateOf(r, index, conditions)
+  if (predicate === undefined) return undefined
+  const { keys, method } = index.index!
+  const { catalog, applies } = r.level.shared
+  const isHash = method === 'hash'
+  const origins = new Map(conditions.map((e) => [e, e]))
+  for (const e of applies('implied-bounds') ? conditions : []) {
+    const implied = impliedBounds(catalog, e)
+    if (implied.length > 0 && !isVolatile(r.level, e)) for (const each of implied) origins.set(each, e)
+  }
+  const matchesOf = (key?: IndexKey) =>
+    [...origins.keys()].flatMap((e) => columnCondition(r, e, takesSubqueries, key) ?? [])
+  const byBytes = matchesOf()
+  const used = new Map<Expression, Expression>()
+  const settled = new Set<Expression>()
+  const use = (e: Expression, isExact = true): void => {
+    used.set(e, origins.get(e)!)
+    if (isExact && origins.get(e) === e) settled.add(e)
+  }
+  const equal: IndexBounds['equal'][number][] = []
+  let lower: IndexBounds['lower']
+  let upper: IndexBounds['upper']
+  const answers: KeyRange['answers'][number][] = []
+  const outerOnly = (e: Expression): Expression => r.level.lower(e, layoutOf([]), r.slotOf)
+  const boundOf = (e: Expression): Expression => {
+    if (!isVolatile(r.level, e)) return outerOnly(e)
+    answers.push({ slot: r.level.newSlot(), expression: outerOnly(e) })
+    return { kind: 'outer', slot: answers.at(-1)!.slot, type: e.type, typmod: e.typmod }
+  }
+  let multiple = 1
+  /** Else `multiple` is a guess. */
+  let isCounted = true
+  for (const key of keys) {
+    const isKey = (e: Expression): boolean =>
+      key.expression === undefined
+        ? e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column === key.column
+        : sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
+    const family = byEntries(catalog.opclass(key.opclass)?.family)
+    // Operators are known by the families of b-trees.
+    const isOfFamily = (each: Oid | undefined): boolean => isHash || byEntries(each) === family
+    const matches = (key.folded === true ? matchesOf(key) : byBytes).filter(
+      (match) => isOfFamily(match.family) && isKey(match.column),
+    )
+    const type = catalog.baseType(key.type)
+    const exact = matches.filter(({ value }) => isComparable(type, catalog.baseType(value.type)))
+    const equality = exact.find(({ strategy }) => strategy === 3)
+    if (equality !== undefined) {
+      equal.push({ kind: 'value', expression: boundOf(equality.value) })
+      use(equality.source)
+      continue
+    }
+    const isNull = conditions.find(
+      (e) => !isHash && e.kind === 'is-null' && !e.negated && !e.argIsRow && isKey(stripRelabel(e.arg)),
+    )
+    if (isNull !== undefined) {
+      equal.push({ kind: 'null' })
+      use(isNull)
+      continue
+    }
+    const any = conditions.find(
+      (e) =>
+        e.kind === 'any-array' &&
+        !e.all &&
+        keyHasEquality(catalog, key, commonCollation([e.left, e.right])) &&
+        isKey(stripRelabel(e.left)) &&
+        catalog.btreeStrategy(e.operator)?.strategy === 3 &&
+        isOfFamily(catalog.btreeStrategy(e.operator)?.family) &&
+        [...relationsIn(e.right)].every((each) => each !== r.relation && r.available.has(each)),
+    )
+    if (
+      any?.kind === 'any-array' &&
+      isComparable(type, catalog.baseType(catalog.typeRow(any.right.type)?.element ?? any.right.type)) &&
+      (multiple === 1 || (isCounted && hasLength(any.right) && multiple * elementsIn(any.right) <= COMBINATIONS_MAX))
+    ) {
+      equal.push({ kind: 'any', array: outerOnly(any.right) })
+      use(any)
+      isCounted &&= hasLength(any.right)
+      multiple *= Math.max(2, elementsIn(any.right))
+      continue
+    }
+    if (isHash) return undefined
+    const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type) && !isVolatile(r.level, value))
+    for (const match of [...exact, ...ofOtherTime]) {
+      const { strategy, value, source } = match
+      const [isLower, isUpper] = [strategy >= 3 && lower === undefined, strategy <= 3 && upper === undefined]
+      if (!isLower && !isUpper) continue
+      const isExact = exact.includes(match)
+      const bound = isExact
+        ? { expression: boundOf(value), inclusive: strategy === 2 || strategy === 4 }
+        : { expression: boundOf(value), inclusive: true, as: type }
+      if (isLower) lower = bound
+      if (isUpper) upper = bound
+      use(source, isExact)
+    }
+    break
+  }
+  const asked = [...used.keys()]
+  const beside = predicate.filter((part) => !asked.some((e) => impliedBy(catalog, e, part)))
+  return {
+    bounds: { equal, lower, upper, notNull: lower !== undefined || upper !== undefined },
+    used,
+    settled,
+    answers,
+    multiple,
+    held: r.estimator.share(predicate, r.relations),
+    share: r.estimator.share([...asked, ...beside], r.relations),
+  }
+}
+
+export interface ColumnCondition {
+  readonly column: Expression
+  readonly strategy: 1 | 2 | 3 | 4 | 5
+  readonly value: Expression
+  readonly family: Oid
+  readonly source: Expression
+}
+
+/** `column op value` (either way round) where value does not read this relation. */
+export function columnCondition(
+  r: ScanRequest,
+  e: Expression,
+  takesSubqueries = false,
+  key?: IndexKey,
+): ColumnCondition | undefined {
+  if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
+  const catalog = r.level.shared.catalog
+  if (!followsEntries(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3, key)) return undefined
+  const usable = (value: Expression): boolean =>
+    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
+    (!isVolatile(r.level, value) || (takesSubqueries && relationsIn(value).size === 0 && isRepeatable(catalog, value)))
+  const [left, right] = [e.args[0]!, e.args[1]!]
+  if (relationsIn(left).has(r.relation) && usable(right)) {
+    const strategy = catalog.btreeStrategy(e.operator)
+    return (
+      strategy && {
+        column: stripRelabel(left),
+        strategy: strategy.strategy,
+        family: strategy.family,
+        value: right,
+        source: e,
+      }
+    )
+  }
+  if (relationsIn(right).has(r.relation) && usable(left)) {
+    const commutator = catalog.operator(e.operator)?.commutator
+    const strategy = commutator === undefined || commutator === 0 ? undefined : catalog.btreeStrategy(commutator)
+    return (
+      strategy && {
+        column: stripRelabel(right),
+        strategy: strategy.strategy,
+        family: strategy.family,
+        value: left,
+        source: e,
+      }
+    )
+  }
+  return undefined
+}
+
+/** The index's bounds read values of the column's own type; integers of other widths are clamped by the scan. */
+export function isComparable(columnType: Oid, valueType: Oid): boolean {
+  return (
+    columnType === valueType ||
+    (INTEGERS.has(columnType) && INTEGERS.has(valueType)) ||
+    (TEXTS.has(columnType) === TEXTS.has(valueType) && TEXTS.has(columnType))
+  )
+}
+export const isOtherTime = (columnType: Oid, valueType: Oid): boolean =>
+  columnType !== valueType && TIMES.has(columnType) && TIMES.has(valueType)
+const TEXTS = new Set<Oid>([OID.text, OID.varchar, OID.name])
+
+/**
+ * Index entries lie in the order of their bytes, whatever the collation: under one that has another order they serve `=`
+ * alone. A folded key serves the `=` of its own collation, and nothing else.
+ */
+function followsEntries(
+  catalog: Catalog,
+  e: Expression & { kind: 'call' },
+  isEquality: boolean,
+  key?: IndexKey,
+): boolean {
+  const collation = commonCollation(e.args)
+  if (key?.folded === true)
+    return isEquality && key.collation === collation && e.args.every((arg) => arg.type !== OID.name)
+  if (isEquality) return hasByteEquality(catalog, collation)
+  if (BYTE_FAMILIES.has(catalog.btreeStrategy(e.operator!)?.family ?? 0)) return true
+  return e.args.every((arg) => hasKeyOrder(catalog, arg.type, collation))
+}

@@ -1,0 +1,204 @@
+/**
+ * Conditions as applications write them are served by indexes, with literals and with parameters; and whatever an index is asked,
+ * the rows are PostgreSQL's.
+ */
+import fc from 'fast-check'
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+
+/** Every half hour around two changes of New York's clocks, and around the day that Samoa left out. */
+const TABLES = `
+  create domain positive as int check (value > 0);
+  create table t (id int primary key, a int, b int, big bigint, s text, v varchar(20) collate "und-x-icu", p positive, done bool,
+    state text, d date, ts timestamp, tz timestamptz);
+  insert into t select i, nullif(i % 1000, 7), nullif(i % 13, 5), i, 'n' || i, 'v' || i, i, nullif(i % 4000 = 0, i % 3001 = 0 or null),
+    case when i % 4000 = 1 then 'new' else 'old' end, date '1950-01-01' + i, moment, moment at time zone 'UTC'
+  from generate_series(1, 24000) i,
+    lateral (select (array['2011-03-10', '2011-11-03', '2011-12-27'])[i % 3 + 1]::timestamp + i / 3 * interval '30 min') m (moment);
+  insert into t (id, s, v) select 30000 + i, x, x from unnest(array['', 'n', 'N1', 'n%', 'n_1', 'n\\', 'né', 'nê', 'o', U&'n\\D7FF', U&'n\\E000',
+    U&'n\\FFFF', U&'n\\+010000', U&'n\\+10FFFF', U&'n\\+10FFFFx', U&'\\+10FFFF']) with ordinality u (x, i);
+  insert into t (id, d, ts, tz) values (40001, 'infinity', 'infinity', 'infinity'), (40002, '-infinity', '-infinity', '-infinity'),
+    (40003, '5874897-01-01', '294276-12-31', '294276-12-31'), (40004, '1000-01-01', '1000-01-01', '1000-01-01');
+  create index on t (a, b desc); create index on t (big); create index on t (s text_pattern_ops); create index on t (v desc); create index on t (p);
+  create index on t (done); create index on t (id) where state = 'new'; create index on t (d); create index on t (ts desc); create index on t (tz, id);
+  create table parted (id int, tz timestamptz, ts timestamp) partition by range (tz);
+  create table early partition of parted for values from (minvalue) to ('2011-11-06 05:00+00');
+  create table late partition of parted for values from ('2011-11-06 05:00+00') to (maxvalue);
+  insert into parted select id, tz, ts from t where tz is not null and id % 2 = 0;
+  create function optional(wanted int) returns bigint language plpgsql as 'begin return (select count(*) from t where wanted is null or id = wanted); end';
+  create function optional_in_sql(wanted int) returns bigint language sql as 'select count(*) from t where wanted is null or id = wanted';
+  analyze`
+
+const SERVED: readonly (readonly [string, ...unknown[]])[] = [
+  ["s like 'n1234%'"],
+  ["v like 'v1234_'"],
+  ["s ~ '^n1234'"],
+  ["starts_with(s, 'n1234')"],
+  ["s = 'n5'"],
+  ['s like $1', 'n1234%'],
+  ["s like $1 || '%'", 'n1234'],
+  ["state = 'new'"],
+  ['state = $1', 'new'],
+  ['$1::int is null or id = $1', 5],
+  ['id = coalesce($1, id)', 5],
+  ['id = 5 or a = 9'],
+  ['id = $1 or big = $2', 5, 7],
+  ['(a, b) in ((1, 1), (2, 2))'],
+  ['a in (1, 2) and b in (1, 2)'],
+  ['(tz, id) < ($1, $2)', '2011-03-11', 5],
+  ['big > 23990'],
+  ['p = 5'],
+  ['done'],
+  ['not id > 5'],
+  ["tz > now() - interval '1 day'"],
+  ["ts > now() - interval '1 day'"],
+  ['tz >= current_date'],
+  ["d < timestamp '1950-01-09 12:00'"],
+  ['id in (select 5 union select 7)'],
+  ['id in (select unnest($1::int[]))', [1, 2]],
+  ["id in (select id from t where state = 'new' order by id limit 1 for update skip locked)"],
+]
+
+const oneOf = fc.constantFrom
+const operator = oneOf('<', '<=', '=', '>=', '>')
+const small = fc.oneof({ arbitrary: fc.integer({ min: -1, max: 14 }), weight: 9 }, fc.constant(null))
+const moment = fc.oneof(
+  fc
+    .tuple(oneOf('2011-03-13', '2011-11-06', '2011-12-29', '2011-12-30', '2011-12-31'), fc.nat(11), oneOf('00', '30'))
+    .map(([day, hour, minute]) => `${day} ${hour}:${minute}`),
+  oneOf('infinity', '-infinity', '1000-01-01', '294276-01-01', null),
+)
+const pattern = fc
+  .array(oneOf('1', '2', '%', '_', '\\%', '\\\\', 'é', '\ud7ff', '\uffff', '\u{10ffff}'), { maxLength: 3 })
+  .map((parts) => `n${parts.join('')}`)
+
+/** A condition, given what writes a value of a type. */
+type Condition = (value: (value: unknown, type: string) => string) => string
+const made = <T extends unknown[]>(
+  write: (...parts: T) => Condition,
+  ...parts: { [K in keyof T]: fc.Arbitrary<T[K]> }
+) => fc.tuple<T>(...parts).map((each) => write(...each))
+const timeCondition = (...columns: string[]) =>
+  made(
+    (c, op, at, type) => (v) => `${c} ${op} ${v(at, type)}`,
+    oneOf(...columns),
+    operator,
+    moment,
+    oneOf('date', 'timestamp', 'timestamptz'),
+  )
+const single = fc.oneof(
+  made((c, op, n) => (v) => `${c} ${op} ${v(n, 'int')}`, oneOf('id', 'a', 'b', 'big', 'p'), operator, small),
+  made((op, n) => (v) => `not a ${op} ${v(n, 'int')}`, operator, small),
+  made((op, x, y) => (v) => `(a, b) ${op} (${v(x, 'int')}, ${v(y, 'int')})`, operator, small, small),
+  made((x, y) => (v) => `a in (${v(x, 'int')}, 3) and b in (${v(y, 'int')}, 3)`, small, small),
+  made((n) => (v) => `(${v(n, 'int')} is null or id = ${v(n, 'int')})`, small),
+  made(
+    (n) => (v) => `id in (select a from t where id < 30 order by id desc limit 1 + abs(${v(n ?? 0, 'int')}))`,
+    small,
+  ),
+  made((c, op, like) => (v) => `${c} ${op} ${v(like, 'text')}`, oneOf('s', 'v'), oneOf('like', '^@'), pattern),
+  made((like) => (v) => `s ~ ${v(like, 'text')}`, oneOf('^n12*3', '^n1?2$', '^n12{0}5$', '^n99|é', '^n11+$', '^(n55)')),
+  made(
+    (text) => () => text,
+    oneOf(
+      'done',
+      'not done',
+      'done is false',
+      'done is not true',
+      'a is null',
+      "state = 'new'",
+      "state in ('new', 'x')",
+    ),
+  ),
+  timeCondition('d', 'ts', 'tz'),
+  timeCondition('d', 'ts', 'tz'),
+)
+const joined = (word: string, part: fc.Arbitrary<Condition>) =>
+  fc.array(part, { minLength: 1, maxLength: 3 }).map(
+    (parts): Condition =>
+      (v) =>
+        `(${parts.map((each) => each(v)).join(` ${word} `)})`,
+  )
+
+describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, () => {
+  const servers: TestServer[] = []
+  const clients: pg.Client[] = []
+  const onBoth = (text: string, values?: unknown[]) =>
+    Promise.all(clients.map(async (client) => (await client.query(text, values)).rows))
+
+  beforeAll(async () => {
+    servers.push(
+      await startPostgres({ args: ['-c', 'jit=off'] }),
+      await startAlopex({ args: ['-c', 'autovacuum=off'] }),
+    )
+    for (const { host, port } of servers)
+      clients.push(new pg.Client({ host, port, user: 'postgres', database: 'alopex' }))
+    await Promise.all(clients.map((client) => client.connect()))
+    await onBoth(TABLES)
+  }, 120_000)
+  afterAll(async () => {
+    await Promise.all(clients.map((client) => client.end()))
+    await Promise.all(servers.map((server) => server.dispose()))
+  })
+
+  /** Of our server, meanwhile. */
+  async function wholeScans(work: () => Promise<unknown>, table = 't'): Promise<number> {
+    const count = async () =>
+      Number(
+        (await clients[1]!.query('select seq_scan from pg_stat_user_tables where relname = $1', [table])).rows[0]
+          .seq_scan,
+      )
+    const before = await count()
+    await work()
+    return (await count()) - before
+  }
+  async function expectSame(text: string, values?: unknown[]): Promise<void> {
+    const [theirs, ours] = await onBoth(text, values)
+    expect(ours, `${text} ${JSON.stringify(values)}`).toEqual(theirs)
+  }
+
+  test.each(SERVED)('serve %s', async (condition, ...values) => {
+    expect(await wholeScans(() => expectSame(`select id from t where ${condition} order by id + 0`, values))).toBe(0)
+  })
+
+  test.each(['optional', 'optional_in_sql'])('serve a function whose argument may be NULL: %s', async (name) => {
+    for (let i = 0; i < 8; i++) await expectSame(`select ${name}(null)`)
+    expect(await wholeScans(() => expectSame(`select ${name}(5)`))).toBe(0)
+  })
+
+  test('plan_cache_mode keeps the general plan', async () => {
+    await onBoth('set plan_cache_mode = force_generic_plan')
+    expect(await wholeScans(() => expectSame('select id from t where $1::int is null or id = $1', [5]))).toBe(1)
+    await onBoth('reset plan_cache_mode')
+  })
+
+  test('partitions are left out by a time of another type', async () => {
+    expect(
+      await wholeScans(() => expectSame("select count(*) from parted where tz > date '2011-12-01'"), 'early'),
+    ).toBe(0)
+  })
+
+  test.each(['UTC', 'America/New_York', 'Pacific/Apia'])('give the rows of PostgreSQL in %s', async (zone) => {
+    await onBoth(`set timezone = '${zone}'`)
+    await clients[1]!.query('set enable_seqscan = off')
+    const asked = fc.oneof(
+      fc.tuple(
+        fc.constant('t'),
+        fc.oneof(single, joined('and', joined('or', single)), joined('or', joined('and', single))),
+      ),
+      { arbitrary: fc.tuple(fc.constant('t'), single), weight: 2 },
+      fc.tuple(fc.constant('parted'), joined('or', timeCondition('tz'))),
+    )
+    for (const [[table, condition], hasParameters] of fc.sample(fc.tuple(asked, fc.boolean()), {
+      seed: zone.length,
+      numRuns: Number(process.env.RUNS ?? 120),
+    })) {
+      const values: unknown[] = []
+      const literal = (value: unknown) => (value === null ? 'null' : pg.escapeLiteral(`${value}`))
+      const text = condition((value, type) => `${hasParameters ? `$${values.push(value)}` : literal(value)}::${type}`)
+      await expectSame(`select count(*), sum(id) from ${table} where ${text}`, values)
+    }
+    await onBoth('reset all')
+  })
+})
