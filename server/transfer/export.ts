@@ -15,7 +15,7 @@ import { copyOut } from './copy-streams.ts'
 import { FORMATS, type FormatName, formatOf, nameOf } from './formats.ts'
 import { columnsChangedByJson } from './json-columns.ts'
 import type { Progress } from './progress.ts'
-import { type Found, schemaOf, type Table, tablesOf } from './schema.ts'
+import { type Found, schemaOf, schemasApart, type Table, tablesOf } from './schema.ts'
 
 export const SCHEMA_FILE = 'schema.json'
 /** Also in the folder: which file has which table. */
@@ -71,8 +71,8 @@ export async function exportTables(
       await mkdir(partial)
       const names = fileNames(tables, FORMATS[format].extension)
       const files = Object.fromEntries(tables.map((table, i) => [`${table.schema}.${table.name}`, names[i]!]))
-      for (const [i, table] of tables.entries())
-        await write(table, join(partial, names[i]!), await schemaOf(client, [table], false))
+      const schemaOfOne = schemasApart(client, tables)
+      for (const [i, table] of tables.entries()) await write(table, join(partial, names[i]!), await schemaOfOne(table))
       const schema = { ...(await schemaOf(client, tables, isWhole)), files }
       await writeFile(join(partial, SCHEMA_FILE), `${JSON.stringify(schema, undefined, 2)}\n`)
     }

@@ -84,7 +84,7 @@ const SEQUENCES = `pg_sequence JOIN pg_class s ON s.oid = seqrelid JOIN pg_names
   LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = s.oid AND d.refclassid = 'pg_class'::regclass AND d.deptype IN ('a', 'i')
   WHERE nspname ${OWN} AND s.relpersistence <> 't' AND ($1::oid[] IS NULL OR d.refobjid = ANY ($1))`
 
-/** Each gives one column of statements, in an order that works. */
+/** Each gives statements in its last column, in an order that works. Where most tables have some, a column before it says whose they are. */
 const BEFORE = [
   `SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace n WHERE nspname ${OWN} AND nspname <> 'public'
      AND ($1::oid[] IS NULL OR n.oid IN (SELECT relnamespace FROM pg_class c WHERE ${ASKED} UNION ALL SELECT extnamespace FROM pg_extension)) ORDER BY oid`,
@@ -101,11 +101,11 @@ const BEFORE = [
        || CASE WHEN typnotnull THEN ' NOT NULL' ELSE '' END
        || coalesce((SELECT string_agg(format(' CONSTRAINT %I %s', conname, pg_get_constraintdef(k.oid)), '' ORDER BY conname) FROM pg_constraint k WHERE contypid = t.oid AND convalidated), '')
      ${FROM_TYPES} AND typtype = 'd' ORDER BY t.oid`,
-  `SELECT format('CREATE SEQUENCE %I.%I AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s', nspname, s.relname, format_type(seqtypid, NULL),
+  `SELECT d.refobjid, format('CREATE SEQUENCE %I.%I AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s', nspname, s.relname, format_type(seqtypid, NULL),
        seqstart, seqincrement, seqmin, seqmax, seqcache, CASE WHEN seqcycle THEN ' CYCLE' ELSE '' END)
      FROM ${SEQUENCES} AND d.deptype IS DISTINCT FROM 'i' ORDER BY s.oid`,
   `SELECT pg_get_functiondef(p.oid) ${FROM_ROUTINES} ORDER BY p.oid`,
-  `SELECT format('CREATE %sTABLE %s (%s)', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' ELSE '' END, ${NAME}, (
+  `SELECT c.oid, format('CREATE %sTABLE %s (%s)', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' ELSE '' END, ${NAME}, (
        SELECT string_agg(${COLUMN}, ', ' ORDER BY attnum) FROM pg_attribute a JOIN pg_type y ON y.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
        WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND (attislocal OR NOT ${IS_HEIR})))
      || CASE WHEN ${IS_HEIR} THEN ${INHERITS} ELSE '' END || coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '')
@@ -119,7 +119,7 @@ const options = (list: string): string =>
 const CONSTRAINT = `coalesce((SELECT regexp_replace(pg_get_constraintdef(k.oid), '( DEFERRABLE)?( INITIALLY DEFERRED)?$', ' WITH (' || ${options('reloptions')} || ')\\&')
   FROM pg_class x WHERE x.oid = conindid AND contype IN ('p', 'u')), pg_get_constraintdef(k.oid))`
 /** Each partition gets its own keys and indexes, under their own names, and they are attached afterwards. */
-const CONSTRAINTS = `SELECT format('ALTER TABLE %s%s ADD CONSTRAINT %I %s', CASE WHEN relkind = 'p' AND contype IN ('p', 'u') THEN 'ONLY ' END, ${NAME}, conname, ${CONSTRAINT})
+const CONSTRAINTS = `SELECT CASE WHEN contype <> 'f' OR confrelid = c.oid THEN c.oid END, format('ALTER TABLE %s%s ADD CONSTRAINT %I %s', CASE WHEN relkind = 'p' AND contype IN ('p', 'u') THEN 'ONLY ' END, ${NAME}, conname, ${CONSTRAINT})
   FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid JOIN pg_namespace n ON n.oid = relnamespace
   WHERE nspname ${OWN} AND relkind IN ('r', 'p') AND relpersistence <> 't' AND ${ASKED}`
 
@@ -133,12 +133,12 @@ const AFTER = [
   `${CONSTRAINTS} AND (contype IN ('p', 'u', 'x') OR (contype = 'c' AND (conislocal OR $1::oid[] IS NOT NULL))) ORDER BY contype = 'c', k.oid`,
   `SELECT format('ALTER DOMAIN %s ADD CONSTRAINT %I %s', ${TYPE_NAME}, conname, pg_get_constraintdef(k.oid))
      FROM pg_constraint k JOIN (SELECT t.oid, nspname, typname ${FROM_TYPES}) d ON d.oid = contypid WHERE NOT convalidated ORDER BY k.oid`,
-  `SELECT pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
+  `SELECT c.oid, pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind IN ('r', 'p') AND relpersistence <> 't' AND ${ASKED}
        AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype IN ('p', 'u', 'x')) ORDER BY indexrelid`,
   `SELECT format('ALTER INDEX %s ATTACH PARTITION %s', p.name, ${NAME}) ${FROM_HEIRS} AND relkind IN ('i', 'I') ORDER BY c.oid`,
   `${CONSTRAINTS} AND contype = 'f' AND ${IS_CARRIED_FOREIGN_KEY} ORDER BY k.oid`,
-  `SELECT format('ALTER SEQUENCE %I.%I OWNED BY %s.%I', n.nspname, s.relname, (SELECT ${NAME} ${FROM_TABLES} WHERE c.oid = d.refobjid), attname)
+  `SELECT d.refobjid, format('ALTER SEQUENCE %I.%I OWNED BY %s.%I', n.nspname, s.relname, (SELECT ${NAME} ${FROM_TABLES} WHERE c.oid = d.refobjid), attname)
      FROM pg_attribute, ${SEQUENCES} AND d.deptype = 'a' AND attrelid = d.refobjid AND attnum = d.refobjsubid ORDER BY s.oid`,
   `SELECT format('CREATE VIEW %s AS %s', ${NAME}, pg_get_viewdef(c.oid)) ${FROM_TABLES} WHERE relkind = 'v' AND nspname ${OWN} AND $1::oid[] IS NULL
      AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')} ORDER BY c.oid`,
@@ -188,7 +188,7 @@ const ATTRIBUTES = [
 
 /** `objects` gives the oids of rows of the catalog, and what COMMENT calls them. */
 const comments = (catalog: string, objects: string): string =>
-  `SELECT format('COMMENT ON %s IS %L', name, description) FROM (${objects}) o (oid, name) JOIN pg_description ON objoid = o.oid
+  `SELECT ${catalog === 'pg_class' ? 'o.oid,' : ''} format('COMMENT ON %s IS %L', name, description) FROM (${objects}) o (oid, name) JOIN pg_description ON objoid = o.oid
      WHERE classoid = '${catalog}'::regclass AND objsubid = 0 ORDER BY o.oid`
 const COMMENTED = `nspname ${OWN} AND relkind <> 'f' AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')} AND ${ASKED}`
 
@@ -199,7 +199,7 @@ const COMMENTS = [
     `SELECT c.oid, CASE relkind WHEN 'v' THEN 'VIEW ' WHEN 'm' THEN 'MATERIALIZED VIEW ' WHEN 'S' THEN 'SEQUENCE ' WHEN 'i' THEN 'INDEX ' WHEN 'I' THEN 'INDEX '
        WHEN 'c' THEN 'TYPE ' ELSE 'TABLE ' END || ${NAME} ${FROM_TABLES} WHERE ${COMMENTED}`,
   ),
-  `SELECT format('COMMENT ON COLUMN %s.%I IS %L', ${NAME}, attname, description) ${COLUMNS} JOIN pg_description ON objoid = c.oid AND objsubid = attnum
+  `SELECT c.oid, format('COMMENT ON COLUMN %s.%I IS %L', ${NAME}, attname, description) ${COLUMNS} JOIN pg_description ON objoid = c.oid AND objsubid = attnum
      WHERE classoid = 'pg_class'::regclass AND ${COMMENTED} ORDER BY c.oid, attnum`,
   comments(
     'pg_constraint',
@@ -236,11 +236,11 @@ const COMMENTS = [
 ]
 
 /** The values that sequences have come to: functions, not the catalog, know them. */
-const POSITIONS = `SELECT format('SELECT setval(%L, %s)', format('%I.%I', p.schemaname, p.sequencename), p.last_value)
+const POSITIONS = `SELECT d.refobjid, format('SELECT setval(%L, %s)', format('%I.%I', p.schemaname, p.sequencename), p.last_value)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NOT NULL ORDER BY s.oid`
 
 /** Those that have given no value since they were set, which pg_sequences does not show: a query for each. */
-const UNUSED_POSITIONS = `SELECT format($$SELECT format('SELECT setval(%%L, %%s, false)', %1$L, last_value) FROM %1$s WHERE NOT is_called AND last_value <> %2$L$$,
+const UNUSED_POSITIONS = `SELECT d.refobjid, format($$SELECT format('SELECT setval(%%L, %%s, false)', %1$L, last_value) FROM %1$s WHERE NOT is_called AND last_value <> %2$L$$,
     format('%I.%I', p.schemaname, p.sequencename), seqstart)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
     AND has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
@@ -265,20 +265,47 @@ export async function tablesOf(client: pg.ClientBase): Promise<Found[]> {
   return (await client.query<Found>(ROWS, [null])).rows
 }
 
+/** Gives a query's statements. */
+type Reading = (query: string) => Promise<readonly string[]>
+
+const rowsOf = async (client: pg.ClientBase, text: string, asked: readonly number[] | null): Promise<unknown[][]> =>
+  (await client.query({ text, values: [asked], rowMode: 'array' })).rows
+const statementIn = (row: readonly unknown[]): string => row.at(-1) as string
+
 /** Of these tables with what is theirs, or of the whole database. `isFinal`: no more rows will come, so sequences and triggers are set as they are. */
-export async function schemaOf(
+export function schemaOf(
   client: pg.ClientBase,
   tables: readonly Found[],
   isWhole: boolean,
   isFinal = true,
 ): Promise<Schema> {
   const asked = isWhole ? null : tables.map(({ oid }) => oid)
+  return readSchema(client, tables, isFinal, async (query) => (await rowsOf(client, query, asked)).map(statementIn))
+}
+
+/** Gives `schemaOf` for each of them alone. A query reads whole catalogs, so it is asked for all at once, and again only where that does not tell. */
+export function schemasApart(client: pg.ClientBase, tables: readonly Found[]): (table: Found) => Promise<Schema> {
+  const all = tables.map(({ oid }) => oid)
+  const answers = new Map<string, unknown[][]>()
+  return (table) =>
+    readSchema(client, [table], true, async (query) => {
+      const rows = answers.get(query) ?? (await rowsOf(client, query, all))
+      answers.set(query, rows)
+      const own =
+        rows[0]?.length === 1 ? await rowsOf(client, query, [table.oid]) : rows.filter(([oid]) => oid === table.oid)
+      return own.map(statementIn)
+    })
+}
+
+async function readSchema(
+  client: pg.ClientBase,
+  tables: readonly Found[],
+  isFinal: boolean,
+  read: Reading,
+): Promise<Schema> {
   const statements = async (queries: readonly string[]): Promise<string[]> => {
     const found: string[] = []
-    for (const text of queries) {
-      const { rows } = await client.query<string[]>({ text, values: [asked], rowMode: 'array' })
-      found.push(...rows.flat())
-    }
+    for (const query of queries) found.push(...(await read(query)))
     return found
   }
   const before = await statements(BEFORE)
