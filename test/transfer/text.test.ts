@@ -78,6 +78,13 @@ test('what can mean two things has to be said', async () => {
   expect((await load('day;x\n01/02/2026;a\n', { days: 'dmy' })).rows).toEqual(['(2026-02-01,a)'])
   await expect(load('n;x\n1.234;a\n')).rejects.toThrow('line 2: nothing says whether "1.234" has a decimal point')
   expect((await load('n;x\n1.234;a\n', { decimal: ',' })).rows).toEqual(['(1234,a)'])
+  await expect(load('v\n1,5\n2,25\n')).rejects.toThrow('line 2: nothing says whether "1,5" is one number or two')
+  expect((await load('v\n1,5\n2,25\n', { separator: ';' })).rows).toEqual(['(1.5)', '(2.25)'])
+})
+
+test('quotes behind backslashes are named, and a backslash at the end of a cell is none', async () => {
+  await expect(load('id,t\n1,"a \\"q\\" b"\n2,"c"\n')).rejects.toThrow('line 2: a quote is written as \\" there')
+  expect((await load('t,id\n"C:\\",1\n')).rows).toEqual(['("C:\\\\",1)'])
 })
 
 test('a wrong cell is named by line and column', async () => {

@@ -16,6 +16,8 @@ export interface Layout {
 
 const SEPARATORS = [',', ';', '\t', '|'] as const
 const SAMPLE_RECORDS = 200
+/** A column of such numbers under its name looks like two columns under a title. */
+const DECIMAL_COMMA = /^-?[\d.]+(,\d+)?$/
 
 /** Markdown's, around a table that was copied from a page. */
 const FENCE = /^```\w*$/
@@ -43,6 +45,18 @@ export function layoutOf(
   const top = records[first]!
   const above = records.slice(0, first).flatMap((record) => (isEmpty(record) ? [] : [record.fields.join(' ').trim()]))
   const hasHeader = told.hasHeader ?? looksLikeHeader(top)
+  const rows = records.slice(first).filter((record) => !isEmpty(record))
+  if (
+    told.separator === undefined &&
+    excel === null &&
+    !hasHeader &&
+    width === 2 &&
+    above.length > 0 &&
+    rows.every(({ fields }) => DECIMAL_COMMA.test(fields.join(separator)))
+  )
+    throw new ConfigError(
+      `line ${top.line}: nothing says whether "${top.fields.join(',')}" is one number or two: --separator ';' reads one, --separator ',' two`,
+    )
   return {
     separator,
     isSpaced:

@@ -55,6 +55,10 @@ export class RecordReader {
       }
       const plain = at
       while (at < all.length && all[at] !== this.#separator && all[at] !== '\n' && all[at] !== '\r') at++
+      if (all[plain - 2] === '\\' && plain > start && all.slice(plain, at).trim() !== '')
+        throw new ConfigError(
+          `line ${this.#line}: a quote is written as \\" there; CSV doubles it (""). COPY reads such a file with ESCAPE '\\'`,
+        )
       // A line feed may still come after a return.
       if (!isLast && (at >= all.length || (all[at] === '\r' && at + 1 >= all.length))) return undefined
       fields.push(field + all.slice(plain, at))
