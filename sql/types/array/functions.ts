@@ -134,13 +134,13 @@ function concatenate(a: ArrayValue | null, b: ArrayValue | null): ArrayValue | n
     throw incompatible(`Arrays of ${m} and ${n} dimensions are not compatible for concatenation.`)
   const elements = a.elements.concat(b.elements)
   if (m === n) {
-    if (!sameLengths(a.dimensions.slice(1), b.dimensions.slice(1)))
+    if (!sameLengths(a.dimensions.slice(1), b.dimensions.slice(1)) || !sameLengths(a.lower.slice(1), b.lower.slice(1)))
       throw incompatible('Arrays with differing element dimensions are not compatible for concatenation.')
     return shaped(elements, [a.dimensions[0]! + b.dimensions[0]!, ...a.dimensions.slice(1)], a.lower)
   }
   const outer = m > n ? a : b
   const inner = m > n ? b : a
-  if (!sameLengths(outer.dimensions.slice(1), inner.dimensions))
+  if (!sameLengths(outer.dimensions.slice(1), inner.dimensions) || !sameLengths(outer.lower.slice(1), inner.lower))
     throw incompatible('Arrays with differing dimensions are not compatible for concatenation.')
   return shaped(elements, [outer.dimensions[0]! + 1, ...outer.dimensions.slice(1)], outer.lower)
 }

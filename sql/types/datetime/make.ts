@@ -97,8 +97,8 @@ function makeIntervalOf(
   minutes: number,
   seconds: number,
 ): Interval {
-  if (!Number.isFinite(seconds)) throw outOfRange('interval')
   const micros = roundEven(seconds * MICROS_PER_SECOND)
+  if (!Number.isFinite(micros)) throw outOfRange('interval')
   const time = add64(
     add64(hours * MICROS_PER_HOUR, minutes * MICROS_PER_MINUTE),
     Number.isSafeInteger(micros) ? micros + 0 : BigInt(micros),

@@ -120,9 +120,7 @@ function colonned(bits: bigint): string {
     while (at + length < 8 && words[at + length] === 0) length++
     if (length > best.length) best = { at, length }
   }
-  const isVersion4 =
-    best.at === 0 &&
-    (best.length === 6 || (best.length === 7 && words[7] !== 1) || (best.length === 5 && words[5] === 0xffff))
+  const isVersion4 = best.at === 0 && (best.length === 6 || (best.length === 5 && words[5] === 0xffff))
   const shown = words.map((word) => word.toString(16))
   if (isVersion4) shown.splice(6, 2, dotted(bits & 0xffffffffn))
   if (best.at < 0) return shown.join(':')

@@ -204,16 +204,6 @@ function atanh(a: number): number {
   return Math.atanh(a)
 }
 
-function cosh(a: number): number {
-  const r = Math.cosh(a)
-  if (isInfinite(r) && !isInfinite(a)) throw overflow()
-  return r
-}
-function sinh(a: number): number {
-  const r = Math.sinh(a)
-  if (isInfinite(r) && !isInfinite(a)) throw overflow()
-  return r
-}
 const cotangent = (a: number): number => 1 / Math.tan(a)
 
 /** Counts buckets as PostgreSQL 15's width_bucket_float8 does. */
@@ -305,8 +295,8 @@ export const FLOAT_FUNCTIONS: FunctionTable = {
   dsind: finite(trig.sind),
   dtand: finite(trig.tand),
   dcotd: finite(trig.cotd),
-  dsinh: scalar(sinh),
-  dcosh: scalar(cosh),
+  dsinh: scalar(Math.sinh),
+  dcosh: scalar(Math.cosh),
   dtanh: scalar((a: number) => Math.tanh(a)),
   dasinh: scalar((a: number) => Math.asinh(a)),
   dacosh: scalar((a: number) => {
