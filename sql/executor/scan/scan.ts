@@ -49,7 +49,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan, RangeBound } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
-import { sqlError } from '../../types/error.ts'
+import { SqlError, sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
@@ -78,6 +78,7 @@ import { boundValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
 import { IndexPages, type IndexSource, indexWay, keysIn, NARROW_ROWS_MIN, rowsOfKeys } from './index-pages.ts'
 import { withSmallTable } from './small-table.ts'
+import type { Searching } from './term-search.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
 export type IndexScan = Extract<Plan, { kind: 'index-scan' }>
@@ -314,11 +315,10 @@ export function compilePages(plan: ScanPlan, env: CompileEnv): (x: Execution, pa
 export function compileKeys(
   plan: IndexScan,
   env: CompileEnv,
-): (x: Execution, rows: RowList) => Generator<Pause, void, undefined> {
+): (x: Execution, rows: RowList, values?: BoundValues) => Generator<Pause, void, undefined> {
   const index = indexOf(plan, env)
   const bounds = boundsOf(plan, env)
-  return function* keys(x, rows) {
-    const values = bounds(x)
+  return function* keys(x, rows, values = bounds(x)) {
     for (const prefix of equalPrefixes(index, plan.bounds, values)) {
       const span = rangeSpan(index, prefix, plan.bounds, values)
       if (span === undefined) continue
@@ -718,26 +718,38 @@ export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => Bo
 /** With more rows in one range of an index, the whole table is read instead. */
 const PROPOSED_MAX = 100_000
 
+/** The rows in the range that one alternative of an OR names, without the table's prefix. */
+function compileProposal(scan: IndexScan, prefix: Key, env: CompileEnv): (x: Execution) => Searching<string> {
+  const [bounds, keysOf] = [boundsOf(scan, env), compileKeys(scan, env)]
+  return function* (x) {
+    let values: BoundValues
+    try {
+      values = bounds(x)
+    } catch (error) {
+      // In `$1 <> 0 AND a = 10 / $1` no row gets so far. If one does, the filter fails as this has.
+      if (error instanceof SqlError && error.code.startsWith('2')) return undefined
+      throw error
+    }
+    const counted = x.counters.relation(scan.index)
+    counted.scans++
+    const rows = new RowList()
+    for (const _ of keysOf(x, rows, values)) {
+      if (rows.count > PROPOSED_MAX) break
+      yield 0
+    }
+    counted.rowsRead += rows.count
+    const keys = rows.count > PROPOSED_MAX ? undefined : rows.keys().map((key) => key.slice(prefix.length))
+    rows.release()
+    return keys?.sort()
+  }
+}
+
 /** The rows that indexes propose, or all when they cannot tell. */
 function compileBitmapScan(plan: BitmapScan, source: ScanSource, env: CompileEnv): Operator {
   const prefix = rowPrefix(env.catalog.databaseOid, source.table)
-  const find = compileBitmap(plan.source, env, ({ index, bounds }) => {
-    const scan = { ...plan, kind: 'index-scan', index, bounds, reverse: false, unique: false } as const
-    const keysOf = compileKeys(scan, env)
-    return function* (x) {
-      x.counters.relation(index).scans++
-      const rows = new RowList()
-      for (const _ of keysOf(x, rows)) {
-        if (rows.count > PROPOSED_MAX) return undefined
-        yield 0
-      }
-      if (rows.count > PROPOSED_MAX) return undefined
-      x.counters.relation(index).rowsRead += rows.count
-      const keys = rows.keys().map((key) => key.slice(prefix.length))
-      rows.release()
-      return keys.sort()
-    }
-  })
+  const find = compileBitmap(plan.source, env, ({ index, bounds }) =>
+    compileProposal({ ...plan, kind: 'index-scan', index, bounds, reverse: false, unique: false }, prefix, env),
+  )
   return {
     *run(x) {
       const rows = yield* find(x)

@@ -226,7 +226,8 @@ export class Scans {
     return this.#scan(rest, 'Bitmap Heap Scan', slots, level, (node, entries) => {
       const print = this.#printing(entries, slots, node, level)
       const shown = (e: Expression): string => print(e, this.#verbose)
-      node.lines.push({ key: 'Recheck Cond', value: allOf(conditions.slice(0, plan.rechecked).map(shown)) })
+      if (plan.rechecked > 0)
+        node.lines.push({ key: 'Recheck Cond', value: allOf(conditions.slice(0, plan.rechecked).map(shown)) })
       const outside = this.#printing([], slots, node, level)
       const asked = (source: AskedIndex): string[] =>
         source.kind === 'index'

@@ -70,15 +70,18 @@ export function bitmapPaths(
       list.reduce((product, e) => product * r.estimator.selectivity(e, r.relations), 1)
     const found = Math.max(1, total * answered.share)
     const disabled = isEnabled ? 0 : DISABLED
+    // Nothing may see a row before the policies have.
+    const rechecked = r.guards.size === 0 ? conditions : []
+    const others = r.conditions.filter((e) => !rechecked.includes(e))
     const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + r.conditions.length * COST.operator
     const cost = disabled + 2 * COST.seek * answered.searches + found * perRow
     return pathOf(
       {
         kind: 'bitmap-scan',
         ...rowSource(r, relation, given),
-        filter: conjunction([...conditions.map(lower), ...conjuncts(filterOf(rest, r.guards, lower))]),
+        filter: conjunction([...rechecked.map(lower), ...conjuncts(filterOf(others, r.guards, lower))]),
         source: answered.source,
-        rechecked: conditions.length,
+        rechecked: rechecked.length,
       },
       given,
       Math.min(found, Math.max(1, total * share(conditions)) * share(rest)),

@@ -19,8 +19,8 @@ const BYTES_FROM = 2317 as Oid
 /** What every text that matches begins with, by the function's oid. */
 const PREFIXES: Readonly<Record<number, (pattern: string) => string>> = {
   850: (like) => /^(?:[^%_\\]|\\.)*/su.exec(like)![0].replaceAll(/\\(.)/gsu, '$1'),
-  // Its last character may be one that is repeated no times.
-  1254: (expression) => (expression.includes('|') ? '' : (/^\^([\w ,:/@-]*)(?![*?{])/.exec(expression)?.[1] ?? '')),
+  // Its last character may be one that is repeated no times, also behind a comment.
+  1254: (expression) => (/\||\(\?/.test(expression) ? '' : (/^\^([\w ,:/@-]*)(?![*?{])/.exec(expression)?.[1] ?? '')),
   3696: (start) => start,
 }
 

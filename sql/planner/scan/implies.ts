@@ -7,7 +7,7 @@
  */
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collatedType, hasByteEquality } from '../../catalog/types/collations.ts'
-import { collationOf } from '../../plan/collation.ts'
+import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
@@ -25,14 +25,17 @@ export function impliedBy(catalog: Catalog, given: Expression, wanted: Expressio
   const [have, need] = [comparison(catalog, given), comparison(catalog, wanted)]
   if (have === undefined || need === undefined) return false
   if (have.family !== need.family || have.type !== need.type || !sameExpression(have.column, need.column)) return false
-  const collation = collationOf(have.column)
-  if (!hasByteEquality(catalog, collation)) return false
+  const collation = collationIn(given)
+  if (collation !== collationIn(wanted) || !hasByteEquality(catalog, collation)) return false
   const compare = collatedType(catalog, have.type, collation).compare
   return (
     compare !== undefined &&
     have.values.every((value) => need.values.some((bound) => follows(have, value, need, bound, compare)))
   )
 }
+
+const collationIn = (e: Expression) =>
+  commonCollation(e.kind === 'any-array' ? [e.left, e.right] : e.kind === 'call' ? e.args : [])
 
 /** True only when `arg` is not NULL. */
 function isStrictIn(catalog: Catalog, e: Expression, arg: Expression): boolean {

@@ -1,0 +1,23 @@
+-- What an index is asked leaves out no row, and shows none that a policy hides.
+create collation folding (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+create table t (id int primary key, a int, b int, s text, state text);
+insert into t values (1, 1, 1, 'ab1', 'NEW'), (2, 1, 2, '7', 'new'), (3, 2, -2, 'a', 'old');
+create index on t (a);
+create index on t (b);
+create index on t (s text_pattern_ops);
+create index on t (id) where state in ('x', 'new');
+set enable_seqscan = off;
+select id from t where state in ('new' collate folding, 'x') order by id;
+select id from t where state = 'new' collate folding order by id;
+select id from t where s ~ '^az(?#comment)*$';
+prepare either(text) as select id from t where s = $1 or ($1 ~ '^[0-9]+$' and id = $1::int);
+execute either('ab1');
+create role index_conditions_reader;
+grant select on t to index_conditions_reader;
+alter table t enable row level security;
+create policy p on t using (state = 'new');
+set role index_conditions_reader;
+select id from t where (a = 1 and s::int > 0) or b = -2;
+reset role;
+drop table t;
+drop role index_conditions_reader;
