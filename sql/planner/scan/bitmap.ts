@@ -6,13 +6,13 @@
  *     name ilike '%x%' or id = 5                  one way: both indexes, and their rows together
  */
 import { holdsTerms, termClass } from '../../access/methods/methods.ts'
-import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import { hasKeyOrder } from '../../catalog/types/collations.ts'
 import { commonCollation, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { BitmapSource, IndexQuestion } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import { sameExpression, some } from '../../plan/walk.ts'
 import { conjunction, conjuncts, filterOf, isVolatile, rebase, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, stripRelabel } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
@@ -163,7 +163,9 @@ function ask(
   }
   // What holds for all alternatives may give an index its first columns. A list may be a subquery, which must run only once.
   const known = [...conditions, ...r.conditions.filter((e) => e.kind !== 'or')].filter((e) => !isVolatile(r.level, e))
-  for (const index of indexes.byKey) {
+  const isRead = ({ column, expression }: IndexKey): boolean =>
+    expression !== undefined || conditions.some((e) => some(e, (node) => node.kind === 'var' && node.column === column))
+  for (const index of indexes.byKey.filter(({ index }) => index!.keys.some(isRead))) {
     const range = keyRange(r, index, known, false)
     if (range === undefined || ![...range.used.values()].some((e) => conditions.includes(e))) continue
     const { bounds, multiple, share } = range
