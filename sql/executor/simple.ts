@@ -1,7 +1,9 @@
 /** Operators without state of their own: Result, Values, Filter, Project, Append. */
+
 import { invariant } from '../../storage/keys/invariant.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
+import { Given, opening } from './cursor.ts'
 import { filtersRowByRow, goesRowByRow, hasEffects } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
@@ -101,6 +103,8 @@ function constantsOf(row: readonly Expression[]): MutableRow | undefined {
 }
 
 export function compileFilter(plan: Of<'filter'>, env: CompileEnv): Operator {
+  const parts = plan.predicate.kind === 'and' ? plan.predicate.args : [plan.predicate]
+  if (parts.some((e) => e.kind === 'const' && e.value !== true)) return opening(() => new Given(undefined))
   const input = env.compilePlan(plan.input, env)
   const predicate = compilePredicate(plan.predicate, env)
   const isRowByRow = filtersRowByRow(plan.predicate, env)

@@ -167,6 +167,18 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     expect(await wholeScans(() => expectSame(`select ${name}(5)`))).toBe(0)
   })
 
+  test.each(['a.d = b.tz', 'a.ts = b.tz', 'b.ts = a.d', 'a.id::real = b.id::float8'])(
+    'a join on %s is hashed',
+    async (on) => {
+      const query = `select count(*), count(a.id), count(b.id) from t a full join t b on ${on}`
+      // Where clocks change, PostgreSQL's merge join fails.
+      await onBoth("set timezone = 'Asia/Kolkata'")
+      expect(JSON.stringify((await onBoth(`explain ${query}`))[1])).toContain('Hash Cond')
+      await expectSame(query)
+      await onBoth('reset timezone')
+    },
+  )
+
   test('plan_cache_mode keeps the general plan', async () => {
     await onBoth('set plan_cache_mode = force_generic_plan')
     expect(await wholeScans(() => expectSame('select id from t where $1::int is null or id = $1', [5]))).toBe(1)

@@ -38,6 +38,16 @@ const SHAPES: readonly (readonly [name: string, sql: string, rows: number])[] = 
     2,
   ],
   [
+    'a tree of 31 tables, with inner and left joins',
+    `select t0.a from t t0 ${list(30, (i) => `${i % 3 === 0 ? '' : 'left '}join t t${i + 1} on t${i + 1}.a = t${i >> 1}.a`).join(' ')}`,
+    2,
+  ],
+  [
+    'a join on false with what would never end',
+    'select from (select) one left join (select count(*) from generate_series(1, 100000) a, generate_series(1, 100000) b) x on false',
+    1,
+  ],
+  [
     'a chain of 40 tables that FROM names in another order',
     `select t0.a from ${list(40, (i) => `t t${(i * 7) % 40}`).join(', ')}
       where ${list(39, (i) => `t${i + 1}.a = t${i}.a`).join(' and ')}`,

@@ -9,12 +9,12 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan, PlanJoin } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
 import { sqlError } from '../../types/error.ts'
-import { OID } from '../../types/oids.ts'
 import { conjunction, isByValue, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import type { Level } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from '../path.ts'
+import { alikeKeys } from './alike-keys.ts'
 import { narrowing } from './narrow.ts'
 
 const FIRST_PASS = 0.01 // what of a pass over a nested loop's inner side the first one saves
@@ -131,31 +131,15 @@ export function hashKeys(
 ): HashKeys {
   const keys: HashKeys = { outer: [], inner: [], rest: [] }
   for (const e of conditions) {
-    if (e.kind === 'call' && e.operator !== undefined && e.args.length === 2) {
-      const operator = c.level.shared.catalog.operator(e.operator)
-      const [x, y] = [e.args[0]!, e.args[1]!]
-      // Keys compare by their types' equality, so both sides need the same hash: same type, or integers.
-      const alike = x.type === y.type || (isInteger(x.type) && isInteger(y.type)) || (isText(x.type) && isText(y.type))
-      if (isByValue(operator) && operator.canHash && alike && relationsIn(x).size > 0 && relationsIn(y).size > 0) {
-        if (within(x, outer) && within(y, inner)) {
-          keys.outer.push(x)
-          keys.inner.push(y)
-          continue
-        }
-        if (within(y, outer) && within(x, inner)) {
-          keys.outer.push(y)
-          keys.inner.push(x)
-          continue
-        }
-      }
-    }
-    keys.rest.push(e)
+    const sides = alikeKeys(c.level.shared.catalog, e)
+    const [x, y] = sides === undefined ? [] : within(sides[0], outer) ? sides : sides.toReversed()
+    if (x && y && relationsIn(x).size > 0 && relationsIn(y).size > 0 && within(x, outer) && within(y, inner)) {
+      keys.outer.push(x)
+      keys.inner.push(y)
+    } else keys.rest.push(e)
   }
   return keys
 }
-const isInteger = (type: number): boolean =>
-  type === OID.int2 || type === OID.int4 || type === OID.int8 || type === OID.oid
-const isText = (type: number): boolean => type === OID.text || type === OID.varchar || type === OID.name
 
 /** A way to join, its plan not yet made. */
 export interface JoinOption {

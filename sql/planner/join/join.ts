@@ -161,7 +161,20 @@ function outerJoinMember(c: JoinContext, item: FromItem & { kind: 'join' }): Mem
     relations: all,
     needs: needsOf(c, item, all),
     base: false,
-    paths: (conditions, available, slotOf) => outerJoin(c, item, left, right, conditions, available, slotOf),
+    paths: remembering((conditions, available, slotOf) =>
+      outerJoin(c, item, left, right, conditions, available, slotOf),
+    ),
+  }
+}
+
+/** Every join order asks the same again, at each level of joins inside each other. */
+function remembering(paths: Member['paths']): Member['paths'] {
+  const known: { readonly asked: readonly unknown[]; readonly paths: Path[] }[] = []
+  return (conditions, available, slotOf) => {
+    const asked = [available, slotOf, ...conditions]
+    let found = known.find((each) => sameList(each.asked, asked))
+    if (found === undefined) known.push((found = { asked, paths: paths(conditions, available, slotOf) }))
+    return found.paths
   }
 }
 
@@ -212,8 +225,9 @@ function outerJoin(
   const down = type === 'left' ? above.filter((e) => within(e, outerReach) && !isVolatile(c.level, e)) : []
   const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
   const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
-  const innerDown =
-    type === 'left' ? on.filter((e) => within(e, innerReach) && relationsIn(e).size > 0 && !isVolatile(c.level, e)) : []
+  const isOfInner = (e: Expression): boolean =>
+    e.kind === 'const' || (within(e, innerReach) && relationsIn(e).size > 0 && !isVolatile(c.level, e))
+  const innerDown = type === 'left' ? on.filter(isOfInner) : []
   const match = on.filter((e) => !innerDown.includes(e))
   const outers = planSide(c, outerItem, down, available, slotOf)
   const implied = type === 'left' ? acrossEqualities(c, [...down, ...match]).filter((e) => within(e, innerSet)) : []
@@ -271,7 +285,9 @@ function sideMember(c: JoinContext, item: FromItem, set: ReadonlySet<number>, ow
     relations: set,
     needs: needsOf(c, item, set),
     base: item.kind === 'relation',
-    paths: (conditions, available, slotOf) => planSide(c, item, [...own, ...conditions], available, slotOf),
+    paths: remembering((conditions, available, slotOf) =>
+      planSide(c, item, [...own, ...conditions], available, slotOf),
+    ),
   }
 }
 
