@@ -134,3 +134,27 @@ test("timestamps and their defaults are in the dump's time zone", async () => {
     ['10:00', '15:30', '03:00', '12:00', '09:00'].map((time) => ({ seen: new Date(`2024-01-01T${time}Z`) })),
   )
 })
+
+test('counters go on at AUTO_INCREMENT=n, or behind the rows where those are further', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-mysql-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const path = join(folder, 'counters.sql')
+  const columns = '(id bigint NOT NULL AUTO_INCREMENT, y int, PRIMARY KEY (id))'
+  writeFileSync(
+    path,
+    `CREATE TABLE a ${columns} ENGINE=InnoDB AUTO_INCREMENT=50 DEFAULT CHARSET=utf8mb4;
+    INSERT INTO a VALUES (1,1),(2,2);
+    CREATE TABLE b ${columns} AUTO_INCREMENT=9007199254740995;
+    CREATE TABLE c ${columns} COMMENT='AUTO_INCREMENT=99' AUTO_INCREMENT=2;
+    INSERT INTO c VALUES (7,1);
+    CREATE TABLE d (id int NOT NULL, y int);
+    ALTER TABLE d MODIFY id int NOT NULL AUTO_INCREMENT, AUTO_INCREMENT=30;
+    CREATE TABLE e ${columns};
+    ALTER TABLE e AUTO_INCREMENT = 40;
+    CREATE TABLE f ${columns} AUTO_INCREMENT=1;`,
+  )
+  const { loaded, db } = await load(path)
+  expect(loaded.left).toEqual([])
+  for (const [table, id] of Object.entries({ a: '50', b: '9007199254740995', c: '8', d: '30', e: '40', f: '1' }))
+    expect(await db.query(`INSERT INTO ${table} (y) VALUES (0) RETURNING id::text`)).toEqual([{ id }])
+})
