@@ -10,6 +10,8 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
   let here: TestServer
   let create: string
   const NOTES = 'select id, body, length(big), own from notes order by id'
+  const SEATS =
+    'create table seats (id int primary key, n int unique deferrable, span int4range, exclude using gist (span with &&) deferrable)'
   const SLOTS = 'select slot_name from pg_replication_slots'
 
   beforeAll(async () => {
@@ -20,6 +22,7 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
       `create table notes (id int primary key, body text, big text); create table log (n int); alter table log replica identity full;
        insert into notes select 1, 'it''s', string_agg(md5(k::text), '') from generate_series(1, 500) k;
        create table tickets (id int generated always as identity primary key, n int generated always as identity, at date);
+       ${SEATS}; insert into seats values (1, 1, '[1,2)'), (2, 2, '[2,3)'); create table bare (); insert into bare default values;
        create publication "All" for all tables`,
     )
   }, LIMIT_MS)
@@ -43,6 +46,7 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     )
     const always = 'int generated always as identity'
     await ask(here, `create table tickets (id ${always} primary key, n ${always}, at date, own ${always} (start 50))`)
+    await ask(here, `${SEATS}; create table bare ()`)
     await ask(here, `${create} "All"`)
     await untilAnswer(here, NOTES, [[1, "it's", 16_000, 'new']])
     await ask(here, "update notes set own = 'kept'")
@@ -84,6 +88,23 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
       [2, 4, '2024-02-02', 51],
       [4, 3, '2024-01-01', 52],
     ])
+  })
+
+  test('lets rows swap their values under deferrable constraints, also before a TRUNCATE', async () => {
+    const swap = 'update seats set n = 3 - n, span = int4range(3 - n, 4 - n)'
+    const seats = 'select id, n, lower(span) from seats order by id'
+    await ask(publisher, swap)
+    await untilAnswer(here, seats, [
+      [1, 2, 2],
+      [2, 1, 1],
+    ])
+    await ask(publisher, `${swap}; truncate seats; insert into seats values (3, 3, '[3,4)')`)
+    await untilAnswer(here, seats, [[3, 3, 3]])
+  })
+
+  test('follows a table without columns', async () => {
+    await ask(publisher, 'insert into bare default values')
+    await untilAnswer(here, 'select count(*)::int from bare', [[2]])
   })
 
   test('is in pg_subscription, and comes back from a dump disabled', async () => {

@@ -34,6 +34,8 @@ const STATEMENTS_MAX = 200
 const IDENTITIES = `SELECT attrelid AS oid, array_agg(attname::text) FILTER (WHERE attidentity = 'a') AS fixed,
     array_agg(attname::text ORDER BY attnum) AS columns
   FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped AND attgenerated = '' GROUP BY 1 HAVING bool_or(attidentity = 'a')`
+/** Tables whose checks can wait. Foreign keys are not checked at all. */
+const DEFERRING = "SELECT conrelid AS oid FROM pg_constraint WHERE condeferrable AND contype <> 'f'"
 
 /** Of a table here that has identity columns GENERATED ALWAYS. */
 interface Identities {
@@ -206,14 +208,17 @@ class Subscriber {
     const readIdentities = async () =>
       new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
     let identities = await readIdentities()
+    const deferring = new Set((await here.query<{ oid: number }>(DEFERRING)).rows.map(({ oid }) => oid))
     for (let isFirst = true; ; await sleep(PACE_MS)) {
       let piece = await stream.next(IDLE_MS)
       if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
-      await here.query('BEGIN')
+      // One statement there is many here: rows that swap their values fit each other only after the last.
+      await here.query(deferring.size > 0 ? 'BEGIN; SET CONSTRAINTS ALL DEFERRED' : 'BEGIN')
       // Such a row is written anew, with all the columns that its table has here by now.
       if (identities.size > 0) identities = await readIdentities()
-      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS)) await apply(here, piece.changes, identities)
-      await apply(here, piece.changes, identities)
+      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS))
+        await apply(here, piece.changes, identities, deferring)
+      await apply(here, piece.changes, identities, deferring)
       if (!(await this.#commit(here, position, piece.upTo))) return
       position = piece.upTo
       isFirst = false
@@ -296,21 +301,23 @@ async function apply(
   here: pg.Client,
   changes: readonly Change[],
   identities: ReadonlyMap<number, Identities>,
+  deferring: ReadonlySet<number>,
 ): Promise<void> {
   for (let at = 0; at < changes.length; at += STATEMENTS_MAX)
     await here.query(
       changes
         .slice(at, at + STATEMENTS_MAX)
-        .map((change) => statementOf(change, identities.get(change.table.oid)))
+        .map((change) => statementOf(change, identities.get(change.table.oid), deferring.has(change.table.oid)))
         .join(';'),
     )
 }
 
 /** As in PostgreSQL, a row that is not here is neither updated nor deleted, and that is no error. */
-function statementOf(change: Change, identities: Identities | undefined): string {
+function statementOf(change: Change, identities: Identities | undefined, isDeferring: boolean): string {
   const { table } = change
   const name = nameOf(table)
-  if (change.kind === 'truncate') return emptying(table)
+  // TRUNCATE is refused while checks of the table wait.
+  if (change.kind === 'truncate') return isDeferring ? `DELETE FROM ONLY ${name}` : emptying(table)
   const { old, row } = change
   const value = (cell: string | null | undefined): string => (typeof cell === 'string' ? literal(cell) : 'NULL')
   if (old === undefined)

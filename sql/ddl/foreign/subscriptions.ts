@@ -136,7 +136,7 @@ async function publishedTables(ddl: Ddl, link: Link, publications: readonly stri
   const unknown = publications.find((name) => !known.some(([there]) => there === name))
   if (unknown !== undefined) throw sqlError('42704', `publication "${unknown}" does not exist on the publisher`)
   const { rows } = await link.query(`SELECT DISTINCT schemaname, tablename, relkind = 'r' AND rowfilter IS NULL
-      AND cardinality(attnames) = (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped), c.oid
+      AND coalesce(cardinality(attnames), 0) = (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped), c.oid
     FROM pg_publication_tables JOIN pg_class c ON c.oid = format('%I.%I', schemaname, tablename)::regclass WHERE pubname IN (${list})`)
   return rows.map(([schema, name, isWhole, oid]) => {
     const namespace = ddl.editor.namespaceByName(schema!)
