@@ -1,9 +1,18 @@
 /** `alopex-cli import` of a text file: says what it was taken for, asks on a terminal, and loads it. */
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { DoubtError } from '../../server/transfer/delimited/columns.ts'
 import { describe } from '../../server/transfer/delimited/describe.ts'
-import { loadText, sqlName, type Told, type Understood, understand } from '../../server/transfer/delimited/load.ts'
+import {
+  columnsOf,
+  loadText,
+  sqlName,
+  type TargetColumn,
+  type Told,
+  type Understood,
+  understand,
+} from '../../server/transfer/delimited/load.ts'
 import { type Where, withClient } from '../../server/transfer/place.ts'
 import { progressOn } from '../../server/transfer/progress.ts'
 import type { TextOptions } from './transfer.ts'
@@ -11,7 +20,11 @@ import type { TextOptions } from './transfer.ts'
 const isTerminal = (): boolean => process.stdin.isTTY && process.stderr.isTTY
 
 export async function importText(path: string, where: Where, options: TextOptions): Promise<void> {
-  const understood = await settled(path, {
+  const table = options.table ?? (sqlName(basename(path).replace(/\.[^.]*$/, '')) || 'imported')
+  // No folder is made before the file is understood.
+  const isNew = 'folder' in where && !existsSync(where.folder)
+  const present = isNew ? [] : await withClient(where, (client) => columnsOf(client, table))
+  const understood = await settled(path, present, {
     ...(options.encoding !== undefined && { encoding: options.encoding }),
     ...(options.separator !== undefined && { separator: options.separator === 'tab' ? '\t' : options.separator }),
     ...(options.decimal !== undefined && { decimal: options.decimal === 'point' ? '.' : ',' }),
@@ -19,7 +32,6 @@ export async function importText(path: string, where: Where, options: TextOption
     ...(!options.header && { hasHeader: false }),
   })
   process.stderr.write(`${describe(understood)}\n`)
-  const table = options.table ?? (sqlName(basename(path).replace(/\.[^.]*$/, '')) || 'imported')
   if (options.yes !== true && isTerminal()) {
     const answer = await ask(`Load ${understood.rows} rows into the table ${table}? [Y/n] `)
     if (!/^(?:y(?:es)?)?$/i.test(answer)) return
@@ -29,9 +41,9 @@ export async function importText(path: string, where: Where, options: TextOption
 }
 
 /** What can mean two things is asked for, where somebody can answer. */
-async function settled(path: string, told: Told): Promise<Understood> {
+async function settled(path: string, present: readonly TargetColumn[], told: Told): Promise<Understood> {
   try {
-    return await understand(path, told, progressOn(process.stderr))
+    return await understand(path, told, progressOn(process.stderr), present)
   } catch (error) {
     if (!(error instanceof DoubtError) || !isTerminal()) throw error
     const { about, cell } = error
@@ -44,7 +56,7 @@ async function settled(path: string, told: Told): Promise<Understood> {
     const isYes = /^y/i.test(answer)
     const mark = cell.text.includes(',') ? ',' : '.'
     const other = mark === ',' ? '.' : ','
-    return await settled(path, {
+    return await settled(path, present, {
       ...told,
       ...(isNumber ? { decimal: isYes ? mark : other } : { days: isYes ? 'dmy' : 'mdy' }),
     })

@@ -12,7 +12,7 @@ import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { ConfigError } from '../config/config.ts'
 import { copyOut } from './copy-streams.ts'
-import { FORMATS, type FormatName, formatOf, nameOf } from './formats.ts'
+import { FORMATS, type Format, type FormatName, formatOf, nameOf } from './formats.ts'
 import { columnsChangedByJson } from './json-columns.ts'
 import type { Progress } from './progress.ts'
 import { type Found, schemaOf, schemasApart, type Table, tablesOf } from './schema.ts'
@@ -58,10 +58,10 @@ export async function exportTables(
   let rows = 0
   const write = async (table: Found, file: string, metadata: object): Promise<void> => {
     progress.begin(`${table.schema}.${table.name}`)
-    const { options: copyOptions, source } = FORMATS[format]
+    const { options: copyOptions, source, written }: Format = FORMATS[format]
     rows += await withTextFallback(client, table, (each) => {
       const text = `COPY ${source(each)} TO STDOUT (${copyOptions(JSON.stringify(metadata))})`
-      return writeFrom(copyOut(client, text), file, progress)
+      return writeFrom(copyOut(client, text), written, file, progress)
     })
   }
   try {
@@ -122,7 +122,12 @@ async function withTextFallback(
   }
 }
 
-async function writeFrom(pieces: AsyncGenerator<Buffer, number>, file: string, progress: Progress): Promise<number> {
+async function writeFrom(
+  pieces: AsyncGenerator<Buffer, number>,
+  written: Format['written'],
+  file: string,
+  progress: Progress,
+): Promise<number> {
   let rows = 0
   async function* counted(): AsyncGenerator<Buffer, void> {
     for (;;) {
@@ -132,7 +137,7 @@ async function writeFrom(pieces: AsyncGenerator<Buffer, number>, file: string, p
         return
       }
       progress.add(value.length)
-      yield value
+      yield written?.(value) ?? value
     }
   }
   const stream = createWriteStream(file)

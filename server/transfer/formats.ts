@@ -7,6 +7,8 @@ export interface Format {
   options(metadata: string): string
   /** What COPY TO reads: the table, or a query. */
   source(table: Table): string
+  /** What is written of whole rows that COPY gives. */
+  readonly written?: (rows: Buffer) => Buffer
 }
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
@@ -30,6 +32,16 @@ function query(each: Table): string {
 const table = (each: Table): string =>
   each.columns.length > 0 && each.textColumns === undefined ? `${nameOf(each)} ${listed(each)}` : query(each)
 
+/** The text \N stands in quotes: bare, many programs take it for NULL, as an import does. */
+function withQuotedMarks(rows: Buffer): Buffer {
+  if (!rows.includes('\\N')) return rows
+  const text = rows.toString('latin1')
+  return Buffer.from(
+    text.replaceAll(/"[^"]*"|(?<=^|[,\n])\\N(?=[,\n])/g, (found) => (found.startsWith('"') ? found : `"${found}"`)),
+    'latin1',
+  )
+}
+
 export const FORMATS = {
   parquet: {
     extension: '.parquet',
@@ -38,7 +50,7 @@ export const FORMATS = {
     source: (each) =>
       each.columns.length > 0 ? table(each) : `(SELECT NULL::boolean AS empty FROM ONLY ${nameOf(each)})`,
   },
-  csv: { extension: '.csv', options: () => 'FORMAT csv, HEADER', source: table },
+  csv: { extension: '.csv', options: () => 'FORMAT csv, HEADER', source: table, written: withQuotedMarks },
   jsonl: {
     extension: '.jsonl',
     options: () => AS_IT_IS,

@@ -1,10 +1,12 @@
 /** Text files as people save them, and what they are taken for. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
-import { loadText, type Told, understand } from '../../server/transfer/delimited/load.ts'
+import { describe } from '../../server/transfer/delimited/describe.ts'
+import { columnsOf, loadText, type Told, understand } from '../../server/transfer/delimited/load.ts'
+import { exportTables } from '../../server/transfer/export.ts'
 import { QUIET } from '../../server/transfer/progress.ts'
 
 function fileOf(contents: string | Buffer): string {
@@ -26,7 +28,7 @@ async function load(
   const client = await opened.pool.connect()
   try {
     await client.query(`DROP TABLE IF EXISTS people; ${before}`)
-    const understood = await understand(fileOf(contents), told, QUIET)
+    const understood = await understand(fileOf(contents), told, QUIET, await columnsOf(client, 'people'))
     await loadText(client, understood, 'people', QUIET)
     const { rows } = await client.query('SELECT people::text AS row FROM people')
     return {
@@ -137,4 +139,58 @@ test("COPY's own CSV, without a header, goes into its table", async () => {
 test('a Markdown fence among the rows is never skipped', async () => {
   await expect(load('id,name\n1,Ann\n```\n2,Bo\n')).rejects.toThrow('line 3 is a Markdown fence')
   expect((await load('line\na\n```js\nb\n```\n')).rows).toEqual(['(a)', '(```js)', '(b)', '(```)'])
+})
+
+test.each([
+  ['NULLs and empty texts', 'a text, b text', "('x', 'y'), (NULL, NULL), ('', ''), (' ', NULL), (NULL, NULL)"],
+  ['one column', 't text', "('a,b'), (NULL), (''), ('c'), (NULL)"],
+  ['other separators', 't text', "('a;b'), ('c;d'), ('e;f')"],
+  ['the mark of NULL', 'a text, b text', String.raw`('\N', '\N'), ('x,\N,y', 'N/A'), ('"', '\N')`],
+  ['numbers as names', '"2023" int, "2024" int', '(1, 2), (3, 4)'],
+  ['names that are alike', '"A" int, a int, "x,""y" int', '(1, 2, 3)'],
+  ['texts like numbers and dates', 'a text, b text, n numeric', "('2,5', '01/02/2026', 1.234)"],
+  [
+    'arrays, ranges and far times',
+    'a int[], r daterange, d date, t timestamptz',
+    "('{1,2}', '[2024-01-01,)', 'infinity', '0044-03-15 12:00+00 BC')",
+  ],
+])('an export with %s comes back whole', async (_, columns, values) => {
+  opened ??= await Database.open(Config.default().path(':memory:').sessions(2))
+  await opened.execute(
+    `DROP TABLE IF EXISTS origin; CREATE TABLE origin (${columns}); INSERT INTO origin VALUES ${values}`,
+  )
+  const to = `${fileOf('')}.csv`
+  const client = await opened.pool.connect()
+  try {
+    await client.query('BEGIN')
+    await exportTables(client, { to, tables: ['origin'] }, QUIET)
+  } finally {
+    await client.query('ROLLBACK')
+    client.release()
+  }
+  const { rows } = await load(readFileSync(to), {}, 'CREATE TABLE people (LIKE origin)')
+  expect(rows.map((row) => ({ row }))).toEqual(await opened.query('SELECT origin::text AS row FROM origin'))
+})
+
+test('what is left out, or taken for NULL, is counted', async () => {
+  const text = 'a,b\nx,\\N\n,\n"",""\n\n,\n'
+  expect((await load(text)).rows).toEqual(['(x,)', '("","")'])
+  expect(
+    describe(await understand(fileOf(text), {}, QUIET))
+      .split('\n')
+      .slice(1, 3),
+  ).toEqual([
+    'rows with nothing in them are left out: 2, the first in line 3',
+    'cells with \\N are taken for NULL: 1, in line 2',
+  ])
+})
+
+test("a spreadsheet's empty rows and cells stay nothing", async () => {
+  const table = 'CREATE TABLE people (a text, b text)'
+  expect((await load('a,b\r\nx,y\r\n,\r\n', {}, table)).rows).toEqual(['(x,y)'])
+  expect((await load('"a","b"\n"x",""\n"",""\n', {}, table)).rows).toEqual(['(x,)'])
+  expect((await load('a,b\nx,y\n,\n', {}, table.replace('text', 'text NOT NULL'))).rows).toEqual(['(x,y)'])
+  expect((await load('2023;2024\r\n1;2\r\n', {}, 'CREATE TABLE people ("2024" int, "2023" int)')).rows).toEqual([
+    '(2,1)',
+  ])
 })

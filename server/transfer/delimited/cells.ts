@@ -15,7 +15,8 @@ export interface Conventions {
 /** In columns of anything but text these stand for nothing. */
 const NOTHING = new Set(['', 'null', 'na', 'n/a', '#n/a', '-', '--', '–', 'none', String.raw`\n`])
 export const isNothing = (cell: string): boolean => NOTHING.has(cell.trim().toLowerCase())
-export const isNullText = (cell: string): boolean => cell === '' || cell === String.raw`\N`
+/** MySQL's and others' way to write NULL. */
+export const NULL_MARK = String.raw`\N`
 
 /** East Asian keyboards type digits and marks in full width: １２．５. */
 const narrowed = (cell: string): string => cell.replaceAll(/[！-～]+/g, (wide) => wide.normalize('NFKC'))

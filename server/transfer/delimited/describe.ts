@@ -1,11 +1,13 @@
 /** What a text file was taken for, in words, with its first rows. */
 import { basename } from 'node:path'
-import type { Understood } from './load.ts'
+import { NULL_MARK } from './cells.ts'
+import type { Tally, Understood } from './load.ts'
 
 const SEPARATORS: Readonly<Record<string, string>> = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'bars' }
 const CELL_WIDTH = 24
 
-export function describe({ path, encoding, layout, conventions, columns, rows, first }: Understood): string {
+export function describe(understood: Understood): string {
+  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks } = understood
   const { separator, header, above } = layout
   const has = (...types: readonly string[]): boolean => columns.some(({ type }) => types.includes(type))
   const said = [
@@ -20,6 +22,8 @@ export function describe({ path, encoding, layout, conventions, columns, rows, f
   const lines = [`${basename(path)}: ${rows} rows, ${said.join(', ')}`]
   if (above.length > 0)
     lines.push(`left out above the table: ${above.map((text) => `"${shortened(text)}"`).join(', ')}`)
+  if (blanks.count > 0) lines.push(`rows with nothing in them are left out: ${tallied(blanks)}`)
+  if (marks.count > 0) lines.push(`cells with ${NULL_MARK} are taken for NULL: ${tallied(marks)}`)
   const table = columns.map(({ name, type }, i) => [name, type, ...first.map((fields) => shortened(fields[i] ?? ''))])
   const widths = (table[0] ?? []).map((_, i) => Math.max(...table.map((row) => row[i]!.length)))
   for (const row of table)
@@ -33,6 +37,9 @@ export function describe({ path, encoding, layout, conventions, columns, rows, f
     if (slip !== undefined) lines.push(`${name} is text because of line ${slip.line}: "${shortened(slip.text)}"`)
   return lines.join('\n')
 }
+
+const tallied = ({ count, firstLine }: Tally): string =>
+  `${count}, ${count > 1 ? 'the first ' : ''}in line ${firstLine}`
 
 function shortened(text: string): string {
   const line = text.replaceAll(/\s+/g, ' ').trim()

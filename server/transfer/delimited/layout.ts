@@ -12,6 +12,10 @@ export interface Layout {
   readonly width: number
   /** Rows above the table: titles, dates of print. */
   readonly above: readonly string[]
+  /** Quotes stand only where they are needed, so that `""` is an empty text and no missing one. */
+  readonly hasTellingQuotes: boolean
+  /** It begins as an export of the table that it goes into does. */
+  readonly isExported: boolean
 }
 
 const SEPARATORS = [',', ';', '\t', '|'] as const
@@ -27,12 +31,15 @@ export const isBlank = ({ fields }: TextRecord): boolean => fields.every((field)
 const isEmpty = (record: TextRecord): boolean => isFence(record) || isBlank(record)
 const filled = ({ fields }: TextRecord): number => fields.filter((field) => field.trim() !== '').length
 
-/** `text` is the file's beginning. */
+/** `text` is the file's beginning; `names` are the columns of the table that it goes into, if that is there. */
 export function layoutOf(
   text: string,
   isWhole: boolean,
   told: { readonly separator?: string; readonly hasHeader?: boolean },
+  names: readonly string[],
 ): Layout {
+  const exported = (told.separator ?? ',') === ',' && told.hasHeader !== false ? exportedLayout(text, names) : undefined
+  if (exported !== undefined) return exported
   const excel = /^sep=(.)(\r\n|\r|\n)/i.exec(text)
   const separator = told.separator ?? excel?.[1] ?? separatorOf(text, isWhole)
   const all = sample(text, separator, isWhole)
@@ -44,7 +51,7 @@ export function layoutOf(
   if (first < 0) throw new ConfigError('the file has no rows')
   const top = records[first]!
   const above = records.slice(0, first).flatMap((record) => (isEmpty(record) ? [] : [record.fields.join(' ').trim()]))
-  const hasHeader = told.hasHeader ?? looksLikeHeader(top)
+  const hasHeader = told.hasHeader ?? (looksLikeHeader(top) || areAmong(top.fields, names))
   const rows = records.slice(first).filter((record) => !isEmpty(record))
   if (
     told.separator === undefined &&
@@ -68,8 +75,35 @@ export function layoutOf(
     firstLine: top.line,
     width: Math.max(width, top.fields.length - trailing(top)),
     above,
+    hasTellingQuotes: top.inQuotes.every((place) => needsQuotes(top.fields[place]!, separator)),
+    isExported: false,
   }
 }
+
+/** Nothing is guessed where the first line is COPY's header for these columns. Spreadsheets end their lines otherwise. */
+function exportedLayout(text: string, names: readonly string[]): Layout | undefined {
+  const line = text.slice(0, Math.max(0, text.indexOf('\n')))
+  const spelled = new Map(
+    names.map((name) => [needsQuotes(name, ',') ? `"${name.replaceAll('"', '""')}"` : name, name]),
+  )
+  const cells = line.match(/(?:"[^"]*"|[^",])+/g) ?? []
+  const fields = cells.flatMap((cell) => spelled.get(cell) ?? [])
+  if (cells.join(',') !== line || fields.length < cells.length || !areAmong(fields, names)) return undefined
+  return {
+    separator: ',',
+    isSpaced: false,
+    header: { fields, inQuotes: [], line: 1 },
+    firstLine: 1,
+    width: fields.length,
+    above: [],
+    hasTellingQuotes: true,
+    isExported: true,
+  }
+}
+
+const needsQuotes = (field: string, separator: string): boolean => field.includes(separator) || /^$|["\r\n]/.test(field)
+const areAmong = (fields: readonly string[], names: readonly string[]): boolean =>
+  fields.length > 0 && new Set(fields).size === fields.length && fields.every((field) => names.includes(field))
 
 /** A title takes one cell or two; a header names nearly all columns. */
 const reaches = (record: TextRecord, width: number): boolean => filled(record) > width / 2

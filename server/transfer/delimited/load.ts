@@ -10,7 +10,7 @@ import { ConfigError } from '../../config/config.ts'
 import { copyIn } from '../copy-streams.ts'
 import { literal, nameOf, quoted } from '../formats.ts'
 import type { Progress } from '../progress.ts'
-import { type Conventions, isNothing, isNullText, momentOf, numberOf, truthOf } from './cells.ts'
+import { type Conventions, isNothing, momentOf, NULL_MARK, numberOf, truthOf } from './cells.ts'
 import { type FoundColumn, TableStudy } from './columns.ts'
 import { encodingOf, textOf } from './decode.ts'
 import { isBlank, isFence, type Layout, layoutOf } from './layout.ts'
@@ -30,12 +30,34 @@ export interface Understood {
   readonly columns: readonly (FoundColumn & { readonly name: string })[]
   readonly rows: number
   readonly first: readonly (readonly string[])[]
+  /** Whether a row with nothing in it is one of NULLs. */
+  readonly keepsBlanks: boolean
+  /** Rows with nothing in them that are left out. */
+  readonly blanks: Tally
+  /** Cells that are taken for NULL by their mark. */
+  readonly marks: Tally
+}
+export interface Tally {
+  count: number
+  firstLine: number
+}
+export interface TargetColumn {
+  readonly name: string
+  readonly type: string
+  readonly isNotNull?: boolean
 }
 
 const SAMPLE_CHARACTERS = 1 << 18
 const SHOWN_ROWS = 5
+const TEXT_TYPE = /^(?:text|character)\b[^[]*$/
 
-export async function understand(path: string, told: Told, progress: Progress): Promise<Understood> {
+/** `present`: the columns of the table that it goes into, if that is there. */
+export async function understand(
+  path: string,
+  told: Told,
+  progress: Progress,
+  present: readonly TargetColumn[] = [],
+): Promise<Understood> {
   const encoding = told.encoding ?? (await encodingOf(path))
   const { size } = await stat(path)
   let head = ''
@@ -43,13 +65,27 @@ export async function understand(path: string, told: Told, progress: Progress): 
     head += text
     if (head.length >= SAMPLE_CHARACTERS) break
   }
-  const layout = layoutOf(head, head.length < SAMPLE_CHARACTERS, told)
+  const layout = layoutOf(
+    head,
+    head.length < SAMPLE_CHARACTERS,
+    told,
+    present.map(({ name }) => name),
+  )
+  const own = layout.isExported ? layout.header!.fields.map((field) => present.find(({ name }) => name === field)!) : []
+  const keepsBlanks = layout.isExported && own.every(({ isNotNull }) => isNotNull !== true)
+  // What a column of text holds says nothing of how the file writes numbers and dates.
+  const isText = own.map(({ type }) => TEXT_TYPE.test(type))
+  const blanks: Tally = { count: 0, firstLine: 0 }
+  const marks: Tally = { count: 0, firstLine: 0 }
   const study = new TableStudy(layout.width)
   const first: string[][] = []
   let rows = 0
   progress.begin(`reading ${basename(path)}`, size)
-  for await (const { fields, line } of rowsOf(path, encoding, layout, progress)) {
-    study.add(fields, line)
+  const onBlank = (line: number): void => note(blanks, line)
+  for await (const { fields, inQuotes, line } of rowsOf({ path, encoding, layout, keepsBlanks }, progress, onBlank)) {
+    study.add(layout.isExported ? fields.map((field, i) => (isText[i] === true ? '' : field)) : fields, line)
+    for (let i = 0; i < fields.length; i++)
+      if (fields[i] === NULL_MARK && isMissing(NULL_MARK, inQuotes.includes(i), layout)) note(marks, line)
     if (++rows <= SHOWN_ROWS) first.push(fields)
   }
   progress.end()
@@ -62,16 +98,29 @@ export async function understand(path: string, told: Told, progress: Progress): 
     columns: study.found.map((column, i) => ({ ...column, name: names[i]! })),
     rows,
     first,
+    keepsBlanks,
+    blanks,
+    marks,
   }
 }
 
-/** Rows below the header that have something in them. */
+function note(tally: Tally, line: number): void {
+  if (tally.count++ === 0) tally.firstLine = line
+}
+
+const isMissing = (cell: string, isQuoted: boolean, { hasTellingQuotes }: Layout): boolean =>
+  (cell === '' || cell === NULL_MARK) && !(isQuoted && hasTellingQuotes)
+
+/** The rows below the header. `onBlank` is called for those that are left out because nothing is in them. */
 async function* rowsOf(
-  path: string,
-  encoding: string,
-  { separator, isSpaced, header, firstLine, width }: Layout,
+  { path, encoding, layout, keepsBlanks }: Pick<Understood, 'path' | 'encoding' | 'layout' | 'keepsBlanks'>,
   progress: Progress,
+  onBlank?: (line: number) => void,
 ): AsyncGenerator<TextRecord> {
+  const { separator, isSpaced, header, firstLine, width, hasTellingQuotes, isExported } = layout
+  const isMeant = ({ fields, inQuotes }: TextRecord): boolean =>
+    fields.length === width &&
+    (keepsBlanks || (hasTellingQuotes && inQuotes.length > 0) || (isExported && fields.some((field) => field !== '')))
   const reader = new RecordReader(separator)
   async function* pieces(): AsyncGenerator<string | undefined> {
     yield* textOf(path, encoding, (bytes) => progress.add(bytes))
@@ -80,7 +129,13 @@ async function* rowsOf(
   const isTableRow = fenceFilter(firstLine, width)
   for await (const piece of pieces())
     for (const record of reader.push(piece)) {
-      if (record.line === header?.line || isBlank(record) || !isTableRow(record)) continue
+      if (record.line === header?.line) continue
+      if (isBlank(record) && !isMeant(record)) {
+        // An empty line can only be a row of a single column.
+        if (record.line > firstLine && (width === 1 || record.fields.length > 1)) onBlank?.(record.line)
+        continue
+      }
+      if (!isTableRow(record)) continue
       const extra = record.fields.slice(width).find((field) => field.trim() !== '')
       if (extra !== undefined)
         throw new ConfigError(
@@ -127,15 +182,20 @@ export const sqlName = (text: string): string =>
     .replaceAll(/^_+|_+$/g, '')
     .slice(0, 60)
 
+/** As a server prints them, also those that nobody types. */
+const PRINTED_MOMENT = /^(?:-?infinity|\d{4,}-\d\d-\d\d(?: [\d:.]+(?:[-+][\d:]+)?)?(?: BC)?)$/
+
 type Convert = (cell: string) => string | undefined
 /** What a type of SQL wants of a cell. */
 function conversion(
   type: string,
   { decimal, days }: Conventions,
 ): { readonly take: Convert; readonly what: string } | undefined {
-  if (/^(smallint|integer|bigint|numeric|real|double)/.test(type))
+  if (type.endsWith(']')) return undefined
+  if (/^(smallint|integer|bigint|numeric|real|double)\b/.test(type))
     return { take: (cell) => numberOf(cell, decimal), what: 'number' }
-  if (/^(date|timestamp)/.test(type)) return { take: (cell) => momentOf(cell, days)?.text, what: 'date' }
+  if (/^(date|timestamp)\b/.test(type))
+    return { take: (cell) => momentOf(cell, days)?.text ?? PRINTED_MOMENT.exec(cell)?.[0], what: 'date' }
   if (type === 'boolean')
     return {
       take: (cell) => truthOf(cell) ?? /^[01tfyn]$/i.exec(cell.trim())?.[0],
@@ -144,9 +204,18 @@ function conversion(
   return undefined
 }
 
-interface TargetColumn {
-  readonly name: string
-  readonly type: string
+function tableCalled(name: string): string {
+  const [schema, own] = name.includes('.') ? (name.split('.', 2) as [string, string]) : ['public', name]
+  return nameOf({ schema, name: own })
+}
+
+/** None where there is no such table. */
+export async function columnsOf(client: pg.ClientBase, name: string): Promise<readonly TargetColumn[]> {
+  const { rows } = await client.query<TargetColumn>(
+    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "isNotNull" FROM pg_attribute
+       WHERE attrelid = to_regclass(${literal(tableCalled(name))}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
+  )
+  return rows
 }
 
 /** Into the table of that name, which is made when there is none. Gives the count of rows. */
@@ -156,35 +225,39 @@ export async function loadText(
   name: string,
   progress: Progress,
 ): Promise<number> {
-  const { path, encoding, layout, conventions, columns } = understood
-  const [schema, own] = name.includes('.') ? (name.split('.', 2) as [string, string]) : ['public', name]
-  const table = nameOf({ schema, name: own })
-  const present = await client.query<TargetColumn>(
-    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type FROM pg_attribute
-       WHERE attrelid = to_regclass(${literal(table)}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
-  )
-  if (present.rows.length === 0)
+  const { path, layout, conventions, columns } = understood
+  const table = tableCalled(name)
+  const present = await columnsOf(client, name)
+  if (present.length === 0)
     await client.query(
       `CREATE TABLE ${table} (${columns.map((column) => `${quoted(column.name)} ${column.type}`).join(', ')})`,
     )
   const target = columns.map((column, i): TargetColumn => {
-    if (present.rows.length === 0) return column
+    if (present.length === 0) return column
     const found =
-      present.rows.find((each) => sqlName(each.name) === column.name) ??
-      (layout.header === undefined ? present.rows[i] : undefined)
+      present.find((each) => each.name === layout.header?.fields[i]) ??
+      present.find((each) => sqlName(each.name) === column.name) ??
+      (layout.header === undefined ? present[i] : undefined)
     if (found === undefined)
       throw new ConfigError(
-        `table ${name} has no column ${column.name}; it has ${present.rows.map((each) => each.name).join(', ')}`,
+        `table ${name} has no column ${column.name}; it has ${present.map((each) => each.name).join(', ')}`,
       )
     return found
   })
   const conversions = target.map(({ type }) => conversion(type, conventions))
+  // Elsewhere `""` may stand for a missing uuid or time too.
+  const takesEmpty = target.map(({ type }) => layout.isExported || TEXT_TYPE.test(type))
   const lines: number[] = []
   async function* pieces(): AsyncGenerator<Buffer> {
     let text = ''
-    for await (const { fields, line } of rowsOf(path, encoding, layout, progress)) {
+    for await (const { fields, inQuotes, line } of rowsOf(understood, progress)) {
       lines.push(line)
-      text += `${target.map((column, i) => cellFor(fields[i] ?? '', line, column.name, conversions[i])).join('\t')}\n`
+      const cells = target.map((column, i) => {
+        const cell = fields[i] ?? ''
+        const isQuoted = (cell === '' || cell === NULL_MARK) && takesEmpty[i]! && inQuotes.includes(i)
+        return isMissing(cell, isQuoted, layout) ? NULL_MARK : cellFor(cell, line, column.name, conversions[i])
+      })
+      text += `${cells.join('\t')}\n`
       if (text.length < SAMPLE_CHARACTERS) continue
       yield Buffer.from(text)
       text = ''
@@ -219,8 +292,7 @@ function cellFor(
   column: string,
   conversion: { take: Convert; what: string } | undefined,
 ): string {
-  if (conversion === undefined)
-    return isNullText(cell) ? '\\N' : cell.replaceAll(/[\\\t\n\r]/g, (each) => ESCAPES[each]!)
+  if (conversion === undefined) return cell.replaceAll(/[\\\t\n\r]/g, (each) => ESCAPES[each]!)
   if (isNothing(cell)) return '\\N'
   const taken = conversion.take(cell)
   if (taken === undefined) throw new ConfigError(`line ${line}, column ${column}: "${cell}" is no ${conversion.what}`)

@@ -7,6 +7,8 @@ import { ConfigError } from '../../config/config.ts'
 
 export interface TextRecord {
   readonly fields: string[]
+  /** The places of the fields that stood in quotes. */
+  readonly inQuotes: readonly number[]
   /** Where it begins, from 1. */
   readonly line: number
 }
@@ -27,8 +29,8 @@ export class RecordReader {
     while (at < all.length) {
       const end = this.#endOf(all, at, text === undefined)
       if (end === undefined) break
-      const { fields, next, lines } = end
-      yield { fields, line: this.#line }
+      const { fields, inQuotes, next, lines } = end
+      yield { fields, inQuotes, line: this.#line }
       this.#line += lines
       at = next
     }
@@ -39,8 +41,9 @@ export class RecordReader {
     all: string,
     from: number,
     isLast: boolean,
-  ): { readonly fields: string[]; readonly next: number; readonly lines: number } | undefined {
+  ): (Omit<TextRecord, 'line'> & { readonly next: number; readonly lines: number }) | undefined {
     const fields: string[] = []
+    const inQuotes: number[] = []
     let lines = 1
     let at = from
     for (;;) {
@@ -50,6 +53,7 @@ export class RecordReader {
         const quoted = this.#quoted(all, start, isLast)
         if (quoted === undefined) return undefined
         field += quoted.text
+        inQuotes.push(fields.length)
         lines += quoted.text.split(/\r\n|\r|\n/).length - 1
         at = quoted.next
       }
@@ -66,7 +70,7 @@ export class RecordReader {
         at++
         continue
       }
-      return { fields, next: at + (all.startsWith('\r\n', at) ? 2 : 1), lines }
+      return { fields, inQuotes, next: at + (all.startsWith('\r\n', at) ? 2 : 1), lines }
     }
   }
 
