@@ -6,7 +6,9 @@ import { mkdir, readdir, rename, rm, rmdir, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
+import { timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
+import { reachOf } from './changes.ts'
 
 export interface Checked {
   readonly name: string
@@ -28,6 +30,9 @@ export async function verifyBackup(
   )
   for (const file of found.backup.files)
     for await (const piece of counting(archive.contents(file), progress)) bytes += piece.length
+  // The changes that follow it are checked as they are read.
+  const { store, after } = found.backup
+  if (after !== undefined) await reachOf(archive.folder, store, timestamp(after))
   return { name: found.name, files: found.backup.files.length, bytes }
 }
 

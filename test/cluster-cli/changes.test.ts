@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ChangeWriter, changesAfter, forgetChanges } from '../../cluster-cli/backup/changes.ts'
+import { verifyBackup } from '../../cluster-cli/backup/restore.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
@@ -92,4 +93,21 @@ test('a copy resumes although it did not write down that nothing happened', asyn
   expect(resumed?.after).toBe(written)
   resumed!.close()
   await kv.close()
+})
+
+test('verify names a damaged file of the changes that follow its backup', async () => {
+  const path = await keep([1, 2, 'damage'], [2, 3, 'b'])
+  const backups = new Archive(archive)
+  const name = await backups.write({
+    taken: new Date(0).toISOString(),
+    server: '',
+    store: 'store',
+    after: STEP,
+    files: [],
+  })
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ name })
+  const bytes = readFileSync(path)
+  bytes.write('D', bytes.indexOf('damage'))
+  writeFileSync(path, bytes)
+  await expect(verifyBackup(backups, undefined)).rejects.toThrow(`${path} is damaged`)
 })
