@@ -74,7 +74,7 @@ export function addTransfer(
     .option('--from <file>', 'the same')
     .option('--to <folder>', 'the data folder, made where there is none; without it, a running server is asked')
     .option('--append', 'the tables are there: only rows are added')
-    .option('--table <name>', "of a text file: the table, made where there is none (the file's name)")
+    .option('--table <name>', 'the table that a file goes into; of a folder, the one that is wanted')
     .option('--encoding <name>', 'its character set: utf-8, utf-16le, windows-1252 …')
     .option('--separator <character>', 'between its cells; tab for a tab')
     .addOption(new Option('--decimal <mark>', 'in its numbers').choices(['point', 'comma']))
@@ -92,6 +92,7 @@ export function addTransfer(
       if (from === undefined) command.error("error: missing required argument 'file'")
       const where = whereOf(options.to, options)
       if (options.dialect !== undefined) {
+        if (options.table !== undefined) command.error('error: a dump is loaded whole: leave out --table')
         const { importDump } = await import('./import-dump.ts')
         await importDump(from, (database) =>
           whereOf(options.to, database === undefined ? options : { dbname: database, ...options }),
@@ -105,7 +106,11 @@ export function addTransfer(
       }
       const { importTables, progress, withClient } = await load()
       const { tables, rows } = await withClient(where, (client) =>
-        importTables(client, { from, append: options.append === true }, progress),
+        importTables(
+          client,
+          { from, append: options.append === true, ...(options.table !== undefined && { table: options.table }) },
+          progress,
+        ),
       )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} were read\n`)
     })

@@ -12,10 +12,10 @@ import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { ConfigError } from '../config/config.ts'
 import { copyOut } from './copy-streams.ts'
-import { FORMATS, type Format, type FormatName, formatOf, nameOf } from './formats.ts'
+import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
 import { columnsChangedByJson } from './json-columns.ts'
 import type { Progress } from './progress.ts'
-import { type Found, schemaOf, schemasApart, type Table, tablesOf } from './schema.ts'
+import { type Found, partitionedTablesOf, schemaOf, schemasApart, type Table, tablesOf } from './schema.ts'
 
 export const SCHEMA_FILE = 'schema.json'
 /** Also in the folder: which file has which table. */
@@ -47,7 +47,8 @@ export async function exportTables(
   const format = options.format ?? formatOf(to) ?? 'parquet'
   await client.query(PLAIN_STYLES)
   const all = await tablesOf(client)
-  const chosen = options.tables === undefined ? all : options.tables.map((name) => named(all, name))
+  const partitioned = options.tables === undefined ? [] : await partitionedTablesOf(client)
+  const chosen = options.tables?.map((name) => named([...all, ...partitioned], name)) ?? all
   if (chosen.length === 0) throw new ConfigError('there are no tables in this database')
   const tables: Found[] = []
   // A lone file of JSON lines has no schema in which to list its text columns.
@@ -95,7 +96,7 @@ function named(tables: readonly Found[], name: string): Found {
 /** Adds what an import must know beyond the rows in the file. */
 async function examined(client: pg.ClientBase, table: Found, isJson: boolean): Promise<Found> {
   if (table.columns.length === 0) {
-    const { rows } = await client.query<{ count: string }>(`SELECT count(*) FROM ONLY ${nameOf(table)}`)
+    const { rows } = await client.query<{ count: string }>(`SELECT count(*) FROM ${ownRows(table)}`)
     return { ...table, emptyRows: Number(rows[0]!.count) }
   }
   const textColumns = isJson ? await columnsChangedByJson(client, table) : []

@@ -14,6 +14,13 @@ export interface Format {
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
 export const nameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): string => `${quoted(schema)}.${quoted(name)}`
+/** As a user says it: with its schema, or in public. */
+export function tableCalled(name: string): Pick<Table, 'schema' | 'name'> {
+  const [schema, own] = name.includes('.') ? (name.split('.', 2) as [string, string]) : ['public', name]
+  return { schema, name: own }
+}
+/** After FROM: its partitions' rows are its own, those of tables that inherit from it are not. */
+export const ownRows = (table: Table): string => `${table.isPartitioned === true ? '' : 'ONLY '}${nameOf(table)}`
 export const listed = ({ columns }: Table): string => `(${columns.map(quoted).join(', ')})`
 
 /** JSON has none of these characters: a line comes out as it is. */
@@ -26,11 +33,13 @@ function query(each: Table): string {
   const values = each.columns.map((name) =>
     each.textColumns?.includes(name) === true ? `${quoted(name)}::text AS ${quoted(name)}` : quoted(name),
   )
-  return `(SELECT ${values.join(', ')} FROM ONLY ${nameOf(each)})`
+  return `(SELECT ${values.join(', ')} FROM ${ownRows(each)})`
 }
 
 const table = (each: Table): string =>
-  each.columns.length > 0 && each.textColumns === undefined ? `${nameOf(each)} ${listed(each)}` : query(each)
+  each.columns.length > 0 && each.textColumns === undefined && each.isPartitioned !== true
+    ? `${nameOf(each)} ${listed(each)}`
+    : query(each)
 
 /** The text \N stands in quotes: bare, many programs take it for NULL, as an import does. */
 function withQuotedMarks(rows: Buffer): Buffer {
@@ -47,8 +56,7 @@ export const FORMATS = {
     extension: '.parquet',
     options: (metadata) => `FORMAT parquet, METADATA ${literal(metadata)}`,
     // Parquet readers need at least one column.
-    source: (each) =>
-      each.columns.length > 0 ? table(each) : `(SELECT NULL::boolean AS empty FROM ONLY ${nameOf(each)})`,
+    source: (each) => (each.columns.length > 0 ? table(each) : `(SELECT NULL::boolean AS empty FROM ${ownRows(each)})`),
   },
   csv: { extension: '.csv', options: () => 'FORMAT csv, HEADER', source: table, written: withQuotedMarks },
   jsonl: {

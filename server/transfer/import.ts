@@ -7,7 +7,7 @@ import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { ConfigError } from '../config/config.ts'
 import { copyIn } from './copy-streams.ts'
 import { type FolderSchema, SCHEMA_FILE } from './export.ts'
-import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted } from './formats.ts'
+import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
 import { requireExported, runOne } from './from-files.ts'
 import { rowsFromJson } from './json-columns.ts'
 import { describeJsonLines } from './json-lines.ts'
@@ -18,6 +18,8 @@ export interface ImportOptions {
   readonly from: string
   /** The tables are there: rows come to theirs. */
   readonly append?: boolean
+  /** Of a file: the table that it goes into. Of a folder: the one that is wanted. */
+  readonly table?: string
 }
 export interface Imported {
   readonly tables: number
@@ -34,7 +36,9 @@ export async function importTables(
 ): Promise<Imported> {
   const from = resolve(options.from)
   if (!existsSync(from)) throw new ConfigError(`there is no ${options.from}`)
-  const { schema, files } = (await stat(from)).isDirectory() ? await ofFolder(from) : await ofFile(from)
+  const { schema, files } = (await stat(from)).isDirectory()
+    ? chosenOf(await ofFolder(from), options)
+    : await ofFile(from, options)
   let waiting: readonly string[] = []
   if (options.append !== true) {
     await requireExported(options.from, schema)
@@ -70,15 +74,40 @@ async function ofFolder(folder: string): Promise<Source> {
   return { schema, files }
 }
 
-async function ofFile(file: string): Promise<Source> {
+const isCalled = ({ schema, name }: Table, said: string): boolean => said === name || said === `${schema}.${name}`
+
+function chosenOf(source: Source, { from, table: said, append }: ImportOptions): Source {
+  if (said === undefined) return source
+  const { schema, files } = source
+  const found = schema.tables.filter((table) => isCalled(table, said))
+  const one = found.find((table) => table.schema === 'public') ?? found[0]
+  if (one === undefined) throw new ConfigError(`${from} has no table ${said}`)
+  const file = files[schema.tables.indexOf(one)]!
+  if (append !== true)
+    throw new ConfigError(`a folder's tables are made all together: for ${said} alone, import ${file}, or say --append`)
+  return { schema: { ...schema, tables: [one] }, files: [file] }
+}
+
+/** The statements of an export name its table: only the rows can go elsewhere. */
+function redirected(schema: Schema, { from, table: said, append }: ImportOptions): Schema {
+  if (said === undefined || schema.tables.every((table) => isCalled(table, said))) return schema
+  if (append !== true)
+    throw new ConfigError(
+      `${from} makes the table ${schema.tables[0]!.name}: to have its rows in ${said}, make that first and say --append`,
+    )
+  return { ...schema, tables: schema.tables.map((table) => ({ ...table, ...tableCalled(said) })) }
+}
+
+async function ofFile(file: string, options: ImportOptions): Promise<Source> {
   const format = formatOf(file)
   if (format !== 'parquet' && format !== 'jsonl')
     throw new ConfigError(`${basename(file)} does not say which table it is`)
   const { metadata, columns } = await (format === 'parquet' ? describeParquet(file) : describeJsonLines(file))
-  if (metadata !== undefined) return { schema: JSON.parse(metadata) as Schema, files: [file] }
+  if (metadata !== undefined) return { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }
   const table = {
-    schema: 'public',
-    name: basename(file).replace(/\.\w+$/, ''),
+    ...(options.table === undefined
+      ? { schema: 'public', name: basename(file).replace(/\.\w+$/, '') }
+      : tableCalled(options.table)),
     columns: columns.map(({ name }) => name),
   }
   const described = columns.map(({ name, type }) => `${quoted(name)} ${type}`)

@@ -3,7 +3,7 @@
  * so a column that would come back changed travels as text and is cast on import.
  */
 import pg from 'pg'
-import { JSON_LINE, nameOf, quoted } from './formats.ts'
+import { JSON_LINE, nameOf, ownRows, quoted } from './formats.ts'
 import type { Table } from './schema.ts'
 
 interface TypedColumn {
@@ -13,6 +13,7 @@ interface TypedColumn {
   readonly bareType: string
   /** Booleans, dates, enums, numbers and strings always survive. */
   readonly isScalar: boolean
+  readonly isHstore: boolean
 }
 
 /** Finds the columns that need text by sending their values through JSON and back. */
@@ -29,7 +30,8 @@ export async function rowsFromJson(client: pg.ClientBase, table: Table, lines: s
   const typed = await typedColumns(client, table)
   const parts = table.columns.map((name) => {
     // The INSERT reports a column that the table lacks.
-    const { type = 'text', bareType = 'text' } = typed.find((column) => column.name === name) ?? {}
+    const { type = 'text', bareType = 'text', isHstore = false } = typed.find((column) => column.name === name) ?? {}
+    if (isHstore) return { field: `${quoted(name)} json`, value: hstoreOf(`given.${quoted(name)}`, bareType) }
     return table.textColumns?.includes(name) === true
       ? { field: `${quoted(name)} text`, value: `given.${quoted(name)}::${bareType}` }
       : { field: `${quoted(name)} ${type}`, value: `given.${quoted(name)}` }
@@ -38,10 +40,15 @@ export async function rowsFromJson(client: pg.ClientBase, table: Table, lines: s
     json_to_record(nullif(lines.line, '')::json) given (${parts.map(({ field }) => field).join(', ')}) WHERE lines.line <> ''`
 }
 
+/** Of an object, as JSON shows an hstore, or of its text. The function that makes one has the type's name. */
+const hstoreOf = (json: string, type: string): string => `CASE json_typeof(${json})
+  WHEN 'object' THEN (SELECT coalesce(${type}(array_agg(pair.key), array_agg(pair.value)), '') FROM json_each_text(${json}) pair)
+  ELSE (${json} #>> '{}')::${type} END`
+
 async function typedColumns(client: pg.ClientBase, table: Table): Promise<TypedColumn[]> {
   const { rows } = await client.query<TypedColumn>(
     `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, format_type(atttypid, -1) AS "bareType",
-       typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar"
+       typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar", typname = 'hstore' AND typtype = 'b' AS "isHstore"
      FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attrelid = $1::regclass AND attnum > 0 ORDER BY attnum`,
     [nameOf(table)],
   )
@@ -51,7 +58,7 @@ async function typedColumns(client: pg.ClientBase, table: Table): Promise<TypedC
 async function isChanged(client: pg.ClientBase, table: Table, { name, type }: TypedColumn): Promise<boolean> {
   await client.query('SAVEPOINT alopex_json')
   try {
-    const { rows } = await client.query(`SELECT 1 FROM (SELECT ${quoted(name)} AS value FROM ONLY ${nameOf(table)}) r,
+    const { rows } = await client.query(`SELECT 1 FROM (SELECT ${quoted(name)} AS value FROM ${ownRows(table)}) r,
       json_to_record(${JSON_LINE}::json) back (value ${type}) WHERE r.value::text IS DISTINCT FROM back.value::text LIMIT 1`)
     await client.query('RELEASE alopex_json')
     return rows.length > 0

@@ -16,6 +16,8 @@ export interface Table {
   readonly textColumns?: readonly string[]
   /** The row count of a table without columns, which is all there is to restore. */
   readonly emptyRows?: number
+  /** It was asked for by name, and is exported as an ordinary table with the rows of all its partitions. */
+  readonly isPartitioned?: true
 }
 /** What a file or folder carries beside the rows. */
 export interface Schema {
@@ -108,7 +110,8 @@ const BEFORE = [
   `SELECT c.oid, format('CREATE %sTABLE %s (%s)', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' ELSE '' END, ${NAME}, (
        SELECT string_agg(${COLUMN}, ', ' ORDER BY attnum) FROM pg_attribute a JOIN pg_type y ON y.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
        WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND (attislocal OR NOT ${IS_HEIR})))
-     || CASE WHEN ${IS_HEIR} THEN ${INHERITS} ELSE '' END || coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '')
+     || CASE WHEN ${IS_HEIR} THEN ${INHERITS} ELSE '' END
+     || CASE WHEN $1::oid[] IS NULL THEN coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '') ELSE '' END
      ${TABLES} ORDER BY c.oid`,
 ]
 
@@ -254,7 +257,7 @@ export const TRIGGER_STATES = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${N
 
 const ROWS = `SELECT c.oid, nspname AS schema, relname AS name, ARRAY(
     SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum) AS columns
-  ${TABLES} AND relkind = 'r' ORDER BY c.oid`
+  ${TABLES} AND relkind::text = $2 ORDER BY c.oid`
 
 export interface Found extends Table {
   readonly oid: number
@@ -262,7 +265,11 @@ export interface Found extends Table {
 
 /** The tables that have rows of their own. */
 export async function tablesOf(client: pg.ClientBase): Promise<Found[]> {
-  return (await client.query<Found>(ROWS, [null])).rows
+  return (await client.query<Found>(ROWS, [null, 'r'])).rows
+}
+
+export async function partitionedTablesOf(client: pg.ClientBase): Promise<Found[]> {
+  return (await client.query<Found>(ROWS, [null, 'p'])).rows.map((table) => ({ ...table, isPartitioned: true }))
 }
 
 /** Gives a query's statements. */

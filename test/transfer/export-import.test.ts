@@ -138,3 +138,19 @@ test('a JSON key too long for a column name is refused rather than loaded as NUL
 test('the help of import names its default database', PATIENT, async () => {
   expect(await cli(ROOT, 'import', '--help')).toMatch(/PGDATABASE,\s+alopex/)
 })
+
+test('the command reads a file for the table that it is told', PATIENT, async () => {
+  const folder = temporaryFolder()
+  await make(join(folder, 'data'), 'CREATE TABLE years ("2023" int, "2024" int)')
+  writeFileSync(join(folder, 'a.csv'), '2023,2024\n1,2\n,\n')
+  writeFileSync(join(folder, 'b.jsonl'), '{"2023": 3}\n')
+  for (const file of ['a.csv', 'b.jsonl'])
+    await cli(folder, 'import', file, '--to', './data', '--table', 'years', '--append')
+  const db = await Database.open(join(folder, 'data'))
+  onTestFinished(() => db.close())
+  expect(await db.query('SELECT years::text AS row FROM years ORDER BY "2023"')).toEqual([
+    { row: '(1,2)' },
+    { row: '(3,)' },
+    { row: '(,)' },
+  ])
+})

@@ -8,7 +8,7 @@ import { basename } from 'node:path'
 import pg from 'pg'
 import { ConfigError } from '../../config/config.ts'
 import { copyIn } from '../copy-streams.ts'
-import { literal, nameOf, quoted } from '../formats.ts'
+import { literal, nameOf, quoted, tableCalled } from '../formats.ts'
 import type { Progress } from '../progress.ts'
 import { type Conventions, isNothing, momentOf, NULL_MARK, numberOf, truthOf } from './cells.ts'
 import { type FoundColumn, TableStudy } from './columns.ts'
@@ -204,16 +204,11 @@ function conversion(
   return undefined
 }
 
-function tableCalled(name: string): string {
-  const [schema, own] = name.includes('.') ? (name.split('.', 2) as [string, string]) : ['public', name]
-  return nameOf({ schema, name: own })
-}
-
 /** None where there is no such table. */
 export async function columnsOf(client: pg.ClientBase, name: string): Promise<readonly TargetColumn[]> {
   const { rows } = await client.query<TargetColumn>(
     `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "isNotNull" FROM pg_attribute
-       WHERE attrelid = to_regclass(${literal(tableCalled(name))}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
+       WHERE attrelid = to_regclass(${literal(nameOf(tableCalled(name)))}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
   )
   return rows
 }
@@ -226,7 +221,7 @@ export async function loadText(
   progress: Progress,
 ): Promise<number> {
   const { path, layout, conventions, columns } = understood
-  const table = tableCalled(name)
+  const table = nameOf(tableCalled(name))
   const present = await columnsOf(client, name)
   if (present.length === 0)
     await client.query(

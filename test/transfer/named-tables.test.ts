@@ -1,0 +1,64 @@
+/** Exports and imports of a table that is named by --table. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type pg from 'pg'
+import { expect, onTestFinished, test } from 'vitest'
+import { Database } from '../../server/library/alopex.ts'
+import { exportTables } from '../../server/transfer/export.ts'
+import { importTables } from '../../server/transfer/import.ts'
+import { QUIET } from '../../server/transfer/progress.ts'
+
+async function begin(setup: string): Promise<{ client: pg.ClientBase; folder: string }> {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-named-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const db = await Database.open(':memory:')
+  onTestFinished(() => db.close())
+  await db.execute(setup)
+  const client = await db.pool.connect()
+  onTestFinished(() => client.release())
+  await client.query("BEGIN; SET search_path = ''")
+  return { client, folder }
+}
+const rowsIn = async (client: pg.ClientBase, table: string): Promise<string[]> =>
+  (await client.query<{ row: string }>(`SELECT t::text AS row FROM public.${table} t ORDER BY 1`)).rows.map(
+    ({ row }) => row,
+  )
+
+test('rows go into the table that is named, and into no other', async () => {
+  const { client, folder } = await begin('CREATE TABLE a AS SELECT 1 AS id; CREATE TABLE b AS SELECT 2 AS id')
+  const [lines, parquet, all] = [join(folder, 'a.jsonl'), join(folder, 'a.parquet'), join(folder, 'all.parquet')]
+  for (const to of [lines, parquet]) await exportTables(client, { to, tables: ['a'] }, QUIET)
+  await exportTables(client, { to: all }, QUIET)
+  for (const from of [lines, parquet, all]) await importTables(client, { from, table: 'b', append: true }, QUIET)
+  await importTables(client, { from: lines, table: 'fresh' }, QUIET)
+  for (const from of [parquet, all])
+    await expect(importTables(client, { from, table: 'b' }, QUIET)).rejects.toThrow('say --append')
+  await expect(importTables(client, { from: all, table: 'c', append: true }, QUIET)).rejects.toThrow('has no table c')
+  expect(await rowsIn(client, 'a')).toEqual(['(1)'])
+  expect(await rowsIn(client, 'b')).toEqual(['(1)', '(1)', '(2)', '(2)'])
+  expect(await rowsIn(client, 'fresh')).toEqual(['(1)'])
+})
+
+test('a partitioned table goes as one, with all its rows', async () => {
+  const { client, folder } =
+    await begin(`CREATE TABLE parts (id int PRIMARY KEY, price numeric(5,2)) PARTITION BY LIST (id);
+    CREATE TABLE one PARTITION OF parts FOR VALUES IN (1); CREATE TABLE rest PARTITION OF parts DEFAULT;
+    CREATE INDEX ON parts (price); INSERT INTO parts VALUES (1, 1.5), (2, NULL)`)
+  const to = join(folder, 'parts.parquet')
+  expect(await exportTables(client, { to, tables: ['parts'] }, QUIET)).toEqual({ tables: 1, rows: 2 })
+  await client.query('DROP TABLE public.parts')
+  await importTables(client, { from: to }, QUIET)
+  expect(await rowsIn(client, 'parts')).toEqual(['(1,1.50)', '(2,)'])
+  await expect(client.query('INSERT INTO public.parts VALUES (2)')).rejects.toMatchObject({ code: '23505' })
+})
+
+test('hstore comes back from a single file of JSON lines', async () => {
+  const { client, folder } =
+    await begin(`CREATE EXTENSION hstore; CREATE TABLE pairs (h hstore); CREATE TABLE again (h hstore);
+    INSERT INTO pairs VALUES ('a=>1, "b c"=>NULL'), (''), (NULL)`)
+  const to = join(folder, 'pairs.jsonl')
+  await exportTables(client, { to, tables: ['pairs'] }, QUIET)
+  expect(await importTables(client, { from: to, table: 'again', append: true }, QUIET)).toEqual({ tables: 1, rows: 3 })
+  expect(await rowsIn(client, 'again')).toEqual(await rowsIn(client, 'pairs'))
+})
