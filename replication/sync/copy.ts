@@ -5,7 +5,7 @@
  *     notes of the outbox + the row as it is ──record──▶ copy ◀──merge── a peer's history
  *                                                         └──targetOf──▶ what the host writes to the table ──▶ shownIn
  */
-import { byName, GONE, type History, NO_HISTORY, nameOf, ROW, THERE, type Write } from './history.ts'
+import { byName, byStrength, GONE, type History, NO_HISTORY, nameOf, ROW, THERE, type Write } from './history.ts'
 import {
   areEqual,
   isDecimal,
@@ -16,6 +16,7 @@ import {
   minus,
   plus,
   type Rule,
+  times,
   type Values,
   valueIn,
   valuesOf,
@@ -49,7 +50,18 @@ export interface Note {
   /** Those that an update has changed. */
   readonly columns?: readonly string[]
   readonly values?: Values
+  /** Of a check. */
+  readonly alteration?: Alteration
 }
+
+/**
+ * What ALTER TABLE did to a column. Every peer does it for itself, so it is no new write: what was written is said again with the time
+ * that it had, and whatever others did to the row meanwhile stays.
+ */
+export type Alteration =
+  | { readonly kind: 'renamed'; readonly column: string; readonly to: string }
+  /** `factor`: by which all values were multiplied; 1 where that is not known. */
+  | { readonly kind: 'converted'; readonly column: string; readonly value: string | null; readonly factor: string }
 
 /** Makes writes of what happened to a row here. `current`: as the table has it; undefined when it is not there. */
 export function record(
@@ -61,9 +73,10 @@ export function record(
 ): Copy {
   const draft = new Draft(copy, author)
   let from = 0
-  for (const [i, { values }] of notes.entries()) {
+  for (const [i, { values, alteration }] of notes.entries()) {
+    if (alteration !== undefined) alter(draft, alteration, rulesBefore(notes.slice(i + 1), rules))
     if (values === undefined) continue
-    recordRow(draft, notes.slice(from, i + 1), values, rules)
+    recordRow(draft, notes.slice(from, i + 1), values, rulesBefore(notes.slice(i + 1), rules))
     from = i + 1
   }
   const rest = notes.slice(from)
@@ -77,6 +90,53 @@ export function record(
   return draft.copy
 }
 
+/** Under the names that the columns had then. */
+const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
+  notes.reduceRight((later, { alteration }) => {
+    if (alteration?.kind !== 'renamed') return later
+    const earlier = new Map(later)
+    earlier.delete(alteration.column)
+    // Counters and sets cannot be renamed.
+    if (earlier.delete(alteration.to)) earlier.set(alteration.column, 'last writer')
+    return earlier
+  }, rules)
+
+/** `rules`: just after it. */
+function alter(draft: Draft, alteration: Alteration, rules: Rules): void {
+  const { column } = alteration
+  const shown = valueIn(draft.shown, column)
+  if (shown === undefined) return
+  if (alteration.kind === 'renamed') {
+    if (rules.has(alteration.to)) draft.restate(column, alteration.to, shown)
+    return
+  }
+  const [rule, { value, factor }] = [rules.get(column), alteration]
+  if (rule === undefined || !isThere(draft.shown)) return
+  if (rule === 'counter' && isDecimal(shown) && isDecimal(value)) convertCounter(draft, column, value, factor)
+  else if (areEqual(rule, shown, value)) return
+  else if (rule === 'set') writeSet(draft, column, value, winnerOf(draft.shown, column)?.at ?? 0, false)
+  else if (rule === 'counter') restartCounter(draft, column, value, winnerOf(draft.shown, column)?.at ?? 0, true)
+  else draft.restate(column, column, value)
+}
+
+/**
+ * A count is scaled by a reset of the difference, which counts once however many peers make it, and gives way to the reset of a later
+ * count. The start takes what is left.
+ */
+function convertCounter(draft: Draft, column: string, value: string, factor: string): void {
+  let start = value
+  for (const each of writesOf(draft.shown, column, 'count')) {
+    const counted = minus(each.value!, lastReset(draft.shown, each)?.value ?? '0')
+    const scaled = factor === '1' ? counted : times(counted, factor, value.split('.')[1]?.length ?? 0)
+    start = minus(start, scaled)
+    if (isZero(minus(scaled, counted))) continue
+    draft.drop((write) => write.column === column && write.of?.writer === each.writer)
+    const of = { writer: each.writer, serial: each.serial }
+    draft.add({ column, kind: 'reset', value: minus(each.value!, scaled), at: each.at, rank: 0, of })
+  }
+  if (!areEqual('counter', winnerOf(draft.shown, column)?.value, start)) draft.restate(column, column, start)
+}
+
 function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: Rules): void {
   const changes = notes.filter(({ operation }) => operation === 'insert' || operation === 'update')
   const inserted = changes.findLast(({ operation }) => operation === 'insert')
@@ -85,6 +145,7 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
   const isNew = inserted !== undefined || !wasThere
   // A row that lost to a delete is a conflict. What it held stays one under the row that takes its place.
   const hadLost = !wasThere && writesOf(draft.shown, ROW, 'value').some(({ value }) => value === THERE)
+  const isWritten = isNew || notes.some(({ operation }) => operation !== 'check')
   let isChanged = isNew || changes.length > 0
   for (const [column, rule] of rules) {
     const value = values.get(column)
@@ -96,6 +157,11 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
       if (shown === undefined && value !== null && valueIn(draft.writes, column) === undefined)
         draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
       if (shown === undefined || areEqual(rule, shown, value)) continue
+      // Only DDL can have done it, as by renaming a label of an enum.
+      if (!isWritten && rule === 'last writer' && draft.shown.every((w) => w.column !== column || w.kind === 'value')) {
+        draft.restate(column, column, value)
+        continue
+      }
     }
     isChanged = true
     if (rule === 'last writer') draft.drop((write) => write.column === column && write.kind !== 'value')
@@ -135,10 +201,11 @@ function restartCounter(draft: Draft, column: string, value: string | null, at: 
   const others = writesOf(draft.shown, column, 'count').filter(({ writer }) => writer !== draft.author.writer)
   const own = draft.ownCount(column)
   for (const each of own === undefined ? others : [...others, own]) {
-    if (lastReset(draft.shown, each)?.of?.serial === each.serial) continue
+    const reset = lastReset(draft.shown, each)
+    if (reset?.of?.serial === each.serial && areEqual('counter', reset.value, each.value)) continue
     draft.drop((write) => write.column === column && write.of?.writer === each.writer)
     const of = { writer: each.writer, serial: each.serial }
-    draft.add({ column, kind: 'reset', value: each.value, at, rank: 0, of })
+    draft.add({ column, kind: 'reset', value: each.value, at: Math.max(at, each.at + 1), rank: 0, of })
   }
   draft.drop((write) => write.column === column && write.kind === 'item')
   const counts = !isFound && isDecimal(value)
@@ -194,6 +261,24 @@ export class Draft {
     const ranks = before.filter((write) => !isReplaced(write)).map(({ rank }) => rank)
     const after = before.reduce((latest, write) => Math.max(latest, write.at + 1), at)
     this.add({ column, kind: 'value', value, at: after, rank: Math.max(this.author.rank, ...ranks) })
+  }
+
+  /**
+   * Says what is shown of the column `from` again, as `value` of the column `to`. It keeps its time, and no rank that would put it above
+   * a write which has replaced it elsewhere. What had lost to it still does.
+   */
+  restate(from: string, to: string, value: string | null): void {
+    const before = writesOf(this.shown, from, 'value').sort(byStrength)
+    const winner = before.at(-1) ?? { value, at: 0, rank: DEFAULT_RANK }
+    const losers = before.filter((each) => each.value !== winner.value && each.rank !== DEFAULT_RANK)
+    if (from === to) this.remove(before.filter((each) => !losers.includes(each)))
+    else {
+      this.drop(({ column }) => column === from || column === to)
+      for (const loser of losers) this.add({ ...loser, column: to })
+    }
+    const at = Math.max(winner.at, ...losers.map((each) => each.at + 1))
+    const rank = Math.max(Math.min(winner.rank, 0), ...losers.map((each) => each.rank))
+    this.add({ column: to, kind: 'value', value, at, rank })
   }
 
   keepAsLoser(column: string, value: string | null): void {

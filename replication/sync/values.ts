@@ -42,7 +42,7 @@ export function valueIn(writes: readonly Write[], column: string): string | null
 
 export function lastReset(writes: readonly Write[], count: Write): Write | undefined {
   const resets = writesOf(writes, count.column, 'reset').filter(({ of }) => of!.writer === count.writer)
-  return resets.sort((a, b) => a.of!.serial - b.of!.serial).at(-1)
+  return resets.sort((a, b) => a.of!.serial - b.of!.serial || a.at - b.at).at(-1)
 }
 
 /** As the rule sees it: 1.50 is the counter 1.5, and {b,a,a} the set {a,b}. */
@@ -83,7 +83,18 @@ export function plus(a: string, b: string): string {
   const parts = [a.split('.'), b.split('.')]
   const scale = Math.max(...parts.map(([, fraction = '']) => fraction.length))
   const sum = parts.reduce((total, [whole, fraction = '']) => total + BigInt(whole + fraction.padEnd(scale, '0')), 0n)
-  if (scale === 0) return String(sum)
-  const digits = String(sum < 0n ? -sum : sum).padStart(scale + 1, '0')
-  return `${sum < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
+  return decimalOf(sum, scale)
+}
+
+/** Rounded to `scale` digits after the point. */
+export function times(a: string, b: string, scale: number): string {
+  const product = BigInt(a.replace('.', '')) * BigInt(b.replace('.', '')) * 10n ** BigInt(scale)
+  const unit = 10n ** BigInt((a.split('.')[1]?.length ?? 0) + (b.split('.')[1]?.length ?? 0))
+  return decimalOf((product + (product < 0n ? -unit : unit) / 2n) / unit, scale)
+}
+
+function decimalOf(units: bigint, scale: number): string {
+  if (scale === 0) return String(units)
+  const digits = String(units < 0n ? -units : units).padStart(scale + 1, '0')
+  return `${units < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
 }

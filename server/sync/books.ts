@@ -1,5 +1,5 @@
 /** What sync keeps of rows, read and written for many of them at a time: a statement costs more than a row. */
-import type { Note } from '../../replication/sync/copy.ts'
+import type { Alteration, Note } from '../../replication/sync/copy.ts'
 import type { Step } from './ledger.ts'
 
 export interface RowName {
@@ -45,6 +45,16 @@ export async function overRows<R>(
 
 export const readCopies = (step: Step, names: readonly RowName[]) =>
   overRows<StoredCopy>(step, `SELECT key, history, shown FROM alopex_sync.rows WHERE ${OF_ROWS}`, names)
+
+/** A check's `columns` tell of an alteration (sql/ddl/tables/sync-columns.ts). */
+export function noteOf({ operation, columns, found, at }: StoredNote): Note {
+  if (operation !== 'check' || columns === null)
+    return { operation, at, columns: columns ?? [], ...(found !== null && { values: new Map(Object.entries(found)) }) }
+  const [kind, column, detail, value = null] = columns as [string, string, string, (string | null)?]
+  const alteration: Alteration =
+    kind === 'renamed' ? { kind, column, to: detail } : { kind: 'converted', column, factor: detail, value }
+  return { operation, at, alteration }
+}
 
 export const readNotes = (step: Step, names: readonly RowName[]) =>
   overRows<StoredNote>(

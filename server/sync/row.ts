@@ -16,6 +16,7 @@ import { areEqual, isThere, type Values } from '../../replication/sync/values.ts
 import {
   Entries,
   idOf,
+  noteOf,
   OF_ROWS,
   overRows,
   type RowName,
@@ -108,12 +109,7 @@ export class SyncedRow {
       this.problem = new SyncError('40001', `table ${table.name} was emptied or rewritten just now`)
       return
     }
-    this.#notes = notes.map(({ operation, columns, found, at }) => ({
-      operation,
-      at,
-      columns: columns ?? [],
-      ...(found === null ? {} : { values: new Map(Object.entries(found)) }),
-    }))
+    this.#notes = notes.map(noteOf)
     this.#isRead = true
     this.current = current
     this.#copy = record(this.#copy, this.#notes, current, table.rules, this.#author)

@@ -43,6 +43,7 @@ import { inheritedFromOutside, lockFamily } from './tables/alter-family.ts'
 import { constraintNamed } from './tables/constraint-rows.ts'
 import { renamePolicy } from './tables/policies.ts'
 import { requireSyncKept } from './tables/sync.ts'
+import { noteRenamed, noteUnseen } from './tables/sync-columns.ts'
 import { renameTrigger } from './tables/triggers.ts'
 import { typedTablesOf } from './tables/typed-tables.ts'
 import { moveCollation, ownCollation, renameCollation } from './types/collations.ts'
@@ -598,6 +599,7 @@ async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: strin
   const family = await lockFamily(ddl, row)
   if (inheritedFromOutside(ddl, row, from) !== undefined)
     throw sqlError('42P16', `cannot rename inherited column "${from}"`)
+  const synced = await noteUnseen(ddl, family)
   const mark = ddl.editor.mark()
   for (const each of family) {
     const before = current(ddl, each)
@@ -605,6 +607,7 @@ async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: strin
     requireSyncKept(ddl, before)
   }
   await followRowShapes(ddl, mark)
+  for (const each of synced) await noteRenamed(ddl, each, from, to)
 }
 
 function renameColumn(ddl: Ddl, row: RelationRow, from: string, to: string): void {

@@ -53,6 +53,7 @@ import { replaceConstraint } from './inherit.ts'
 import { changeOptions, optionKind } from './options.ts'
 import { withRowSecurity } from './policies.ts'
 import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
+import { noteConverted, noteUnseen } from './sync-columns.ts'
 import { switchCopies, withSwitched } from './triggers.ts'
 import { checkTyped, makeTyped, makeUntyped, typedTablesOf } from './typed-tables.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
@@ -266,7 +267,9 @@ async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], on
       throw sqlError('42P16', `cannot alter inherited column "${name}" of relation "${shared.name}"`)
   }
   for (const each of family) for (const { name } of commands) refuseKeyColumn(current(ddl, each), name!, 'alter')
+  const synced = await noteUnseen(ddl, family)
   await alterTypes(ddl, family, commands)
+  for (const each of synced) await noteConverted(ddl, each, commands)
 }
 
 async function runOnAll(

@@ -12,6 +12,7 @@ import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { REGIONS, REPLICAS } from '../../catalog/descriptors/placement-options.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { some } from '../../plan/walk.ts'
+import { asOwner } from '../../routines/rights.ts'
 import { silentSink } from '../../routines/silent-sink.ts'
 import { splitIdentifiers } from '../../session/search-path.ts'
 import { makeStatement } from '../../session/statement.ts'
@@ -78,7 +79,7 @@ export async function setSync(ddl: Ddl, oid: Oid, options: readonly Node[], isRe
   const args = [name, JSON.stringify(after), ...key.map((column) => column.name)]
   await run(ddl, syncTriggers(target, args.map(quoteLiteral).join(', ')))
   if (before === undefined || after.counters.some((column) => !before.counters.includes(column)))
-    await run(ddl, noteRows(target, name, table, key, after))
+    await run(ddl, noteRows(ddl, current(ddl, oid), 'found'))
   if (before === undefined && key.length === 1 && isSerial(ddl, key[0]!))
     warning(ddl, '01000', `peers will give the same "${key[0]!.name}" to different rows of "${table.name}"`, {
       hint: 'Rows with one key are merged. Use uuid keys, or give each peer a range of the sequence.',
@@ -109,10 +110,10 @@ export function requireSyncKept(ddl: Ddl, before: RelationRow): void {
   }
 }
 
-const argumentsOf = (table: RelationRow): readonly string[] | undefined =>
+export const argumentsOf = (table: RelationRow): readonly string[] | undefined =>
   table.triggers?.find(({ name, args }) => name === SYNC_TRIGGER && args.length > 2)?.args
 
-function declarationOf(table: RelationRow): Declaration | undefined {
+export function declarationOf(table: RelationRow): Declaration | undefined {
   const args = argumentsOf(table)
   return args && (JSON.parse(args[1]!) as Declaration)
 }
@@ -205,24 +206,29 @@ function freeName(ddl: Ddl, table: RelationRow): string {
   return name
 }
 
-/** The rows that are there go into the outbox, with what their counters start from. */
-function noteRows(
-  target: string,
-  name: string,
-  table: RelationRow,
-  key: readonly ColumnRow[],
-  { except }: Declaration,
-): string {
+export const textArray = (items: readonly string[]): string => `ARRAY[${items.join(', ')}]::pg_catalog.text[]`
+
+/** SQL for a row's key, as the triggers print it. */
+export const keyText = (key: readonly string[]): string =>
+  `pg_catalog.to_jsonb(${textArray(key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) #>> '{}'`))})::text`
+
+/** The rows that are there go into the outbox with their values, which counters start from. Of a table that syncs. */
+export function noteRows(ddl: Ddl, table: RelationRow, operation: 'found' | 'check'): string {
+  const [name, , ...key] = argumentsOf(table)!
+  const left = [...key, ...declarationOf(table)!.except]
   const columns = table.columns
-    .filter((each) => !each.dropped && each.generated === undefined && !key.includes(each))
+    .filter((each) => !each.dropped && each.generated === undefined && !left.includes(each.name))
     .map((each) => each.name)
-    .filter((each) => !except.includes(each))
-  const list = (items: readonly string[]): string => `ARRAY[${items.join(', ')}]::pg_catalog.text[]`
-  const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column.name)}) #>> '{}'`)
   return `INSERT INTO alopex_sync.outbox (table_name, key, operation, found)
-    SELECT ${quoteLiteral(name)}, pg_catalog.to_jsonb(${list(parts)})::text, 'found',
-      pg_catalog.jsonb_object(${list(columns.map(quoteLiteral))}, ${list(columns.map((each) => `${quoted(each)}::text`))})
-    FROM ONLY ${target}`
+    SELECT ${quoteLiteral(name!)}, ${keyText(key)}, '${operation}',
+      pg_catalog.jsonb_object(${textArray(columns.map(quoteLiteral))}, ${textArray(columns.map((each) => `${quoted(each)}::text`))})
+    FROM ONLY ${fullName(ddl, table)}`
+}
+
+/** For statements of a table's owner, who has no rights in the schema. */
+export function runAsSync(ddl: Ddl, source: string): Promise<void> {
+  const outbox = ddl.editor.relationByName(ddl.editor.namespaceByName(SYNC_SCHEMA)!.oid, 'outbox')!
+  return asOwner(ddl.session, outbox.owner, () => run(ddl, source))
 }
 
 async function run({ session }: Ddl, source: string): Promise<void> {

@@ -1,0 +1,97 @@
+/**
+ * No trigger fires when a column is renamed or gets another type, so the statement tells the outbox itself, by entries `check`:
+ *
+ *     rows with changes that no tick has seen, as they are ─▶ the statement ─▶ for each row, in `columns`:
+ *                                                                              {renamed, from, to} or {converted, column, factor, value}
+ *
+ * A tick can then tell what the program wrote from what the statement made of it (replication/sync/copy.ts).
+ */
+import type { AlterTableCmd, Node } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { namesOf } from '../../binder/binder.ts'
+import type { RelationRow } from '../../catalog/catalog.ts'
+import { quoteLiteral } from '../../types/text/quote.ts'
+import { current, type Ddl, warning } from '../context.ts'
+import { fullName, quoted } from '../query.ts'
+import { argumentsOf, declarationOf, keyText, noteRows, runAsSync, textArray } from './sync.ts'
+
+const NOTE = 'INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)'
+
+/** Before the statement. Gives those of the tables that sync. */
+export async function noteUnseen(ddl: Ddl, family: Iterable<Oid>): Promise<readonly RelationRow[]> {
+  const tables = Array.from(family, (oid) => current(ddl, oid)).filter((table) => argumentsOf(table) !== undefined)
+  for (const table of tables) {
+    const [name, , ...key] = argumentsOf(table)!
+    const unseen = `SELECT o.key FROM alopex_sync.outbox o WHERE o.table_name = ${quoteLiteral(name!)} AND o.stage = 'new'`
+    await runAsSync(ddl, `${noteRows(ddl, table, 'check')} WHERE ${keyText(key)} IN (${unseen})`)
+  }
+  return tables
+}
+
+/** Deleted rows too: they may come back. */
+export async function noteRenamed(ddl: Ddl, table: RelationRow, from: string, to: string): Promise<void> {
+  const name = quoteLiteral(argumentsOf(table)![0]!)
+  await runAsSync(
+    ddl,
+    `${NOTE} SELECT ${name}, key, 'check', ${textArray(['renamed', from, to].map(quoteLiteral))} FROM (
+      SELECT key FROM alopex_sync.rows WHERE table_name = ${name}
+      UNION SELECT key FROM alopex_sync.outbox WHERE table_name = ${name} AND stage = 'new') AS keys`,
+  )
+}
+
+/** `before`: the table as it was. */
+export async function noteConverted(ddl: Ddl, before: RelationRow, commands: readonly AlterTableCmd[]): Promise<void> {
+  const table = current(ddl, before.oid)
+  if (table.storageId === before.storageId) return
+  const [name, , ...key] = argumentsOf(table)!
+  const { counters, except } = declarationOf(table)!
+  for (const command of commands) {
+    const column = command.name!
+    if ([...key, ...except].includes(column)) continue
+    const using =
+      command.def !== undefined && 'ColumnDef' in command.def ? command.def.ColumnDef.raw_default : undefined
+    const factor = using === undefined ? '1' : factorOf(using, column)
+    const told = ["'converted'", quoteLiteral(column), `trim_scale(${factor ?? 1})::text`, `${quoted(column)}::text`]
+    await runAsSync(
+      ddl,
+      `${NOTE} SELECT ${quoteLiteral(name!)}, ${keyText(key)}, 'check', ${textArray(told)} FROM ONLY ${fullName(ddl, table)}`,
+    )
+    if (factor === '1') continue
+    const losesCounts = factor === undefined && counters.includes(column)
+    warning(
+      ddl,
+      '01000',
+      `"${table.name}" syncs: what peers get of "${column}" before they run this too is converted twice`,
+      {
+        ...(losesCounts && { detail: 'What they have counted and not sent yet is not converted.' }),
+        hint: 'Run it on every peer before they sync again.',
+      },
+    )
+  }
+}
+
+/** SQL for the number by which an expression multiplies the column, casts and rounding aside; undefined: it does something else. */
+function factorOf(node: Node, column: string): string | undefined {
+  if ('TypeCast' in node) return factorOf(node.TypeCast.arg!, column)
+  if ('ColumnRef' in node) return namesOf(node.ColumnRef.fields).at(-1) === column ? '1' : undefined
+  if ('FuncCall' in node) {
+    const { funcname, args: [rounded] = [] } = node.FuncCall
+    const factor = namesOf(funcname).at(-1) === 'round' && rounded !== undefined && factorOf(rounded, column)
+    return factor === false ? undefined : factor
+  }
+  if (!('A_Expr' in node)) return undefined
+  const { name, lexpr, rexpr } = node.A_Expr
+  const operator = namesOf(name).at(-1)
+  if (lexpr === undefined || rexpr === undefined || (operator !== '*' && operator !== '/')) return undefined
+  const [scaled, by] = operator === '*' && numberOf(lexpr) !== undefined ? [rexpr, lexpr] : [lexpr, rexpr]
+  const [factor, number] = [factorOf(scaled, column), numberOf(by)]
+  if (factor === undefined || number === undefined || Number(number) === 0) return undefined
+  return `${factor} ${operator} ${quoteLiteral(number)}::numeric`
+}
+
+function numberOf(node: Node): string | undefined {
+  if ('TypeCast' in node) return numberOf(node.TypeCast.arg!)
+  if (!('A_Const' in node)) return undefined
+  const { ival, fval } = node.A_Const
+  return ival === undefined ? fval?.fval : String(ival.ival ?? 0)
+}

@@ -1,0 +1,86 @@
+/** DDL on tables that sync: each peer runs it for itself, and it takes back nothing that anybody wrote. */
+import { expect, test } from 'vitest'
+import { agreed, inSync, type Node, ok, pair } from './nodes.ts'
+
+const rowsOf = async (nodes: readonly Node[], table = 't'): Promise<string> =>
+  (await agreed(nodes, `SELECT r::text FROM ${table} r ORDER BY id`)).join(' ')
+
+async function warningsOf(node: Node, text: string): Promise<unknown[]> {
+  const session = await node.database.pool.connect()
+  const warnings: unknown[] = []
+  session.on('notice', ({ message }) => warnings.push(message))
+  await session.query(text).finally(() => session.release())
+  return warnings
+}
+
+test('a change of type is no write of the rows', async () => {
+  const [a, b] = await pair(`CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE ROLE clerk;
+    CREATE TABLE t (id int PRIMARY KEY, v int, m mood) WITH (alopex.sync = on); ALTER TABLE t OWNER TO clerk`)
+  await a.sql(`INSERT INTO t SELECT i, i, 'sad' FROM generate_series(1, 5) i`)
+  await inSync(a)
+  await a.sql('DELETE FROM t WHERE id = 1; UPDATE t SET v = 9 WHERE id = 2')
+  for (const node of [a, b])
+    expect(await warningsOf(node, 'SET LOCAL ROLE clerk; ALTER TABLE t ALTER v TYPE numeric(8,2)')).toEqual([])
+  await b.sql(`UPDATE t SET m = 'ok' WHERE id = 2`)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(2,9.00,ok) (3,3.00,sad) (4,4.00,sad) (5,5.00,sad)')
+  expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([['9.00', '2.00']])
+
+  await a.sql(`DELETE FROM t WHERE id = 3; UPDATE t SET m = 'ok' WHERE id = 4`)
+  for (const node of [a, b]) await node.sql(`ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'`)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(2,9.00,ok) (4,4.00,ok) (5,5.00,blue)')
+})
+
+test('a counter is converted once, with what each peer has counted before and after', async () => {
+  const [a, b] = await pair(`CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (3, 7);
+    ALTER TABLE t SET (alopex.sync = on, alopex.sync_counters = n)`)
+  await a.sql('INSERT INTO t VALUES (1, 2), (2, 2)')
+  await inSync(a)
+  const convert = async (how: string): Promise<string> => {
+    for (const node of [a, b]) {
+      await node.sql('UPDATE t SET n = n + 1 WHERE id > 1')
+      expect(await warningsOf(node, `ALTER TABLE t ALTER n TYPE ${how}`)).toEqual([expect.stringContaining('twice')])
+      await node.sql('UPDATE t SET n = n + 3 WHERE id = 2')
+    }
+    await inSync(a)
+    return await rowsOf([a, b])
+  }
+  expect(await convert('bigint USING n * 100')).toBe('(1,200) (2,406) (3,900)')
+  expect(await convert('numeric(8,2) USING n / 100.0')).toBe('(1,2.00) (2,10.08) (3,9.02)')
+  expect(await convert('numeric(8,2) USING n + 10')).toBe('(1,12.00) (2,28.08) (3,21.02)')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+  await b.sql('DELETE FROM t; INSERT INTO t VALUES (1, 5), (2, 5)')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,5.00) (2,5.00)')
+})
+
+test('a renamed column keeps what was written under its old name', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, x int, y int) WITH (alopex.sync = on)')
+  await a.sql('INSERT INTO t SELECT i, i, -i FROM generate_series(1, 4) i')
+  await inSync(a)
+  await a.sql('UPDATE t SET x = 10 WHERE id = 1; DELETE FROM t WHERE id = 4')
+  await b.sql('UPDATE t SET x = 20 WHERE id = 2')
+  for (const node of [a, b]) await node.sql('ALTER TABLE t RENAME x TO z')
+  await inSync(a)
+  await b.sql('INSERT INTO t VALUES (4, 4, -4)')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,10,-1) (2,20,-2) (3,3,-3) (4,4,-4)')
+
+  await a.sql('UPDATE t SET z = 30 WHERE id = 3')
+  for (const node of [a, b])
+    await node.sql('ALTER TABLE t RENAME z TO w; ALTER TABLE t RENAME y TO z; ALTER TABLE t RENAME w TO y')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,10,-1) (2,20,-2) (3,30,-3) (4,4,-4)')
+
+  // One peer is ahead for a while.
+  await a.sql(
+    `UPDATE t SET y = 11 WHERE id = 1; ALTER TABLE t RENAME y TO v; ALTER TABLE t SET (alopex.sync_except = y)`,
+  )
+  await b.sql('UPDATE t SET y = 22 WHERE id = 2')
+  expect((await a.wait()).error().code).toBe('unapplied')
+  await b.sql('UPDATE t SET y = 33 WHERE id = 3; ALTER TABLE t RENAME y TO v')
+  await inSync(b)
+  expect(await rowsOf([a, b])).toBe('(1,11,-1) (2,22,-2) (3,33,-3) (4,4,-4)')
+  expect(await ok(a.deadLetters())).toEqual([])
+})
