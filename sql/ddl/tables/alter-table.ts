@@ -54,6 +54,7 @@ import { changeOptions, optionKind } from './options.ts'
 import { withRowSecurity } from './policies.ts'
 import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
 import { noteConverted, noteUnseen } from './sync-columns.ts'
+import { followSwitch } from './sync-switches.ts'
 import { switchCopies, withSwitched } from './triggers.ts'
 import { checkTyped, makeTyped, makeUntyped, typedTablesOf } from './typed-tables.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
@@ -435,7 +436,7 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
     case 'AT_EnableAlwaysTrig':
     case 'AT_EnableReplicaTrig':
       update(ddl, withSwitched(ddl, table, command))
-      return
+      return followSwitch(ddl, table, command)
     case 'AT_ClusterOn': {
       const index = ddl.editor.relationByName(table.namespace, command.name!)
       if (index === undefined || index.index?.table !== table.oid)

@@ -38,6 +38,7 @@ import {
   update,
 } from '../context.ts'
 import { copyTriggers } from './partitions.ts'
+import { isOfSync, syncState } from './sync-switches.ts'
 
 const INSERT = 4
 const DELETE = 8
@@ -329,7 +330,10 @@ export function withSwitched(ddl: Ddl, given: RelationRow, command: AlterTableCm
     throw sqlError('42501', `permission denied: "${ofKeys[0]!.name}" is a system trigger`)
   const table = withKeyTriggers(ddl, given, ofKeys, enabled)
   if (table.triggers === undefined) return table
-  const triggers = table.triggers.map((each) => (!name || each.name === name ? { ...each, enabled } : each))
+  const triggers = table.triggers.map((each) => {
+    if (name && each.name !== name) return each
+    return { ...each, enabled: isOfSync(table, each) ? syncState(each, enabled, Boolean(name)) : enabled }
+  })
   return { ...table, triggers }
 }
 
