@@ -7,7 +7,14 @@ import { randomBytes } from 'node:crypto'
 import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RetryPolicy } from '../../replication/sync/delivery.ts'
-import { SYNC_SCHEMA, SYNC_VERSION, syncSchema, TEXT_FORMS } from '../../sql/ddl/tables/sync-schema.ts'
+import {
+  NOTE_SOURCE,
+  noteFunction,
+  SYNC_SCHEMA,
+  SYNC_VERSION,
+  syncSchema,
+  TEXT_FORMS,
+} from '../../sql/ddl/tables/sync-schema.ts'
 import type { Database } from '../library/alopex.ts'
 import type { Runner } from '../library/runner.ts'
 import type { Claim } from './claim.ts'
@@ -142,7 +149,7 @@ export class Ledger {
     await this.database.transaction(async (sql) => {
       await sql.execute(OWN_PATH)
       await sql.execute("SELECT pg_advisory_xact_lock(hashtext('alopex_sync'), 0)")
-      if (!(await hasSchema(sql))) await sql.execute(syncSchema())
+      await makeSchema(sql)
     })
     const [{ version, oid }] = (await this.database.query('SELECT version, tableoid AS oid FROM alopex_sync.node')) as [
       { version: number; oid: number },
@@ -166,6 +173,14 @@ export class Ledger {
 
 export const hasSchema = async (sql: Runner): Promise<boolean> =>
   (await sql.query('SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1', [SYNC_SCHEMA])).length > 0
+
+/** Or brings the function of an earlier release up to date. */
+export async function makeSchema(sql: Runner): Promise<void> {
+  const outdated = `SELECT FROM pg_catalog.pg_proc, alopex_sync.node
+    WHERE oid = 'alopex_sync.note()'::regprocedure AND prosrc <> $1 AND version <= $2`
+  if (!(await hasSchema(sql))) await sql.execute(syncSchema())
+  else if ((await sql.query(outdated, [NOTE_SOURCE, SYNC_VERSION])).length > 0) await sql.execute(noteFunction())
+}
 
 /** Of an empty file in the folder: no copy can have the same inode and time of change. */
 function markOf(path: string): string {

@@ -30,6 +30,8 @@ interface Described {
   readonly referenced: string[]
   /** For each column, the schema of its type's "=". */
   readonly schemas: string[]
+  /** A column may hold a name such as regclass, which prints according to the search path. */
+  readonly mayHoldNames: boolean
 }
 
 const TABLES = `
@@ -40,7 +42,9 @@ const TABLES = `
       JOIN pg_catalog.pg_opclass o ON o.opcintype IN (y.oid, y.typbasetype) AND o.opcdefault
       JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND y.typnamespace <> 'pg_catalog'::regnamespace), 'pg_catalog') ORDER BY a.attnum) AS schemas,
     coalesce(array_agg(a.attname::text) FILTER (WHERE EXISTS (
-      SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND a.attnum = ANY (f.confkey))), '{}') AS referenced
+      SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND a.attnum = ANY (f.confkey))), '{}') AS referenced,
+    bool_or(EXISTS (SELECT FROM pg_catalog.pg_type y LEFT JOIN pg_catalog.pg_type e ON e.oid = y.typelem WHERE y.oid = a.atttypid
+      AND (y.typname ~ '^_?reg' OR coalesce(e.typtype, y.typtype) IN ('c', 'd')))) AS "mayHoldNames"
   FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
     JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
     JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
@@ -79,8 +83,9 @@ export class Table {
   readonly #keyText: string
   readonly #texts: string
   readonly #where: string
+  readonly #mayHoldNames: boolean
 
-  constructor(work: Work, { relation, trigger, args, columns, types, referenced, schemas }: Described) {
+  constructor(work: Work, { relation, trigger, args, columns, types, referenced, schemas, mayHoldNames }: Described) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
     const ruleOf = (column: string): Rule =>
@@ -89,6 +94,7 @@ export class Table {
     this.#sql = work.sql
     this.#relation = relation
     this.#key = key
+    this.#mayHoldNames = mayHoldNames
     this.#columns = columns.filter((column) => !key.includes(column))
     this.name = name!
     this.rules = new Map(this.#columns.filter((each) => !except.includes(each)).map((each) => [each, ruleOf(each)]))
@@ -167,9 +173,10 @@ export class Table {
     await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
     const row = await this.#row(key, text, parameters)
     // After an error of the database, the rollback does it.
-    if (!this.#work.isHopeful) await this.#sql.execute(OWN_PATH)
+    const readsAgain = this.#mayHoldNames && sign === '+'
+    if (readsAgain || !this.#work.isHopeful) await this.#sql.execute(OWN_PATH)
     if (row === undefined) throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
-    return row
+    return (readsAgain ? await this.read(key) : undefined) ?? row
   }
 
   async #row(key: string, text: string, values: readonly (string | null)[]): Promise<Values | undefined> {

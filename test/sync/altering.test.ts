@@ -1,6 +1,7 @@
 /** DDL on tables that sync: each peer runs it for itself, and it takes back nothing that anybody wrote. */
 import { expect, test } from 'vitest'
-import { agreed, inSync, type Node, ok, pair } from './nodes.ts'
+import { Client, ClientOptions } from '../../server/sync/sync.ts'
+import { agreed, inSync, type Node, ok, pair, temporaryFolder } from './nodes.ts'
 
 const rowsOf = async (nodes: readonly Node[], table = 't'): Promise<string> =>
   (await agreed(nodes, `SELECT r::text FROM ${table} r ORDER BY id`)).join(' ')
@@ -83,4 +84,69 @@ test('a renamed column keeps what was written under its old name', async () => {
   await inSync(b)
   expect(await rowsOf([a, b])).toBe('(1,11,-1) (2,22,-2) (3,33,-3) (4,4,-4)')
   expect(await ok(a.deadLetters())).toEqual([])
+})
+
+test('switching all triggers leaves sync on; its own warns, and catches up', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, v int) WITH (alopex.sync = on)')
+  const after = async (text: string): Promise<string> => {
+    expect(await warningsOf(a, text)).toEqual([])
+    await inSync(a)
+    return await rowsOf([a, b])
+  }
+  const without = (which: string, text: string) =>
+    after(`ALTER TABLE t DISABLE TRIGGER ${which}; ${text}; ALTER TABLE t ENABLE TRIGGER ${which}`)
+  expect(await without('ALL', 'INSERT INTO t VALUES (1, 1), (2, 2)')).toBe('(1,1) (2,2)')
+  expect(await without('USER', 'DELETE FROM t WHERE id = 1; UPDATE t SET v = 9')).toBe('(2,9)')
+  expect(await after('TRUNCATE t; ALTER TABLE t DISABLE TRIGGER ALL')).toBe('')
+  expect(await after('ALTER TABLE t DISABLE TRIGGER ALL; INSERT INTO t VALUES (2, 2)')).toBe('(2,2)')
+  expect(await after('SET LOCAL session_replication_role = replica; INSERT INTO t VALUES (3, 3)')).toBe('(2,2) (3,3)')
+  expect(await warningsOf(a, 'ALTER TABLE t DISABLE TRIGGER alopex_sync')).toEqual([
+    'changes of "t" do not sync until the trigger is enabled again',
+  ])
+  await a.sql('UPDATE t SET v = 0 WHERE id = 2; DELETE FROM t WHERE id = 3; INSERT INTO t VALUES (4, 4)')
+  expect(await after('ALTER TABLE t ENABLE TRIGGER alopex_sync')).toBe('(2,0) (3,3) (4,4)')
+
+  // As a restore of data alone finds it: histories of another store, and no rows yet.
+  const restore = `BEGIN; DELETE FROM t; UPDATE alopex_sync.node SET home = 'elsewhere 1'; DELETE FROM alopex_sync.outbox;
+    ALTER TABLE t DISABLE TRIGGER ALL; INSERT INTO t VALUES (2, 0), (3, 3), (4, 4); ALTER TABLE t ENABLE TRIGGER ALL; COMMIT`
+  await b.sql('DELETE FROM t WHERE id = 2; UPDATE t SET v = 5 WHERE id = 4')
+  await a.sql(restore)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(3,3) (4,5)')
+})
+
+test('identities, names of objects, JSON with a zero, and triggers that fire for peers keep no row out', async () => {
+  const [a, b] =
+    await pair(`CREATE TABLE t (id int PRIMARY KEY, n int GENERATED ALWAYS AS IDENTITY, r regclass, j json, v int)
+      WITH (alopex.sync = on);
+    CREATE TABLE log (id uuid PRIMARY KEY DEFAULT gen_random_uuid()) WITH (alopex.sync = on);
+    CREATE FUNCTION logged() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO log DEFAULT VALUES; RETURN NULL; END';
+    CREATE TRIGGER logged AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION logged(); ALTER TABLE t ENABLE ALWAYS TRIGGER logged`)
+  await a.sql(`INSERT INTO t (id, r, j) VALUES (1, 't', '"\\u0000"')`)
+  await inSync(a)
+  await a.sql('UPDATE t SET n = DEFAULT')
+  await b.sql('UPDATE t SET v = 7')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT n, r::text, j::text, v FROM t')).toEqual([[2, 't', '"\\u0000"', 7]])
+  expect(await agreed([a, b], 'TABLE log ORDER BY id')).toHaveLength(2)
+  await expect(a.sql('UPDATE t SET n = 5')).rejects.toMatchObject({ code: '428C9' })
+  await b.sql('DELETE FROM t')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('')
+})
+
+test("a client brings the triggers' function of an earlier release up to date", async () => {
+  const folder = temporaryFolder()
+  const source = `SELECT prosrc FROM pg_proc WHERE oid = 'alopex_sync.note()'::regprocedure`
+  const client = new Client(ClientOptions.persistent('a', folder))
+  await ok(client.open())
+  const current = await client.database.query(source)
+  await client.database.execute(
+    `CREATE OR REPLACE FUNCTION alopex_sync.note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`,
+  )
+  await ok(client.close())
+  const again = new Client(ClientOptions.persistent('a', folder))
+  await ok(again.open())
+  expect(await again.database.query(source)).toEqual(current)
+  await ok(again.close())
 })

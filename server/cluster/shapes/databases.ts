@@ -7,7 +7,7 @@
  */
 
 import type { RetryPolicy } from '../../../replication/sync/delivery.ts'
-import { SYNC_TRIGGER, syncSchema } from '../../../sql/ddl/tables/sync-schema.ts'
+import { SYNC_TRIGGER } from '../../../sql/ddl/tables/sync-schema.ts'
 import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
 import { sqlError } from '../../../sql/types/error.ts'
 import { Config } from '../../library/config.ts'
@@ -16,7 +16,7 @@ import { Runner } from '../../library/runner.ts'
 import { inTransaction } from '../../library/transaction.ts'
 import { inMaintenanceDatabase } from '../../maintenance-database.ts'
 import type { Topology } from '../../serve.ts'
-import { hasSchema, type Identity, Ledger } from '../../sync/ledger.ts'
+import { hasSchema, type Identity, Ledger, makeSchema } from '../../sync/ledger.ts'
 import { recordLocal, retryBlocked } from '../../sync/merging.ts'
 import { OWN_PATH } from '../../sync/table.ts'
 
@@ -131,7 +131,7 @@ export class OwnDatabase {
   }
 
   async #claim(sql: Runner, writer: string): Promise<void> {
-    if (!(await hasSchema(sql))) await sql.execute(syncSchema())
+    await makeSchema(sql)
     const refused = (why: string) => sqlError('55000', `the database "${this.name}" cannot be written apart: ${why}`)
     const claim = 'UPDATE alopex_sync.node SET writer = $1, home = $2 WHERE coalesce(home, $2) = $2'
     if ((await sql.execute(claim, [writer, HOME])) === 0) throw refused("it syncs with a program's peers")

@@ -145,8 +145,18 @@ DO $$ BEGIN
   END IF;
 END $$;
 
-CREATE FUNCTION alopex_sync.note() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-${[...TEXT_FORMS].map(([name, value]) => `SET ${name} = '${value}'`).join(' ')} AS $$
+${noteFunction()};
+REVOKE ALL ON FUNCTION alopex_sync.note() FROM PUBLIC;
+
+CREATE TABLE ${STORE} (key text PRIMARY KEY, value text NOT NULL);
+${syncTriggers(STORE, `'${STORE}', '${JSON.stringify(PLAIN)}', 'key'`)}`
+
+/** A client replaces that of an earlier release. */
+export const noteFunction = (): string => `
+CREATE OR REPLACE FUNCTION alopex_sync.note() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+${[...TEXT_FORMS].map(([name, value]) => `SET ${name} = '${value}'`).join(' ')} AS $$${NOTE_SOURCE}$$`
+
+export const NOTE_SOURCE = `
 DECLARE
   earlier jsonb;
   later jsonb;
@@ -154,6 +164,7 @@ DECLARE
   old_key text;
   new_key text;
   applying text;
+  fields text;
 BEGIN
   IF TG_OP = 'TRUNCATE' THEN
     FOR i IN 2 .. TG_NARGS - 1 LOOP parts := parts || format('to_jsonb(%I) #>> ''{}''', TG_ARGV[i]); END LOOP;
@@ -161,13 +172,22 @@ BEGIN
       TG_ARGV[0], array_to_string(parts, ', '), TG_TABLE_SCHEMA, TG_TABLE_NAME);
     RETURN NULL;
   END IF;
+  BEGIN
+    IF TG_OP <> 'INSERT' THEN earlier := to_jsonb(OLD); END IF;
+    IF TG_OP <> 'DELETE' THEN later := to_jsonb(NEW); END IF;
+  EXCEPTION WHEN data_exception THEN
+    -- json takes what jsonb does not, such as the character zero. Then all but the key is compared as text.
+    SELECT string_agg(format('($1).%I%s AS %1$I', attname, CASE WHEN attname <> ALL (TG_ARGV[2:]) THEN '::text' END), ', ')
+      INTO fields FROM pg_attribute WHERE attrelid = TG_RELID AND attnum > 0 AND NOT attisdropped;
+    fields := format('SELECT to_jsonb("the row".*) FROM (SELECT %s) AS "the row"', fields);
+    IF TG_OP <> 'INSERT' THEN EXECUTE fields INTO earlier USING OLD; END IF;
+    IF TG_OP <> 'DELETE' THEN EXECUTE fields INTO later USING NEW; END IF;
+  END;
   IF TG_OP <> 'INSERT' THEN
-    earlier := to_jsonb(OLD);
     FOR i IN 2 .. TG_NARGS - 1 LOOP parts := parts || (earlier ->> TG_ARGV[i]); END LOOP;
     old_key := to_jsonb(parts)::text;
   END IF;
   IF TG_OP <> 'DELETE' THEN
-    later := to_jsonb(NEW);
     parts := '{}';
     FOR i IN 2 .. TG_NARGS - 1 LOOP parts := parts || (later ->> TG_ARGV[i]); END LOOP;
     new_key := to_jsonb(parts)::text;
@@ -176,7 +196,7 @@ BEGIN
   IF current_setting('session_replication_role') = 'replica' THEN
     applying := current_setting('alopex_sync.applying', true);
     IF substr(applying, 2) = TG_ARGV[0] || coalesce(new_key, old_key) THEN RETURN NULL; END IF;
-    IF applying LIKE '-%' OR (applying LIKE '+%' AND old_key IS DISTINCT FROM new_key) THEN
+    IF TG_OP <> 'INSERT' AND (applying LIKE '-%' OR (applying LIKE '+%' AND old_key IS DISTINCT FROM new_key)) THEN
       RAISE foreign_key_violation USING MESSAGE = format('row %s of table "%s" still depends on it', coalesce(old_key, new_key), TG_ARGV[0]);
     END IF;
   END IF;
@@ -194,8 +214,4 @@ BEGIN
     INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], new_key, 'insert');
   END IF;
   RETURN NULL;
-END $$;
-REVOKE ALL ON FUNCTION alopex_sync.note() FROM PUBLIC;
-
-CREATE TABLE ${STORE} (key text PRIMARY KEY, value text NOT NULL);
-${syncTriggers(STORE, `'${STORE}', '${JSON.stringify(PLAIN)}', 'key'`)}`
+END `
