@@ -101,8 +101,9 @@ function underCollation(
       },
     }
   }
-  // Functions of rows take any of them: the first says what they are.
-  const ordered = { type: (type: Oid) => collatedType(catalog, type === OID.record ? types[0]! : type, collation) }
+  // Functions of rows take any of them: the first says what they are, unless it is an array of them.
+  const rowType = catalog.type(types[0]!).elementOid === 0 ? types[0]! : OID.record
+  const ordered = { type: (type: Oid) => collatedType(catalog, type === OID.record ? rowType : type, collation) }
   return { kind: 'bound', bind: (call) => body.bind({ ...call, ordered }) }
 }
 /** A user's function is told the collation of its arguments. */
