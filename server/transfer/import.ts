@@ -90,7 +90,7 @@ function chosenOf(source: Source, { from, table: said, append }: ImportOptions):
 
 /** The statements of an export name its table: only the rows can go elsewhere. */
 function redirected(schema: Schema, { from, table: said, append }: ImportOptions): Schema {
-  if (said === undefined || schema.tables.every((table) => isCalled(table, said))) return schema
+  if (said === undefined || (append !== true && schema.tables.every((table) => isCalled(table, said)))) return schema
   if (append !== true)
     throw new ConfigError(
       `${from} makes the table ${schema.tables[0]!.name}: to have its rows in ${said}, make that first and say --append`,

@@ -189,6 +189,8 @@ test("a spreadsheet's empty rows and cells stay nothing", async () => {
   const table = 'CREATE TABLE people (a text, b text)'
   expect((await load('a,b\r\nx,y\r\n,\r\n', {}, table)).rows).toEqual(['(x,y)'])
   expect((await load('"a","b"\n"x",""\n"",""\n', {}, table)).rows).toEqual(['(x,)'])
+  expect((await load('a,b\n"x",""\n"",""\n', {}, table)).rows).toEqual(['(x,)'])
+  expect((await load('a\nx\n\n', {}, table)).rows).toEqual(['(x,)'])
   expect((await load('a,b\nx,y\n,\n', {}, table.replace('text', 'text NOT NULL'))).rows).toEqual(['(x,y)'])
   expect((await load('2023;2024\r\n1;2\r\n', {}, 'CREATE TABLE people ("2024" int, "2023" int)')).rows).toEqual([
     '(2,1)',

@@ -31,7 +31,7 @@ export const isBlank = ({ fields }: TextRecord): boolean => fields.every((field)
 const isEmpty = (record: TextRecord): boolean => isFence(record) || isBlank(record)
 const filled = ({ fields }: TextRecord): number => fields.filter((field) => field.trim() !== '').length
 
-/** `text` is the file's beginning; `names` are the columns of the table that it goes into, if that is there. */
+/** `text` is the file's beginning; `names` are the columns, but for generated ones, of the table that it goes into, if that is there. */
 export function layoutOf(
   text: string,
   isWhole: boolean,
@@ -39,7 +39,7 @@ export function layoutOf(
   names: readonly string[],
 ): Layout {
   const exported = (told.separator ?? ',') === ',' && told.hasHeader !== false ? exportedLayout(text, names) : undefined
-  if (exported !== undefined) return exported
+  if (exported !== undefined && quoteOnlyAsNeeded(sample(text, ',', isWhole), ',')) return exported
   const excel = /^sep=(.)(\r\n|\r|\n)/i.exec(text)
   const separator = told.separator ?? excel?.[1] ?? separatorOf(text, isWhole)
   const all = sample(text, separator, isWhole)
@@ -75,7 +75,7 @@ export function layoutOf(
     firstLine: top.line,
     width: Math.max(width, top.fields.length - trailing(top)),
     above,
-    hasTellingQuotes: top.inQuotes.every((place) => needsQuotes(top.fields[place]!, separator)),
+    hasTellingQuotes: quoteOnlyAsNeeded(records.slice(first), separator),
     isExported: false,
   }
 }
@@ -88,7 +88,8 @@ function exportedLayout(text: string, names: readonly string[]): Layout | undefi
   )
   const cells = line.match(/(?:"[^"]*"|[^",])+/g) ?? []
   const fields = cells.flatMap((cell) => spelled.get(cell) ?? [])
-  if (cells.join(',') !== line || fields.length < cells.length || !areAmong(fields, names)) return undefined
+  if (cells.join(',') !== line || fields.length < cells.length) return undefined
+  if (fields.length < names.length || !areAmong(fields, names)) return undefined
   return {
     separator: ',',
     isSpaced: false,
@@ -102,6 +103,11 @@ function exportedLayout(text: string, names: readonly string[]): Layout | undefi
 }
 
 const needsQuotes = (field: string, separator: string): boolean => field.includes(separator) || /^$|["\r\n]/.test(field)
+/** COPY also quotes what would be the mark of NULL, or of the end. */
+const quoteOnlyAsNeeded = (records: readonly TextRecord[], separator: string): boolean =>
+  records.every(({ fields, inQuotes }) =>
+    inQuotes.every((place) => needsQuotes(fields[place]!, separator) || /^\\[N.]$/.test(fields[place]!)),
+  )
 const areAmong = (fields: readonly string[], names: readonly string[]): boolean =>
   fields.length > 0 && new Set(fields).size === fields.length && fields.every((field) => names.includes(field))
 

@@ -45,6 +45,7 @@ export interface TargetColumn {
   readonly name: string
   readonly type: string
   readonly isNotNull?: boolean
+  readonly isGenerated?: boolean
 }
 
 const SAMPLE_CHARACTERS = 1 << 18
@@ -69,7 +70,7 @@ export async function understand(
     head,
     head.length < SAMPLE_CHARACTERS,
     told,
-    present.map(({ name }) => name),
+    present.flatMap(({ name, isGenerated }) => (isGenerated === true ? [] : [name])),
   )
   const own = layout.isExported ? layout.header!.fields.map((field) => present.find(({ name }) => name === field)!) : []
   const keepsBlanks = layout.isExported && own.every(({ isNotNull }) => isNotNull !== true)
@@ -207,7 +208,7 @@ function conversion(
 /** None where there is no such table. */
 export async function columnsOf(client: pg.ClientBase, name: string): Promise<readonly TargetColumn[]> {
   const { rows } = await client.query<TargetColumn>(
-    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "isNotNull" FROM pg_attribute
+    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "isNotNull", attgenerated <> '' AS "isGenerated" FROM pg_attribute
        WHERE attrelid = to_regclass(${literal(nameOf(tableCalled(name)))}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
   )
   return rows
