@@ -33,6 +33,15 @@ test('a change of type is no write of the rows', async () => {
   expect(await rowsOf([a, b])).toBe('(2,9.00,ok) (4,4.00,ok) (5,5.00,blue)')
 })
 
+test("a change of type runs no cast of the table's owner", async () => {
+  const [a] =
+    await pair(`CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE t (id int PRIMARY KEY, m text) WITH (alopex.sync = on);
+    CREATE FUNCTION loud(mood) RETURNS text LANGUAGE plpgsql AS $$BEGIN RAISE WARNING 'cast'; RETURN ''; END$$;
+    CREATE CAST (mood AS text) WITH FUNCTION loud`)
+  await a.sql("INSERT INTO t VALUES (1, 'sad')")
+  expect(await warningsOf(a, 'ALTER TABLE t ALTER m TYPE mood USING m::mood')).toEqual([])
+})
+
 test('a counter is converted once, with what each peer has counted before and after', async () => {
   const [a, b] = await pair(`CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (3, 7);
     ALTER TABLE t SET (alopex.sync = on, alopex.sync_counters = n)`)

@@ -12,8 +12,8 @@ import { namesOf } from '../../binder/binder.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { current, type Ddl, warning } from '../context.ts'
-import { fullName, quoted } from '../query.ts'
-import { argumentsOf, declarationOf, keyText, noteRows, runAsSync, textArray } from './sync.ts'
+import { fullName } from '../query.ts'
+import { argumentsOf, declarationOf, keyText, noteRows, runAsSync, textArray, valueText } from './sync.ts'
 
 const NOTE = 'INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)'
 
@@ -51,7 +51,8 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
     const using =
       command.def !== undefined && 'ColumnDef' in command.def ? command.def.ColumnDef.raw_default : undefined
     const factor = using === undefined ? '1' : factorOf(using, column)
-    const told = ["'converted'", quoteLiteral(column), `trim_scale(${factor ?? 1})::text`, `${quoted(column)}::text`]
+    const value = valueText(ddl, table.columns.find((each) => each.name === column && !each.dropped)!)
+    const told = ["'converted'", quoteLiteral(column), `trim_scale(${factor ?? 1})::text`, value]
     await runAsSync(
       ddl,
       `${NOTE} SELECT ${quoteLiteral(name!)}, ${keyText(key)}, 'check', ${textArray(told)} FROM ONLY ${fullName(ddl, table)}`,

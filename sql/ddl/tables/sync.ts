@@ -8,6 +8,7 @@
  */
 import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { REGIONS, REPLICAS } from '../../catalog/descriptors/placement-options.ts'
 import { parseQuery } from '../../parser/parser.ts'
@@ -212,16 +213,22 @@ export const textArray = (items: readonly string[]): string => `ARRAY[${items.jo
 export const keyText = (key: readonly string[]): string =>
   `pg_catalog.to_jsonb(${textArray(key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) #>> '{}'`))})::text`
 
+/** SQL for a column's value as text. It runs with more rights than the table's owner has, so it passes by casts that users have made. */
+export function valueText({ editor }: Ddl, { name, type }: ColumnRow): string {
+  if (editor.baseType(type) < FIRST_USER_OID) return `${quoted(name)}::text`
+  return `CASE WHEN num_nulls(${quoted(name)}) = 0 THEN format('%s', ${quoted(name)}) END`
+}
+
 /** The rows that are there go into the outbox with their values, which counters start from. Of a table that syncs. */
 export function noteRows(ddl: Ddl, table: RelationRow, operation: 'found' | 'check'): string {
   const [name, , ...key] = argumentsOf(table)!
   const left = [...key, ...declarationOf(table)!.except]
-  const columns = table.columns
-    .filter((each) => !each.dropped && each.generated === undefined && !left.includes(each.name))
-    .map((each) => each.name)
+  const columns = table.columns.filter(
+    (each) => !each.dropped && each.generated === undefined && !left.includes(each.name),
+  )
   return `INSERT INTO alopex_sync.outbox (table_name, key, operation, found)
     SELECT ${quoteLiteral(name!)}, ${keyText(key)}, '${operation}',
-      pg_catalog.jsonb_object(${textArray(columns.map(quoteLiteral))}, ${textArray(columns.map((each) => `${quoted(each)}::text`))})
+      pg_catalog.jsonb_object(${textArray(columns.map(({ name }) => quoteLiteral(name)))}, ${textArray(columns.map((each) => valueText(ddl, each)))})
     FROM ONLY ${fullName(ddl, table)}`
 }
 
