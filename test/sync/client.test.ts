@@ -249,7 +249,7 @@ test('a message that is wrong ends its line with the reason, and changes nothing
     expect(await line.read()).toEqual({ type: 'ack', upTo: 1 })
   }
   expect(await a.sql('TABLE alopex_sync.store')).toEqual([{ key: 'k', value: 'v' }])
-  expect((await ok(a.deadLetters())).map(({ code }) => code)).toEqual(['42P01', '23505', '22000', '42P01'])
+  expect((await ok(a.deadLetters())).map(({ code }) => code)).toEqual(['42P01', '22000', '22000', '42P01'])
 
   const socket = socketTo(a).end(Buffer.from([0, 0, 0, 9, 1]))
   await once(socket.resume(), 'close')
