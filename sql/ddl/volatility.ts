@@ -7,7 +7,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { bind, bindRoutineResult } from '../binder/binder.ts'
 import type { FunctionRow, TypeRow } from '../catalog/catalog.ts'
 import { allows, securable } from '../catalog/privileges/privileges.ts'
-import type { Expression } from '../plan/expression.ts'
+import type { Call, Expression } from '../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../plan/query.ts'
 import { some } from '../plan/walk.ts'
 import { LANGUAGE } from '../routines/languages.ts'
@@ -16,7 +16,6 @@ import { OID } from '../types/oids.ts'
 import type { Ddl } from './context.ts'
 
 type Volatility = 'i' | 's' | 'v'
-type Call = Extract<Expression, { kind: 'call' }>
 
 /** Every function in it gives the same answer for the same arguments for ever. */
 export const isImmutable = (ddl: Ddl, e: Expression): boolean => worst(ddl, e, []) === 'i'

@@ -179,6 +179,8 @@ export type Expression =
   | ({ readonly kind: 'default' } & Typed)
   | ({ readonly kind: 'current-of'; readonly cursor: string | number; readonly relation: number } & Typed)
 
+export type Call = Extract<Expression, { kind: 'call' }>
+
 export type SubqueryLink =
   | { readonly kind: 'exists' }
   /** `item`: of `SET (a, b) = (SELECT …)`, which stands once for each column; what tells it from the list's other items. */

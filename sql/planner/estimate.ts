@@ -5,7 +5,7 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog, ColumnStatistics } from '../catalog/catalog.ts'
-import type { Expression } from '../plan/expression.ts'
+import type { Call, Expression } from '../plan/expression.ts'
 import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
 import { ExpressionList } from '../plan/walk.ts'
@@ -38,8 +38,6 @@ const CONTAINED: Readonly<Record<string, number>> = {
 const TRIED = 8
 /** Of a longer list the values are not looked at. */
 const LISTED_MAX = 100
-
-type CallExpression = Extract<Expression, { kind: 'call' }>
 
 export interface Estimator {
   rowsOf(table: Oid): number
@@ -199,12 +197,12 @@ export function createEstimator(
   }
 
   /** How many of a column's values a condition on it keeps, by trying those of the statistics (PostgreSQL's mcv_ and histogram_selectivity). */
-  const tried = (call: CallExpression, column: Expression, relations: readonly Relation[]): number | undefined => {
+  const tried = (call: Call, column: Expression, relations: readonly Relation[]): number | undefined => {
     if (!trials.has(call)) trials.set(call, trial(call, column, relations))
     return trials.get(call)
   }
   const trials = new Map<Expression, number | undefined>()
-  const trial = (call: CallExpression, column: Expression, relations: readonly Relation[]): number | undefined => {
+  const trial = (call: Call, column: Expression, relations: readonly Relation[]): number | undefined => {
     const stats = columnStatistics(column, relations)
     const at = call.args.indexOf(column)
     const other = call.args[1 - at]!
@@ -321,7 +319,7 @@ export function createEstimator(
       }
       sides.addOnce(side)
       const both = (bounds[sides.find(side)] ??= [undefined, undefined])
-      const { operator, args: operands } = arg as CallExpression
+      const { operator, args: operands } = arg as Call
       const isLess = catalog.operator(operator!)!.restriction.startsWith('scalarl')
       const end = isLess === (stripRelabel(operands[0]!) === side) ? 1 : 0
       both[end] = Math.min(share, both[end] ?? 1)
@@ -345,7 +343,7 @@ export function createEstimator(
     left: Expression,
     right: Expression,
     relations: readonly Relation[],
-    call?: CallExpression,
+    call?: Call,
   ): number => {
     const row = catalog.operator(operator)
     const swap = !isOwnColumn(left) && isOwnColumn(right)

@@ -1,17 +1,69 @@
 /**
- * A plan for one run, made with the parameters' values as constants: PostgreSQL's custom plan. It is worth the planning only where the
- * general plan has a long scan, and the values lead to another way of reading:
+ * When the values of a statement's parameters decide about its plan. Each way costs more than the one before:
  *
- *     ($1 IS NULL OR id = $1)        name LIKE $1        state = $1, with an index WHERE state = 'new'        a rare value
+ *     a variant         kept for each order of magnitude of the rows that comparisons select; the values serve the estimates alone
+ *     a fitted plan     for one run, with the values as constants, as PostgreSQL's custom plan
+ *     the literals      of a simple query are not lifted out at all
  *
- * While they do not, it is tried ever less often. That is counted for each pattern of parameters that are left blank.
+ * So `ts > $1` goes through the index for a handful of rows and not for half the table. Without statistics there is one variant.
  */
+import type { Oid } from '../../storage/keys/brand.ts'
+import type { Catalog } from '../catalog/catalog.ts'
 import { expressionsOf } from '../executor/plan-walk.ts'
+import type { Expression } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { Plan, PlannedStatement } from '../plan/plan.ts'
-import { some } from '../plan/walk.ts'
+import type { Query, Relation } from '../plan/query.ts'
+import { forEachChild, some } from '../plan/walk.ts'
+import { createEstimator, stripRelabel } from '../planner/estimate.ts'
 import { costOf } from '../planner/exchange/gather.ts'
+import type { TableSizes } from '../planner/level.ts'
+import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
+
+/** A comparison of an analyzed column with a parameter. */
+export interface Peek {
+  readonly comparison: Expression
+  readonly relations: readonly Relation[]
+}
+
+const COMPARISONS = /^(eqsel|scalar(lt|le|gt|ge)sel)$/
+
+/** The comparisons in WHERE and ON whose selectivity depends on a parameter's value. */
+export function peeksOf(query: Query, catalog: Catalog): Peek[] {
+  const peeks: Peek[] = []
+  const visit = (e: Expression): void => {
+    if (e.kind === 'call' && e.operator !== undefined && e.args.length === 2) {
+      const column = e.args.map(stripRelabel).find((arg) => arg.kind === 'var' && arg.level === 0)
+      const relation = column?.kind === 'var' ? query.relations[column.relation] : undefined
+      const analyzed = relation?.kind === 'table' && catalog.statistics(relation.oid) !== undefined
+      const parameter = e.args.some((arg) => arg.kind === 'param')
+      if (analyzed && parameter && COMPARISONS.test(catalog.operator(e.operator)?.restriction ?? '')) {
+        peeks.push({ comparison: e, relations: query.relations })
+        return
+      }
+    }
+    forEachChild(e, visit)
+  }
+  if (query.where !== undefined) visit(query.where)
+  return peeks
+}
+
+/** Names the plan that fits these values: the orders of magnitude of what each comparison keeps. */
+export function variantOf(
+  peeks: readonly Peek[],
+  catalog: Catalog,
+  sizes: TableSizes,
+  values: readonly Value[],
+): string {
+  if (peeks.length === 0) return ''
+  const estimator = createEstimator(catalog, sizes, (e) => (e.kind === 'param' ? values[e.index - 1] : undefined))
+  let name = ''
+  for (const { comparison, relations } of peeks) {
+    name += `${Math.round(Math.log10(Math.max(1e-9, estimator.selectivity(comparison, relations))))},`
+  }
+  return name
+}
 
 /** A scan of some 15,000 rows, which takes about as long as planning. */
 const SCAN_COST_MIN = 300
@@ -52,6 +104,13 @@ interface Tries {
   pause: number
 }
 
+/**
+ * A fitted plan is worth the planning only where the general one has a long scan, and the values lead to another way of reading:
+ *
+ *     ($1 IS NULL OR id = $1)        name LIKE $1        state = $1, with an index WHERE state = 'new'        a rare value
+ *
+ * While they do not, it is tried ever less often. That is counted for each pattern of parameters that are left blank.
+ */
 export class Fitting {
   readonly #way: string
   readonly #tries = new Map<number, Tries>()
@@ -84,3 +143,22 @@ export class Fitting {
     return isOther ? planned : undefined
   }
 }
+
+/** Conditions with constants may match a partial index; with parameters they cannot. */
+export const hasPartialIndex = (catalog: Catalog, tables: Iterable<Oid>): boolean => {
+  for (const table of tables)
+    for (const index of catalog.relation(table)?.indexes ?? [])
+      if (catalog.relation(index)?.index?.predicate !== undefined) return true
+  return false
+}
+
+/** In the planner's units: some ten milliseconds. */
+const LONG_COST = 5000
+
+/** Beside such a query planning costs little, and its literals may allow a much better plan. A search by a vector has just been planned with it. */
+export const isLong = ({ planned, query }: { readonly planned: PlannedStatement; readonly query: Query }): boolean =>
+  planned.command === 'select' &&
+  planned.plan.estimate.totalCost >= LONG_COST &&
+  !query.targets.some(({ expression }) => some(expression, isVector))
+const isVector = ({ kind, type }: Expression): boolean =>
+  kind === 'const' && (type === OID.vector || type === OID.halfvec)

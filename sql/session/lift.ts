@@ -9,7 +9,7 @@
  * A literal may vary where its value cannot change what the statement means: as an operand of a comparison, in IN and
  * BETWEEN, in VALUES rows and in assigned values. Others (LIKE, LIMIT, ORDER BY 2, typed literals, function arguments) stay,
  * and statements that differ in them have plans of their own. Where a value decides which plan is best, there is one for each
- * order of magnitude (variants.ts).
+ * order of magnitude (fitted-plans.ts).
  *
  * Of a search, `… order by v <-> '[1,2,3]'`, only the vector varies: no plan depends on it, and all that one does depend on stays.
  */

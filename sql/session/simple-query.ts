@@ -4,12 +4,11 @@
  */
 
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
-import type { Expression } from '../plan/expression.ts'
-import { some } from '../plan/walk.ts'
 import { SqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
+import { hasPartialIndex, isLong } from './fitted-plans.ts'
 import { decline, type Lifted } from './lift.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
@@ -109,7 +108,7 @@ export class SimpleQuery {
       if (lifted.places.isSearch) {
         if (this.#isExactSearch(prepared)) parameters = this.#literalValues(prepared, lifted.values)
         else decline(lifted, this.#session.catalog.version)
-      } else if (!this.#hasPartialIndex(prepared)) {
+      } else if (!hasPartialIndex(this.#session.catalog, prepared.relationsUsed)) {
         parameters = this.#literalValues(prepared, lifted.values)
         statement = variantFor(this.#session, statement, prepared, parameters)
         if (isLong(statement.prepared ?? prepared)) parameters = undefined
@@ -137,15 +136,6 @@ export class SimpleQuery {
   /** Whether an index is to be used depends on the table's size of the moment, and for other types on the value. */
   #isExactSearch({ parameterTypes: [type], planned }: PreparedQuery): boolean {
     return (type === OID.vector || type === OID.halfvec) && !hasVectorIndex(this.#session.catalog, planned.reads)
-  }
-
-  /** Conditions with constants may match a partial index; with parameters they cannot. */
-  #hasPartialIndex(prepared: PreparedQuery): boolean {
-    for (const table of prepared.relationsUsed) {
-      for (const index of this.#session.catalog.relation(table)?.indexes ?? [])
-        if (this.#session.catalog.relation(index)?.index?.predicate !== undefined) return true
-    }
-    return false
   }
 
   #literalValues(prepared: PreparedQuery, values: readonly Value[]): Value[] {
@@ -191,14 +181,3 @@ export class SimpleQuery {
     return this.#session.transaction.block === 'implicit' ? this.#session.transaction.commit() : undefined
   }
 }
-
-/** In the planner's units: some ten milliseconds. */
-const LONG_COST = 5000
-
-/** Beside such a query planning costs little, and its literals may allow a much better plan. A search by a vector has just been planned with it. */
-const isLong = ({ planned, query }: PreparedQuery): boolean =>
-  planned.command === 'select' &&
-  planned.plan.estimate.totalCost >= LONG_COST &&
-  !query.targets.some(({ expression }) => some(expression, isVector))
-const isVector = ({ kind, type }: Expression): boolean =>
-  kind === 'const' && (type === OID.vector || type === OID.halfvec)

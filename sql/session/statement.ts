@@ -38,13 +38,12 @@ import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 import { type Accesses, checkAccess, type ViewAccess } from './access.ts'
 import type { SessionContext } from './call-context.ts'
-import { Fitting } from './fitted-plans.ts'
+import { Fitting, type Peek, peeksOf, variantOf } from './fitted-plans.ts'
 import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
 import { DISABLED_RULES, rulesIn } from './settings/planner.ts'
 import type { SessionSettings } from './settings/settings.ts'
-import { type Peek, peeksOf, variantOf } from './variants.ts'
 
 /** Plans a statement may have by its parameters' values. */
 const VARIANTS_MAX = 20
@@ -112,7 +111,7 @@ export interface Statement {
   /** The labels of enums that its literals mean, whatever they are called later. */
   readonly labels?: BindContext['labels']
   prepared: PreparedQuery | undefined
-  /** The same with other plans, by what literals or parameters select (variants.ts). */
+  /** The same with other plans, by what literals or parameters select (fitted-plans.ts). */
   variants?: Map<string, Statement>
   /** Takes it out of the cache that all sessions share. */
   forget?: () => void

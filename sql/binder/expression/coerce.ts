@@ -7,9 +7,11 @@
  *   arrays       int4[] → int8[]         the element's conversion applied to each
  *   text         anything ↔ text         through output and input functions, explicit (to text: on assignment too)
  */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import { functionCall } from '../../plan/calls.ts'
 import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Display, Expression } from '../../plan/expression.ts'
 import { passNode } from '../../types/deadline.ts'
@@ -302,16 +304,7 @@ function castCall(
   const args: Expression[] = [e]
   if (row.argTypes.length > 1) args.push({ kind: 'const', value: typmod, type: OID.int4, typmod: -1 })
   if (row.argTypes.length > 2) args.push({ kind: 'const', value: context === 'explicit', type: OID.bool, typmod: -1 })
-  return {
-    kind: 'call',
-    function: fn,
-    args,
-    display,
-    variadic: false,
-    setReturning: false,
-    type: target,
-    typmod: row.argTypes.length > 1 ? typmod : -1,
-  }
+  return { ...functionCall(fn, target, ...args), display, typmod: row.argTypes.length > 1 ? typmod : -1 }
 }
 
 function coerceRow(

@@ -1,6 +1,8 @@
 /** SQL/XML's syntax as calls: types/xml/catalog-rows.ts says which arguments each form has. */
+
 import type { Node, RangeTableFunc, XmlExpr, XmlSerialize } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { ColumnInfo } from '../../plan/query.ts'
 import { some } from '../../plan/walk.ts'
@@ -17,14 +19,9 @@ type Bind = (node: Node) => Expression
 
 const constant = (value: Value, type: Oid = OID.text): Expression => ({ kind: 'const', value, type, typmod: -1 })
 const call = (form: XmlForm, ...args: Expression[]): Expression => ({
-  kind: 'call',
-  function: functionOf(form),
-  args,
+  ...functionCall(functionOf(form), resultOf(form), ...args),
   display: 'syntax',
-  variadic: false,
   setReturning: form === 'table',
-  type: resultOf(form),
-  typmod: -1,
 })
 const isDocument = ({ xmloption }: XmlExpr | XmlSerialize) => constant(xmloption !== 'XMLOPTION_CONTENT', OID.bool)
 const targetsOf = (nodes: readonly Node[] = []) =>

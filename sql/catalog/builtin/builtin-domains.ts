@@ -2,7 +2,9 @@
  * information_schema's five domains and earthdistance's one, with their rules as bound expressions: column 1 of relation 0 stands for VALUE.
  * (Their names are PostgreSQL's; the data files hold the rules as text, which nothing below the binder can read.)
  */
+
 import { oid } from '../../../storage/keys/brand.ts'
+import { comparison, functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, Figure, type Value } from '../../types/value.ts'
@@ -14,7 +16,7 @@ const check = (name: string, number: number, expression: Expression): Domain => 
   checks: [{ oid: oid(number), name, check: expression, validated: true }],
 })
 
-const INT4_GE = { operator: oid(525), function: oid(150) }
+const INT4_GE = { oid: oid(525), function: oid(150) }
 const TEXT_EQ = { operator: oid(98), function: oid(67) }
 const C_COLLATION = oid(950)
 
@@ -30,34 +32,17 @@ const FUNCTION = {
 }
 const place: Expression = { kind: 'var', level: 0, relation: 0, column: 1, type: CUBE, typmod: -1 }
 const constant = (type: Expression['type'], value: Value): Expression => ({ kind: 'const', value, type, typmod: -1 })
-const call = (name: keyof typeof FUNCTION, type: Expression['type'], ...args: Expression[]): Expression => ({
-  kind: 'call',
-  function: oid(FUNCTION[name]),
-  args,
-  display: 'function',
-  variadic: false,
-  setReturning: false,
-  type,
-  typmod: -1,
-})
+const call = (name: keyof typeof FUNCTION, type: Expression['type'], ...args: Expression[]): Expression =>
+  functionCall(oid(FUNCTION[name]), type, ...args)
 const radius = call('distance', OID.float8, place, constant(CUBE, new Figure('cube', [0, 0])))
 const altitude = call('abs', OID.float8, call('minus', OID.float8, radius, constant(OID.float8, 6_378_168)))
 
 const DOMAINS: Readonly<Record<string, Domain>> = {
-  cardinal_number: check('cardinal_number_domain_check', 13222, {
-    kind: 'call',
-    function: INT4_GE.function,
-    operator: INT4_GE.operator,
-    args: [
-      { kind: 'var', level: 0, relation: 0, column: 1, type: OID.int4, typmod: -1 },
-      { kind: 'const', value: 0, type: OID.int4, typmod: -1 },
-    ],
-    display: 'operator',
-    variadic: false,
-    setReturning: false,
-    type: OID.bool,
-    typmod: -1,
-  }),
+  cardinal_number: check(
+    'cardinal_number_domain_check',
+    13222,
+    comparison(INT4_GE, { ...place, type: OID.int4 }, constant(OID.int4, 0)),
+  ),
   yes_or_no: check('yes_or_no_check', 13235, {
     kind: 'any-array',
     function: TEXT_EQ.function,

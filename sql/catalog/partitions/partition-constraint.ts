@@ -4,8 +4,10 @@
  *
  *     FROM (1, 'a') TO (3, MINVALUE)     a IS NOT NULL AND b IS NOT NULL AND (a > 1 OR a = 1 AND b >= 'a') AND a < 3
  */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
+import { comparison, functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -104,16 +106,7 @@ function operands(catalog: Catalog, operator: Oid, ...args: Expression[]): Expre
 
 function compared(catalog: Catalog, key: PartitionKey, strategy: Strategy, left: Expression, value: Value): Expression {
   const operator = operatorsOf(catalog, key)[strategy]
-  return {
-    kind: 'call',
-    function: catalog.operator(operator)!.function,
-    operator,
-    args: operands(catalog, operator, left, constant(key, value)),
-    display: 'operator',
-    variadic: false,
-    setReturning: false,
-    ...BOOLEAN,
-  }
+  return comparison(catalog.operator(operator)!, ...operands(catalog, operator, left, constant(key, value)))
 }
 
 function operatorsOf(catalog: Catalog, key: PartitionKey): OrderOperators {
@@ -200,13 +193,6 @@ function hashTest(
 ): Expression {
   const number = (value: number, type: Oid): Expression => ({ kind: 'const', value, type, typmod: -1 })
   invariant(catalog.function(SATISFIES_HASH) !== undefined, 'satisfies_hash_partition')
-  return {
-    kind: 'call',
-    function: SATISFIES_HASH,
-    args: [number(parent.oid, OID.oid), number(modulus, OID.int4), number(remainder, OID.int4), ...values],
-    display: 'function',
-    variadic: false,
-    setReturning: false,
-    ...BOOLEAN,
-  }
+  const bound = [number(parent.oid, OID.oid), number(modulus, OID.int4), number(remainder, OID.int4)]
+  return functionCall(SATISFIES_HASH, OID.bool, ...bound, ...values)
 }

@@ -4,7 +4,7 @@
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
-import type { AggregateCall, Expression, SortKey } from '../../plan/expression.ts'
+import type { AggregateCall, Call, Expression, SortKey } from '../../plan/expression.ts'
 import type { Window } from '../../plan/query.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -373,8 +373,6 @@ function printCollate(p: Printer, e: Relabel): void {
     p.text += ` COLLATE ${collationName(p.scope, row)}`
   })
 }
-
-type Call = Extract<Expression, { kind: 'call' }>
 
 function printCall(p: Printer, e: Call, implicit: boolean): void {
   if (e.display === 'implicit' && !implicit) {

@@ -2,7 +2,7 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import type { Cte, FromItem, Query, Relation, Sample, SetOperation } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
@@ -422,9 +422,7 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
   if (isAlone) printExpression(p, calls[0]!.call, true)
   else if (calls.every(({ call }) => call.kind === 'call' && call.function === UNNEST)) {
     p.text += 'UNNEST('
-    printList(p, calls, ({ call }) =>
-      printExpression(p, (call as Extract<Expression, { kind: 'call' }>).args[0]!, true),
-    )
+    printList(p, calls, ({ call }) => printExpression(p, (call as Call).args[0]!, true))
     p.text += ')'
   } else {
     let first = 0

@@ -12,7 +12,7 @@ import { compileEnv } from '../../executor/executor.ts'
 import { compileExpression } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'
 import type { Execution, MutableRow } from '../../executor/operator.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import { forEachChild, rewrite, withoutImplicit } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
@@ -418,7 +418,7 @@ const WIDENS: ReadonlyMap<number, (from: number, to: number) => boolean> = new M
   [1703, (from, to) => to >= from && (to - from) % 2 ** 16 === 0], // numeric: more digits, the same scale
 ])
 
-function isWidening({ function: applied, args: [value], typmod }: Extract<Expression, { kind: 'call' }>): boolean {
+function isWidening({ function: applied, args: [value], typmod }: Call): boolean {
   return value !== undefined && value.typmod >= 0 && WIDENS.get(applied)?.(value.typmod, typmod) === true
 }
 

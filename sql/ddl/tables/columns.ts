@@ -4,6 +4,7 @@
  *
  *     ColumnDef ──draftColumn──► ColumnDraft ──finishColumn──► ColumnRow (sequence made, default bound)
  */
+
 import type { CollateClause, ColumnDef, Constraint, Node, TypeName } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import {
@@ -19,6 +20,7 @@ import {
 } from '../../binder/binder.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
+import { functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
@@ -224,20 +226,13 @@ export function nextvalOf(
   identity: boolean,
 ): Expression {
   const NEXTVAL = oid(1574)
-  const call: Expression = {
-    kind: 'call',
-    function: NEXTVAL,
-    args: [
-      { kind: 'const', value: sequence, type: OID.regclass, typmod: -1 },
-      // Whoever may insert into the table may have its identity column's next value.
-      ...(identity ? [{ kind: 'const', value: true, type: OID.bool, typmod: -1 } as const] : []),
-    ],
-    display: 'function',
-    variadic: false,
-    setReturning: false,
-    type: OID.int8,
-    typmod: -1,
-  }
+  const call = functionCall(
+    NEXTVAL,
+    OID.int8,
+    { kind: 'const', value: sequence, type: OID.regclass, typmod: -1 },
+    // Whoever may insert into the table may have its identity column's next value.
+    ...(identity ? [{ kind: 'const', value: true, type: OID.bool, typmod: -1 } as const] : []),
+  )
   return coerceTo(binder(ddl), call, column.type, column.typmod, 'assignment', 'implicit')
 }
 

@@ -6,7 +6,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, Descriptor, RangeEnd, RelationRow, TableStatistics, TypeRow } from '../../catalog/catalog.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Value } from '../../types/value.ts'
@@ -14,8 +14,6 @@ import type { Ddl } from '../context.ts'
 
 /** Expressions that know a row's columns by their places. */
 export type RowNode = Extract<Expression, { kind: 'row' | 'field' }>
-
-type Call = Extract<Expression, { kind: 'call' }>
 
 /** Each gives the same object where nothing changes. */
 export interface Remaking {

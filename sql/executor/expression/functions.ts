@@ -10,7 +10,7 @@ import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { PLPGSQL_LANGUAGE } from '../../catalog/system-tables/function-view.ts'
 import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/types/collations.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'
 import { Calls } from '../../types/calls.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
@@ -188,7 +188,7 @@ export const isRunBySession = ({ oid, body, language }: FunctionRow): boolean =>
   body !== undefined && (oid >= FIRST_USER_OID || language === PLPGSQL_LANGUAGE)
 export const isBuiltIn = (fn: Oid): boolean => fn < FIRST_USER_OID
 
-export function siteOfCall(catalog: Catalog, e: Extract<Expression, { kind: 'call' }>): CallSite {
+export function siteOfCall(catalog: Catalog, e: Call): CallSite {
   const site = callSite(catalog, e.function, e.args, e.type, e.variadic)
   const row = catalog.function(e.function)
   if (row?.acl !== undefined && !isRunBySession(row) && site.body !== undefined)

@@ -1,5 +1,5 @@
 /** Functions that return sets: in FROM (several side by side, WITH ORDINALITY, composites spread over columns) and in the target list. */
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { rewrite, some } from '../../plan/walk.ts'
 import { withInterludes } from '../../types/deadline.ts'
@@ -22,7 +22,6 @@ import {
 import { newStretch, Pace, paced, repeatable, stopOf } from '../pace.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
-type Call = Extract<Expression, { kind: 'call' }>
 type Columns = Of<'function-scan'>['calls'][number]['columns']
 
 const isSet = (e: Expression): e is Call => e.kind === 'call' && e.setReturning

@@ -7,8 +7,10 @@
  *
  * Only what comes out exactly as in one step: no sums of floating point numbers, whose last digits depend on the order.
  */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { functionCall } from '../../plan/calls.ts'
 import { collationOfColumn, collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan, Split } from '../../plan/plan.ts'
@@ -79,13 +81,13 @@ class TwoSteps {
     const row = catalog.aggregate(call.function)
     if (row === undefined || row.definition !== undefined || call.distinct || call.orderBy.length > 0) return undefined
     if (REPEATED.test(row.signature)) return this.#both(call, call.function, call.type, collationPart(call.args[0]!))
-    if (row.signature.startsWith('count(')) return applied(NUMERIC_TO_INT8, OID.int8, this.#summed(call))
+    if (row.signature.startsWith('count(')) return functionCall(NUMERIC_TO_INT8, OID.int8, this.#summed(call))
     const sum = SUMS.get(catalog.function(call.function)!.argTypes[0]!)
     if (sum === undefined || !/^(sum|avg)\(/.test(row.signature)) return undefined
     const total = this.#summed({ ...call, function: sum[0], type: sum[1] })
     if (row.signature.startsWith('sum('))
-      return call.type === OID.int8 ? applied(NUMERIC_TO_INT8, OID.int8, total) : total
-    return applied(NUMERIC_DIVIDE, OID.numeric, total, this.#summed({ ...call, function: COUNT, type: OID.int8 }))
+      return call.type === OID.int8 ? functionCall(NUMERIC_TO_INT8, OID.int8, total) : total
+    return functionCall(NUMERIC_DIVIDE, OID.numeric, total, this.#summed({ ...call, function: COUNT, type: OID.int8 }))
   }
 
   #summed(call: Call): Expression {
@@ -108,15 +110,4 @@ const columnAt = (column: ColumnInfo, index: number): Expression => ({
   type: column.type,
   typmod: column.typmod,
   ...collationOfColumn(column),
-})
-
-const applied = (fn: Oid, type: Oid, ...args: Expression[]): Expression => ({
-  kind: 'call',
-  function: fn,
-  args,
-  display: 'function',
-  variadic: false,
-  setReturning: false,
-  type,
-  typmod: -1,
 })

@@ -1,6 +1,8 @@
 /** The two sides of an equality as keys of one hash table, which compares by one type: `day = moment` is `day::timestamptz = moment`. */
-import type { Oid } from '../../../storage/keys/brand.ts'
+
+import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { comparison, functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { TIMESTAMP_END_DAY } from '../../types/datetime/calendar.ts'
 import { OID } from '../../types/oids.ts'
@@ -13,8 +15,8 @@ const WIDENINGS: readonly (readonly [from: Oid, to: Oid, cast: number])[] = [
   [OID.timestamp, OID.timestamptz, 2028],
   [OID.float4, OID.float8, 311],
 ]
-const DATE_BELOW = { function: 1087, operator: 1095 }
-const DATE_IS_FINITE = 1373
+const DATE_BELOW = { oid: oid(1095), function: oid(1087) }
+const DATE_IS_FINITE = oid(1373)
 
 const isInteger = (type: Oid): boolean =>
   type === OID.int2 || type === OID.int4 || type === OID.int8 || type === OID.oid
@@ -36,30 +38,18 @@ export function alikeKeys(catalog: Catalog, e: Expression): readonly [Expression
   return undefined
 }
 
-function call(fn: number, type: Oid, ...args: Expression[]): Expression & { kind: 'call' } {
-  return {
-    kind: 'call',
-    function: fn as Oid,
-    args,
-    display: 'function',
-    variadic: false,
-    setReturning: false,
-    type,
-    typmod: -1,
-  }
-}
-
 function widened(e: Expression, type: Oid, cast: number): Expression {
-  const wide: Expression = { ...call(cast, type, e), display: 'cast' }
+  const wide: Expression = { ...functionCall(oid(cast), type, e), display: 'cast' }
   if (e.type !== OID.date) return wide
   // A date behind the last timestamp is equal to none, and could not be cast.
   const end: Expression = { kind: 'const', value: TIMESTAMP_END_DAY, type: OID.date, typmod: -1 }
-  const isBelow: Expression = {
-    ...call(DATE_BELOW.function, OID.bool, e, end),
-    display: 'operator',
-    operator: DATE_BELOW.operator as Oid,
+  const isBelow = comparison(DATE_BELOW, e, end)
+  const isEndless: Expression = {
+    kind: 'not',
+    arg: functionCall(DATE_IS_FINITE, OID.bool, e),
+    type: OID.bool,
+    typmod: -1,
   }
-  const isEndless: Expression = { kind: 'not', arg: call(DATE_IS_FINITE, OID.bool, e), type: OID.bool, typmod: -1 }
   const when: Expression = { kind: 'or', args: [isBelow, isEndless], type: OID.bool, typmod: -1 }
   const otherwise: Expression = { kind: 'const', value: null, type, typmod: -1 }
   return { kind: 'case', arg: undefined, whens: [{ when, then: wide }], otherwise, type, typmod: -1 }

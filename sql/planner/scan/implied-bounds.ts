@@ -6,8 +6,10 @@
  *     NOT a > 5               a <= 5
  *     done, NOT done          done = true, done = false
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { comparison } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { OID } from '../../types/oids.ts'
 
@@ -27,9 +29,7 @@ const PREFIXES: Readonly<Record<number, (pattern: string) => string>> = {
 export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
   const compared = (operator: Oid | undefined, ...args: Expression[]): Expression[] => {
     const row = operator !== undefined && catalog.btreeStrategy(operator) ? catalog.operator(operator) : undefined
-    if (row === undefined) return []
-    const call = { kind: 'call', function: row.function, operator: row.oid, args, display: 'operator' } as const
-    return [{ ...call, variadic: false, setReturning: false, type: OID.bool, typmod: -1 }]
+    return row === undefined ? [] : [comparison(row, ...args)]
   }
   const is = (arg: Expression, value: boolean): Expression[] =>
     arg.kind === 'var' ? compared(BOOLEAN_EQUAL, arg, constant(value, OID.bool)) : []

@@ -8,7 +8,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import type { IndexBounds } from '../../plan/plan.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -243,12 +243,7 @@ const TEXTS = new Set<Oid>([OID.text, OID.varchar, OID.name])
  * Index entries lie in the order of their bytes, whatever the collation: under one that has another order they serve `=`
  * alone. A folded key serves the `=` of its own collation, and nothing else.
  */
-function followsEntries(
-  catalog: Catalog,
-  e: Expression & { kind: 'call' },
-  isEquality: boolean,
-  key?: IndexKey,
-): boolean {
+function followsEntries(catalog: Catalog, e: Call, isEquality: boolean, key?: IndexKey): boolean {
   const collation = commonCollation(e.args)
   if (key?.folded === true)
     return isEquality && key.collation === collation && e.args.every((arg) => arg.type !== OID.name)

@@ -9,10 +9,8 @@
  * other stays the same.
  */
 import type { Catalog } from '../../catalog/catalog.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import type { Order } from '../path.ts'
-
-type Call = Extract<Expression, { kind: 'call' }>
 
 /** What a function does to the order of its argument at this place; `sign`: as the sign of the other (constant) argument. */
 type Effect = 'keeps' | 'turns' | 'sign'

@@ -11,7 +11,7 @@
  * comes from its operator class (pg_amop). What the estimates got wrong the executor mends (executor/vector/vector-scan.ts).
  */
 import type { IndexKey, RelationRow } from '../../catalog/catalog.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { sameExpression, some } from '../../plan/walk.ts'
 import { conjunction, conjuncts, filterOf, rebase, relationsIn } from '../conditions.ts'
@@ -34,7 +34,6 @@ const GATHERED = COST.row + COST.indexRow + COST.operator * 2
 /** An index that names more of the rows is no quicker than a scan. */
 const OTHERWISE_SHARE = 0.25
 
-type Call = Extract<Expression, { kind: 'call' }>
 type Var = Extract<Expression, { kind: 'var' }>
 type IndexScan = Extract<Plan, { kind: 'index-scan' }>
 

@@ -9,6 +9,7 @@
  */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { comparison } from '../../plan/calls.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
@@ -509,17 +510,7 @@ function toJoin(
     const columns = moved.targets.filter((target) => !target.junk).map((target) => target.expression)
     link.left.forEach((left, i) => {
       const right = mapColumn(link.right[i]!, columns)
-      on.push({
-        kind: 'call',
-        function: link.functions[i]!,
-        operator: link.operators[i]!,
-        args: [left, right],
-        display: 'operator',
-        variadic: false,
-        setReturning: false,
-        type: OID.bool,
-        typmod: -1,
-      })
+      on.push(comparison({ oid: link.operators[i]!, function: link.functions[i]! }, left, right))
     })
   }
   return {
