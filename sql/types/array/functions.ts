@@ -10,7 +10,8 @@ import { Pieces } from '../text/long.ts'
 import type { Type, TypeContext } from '../type.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { compareArrays } from './order.ts'
-import { EMPTY_ARRAY, shaped, tooManyDimensions } from './shape.ts'
+import { elementCount } from './revised.ts'
+import { EMPTY_ARRAY, extended, shaped, tooManyDimensions } from './shape.ts'
 import { printBounds } from './text.ts'
 
 const INT32_MAX = 2_147_483_647
@@ -109,14 +110,14 @@ function append(array: ArrayValue | null, value: Value): ArrayValue {
   if (array === null || array.dimensions.length === 0) return ArrayValue.of([value])
   if (array.dimensions.length > 1) throw sqlError('22000', 'argument must be empty or one-dimensional array')
   if (array.lower[0]! + array.dimensions[0]! > INT32_MAX) throw sqlError('22003', 'integer out of range')
-  return shaped([...array.elements, value], [array.elements.length + 1], array.lower)
+  return extended(array, [value], [array.dimensions[0]! + 1])
 }
 
 function prepend(value: Value, array: ArrayValue | null): ArrayValue {
   if (array === null || array.dimensions.length === 0) return ArrayValue.of([value])
   if (array.dimensions.length > 1) throw sqlError('22000', 'argument must be empty or one-dimensional array')
   if (array.lower[0]! - 1 < -INT32_MAX - 1) throw sqlError('22003', 'integer out of range')
-  return shaped([value, ...array.elements], [array.elements.length + 1], array.lower)
+  return shaped([value].concat(array.elements), [array.elements.length + 1], array.lower)
 }
 
 const incompatible = (detail: string) => sqlError('2202E', 'cannot concatenate incompatible arrays', { detail })
@@ -132,17 +133,17 @@ function concatenate(a: ArrayValue | null, b: ArrayValue | null): ArrayValue | n
   if (n === 0) return a
   if (Math.abs(m - n) > 1)
     throw incompatible(`Arrays of ${m} and ${n} dimensions are not compatible for concatenation.`)
-  const elements = a.elements.concat(b.elements)
   if (m === n) {
     if (!sameLengths(a.dimensions.slice(1), b.dimensions.slice(1)) || !sameLengths(a.lower.slice(1), b.lower.slice(1)))
       throw incompatible('Arrays with differing element dimensions are not compatible for concatenation.')
-    return shaped(elements, [a.dimensions[0]! + b.dimensions[0]!, ...a.dimensions.slice(1)], a.lower)
+    return extended(a, b.elements, [a.dimensions[0]! + b.dimensions[0]!, ...a.dimensions.slice(1)])
   }
   const outer = m > n ? a : b
   const inner = m > n ? b : a
   if (!sameLengths(outer.dimensions.slice(1), inner.dimensions) || !sameLengths(outer.lower.slice(1), inner.lower))
     throw incompatible('Arrays with differing dimensions are not compatible for concatenation.')
-  return shaped(elements, [outer.dimensions[0]! + 1, ...outer.dimensions.slice(1)], outer.lower)
+  const dimensions = [outer.dimensions[0]! + 1, ...outer.dimensions.slice(1)]
+  return m > n ? extended(a, b.elements, dimensions) : shaped(a.elements.concat(b.elements), dimensions, b.lower)
 }
 
 /** The positions of elements not distinct from `wanted`, from `start`. */
@@ -311,7 +312,7 @@ export const ARRAY_FUNCTIONS: FunctionTable = {
   }),
   array_ndims: scalar((array: ArrayValue) => array.dimensions.length || null),
   array_dims: scalar((array: ArrayValue) => (array.dimensions.length === 0 ? null : printBounds(array))),
-  array_cardinality: scalar((array: ArrayValue) => array.elements.length),
+  array_cardinality: scalar(elementCount),
 
   array_fill: scalar((value: Value, lengths: ArrayValue | null) =>
     fill(value, lengths, lengths && ArrayValue.of(lengths.elements.map(() => 1))),

@@ -1,6 +1,7 @@
 /** The limits on an array's shape, and what breaks them: six dimensions, 2^24 - 1 elements, bounds within int4. */
 import { sqlError } from '../error.ts'
-import { ArrayValue } from '../value.ts'
+import { ArrayValue, type Value } from '../value.ts'
+import { withMore } from './revised.ts'
 
 export const DIMENSIONS_MAX = 6
 /** PostgreSQL's bound, by which it refuses; and ours: an array's elements are objects of the server's own memory. */
@@ -44,4 +45,11 @@ export function shaped(
   const items = itemCount(dimensions)
   checkBounds(dimensions, lower)
   return items === 0 ? EMPTY_ARRAY : new ArrayValue(elements, dimensions, lower)
+}
+
+/** An array that is not empty with more elements at its end, which give it these dimensions, checked. */
+export function extended(array: ArrayValue, more: readonly Value[], dimensions: readonly number[]): ArrayValue {
+  itemCount(dimensions)
+  checkBounds(dimensions, array.lower)
+  return withMore(array, more, dimensions)
 }

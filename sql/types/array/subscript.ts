@@ -5,7 +5,8 @@
  */
 import { sqlError } from '../error.ts'
 import { ArrayValue, type Value } from '../value.ts'
-import { DIMENSIONS_MAX, EMPTY_ARRAY, shaped, tooManyDimensions } from './shape.ts'
+import { elementAt, withElement } from './revised.ts'
+import { DIMENSIONS_MAX, EMPTY_ARRAY, extended, shaped, tooManyDimensions } from './shape.ts'
 
 /** One `[lower:upper]`; an omitted bound is undefined and means the array's own. */
 export interface SliceBound {
@@ -33,7 +34,7 @@ function offsetOf(array: ArrayValue, indices: readonly number[]): number {
 export function subscript(array: ArrayValue, indices: readonly number[]): Value {
   if (indices.length !== array.dimensions.length || indices.length === 0) return null
   const offset = offsetOf(array, indices)
-  return offset < 0 ? null : array.elements[offset]!
+  return offset < 0 ? null : elementAt(array, offset)
 }
 
 /** The offsets of a box, in row-major order. */
@@ -66,7 +67,7 @@ export function slice(array: ArrayValue, bounds: readonly SliceBound[]): ArrayVa
     lengths.push(upper - lower + 1)
   }
   const elements: Value[] = []
-  for (const offset of boxOffsets(array, from, lengths)) elements.push(array.elements[offset]!)
+  for (const offset of boxOffsets(array, from, lengths)) elements.push(elementAt(array, offset))
   return new ArrayValue(
     elements,
     lengths,
@@ -78,6 +79,8 @@ function checkSubscriptCount(count: number): void {
   if (count > DIMENSIONS_MAX) throw tooManyDimensions(count)
 }
 
+const nulls = (count: number): Value[] => new Array(count).fill(null)
+
 /** A one-dimensional array stretched to reach from `lower` to `upper` too, with NULL in the gaps. */
 function stretched(array: ArrayValue, lower: number, upper: number): { elements: Value[]; low: number } {
   const low = array.lower[0]!
@@ -85,8 +88,7 @@ function stretched(array: ArrayValue, lower: number, upper: number): { elements:
   const high = Math.max(low + array.dimensions[0]! - 1, upper)
   // Checked before anything of that size is made.
   shaped([], [high - newLow + 1], [newLow])
-  const elements: Value[] = new Array(high - newLow + 1).fill(null)
-  for (let i = 0; i < array.elements.length; i++) elements[low - newLow + i] = array.elements[i]!
+  const elements = nulls(low - newLow).concat(array.elements, nulls(high - low + 1 - array.dimensions[0]!))
   return { elements, low: newLow }
 }
 
@@ -100,17 +102,16 @@ export function assignSubscript(array: ArrayValue | null, indices: readonly numb
       indices,
     )
   if (array.dimensions.length !== indices.length) throw wrongSubscripts()
-  if (indices.length === 1) {
-    const index = indices[0]!
-    const { elements, low } = stretched(array, index, index)
-    elements[index - low] = value
-    return new ArrayValue(elements, [elements.length], [low])
-  }
   const offset = offsetOf(array, indices)
-  if (offset < 0) throw outOfRange()
-  const elements = [...array.elements]
-  elements[offset] = value
-  return new ArrayValue(elements, array.dimensions, array.lower)
+  if (offset >= 0) return withElement(array, offset, value)
+  if (indices.length > 1) throw outOfRange()
+  const index = indices[0]!
+  const length = index - array.lower[0]! + 1
+  const gap = length - array.dimensions[0]! - 1
+  if (gap >= 0 && gap < array.dimensions[0]!) return extended(array, [...nulls(gap), value], [length])
+  const { elements, low } = stretched(array, index, index)
+  elements[index - low] = value
+  return new ArrayValue(elements, [elements.length], [low])
 }
 
 /** `SET a[l:u] = source`; a NULL source changes nothing, surplus source elements are dropped. Throws 2202E, 54000. */
