@@ -17,6 +17,7 @@ import {
   namesOf,
   requireRelation,
 } from '../binder/binder.ts'
+import { hasInstead } from '../binder/rewrite/updatable.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { membersOf } from '../catalog/partitions/partitions.ts'
 import { columnAllows, memberships, securable } from '../catalog/privileges/privileges.ts'
@@ -358,7 +359,7 @@ async function copyFrom(
 ): Promise<string> {
   const table = relationOf(b, node.relation!)
   const what = CANNOT_COPY[table.kind]
-  if (what !== undefined) {
+  if (what !== undefined && !hasInstead(table, 'insert')) {
     throw sqlError(
       '42809',
       `cannot copy to ${what} "${table.name}"`,
@@ -526,18 +527,13 @@ function textRows(
   options: CopyOptions,
 ): RowSource {
   const reader = new CopyTextReader(table.name, described, options, session.typeContext)
-  let header = options.header === false ? undefined : new HeaderLine(options.delimiter)
+  let header = options.header === false ? undefined : new HeaderLine(options)
   return function* (given) {
     let chunk = given
     if (header !== undefined) {
       const rest = header.push(given)
       if (rest === undefined) return
-      if (options.header === 'match')
-        matchHeader(
-          { fields: header.fields!.map((field) => (field === options.null ? null : field)), line: 1, raw: header.raw },
-          columns,
-          table,
-        )
+      if (options.header === 'match') matchHeader({ fields: header.fields!, line: 1, raw: header.raw }, columns, table)
       header = undefined
       reader.line = 1
       if (given !== undefined) chunk = rest

@@ -15,7 +15,7 @@ import { doubled } from '../types/text/long.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { CopyOptions } from './copy-options.ts'
-import { ChunkQueue, type CopyColumn, CopyTextWriter, shownCopyData } from './text-format.ts'
+import { ChunkQueue, type CopyColumn, CopyTextWriter, shownCopyData, unescaped } from './text-format.ts'
 
 /** One line's fields as text; `raw` is the line for error messages. */
 export interface TextRecord {
@@ -53,18 +53,18 @@ export function withLine(
 /** Takes the header line off the front of text-format data. */
 export class HeaderLine {
   /** undefined until the line is whole. */
-  fields: string[] | undefined
+  fields: (string | null)[] | undefined
   raw = ''
   readonly #chunks = new ChunkQueue()
-  readonly #delimiter: string
-  constructor(delimiter: string) {
-    this.#delimiter = delimiter
+  readonly #options: CopyOptions
+  constructor(options: CopyOptions) {
+    this.#options = options
   }
   /** What of the data comes after the header line; undefined while that is not whole. */
   push(chunk: Buffer | undefined): Buffer | undefined {
     const bytes = this.#chunks.take(chunk)
     if (bytes === undefined) return undefined
-    let end = bytes.findIndex((c) => c === 10 || c === 13)
+    let end = firstUnescaped(bytes, 0, [NEWLINE, RETURN])
     if (end < 0 || (bytes[end] === 13 && end + 1 === bytes.length)) {
       if (chunk !== undefined) {
         this.#chunks.keep(bytes)
@@ -73,15 +73,35 @@ export class HeaderLine {
       if (end < 0) end = bytes.length
     }
     this.raw = bytes.toString('utf8', 0, end)
-    this.fields = this.raw.split(this.#delimiter)
+    this.fields = this.#fieldsOf(bytes.subarray(0, end))
     return bytes.subarray(bytes[end] === 13 && bytes[end + 1] === 10 ? end + 2 : Math.min(end + 1, bytes.length))
   }
+
+  #fieldsOf(line: Buffer): (string | null)[] {
+    const fields: (string | null)[] = []
+    for (let start = 0; start <= line.length; ) {
+      const found = firstUnescaped(line, start, [this.#options.delimiter.charCodeAt(0)])
+      const end = found < 0 ? line.length : found
+      const isNull = line.toString('utf8', start, end) === this.#options.null
+      fields.push(isNull ? null : unescaped(line, start, end).toString())
+      start = end + 1
+    }
+    return fields
+  }
+}
+
+/** Where one of the wanted bytes stands that no backslash protects; -1: nowhere. */
+function firstUnescaped(bytes: Buffer, from: number, wanted: readonly number[]): number {
+  for (let at = from; at < bytes.length; at += bytes[at] === BACKSLASH ? 2 : 1)
+    if (wanted.includes(bytes[at]!)) return at
+  return -1
 }
 
 // ── Reading csv ──────────────────────────────────────────────────────────────────────────────────────────────────
 
 const NEWLINE = 10
 const RETURN = 13
+const BACKSLASH = 92
 
 interface RecordEnd {
   readonly end: number

@@ -344,7 +344,7 @@ const hexDigit = (c: number | undefined): number => {
 }
 
 /** The field's bytes with backslash sequences replaced: \b \f \n \r \t \v, \ooo, \xhh, and the character itself. */
-function unescaped(bytes: Buffer, start: number, end: number): Buffer {
+export function unescaped(bytes: Buffer, start: number, end: number): Buffer {
   const out = Buffer.allocUnsafe(end - start)
   let length = 0
   for (let i = start; i < end; i++) {

@@ -18,6 +18,7 @@ import { insertRows, type Progress } from './insert.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import type { TableRun } from './modify-rows.ts'
 import { overRow } from './modify-table.ts'
+import { triggersOf } from './triggers.ts'
 
 export interface BulkOptions {
   /** Attribute numbers of the values in each row; absent: all live columns (generated ones NULL), in order. */
@@ -40,17 +41,13 @@ export class BulkInserter implements Progress {
   at = 0
   #begun = false
   readonly #x: Execution
-  readonly #table: RelationRow
-  readonly #queue: ForeignQueue
-  readonly #run: TableRun
+  readonly #destination: Destination
   readonly #fill: ((given: Row) => MutableRow) | undefined
   readonly #where: ((row: Row) => boolean) | undefined
 
   constructor(table: RelationRow, x: Execution, env: CompileEnv, { columns, where }: BulkOptions) {
     this.#x = x
-    this.#table = table
-    this.#queue = new ForeignQueue(x, env)
-    this.#run = this.#queue.table(table)
+    this.#destination = (table.kind === 'v' ? intoView : intoTable)(table, x, env)
     this.#fill = filler(table, x, env, columns)
     this.#where = where && compilePredicate(overRow(where, table), env).bind(x)
   }
@@ -78,23 +75,65 @@ export class BulkInserter implements Progress {
     let kept = 0
     try {
       if (!this.#begun) yield* this.#begin()
-      kept = (yield* insertRows(this.#run, whole, this.#x, progress)).length
+      kept = yield* this.#destination.insert(whole, progress)
     } finally {
       if (places !== undefined) this.at = places[progress.at]!
     }
     this.#x.affected += kept
-    if (this.#queue.pending >= EVENTS_MAX) yield* this.#queue.early(this.#table)
+    yield* this.#destination.afterBatch()
     return kept
   }
 
   *#begin(): Generator<Pause, void, undefined> {
     this.#begun = true
-    if (this.#run.triggers !== undefined) yield* this.#run.triggers.begin('insert')
+    const { triggers } = this.#destination
+    if (triggers !== undefined) yield* triggers.begin('insert')
   }
 
   *finish(): Generator<Pause, void, undefined> {
     if (!this.#begun) yield* this.#begin()
-    yield* this.#queue.finish(this.#run, 'insert')
+    yield* this.#destination.finish()
+  }
+}
+
+/** What takes the rows. */
+interface Destination {
+  readonly triggers: TableRun['triggers']
+  /** Answers how many rows it has taken. */
+  insert(rows: RowBatch, progress: Progress): Generator<Pause, number, undefined>
+  afterBatch(): Iterable<Pause, void, undefined>
+  finish(): Generator<Pause, void, undefined>
+}
+
+function intoTable(table: RelationRow, x: Execution, env: CompileEnv): Destination {
+  const queue = new ForeignQueue(x, env)
+  const run = queue.table(table)
+  return {
+    triggers: run.triggers,
+    *insert(rows, progress) {
+      return (yield* insertRows(run, rows, x, progress)).length
+    },
+    afterBatch: () => (queue.pending >= EVENTS_MAX ? queue.early(table) : []),
+    finish: () => queue.finish(run, 'insert'),
+  }
+}
+
+/** A view's INSTEAD OF triggers are shown each row. As in PostgreSQL, it counts whatever they return. */
+function intoView(view: RelationRow, x: Execution, env: CompileEnv): Destination {
+  const triggers = triggersOf(view, x, env)
+  return {
+    triggers,
+    *insert(rows, progress) {
+      if (triggers === undefined) return rows.length
+      for (progress.at = 0; progress.at < rows.length; progress.at++)
+        yield* triggers.instead('insert', undefined, rows[progress.at]!)
+      return rows.length
+    },
+    afterBatch: () => [],
+    *finish() {
+      const end = triggers?.end('insert')
+      if (end !== undefined) yield* triggers!.tell(end)
+    },
   }
 }
 
