@@ -40,8 +40,9 @@ create operator < (leftarg = text, rightarg = varchar, function = never);
 test('a change that cannot be moved to the rules beneath a view is refused', async () => {
   const text = await answers(`create table t (id int);
 create rule r as on insert to t do instead nothing;
-create view v as select * from t where id > 0 with check option;
+create view v as select * from t where id > 0;
+alter view v alter id set default 1;
 insert into v values (1);
 `)
-  expect(text).toContain('ERROR:  0A000: a change WITH CHECK OPTION through view "v"')
+  expect(text).toContain(`ERROR:  0A000: a change with the view's own defaults through view "v"`)
 })

@@ -17,7 +17,7 @@ import { namesOf } from '../expression/typename.ts'
 import { type Item, raise, type Scope } from '../scope.ts'
 import { columnName, viewQuery } from '../select/select.ts'
 import { itself } from './rule-context.ts'
-import { baseColumn, baseOf, checkOption, hasInstead, rulesOf } from './updatable.ts'
+import { baseColumn, baseOf, hasInstead, isReplaced, rulesOf } from './updatable.ts'
 import { relationOf } from './view-options.ts'
 
 type Event = RuleRow['event']
@@ -34,6 +34,25 @@ function below(b: BindContext, view: RelationRow): RelationRow | undefined {
 export function hasRulesBeneath(b: BindContext, view: RelationRow, event: Event): boolean {
   const base = hasInstead(view, event) ? undefined : below(b, view)
   return base !== undefined && (rulesOf(b, base, event).length > 0 || hasRulesBeneath(b, base, event))
+}
+
+function isReplacedBeneath(b: BindContext, view: RelationRow, event: Event): boolean {
+  const base = hasInstead(view, event) ? undefined : below(b, view)
+  return base !== undefined && (isReplaced(b, base, event) || isReplacedBeneath(b, base, event))
+}
+
+/**
+ * A statement that was moved beneath a view, with the check options that it has without rules (`bound`). They hold for what is
+ * left of the statement itself, and for no action of a rule.
+ */
+export function withCheckOptions(b: BindContext, view: RelationRow, event: Event, moved: Query, bound: Query): Query {
+  const { checks = [], relation: target } = bound.modify!
+  if (checks.length === 0 || isReplacedBeneath(b, view, event)) return moved
+  const modify = moved.modify!
+  const overTarget = replaceVars(checks, (relation, _, original) =>
+    relation === target ? { ...original, relation: modify.relation, level: 0 } : undefined,
+  )
+  return { ...moved, modify: { ...modify, checks: overTarget } }
 }
 
 /** A row under a name, whose columns are expressions. */
@@ -84,7 +103,6 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
   const base = below(b, view)!
   const refuse = (what: string) => notSupported(`${what} through view "${view.name}" where there are rules beneath it`)
   if (body.onConflictClause !== undefined) throw refuse('ON CONFLICT')
-  if (event !== 'delete' && checkOption(view) !== undefined) throw refuse('a change WITH CHECK OPTION')
   if (event !== 'delete' && view.columns.some((each) => each.default !== undefined))
     throw refuse("a change with the view's own defaults")
   if (base.rowSecurity !== undefined) throw refuse('a change under row-level security')

@@ -26,6 +26,7 @@ import { triggerCondition } from '../../catalog/print/trigger-text.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
+import { replaceVars, some } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID, PG_CATALOG } from '../../types/oids.ts'
 import { type BindContext, errorAt, findRelation } from '../context.ts'
@@ -36,7 +37,7 @@ import type { Scope } from '../scope.ts'
 import { bindQuery } from '../select/select.ts'
 import type { RuleAction } from '../select/with.ts'
 import { checkedApart, itself, ownersContext, ownQuery, unchecked } from './rule-context.ts'
-import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withItems } from './rules-beneath.ts'
+import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withCheckOptions, withItems } from './rules-beneath.ts'
 import { rulesOf } from './updatable.ts'
 
 type Event = RuleRow['event']
@@ -98,8 +99,10 @@ export function withRules(
     if (query.command === 'select' && query.ctes.length === 0) b.viewAccesses.length = wanted
     return (query.replaces ?? query.command) === event ? query : { ...query, replaces: event }
   }
-  if (rules.length === 0)
-    return settled(bindQuery(free, parent, tagged(event, movedBeneath(free, table, event, body, asWritten))))
+  if (rules.length === 0) {
+    const moved = bindQuery(free, parent, tagged(event, movedBeneath(free, table, event, body, asWritten)))
+    return settled(withCheckOptions(b, table, event, moved, asWritten))
+  }
   const key = `${table.oid} ${event}`
   if (active.includes(key)) throw sqlError('42P17', `infinite recursion detected in rules for relation "${table.name}"`)
   active.push(key)
@@ -385,9 +388,9 @@ class Happening {
     if (whole !== undefined && whole.name === undefined) return target(this.#replaced(val) as Node, whole.of)
     const row = rowOf(tree)
     if (row?.name !== undefined) {
-      if (!this.#columns.some(({ name }) => name === row.name))
-        throw sqlError('42703', `column ${row.of}.${row.name} does not exist`)
-      return column(EVENT, `${row.of}.${row.name}`)
+      const found = this.#columns.find(({ name }) => name === row.name)
+      if (found === undefined) throw sqlError('42703', `column ${row.of}.${row.name} does not exist`)
+      return this.#valueOf(row.of, found)
     }
     if (row !== undefined && !row.isStar)
       return {
@@ -401,7 +404,21 @@ class Happening {
       }
     return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, this.#replaced(value)]))
   }
-  readonly #all = (of: 'old' | 'new'): Node[] => this.#columns.map(({ name }) => column(EVENT, `${of}.${name}`))
+  readonly #all = (of: 'old' | 'new'): Node[] => this.#columns.map((each) => this.#valueOf(of, each))
+  /** A generated column of NEW is computed from the others. Those stay to be seen, for `namedIn`. */
+  #valueOf(of: 'old' | 'new', { name, generated, default: formula }: ColumnRow): Node {
+    if (of === 'old' || generated === undefined || formula === undefined) return column(EVENT, `${of}.${name}`)
+    const sources = new Map<number, Node>()
+    some(formula, (e) => {
+      if (e.kind === 'var' && e.column > 0) sources.set(e.column, this.#valueOf(of, this.#table.columns[e.column - 1]!))
+      return false
+    })
+    const tableOid: Expression = { kind: 'const', value: this.#table.oid, type: OID.oid, typmod: -1 }
+    const computed = itself((b, scope) =>
+      replaceVars(formula, (_, number) => (number > 0 ? bindExpression(b, scope, sources.get(number)!) : tableOid)),
+    )
+    return Object.assign(computed, { written: [...sources.values()] })
+  }
   /** `NEW.*` in a list. */
   #expanded(item: unknown): Node[] | undefined {
     const value =
@@ -414,7 +431,11 @@ class Happening {
   /** An action for each row for which `when` holds. */
   action(statement: Node, when: Node | undefined): { readonly node: Node; readonly returning: readonly Node[] } {
     const action = this.put(statement)
-    const returning = changeOf(action)?.body.returningClause?.exprs ?? []
+    const body = changeOf(action)?.body
+    const [inWith] = namedIn(body?.withClause)
+    if (inWith !== undefined)
+      throw sqlError('0A000', `cannot refer to ${inWith.startsWith('old.') ? 'OLD' : 'NEW'} within WITH query`)
+    const returning = body?.returningClause?.exprs ?? []
     if ('InsertStmt' in action) return { node: { InsertStmt: this.#insert(action.InsertStmt, when) }, returning }
     if ('UpdateStmt' in action) {
       const { fromClause = [], whereClause, ...rest } = action.UpdateStmt

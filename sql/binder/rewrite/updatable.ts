@@ -114,7 +114,7 @@ export const rulesOf = (b: BindContext, row: RelationRow, command: Query['comman
   ) ?? []
 
 /** Whether a rule does something else in place of every such change. */
-const isReplaced = (b: BindContext, view: RelationRow, command: Query['command']): boolean =>
+export const isReplaced = (b: BindContext, view: RelationRow, command: Query['command']): boolean =>
   rulesOf(b, view, command).some((rule) => rule.instead && rule.when === undefined)
 
 /** The change moved to the table under the view it names; as it is when it names a table, or a view with triggers or rules of its own. */
@@ -162,7 +162,7 @@ function wantBelow(b: BindContext, view: RelationRow, source: Query, letters: st
   wantInside(b, view, source, base)
 }
 
-export const checkOption = (view: RelationRow): 'local' | 'cascaded' | undefined => {
+const checkOption = (view: RelationRow): 'local' | 'cascaded' | undefined => {
   const set = view.options?.find((option) => option.startsWith('check_option='))?.slice('check_option='.length)
   return set === 'local' || set === 'cascaded' ? set : undefined
 }

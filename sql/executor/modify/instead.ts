@@ -52,7 +52,7 @@ export function compileInstead(plan: ModifyPlan, env: CompileEnv): Operator | un
     input: env.compilePlan(plan.input, env),
     values: plan.kind === 'update' ? compileAssignments(view, plan.assignments, env) : undefined,
     returning: plan.returning && compileReturning(plan.returning, env),
-    checks: plan.kind === 'insert' ? compileViewChecks(plan.checks, view, env) : undefined,
+    checks: plan.kind === 'delete' ? undefined : compileViewChecks(plan.checks, view, env),
   }
   return {
     run(x) {

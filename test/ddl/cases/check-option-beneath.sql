@@ -1,0 +1,30 @@
+-- A check option holds for the statement itself and for what INSTEAD OF triggers return, not for the actions of rules.
+create table base (b text, a int);
+create table log (a int);
+create view positive as select a, b from base where a > 0 with check option;
+create view small as select * from positive where a < 100 with local check option;
+create rule noted as on insert to base do also insert into log values (new.a);
+create rule noted_update as on update to base do also insert into log values (-new.a);
+insert into small values (1, 'x');
+insert into small values (-1, 'x');
+insert into small select 100, 'x';
+update small set a = a + 1 returning *;
+update small set a = l.a + 200 from log l where l.a = 1;
+update positive set a = 0;
+create rule aside as on insert to base where new.a > 500 do instead nothing;
+insert into small values (501), (3);
+insert into small values (501), (300);
+create rule replaced as on insert to positive do instead insert into log values (new.a * 10);
+insert into small values (-7), (700);
+select * from base order by a;
+select * from log order by a;
+create table plain (a int);
+create view shown as select a from plain;
+create function change() returns trigger language plpgsql as $$ begin
+  update plain set a = new.a where a = old.a; return new; end $$;
+create trigger change instead of update on shown for each row execute function change();
+create view checked as select * from shown where a > 0 with check option;
+insert into plain values (5);
+update checked set a = a - 10;
+update checked set a = a - 1;
+select * from plain;

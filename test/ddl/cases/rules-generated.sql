@@ -1,0 +1,22 @@
+-- NEW has generated columns as the statement will store them.
+create table g(a int, b int generated always as (a*2) stored);
+create table log(o int, n int);
+create rule ri as on insert to g do also insert into log values (null, new.b);
+create rule ru as on update to g do also insert into log values (old.b, new.b);
+insert into g values (1);
+update g set a = 5;
+update g set a=7, b=default;
+insert into g select 8;
+insert into g values (9,default),(10,default);
+select * from log;
+create table wide (gone int, a int default 4, t text, size int generated always as (a + length(t)) stored);
+alter table wide drop gone;
+create table seen (what text);
+create rule whole as on insert to wide do also insert into seen values (new::text);
+create rule large as on update to wide where new.size > 10 do instead insert into seen select 'large ' || (select new.size);
+insert into wide (t) values ('abc');
+update wide set a = 5;
+update wide set a = 50;
+select * from seen;
+select * from wide;
+create rule inside as on delete to wide do also with gone as (select old.a) insert into seen select a from gone;
