@@ -4,6 +4,7 @@
  *     select (select a.x + b.y from b) from a        inner scope { b } ── parent ──► outer scope { a }
  *                                                    a.x is a var of level 1, b.y of level 0
  */
+
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { ColumnInfo, Cte, Query, Relation, Window } from '../plan/query.ts'
@@ -11,6 +12,7 @@ import { raiseExpression } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import { editDistance } from '../types/text/edit-distance.ts'
 import { type BindContext, errorAt } from './context.ts'
+import { withFields } from './expression/whole-rows.ts'
 
 /** A FROM item's face to name lookup. */
 export interface Item {
@@ -315,18 +317,14 @@ function considerNear(nearest: Nearest, name: string, alias: string, column: str
 /** A whole-row reference to an item. */
 export function wholeRow(item: Item, level: number): Expression {
   if (item.single) return raise(item.columns[0]!.expression, level)
-  if (item.relation >= 0)
-    return {
-      kind: 'var',
-      level,
-      relation: item.relation,
-      column: 0,
-      type: item.rowType === 0 ? OID.record : item.rowType,
-      typmod: -1,
-    }
+  const fields = () => item.columns.map((column) => raise(column.expression, level))
+  if (item.relation >= 0) {
+    const type = item.rowType === 0 ? OID.record : item.rowType
+    return withFields({ kind: 'var', level, relation: item.relation, column: 0, type, typmod: -1 }, fields)
+  }
   return {
     kind: 'row',
-    fields: item.columns.map((column) => raise(column.expression, level)),
+    fields: fields(),
     names: item.columns.map((column) => column.name),
     type: OID.record,
     typmod: -1,

@@ -29,6 +29,7 @@ import {
   placeOf,
   typeName,
 } from '../context.ts'
+import { fieldsOfRow } from './whole-rows.ts'
 
 export type CoercionContext = 'implicit' | 'assignment' | 'explicit'
 const LEVEL: Readonly<Record<CoercionContext, number>> = { implicit: 0, assignment: 1, explicit: 2 }
@@ -316,14 +317,15 @@ function coerceRow(
   location?: number,
 ): Expression {
   const relation = b.catalog.relation(b.catalog.typeRow(target)!.relation)
-  if (e.kind !== 'row' || relation === undefined) throw cannotCast(b, e.type, target, location)
+  const given = fieldsOfRow(e)
+  if (given === undefined || relation === undefined) throw cannotCast(b, e.type, target, location)
   const columns = relation.columns.filter((column) => !column.dropped)
-  if (columns.length !== e.fields.length) {
+  if (columns.length !== given.length) {
     throw errorAt(b, '42846', `cannot cast type record to ${typeName(b, target)}`, location, {
-      detail: columns.length < e.fields.length ? 'Input has too many columns.' : 'Input has too few columns.',
+      detail: columns.length < given.length ? 'Input has too many columns.' : 'Input has too few columns.',
     })
   }
-  const fields = e.fields.map((field, i) =>
+  const fields = given.map((field, i) =>
     coerceTo(b, field, columns[i]!.type, columns[i]!.typmod, context, 'implicit', location),
   )
   return {

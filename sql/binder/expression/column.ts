@@ -2,6 +2,7 @@
  * A name that may be a column: `a`, `t.a`, `s.t.a`, or a whole row `t`; the nearest query that knows it counts. What a row has
  * no field for may be a function that takes it: `person.full_name` is `full_name(person)`.
  */
+
 import type { ColumnRef } from '@pgsql/types'
 import { isVersionColumn, SYSTEM_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -12,9 +13,10 @@ import { findColumn, findItem, missingColumn, missingItem, raise, type Scope, wh
 import { meantColumn } from '../senses.ts'
 import { bindField, noteShape, rowFields } from './row.ts'
 import { namesOf } from './typename.ts'
+import { copyOf } from './whole-rows.ts'
 
 export function bindColumn(b: BindContext, scope: Scope, node: ColumnRef): Expression {
-  const e = located({ ...findReference(b, scope, node) }, node.location)
+  const e = located(copyOf(findReference(b, scope, node)), node.location)
   noteShape(b, scope, e)
   if (b.mentions !== undefined) mentionColumn(b, scope, node, e)
   return e
