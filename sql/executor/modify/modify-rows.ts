@@ -23,7 +23,7 @@ import type { Term } from '../../access/methods/terms.ts'
 import { nextRowNumber, type RowCount } from '../../access/row-numbers.ts'
 import { VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { sqlError } from '../../types/error.ts'
+import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { VectorEntry } from '../../vector/entry.ts'
 import type { TableChange } from '../counters.ts'
@@ -138,6 +138,26 @@ export class IndexRun {
     return encoder.finish()
   }
 
+  /** The entry of a row that is being changed or deleted. */
+  formerEntry(row: Row, rowKey: Key): Key | undefined {
+    return this.#hasRefused(row) ? undefined : this.entry(row, rowKey)
+  }
+  formerTermEntries(row: Row, rowKey: Key): ReadonlySet<Key> {
+    return this.#hasRefused(row) ? NO_ENTRIES : this.termEntries(row, rowKey)
+  }
+
+  /** An index that is not valid may have failed at this very row. Then it has no entry for it, and must not keep it from being mended. */
+  #hasRefused(row: Row): boolean {
+    if (this.writer.info.valid) return false
+    try {
+      if (this.holds(row)) this.#source?.(row)
+      return false
+    } catch (error) {
+      if (error instanceof SqlError && ERRORS_OF_VALUES.test(error.code)) return true
+      throw error
+    }
+  }
+
   /** The row's terms for each column of an index of terms; no columns when the index leaves the row out. */
   terms(row: Row): (readonly Term[])[] {
     if (this.#holds !== undefined && !this.#holds(row)) return []
@@ -223,6 +243,8 @@ export class IndexRun {
   }
 }
 
+/** Data exceptions, violated domains and what functions raise: they come again whenever the value does. */
+const ERRORS_OF_VALUES = /^(?:22|23|P0)/
 const NO_ENTRIES: ReadonlySet<Key> = new Set()
 const LENGTHS: readonly Buffer[] = Array.from({ length: 256 }, (_, i) => Buffer.from([i]))
 
@@ -584,10 +606,10 @@ export class TableRun {
 
   #replaceEntry(index: IndexRun, oldKey: Key, old: Row, key: Key, row: Row): Promise<unknown> | undefined {
     if (index.writer.terms !== undefined) {
-      this.#replaceTerms(index, index.termEntries(old, oldKey), index.termEntries(row, key), key)
+      this.#replaceTerms(index, index.formerTermEntries(old, oldKey), index.termEntries(row, key), key)
       return this.#exclude(index, row, key)
     }
-    const before = index.entry(old, oldKey)
+    const before = index.formerEntry(old, oldKey)
     const beforeMeets = index.meets
     // An entry of a vector index holds more than its key says.
     if (index.writer.vector === undefined && before !== undefined && before === index.entry(row, key) && oldKey === key)
@@ -619,8 +641,8 @@ export class TableRun {
     while (this.#stage <= this.indexes.length) {
       const index = this.indexes[this.#stage - 1]!
       const isOfTerms = index.writer.terms !== undefined
-      if (isOfTerms) this.#replaceTerms(index, index.termEntries(old, key), NO_ENTRIES, key)
-      const entry = isOfTerms ? undefined : index.entry(old, key)
+      if (isOfTerms) this.#replaceTerms(index, index.formerTermEntries(old, key), NO_ENTRIES, key)
+      const entry = isOfTerms ? undefined : index.formerEntry(old, key)
       if (entry !== undefined) {
         if (index.meets) {
           const waiting = this.#lock(entry, 'update', true)
