@@ -36,6 +36,7 @@ const FROM_POSTGRES = [
   'exclusion-waits',
   'utility-waits',
   'attach-waits',
+  'partition-locks',
   'restarts',
   'older-snapshots',
   'watching',

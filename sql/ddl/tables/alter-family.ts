@@ -4,13 +4,14 @@
  */
 
 import type { AlterTableCmd, Constraint } from '@pgsql/types'
+import type { TableLockMode } from '../../../storage/kv/kv.ts'
 import { typeName } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, Inheritance, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, membersOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'
-import { binder, current, type Ddl, lockRelation, notice, update } from '../context.ts'
+import { binder, current, type Ddl, lockPartitions, lockRelation, notice, update } from '../context.ts'
 import { findColumn } from '../indexes/index-make.ts'
 import { type Adding, append, constraintNamed } from './constraint-rows.ts'
 import { addConstraint } from './constraints.ts'
@@ -32,8 +33,13 @@ export const REACHES_CHILDREN: ReadonlySet<Subtype> = new Set([
   'AT_ValidateConstraint',
 ])
 
-export async function childrenOf(ddl: Ddl, table: RelationRow): Promise<readonly RelationRow[]> {
-  for (const child of ddl.editor.children(table.oid)) await lockRelation(ddl, child.oid, 'access-exclusive')
+/** Locks them: as the change has locked their parent. */
+export async function childrenOf(
+  ddl: Ddl,
+  table: RelationRow,
+  mode: TableLockMode = 'access-exclusive',
+): Promise<readonly RelationRow[]> {
+  for (const child of ddl.editor.children(table.oid)) await lockRelation(ddl, child.oid, mode)
   const children = ddl.editor.children(table.oid)
   for (const child of children) requireNotInUse(ddl, child, 'ALTER TABLE')
   return children
@@ -176,7 +182,10 @@ async function shareNotNull(ddl: Ddl, oid: RelationRow['oid'], key: readonly num
 async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: ConstraintRow, only: boolean): Promise<void> {
   const table = current(ddl, oid)
   if (only || (row.type !== 'c' && table.partitioning === undefined) || row.noInherit === true) return
-  for (const { oid: child } of await childrenOf(ddl, table)) {
+  const mode = row.type === 'f' ? 'share-row-exclusive' : 'access-exclusive'
+  for (const { oid: child } of await childrenOf(ddl, table, mode)) {
+    // Keys are shared with all levels at once, and who names a partition further down has locked nothing above it.
+    if (row.type !== 'c') await lockPartitions(ddl, child, mode)
     if (row.type === 'c') await shareConstraint(ddl, child, await shareCheck(ddl, table, child, row), false)
     else if (row.type === 'f') await copyForeignKey(ddl, table, row, child)
     else await shareIndex(ddl, row.index!, child)

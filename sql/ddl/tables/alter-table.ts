@@ -288,7 +288,7 @@ async function runOnAll(
   if (only || !REACHES_CHILDREN.has(command.subtype!)) return
   const validated = command.subtype === 'AT_ValidateConstraint' ? constraintNamed(table, command.name!) : undefined
   if (validated?.noInherit === true || (validated?.type === 'f' && table.partitioning === undefined)) return
-  for (const child of await childrenOf(ddl, table)) await runOnAll(ddl, child.oid, command, node, false)
+  for (const child of await childrenOf(ddl, table, lockOf(node))) await runOnAll(ddl, child.oid, command, node, false)
 }
 
 async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableStmt): Promise<void> {
