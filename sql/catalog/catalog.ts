@@ -252,6 +252,8 @@ export interface RelationRow {
   /** FORCE ROW LEVEL SECURITY: its owner is no exception. */
   readonly forcesRowSecurity?: true
   readonly policies?: readonly PolicyRow[]
+  /** The system columns that privileges were granted on, with them. */
+  readonly grantedSystemColumns?: readonly ColumnRow[]
   /** What it inherits from, in the order it was said; of an index: the partitioned table's index that it is a part of. */
   readonly parents?: readonly Oid[]
   /** CREATE TABLE … OF: the composite type whose columns it has. */

@@ -4,6 +4,7 @@ import type { AlterObjectSchemaStmt, AlterOwnerStmt, Node, RenameStmt } from '@p
 import type { Oid } from '../../storage/keys/brand.ts'
 import { typeName } from '../binder/binder.ts'
 import type { FunctionRow, NamespaceRow, RelationRow } from '../catalog/catalog.ts'
+import { withColumnGrants } from '../catalog/privileges/column-grants.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
 import {
@@ -91,13 +92,7 @@ export function giveTo(ddl: Ddl, row: RelationRow, owner: Oid): void {
   update(
     ddl,
     owned(
-      {
-        ...row,
-        columns: row.columns.map((column) => {
-          const acl = aclOwner(column.acl, row.owner, owner)
-          return acl === undefined ? column : { ...column, acl }
-        }),
-      },
+      withColumnGrants(row, (column) => aclOwner(column.acl, row.owner, owner) ?? column.acl),
       owner,
     ),
   )

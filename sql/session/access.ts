@@ -2,9 +2,11 @@
  * Privileges on what a statement names: SELECT, INSERT, UPDATE, DELETE on tables and views, USAGE on their schemas. Checked each time
  * a statement is made ready, for the role of that moment; what a view reads is its owner's business.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ViewAccess } from '../binder/binder.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog/catalog.ts'
+import { grantableColumn } from '../catalog/privileges/column-grants.ts'
 import {
   allows,
   columnAllows,
@@ -72,7 +74,7 @@ function columnsAllow(
 ): boolean {
   const live = row.columns.filter((column) => !column.dropped)
   const may = (column: ColumnRow): boolean => columnAllows(catalog, role, object, column, letter)
-  if (!live.some(may)) return false
+  if (!live.some(may) && row.grantedSystemColumns?.some(may) !== true) return false
   const uses = usesOf(query, row.oid, catalog)
   if (uses.length === 0) return live.every(may)
   return uses.every((use) => {
@@ -80,8 +82,10 @@ function columnsAllow(
     if (columns === undefined) return true
     // None by name, as in count(*) and FOR UPDATE: any will do.
     if (columns.size === 0) return letter !== 'r' || !use.isTarget ? live.some(may) : true
-    if (columns.has(0)) return live.every(may)
-    return [...columns].every((number) => number > 0 && may(row.columns[number - 1]!))
+    return [...columns].every((number) => {
+      const named = number === 0 ? live : [grantableColumn(row, number)]
+      return named.every((column) => column !== undefined && may(column))
+    })
   })
 }
 

@@ -1,4 +1,5 @@
 /** pg_describe_object, pg_identify_object: any object of any class in words, and as a name that finds it again. */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -17,6 +18,7 @@ import {
   quoteQualified,
   relationName,
 } from '../names.ts'
+import { grantableColumn } from '../privileges/column-grants.ts'
 import { defaultOid } from '../system-tables/virtual-relations.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
 import {
@@ -419,7 +421,7 @@ function describeRelation(c: CatalogCallContext, object: Oid, sub: number): Desc
       name: quoteIdentifier(row.name),
       identity,
     }
-  const column = row.columns[sub - 1]
+  const column = grantableColumn(row, sub)
   if (column === undefined || column.dropped) return undefined
   return {
     text: `column ${column.name} of ${relationText(c, row)}`,

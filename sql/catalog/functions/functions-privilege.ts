@@ -2,6 +2,7 @@
  * has_table_privilege and its many kin, pg_has_role, and functions over acls. The variants differ in how the role is
  * given (not at all, by name, by oid) and how the object is (by name, by oid): prosrc says both.
  */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import { type FunctionBody, type FunctionTable, set } from '../../types/function.ts'
@@ -20,6 +21,7 @@ import {
   parseAclItem,
   printAclItem,
 } from '../privileges/acl.ts'
+import { grantableColumn, grantableColumns } from '../privileges/column-grants.ts'
 import { allows, columnAllows, isSuperuser, memberships, type Securable, securable } from '../privileges/privileges.ts'
 import { aclItemText } from '../system-tables/virtual-source.ts'
 import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
@@ -141,7 +143,7 @@ type ColumnOf = (c: CatalogCallContext, table: Oid) => ColumnRow | undefined
 function columnNamed(name: string): ColumnOf {
   return (c, table) => {
     const row = c.catalog.relation(table)
-    const column = row?.columns.find((each) => each.name === name && !each.dropped)
+    const column = row && grantableColumns(row).find((each) => each.name === name && !each.dropped)
     if (row !== undefined && column === undefined)
       throw sqlError('42703', `column "${name}" of relation "${row.name}" does not exist`)
     return column
@@ -150,7 +152,8 @@ function columnNamed(name: string): ColumnOf {
 const columnNumbered =
   (number: number): ColumnOf =>
   (c, table) => {
-    const column = c.catalog.relation(table)?.columns[number - 1]
+    const row = c.catalog.relation(table)
+    const column = row && grantableColumn(row, number)
     return column?.dropped === true ? undefined : column
   }
 

@@ -11,6 +11,7 @@ import { keyTriggersOf } from '../descriptors/key-triggers.ts'
 import { NAMED_KINDS, type NamedKind } from '../descriptors/named-objects.ts'
 import { isMember, membersOf } from '../extensions/extension-home.ts'
 import { isReferencedPart } from '../partitions/partitions.ts'
+import { grantableColumns } from '../privileges/column-grants.ts'
 import type { RowOf } from '../store/objects.ts'
 import type { CatalogView } from '../store/view.ts'
 import { defaultOid } from './virtual-relations.ts'
@@ -486,7 +487,7 @@ function* sharedRows(view: CatalogView): Iterable<RowRecord> {
       for (const policy of row.policies ?? [])
         for (const role of policy.roles)
           if (role !== 0) yield { ...base, classid: CLASS.policy, objid: policy.oid, refobjid: role, deptype: 'r' }
-      for (const column of row.columns) {
+      for (const column of grantableColumns(row)) {
         const named = new Set((column.acl ?? []).map((item) => Number(item.slice(0, item.indexOf('=')))))
         for (const grantee of named)
           if (grantee >= FIRST_USER_OID && grantee !== row.owner)

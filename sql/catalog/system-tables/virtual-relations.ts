@@ -126,7 +126,7 @@ const SYSTEM_COLUMNS: readonly (readonly [name: string, type: number, number: nu
 export function* attributeRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<readonly Value[]> {
   for (const row of userRows(view, 'relation', lookup, 'attrelid')) {
     if (hasRows(row) || row.kind === 'S')
-      for (const [name, type, number] of SYSTEM_COLUMNS) yield systemAttribute(view, row.oid, name, type as Oid, number)
+      for (const [name, type, number] of SYSTEM_COLUMNS) yield systemAttribute(view, row, name, type as Oid, number)
     for (const column of columnsOf(view, row)) yield attribute(view, row, column)
   }
 }
@@ -163,11 +163,17 @@ function columnsOf(view: CatalogView, row: RelationRow): readonly ColumnRow[] {
   return [...keys, ...included]
 }
 
-function systemAttribute(view: CatalogView, relation: Oid, name: string, type: Oid, number: number): readonly Value[] {
+function systemAttribute(
+  view: CatalogView,
+  relation: RelationRow,
+  name: string,
+  type: Oid,
+  number: number,
+): readonly Value[] {
   const row = view.typeRow(type)!
   // prettier-ignore
   return [
-    relation,
+    relation.oid,
     name,
     type,
     0,
@@ -189,7 +195,7 @@ function systemAttribute(view: CatalogView, relation: Oid, name: string, type: O
     true,
     0,
     0,
-    null,
+    aclValue(view, relation.grantedSystemColumns?.find((each) => each.number === number)?.acl),
     null,
     null,
     null,

@@ -1,4 +1,5 @@
 /** GRANT and REVOKE of privileges on tables, columns, sequences, schemas, databases, types and functions. */
+
 import type { GrantStmt, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
@@ -12,9 +13,9 @@ import {
   parseAclItem,
   revokeAcl,
 } from '../../catalog/privileges/acl.ts'
+import { grantableColumn, grantableColumns, withColumnGrants } from '../../catalog/privileges/column-grants.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
-import { withColumn } from '../alter-target.ts'
 import {
   current,
   type Ddl,
@@ -28,7 +29,6 @@ import {
   stringNode,
   warning,
 } from '../context.ts'
-import { findColumn } from '../indexes/index-make.ts'
 import { changeLargeObject, lockLargeObject, objectNumber, requireLargeObject } from '../large-objects.ts'
 import { requireNamed } from '../named-objects.ts'
 import { findRoutine, requireRoutine } from '../routines/routine-names.ts'
@@ -132,10 +132,10 @@ function fromColumns(
 ): void {
   const wanted = [...letters].filter((letter) => ACL_RIGHTS.column.all.includes(letter)).join('')
   if (wanted === '' || target.relation === undefined) return
-  for (const { number, acl } of current(ddl, target.relation).columns) {
+  for (const { number, acl } of grantableColumns(current(ddl, target.relation))) {
     if (acl === undefined) continue
     const table = current(ddl, target.relation)
-    change(ddl, node, columnTarget(ddl, table, table.columns[number - 1]!), wanted, true, grantees, target)
+    change(ddl, node, columnTarget(ddl, table, grantableColumn(table, number)!), wanted, true, grantees, target)
   }
 }
 
@@ -162,7 +162,7 @@ function columns(
   for (const col of cols) {
     const table = current(ddl, target.relation)
     const columnName = stringNode(col)!
-    const column = findColumn(table, columnName)
+    const column = grantableColumns(table).find((each) => each.name === columnName && !each.dropped)
     if (column === undefined)
       throw sqlError('42703', `column "${columnName}" of relation "${table.name}" does not exist`)
     change(ddl, node, columnTarget(ddl, table, column), letters, name === undefined || name === '', grantees, target)
@@ -178,11 +178,10 @@ const columnTarget = (ddl: Ddl, table: RelationRow, column: ColumnRow): Securabl
   owner: table.owner,
   acl: column.acl ?? [],
   put(acl) {
-    const { acl: _, ...rest } = column
-    ddl.editor.put(
-      'relation',
-      withColumn(current(ddl, table.oid), acl === undefined || acl.length === 0 ? rest : { ...rest, acl }),
+    const granted = withColumnGrants(current(ddl, table.oid), (each) =>
+      each.number === column.number ? acl : each.acl,
     )
+    ddl.editor.put('relation', granted)
   },
 })
 

@@ -2,11 +2,13 @@
  * DROP OWNED and REASSIGN OWNED: everything in this database that roles own, and what they have been granted.
  * https://www.postgresql.org/docs/15/sql-drop-owned.html, https://www.postgresql.org/docs/15/sql-reassign-owned.html
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import type { DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED_KINDS, type NamedKind } from '../../catalog/descriptors/named-objects.ts'
 import { parseAclItem } from '../../catalog/privileges/acl.ts'
+import { grantableColumns, withColumnGrants } from '../../catalog/privileges/column-grants.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
 import type { RowOf } from '../../catalog/store/objects.ts'
 import { sqlError } from '../../types/error.ts'
@@ -135,12 +137,8 @@ function revokeAll(ddl: Ddl, role: Oid): void {
     return acl.length === row.acl.length ? row : { ...row, acl }
   }
   const cleared = (row: RelationRow): RelationRow => {
-    const columns = row.columns.map((column): ColumnRow => {
-      const { acl, ...rest } = without(column)
-      return acl === undefined || acl.length === 0 ? rest : { ...rest, acl }
-    })
-    const changed = columns.some((column, i) => (column.acl ?? []).length !== (row.columns[i]!.acl ?? []).length)
-    return changed ? { ...without(row), columns } : without(row)
+    const changed = grantableColumns(row).some((column) => without(column) !== column)
+    return changed ? withColumnGrants(without(row), (column) => without(column).acl) : without(row)
   }
   const put = (
     kind: 'relation' | 'type' | 'function' | 'namespace' | 'database' | NamedKind,

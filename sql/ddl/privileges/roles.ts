@@ -6,6 +6,7 @@ import { objects } from '../../access/large-objects.ts'
 import type { RoleRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED_KINDS } from '../../catalog/descriptors/named-objects.ts'
+import { grantableColumns } from '../../catalog/privileges/column-grants.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
 import { listText } from '../../session/control.ts'
 import { isMd5Verifier, makeMd5Verifier, makeScramVerifier, parseScramVerifier } from '../../session/scram-verifier.ts'
@@ -260,17 +261,27 @@ export function requireDatabase(ddl: Ddl, name: string) {
   return row
 }
 
-/** A list of name=value after SET or RESET. */
-export function changeSettings(ddl: Ddl, before: readonly string[], node: VariableSetStmt): string[] {
+/** A list of name=value after SET or RESET. `mayNameAbsent`: what the value names may be made later, as in a dump. */
+export function changeSettings(
+  ddl: Ddl,
+  before: readonly string[],
+  node: VariableSetStmt,
+  mayNameAbsent = true,
+): string[] {
   if (node.kind === 'VAR_RESET_ALL') return []
   const name = node.name!.toLowerCase()
   const others = before.filter((each) => each.slice(0, each.indexOf('=')).toLowerCase() !== name)
   if (node.kind === 'VAR_RESET' || node.kind === 'VAR_SET_DEFAULT') return others
   const value = node.kind === 'VAR_SET_CURRENT' ? ddl.session.settings.get(name) : listText(name, node.args ?? [])
   // What SET would refuse is refused here: it is set and taken back.
-  const mark = ddl.session.settings.mark()
-  ddl.session.settings.set(name, value, true, ddl.session.isSuperuser)
-  ddl.session.settings.undoTo(mark)
+  const { settings } = ddl.session
+  if (mayNameAbsent && name === 'default_text_search_config' && settings.resolveSearchConfig(value) === undefined)
+    notice(ddl, `text search configuration "${value}" does not exist`, '42704')
+  else {
+    const mark = settings.mark()
+    settings.set(name, value, true, ddl.session.isSuperuser)
+    settings.undoTo(mark)
+  }
   return [...others, `${settingDefinition(name)?.name ?? node.name}=${value}`]
 }
 function requireAdmin(ddl: Ddl, role: RoleRow): void {
@@ -337,7 +348,7 @@ function roleUses(ddl: Ddl, role: Oid): string[] {
       if (row.owner === role) out.push(`owner of ${describe(ddl, classOid, row.oid)}`)
       else if (has(row.acl)) out.push(`privileges for ${describe(ddl, classOid, row.oid)}`)
       if (kind === 'relation' && 'columns' in row) {
-        for (const column of row.columns)
+        for (const column of grantableColumns(row))
           if (has(column.acl)) out.push(`privileges for ${describe(ddl, classOid, row.oid, column.number)}`)
         for (const policy of row.policies ?? [])
           if (policy.roles.includes(role))

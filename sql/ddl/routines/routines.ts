@@ -380,7 +380,7 @@ const numberOf = (arg: Node | undefined): number =>
   arg === undefined ? 0 : 'Integer' in arg ? (arg.Integer.ival ?? 0) : 'Float' in arg ? Number(arg.Float.fval) : 0
 
 function configOf(ddl: Ddl, before: readonly string[] | undefined, node: VariableSetStmt): string[] | undefined {
-  const settings = changeSettings(ddl, before ?? [], node)
+  const settings = changeSettings(ddl, before ?? [], node, !ddl.session.settings.bool('check_function_bodies'))
   return settings.length === 0 ? undefined : settings
 }
 

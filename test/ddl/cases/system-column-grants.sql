@@ -1,0 +1,32 @@
+-- Privileges on system columns, as optimistic locking by xmin needs them beside privileges on some columns.
+create role system_column_reader;
+create role system_column_owner;
+create table t (a int, secret int);
+insert into t values (1, 2);
+grant select (a, tableoid, xmin) on t to system_column_reader;
+select attname, attacl from pg_attribute where attrelid = 't'::regclass and attacl is not null order by attnum;
+select has_column_privilege('system_column_reader', 't', 'xmin', 'select'), has_column_privilege('system_column_reader', 't', 'ctid', 'select'),
+  has_column_privilege('system_column_reader', 't', -6::int2, 'select');
+set role system_column_reader;
+select a, tableoid::regclass, xmin is null from t;
+select ctid from t;
+select t from t;
+reset role;
+revoke select (a, xmin) on t from system_column_reader;
+set role system_column_reader;
+select tableoid::regclass from t;
+select xmin from t;
+reset role;
+drop role system_column_reader;
+alter table t owner to system_column_owner;
+alter table t alter a type bigint;
+select attname, attacl from pg_attribute where attrelid = 't'::regclass and attacl is not null;
+revoke select on t from system_column_reader;
+select count(attacl) from pg_attribute where attrelid = 't'::regclass;
+grant select (ctid) on t to system_column_reader;
+drop owned by system_column_reader;
+select count(attacl) from pg_attribute where attrelid = 't'::regclass;
+create view v as select a from t;
+grant select (ctid) on v to system_column_reader;
+drop table t cascade;
+drop role system_column_reader, system_column_owner;
