@@ -6,15 +6,19 @@
  *     then     for so many slots (chunkOf): created f64 … | deleted f64 … | upper lists' place u32 … | list of layer 0 … | head u8 …
  *     last     the upper lists as they lie
  *
+ * A head is 0 where no vector begins, 2 for a copy (its list names its original, and the chain is made anew), else 1.
+ *
  * Each is made when it is asked for, and the graph goes on being used between them: slots from `linked` on are written without
  * links, and links to them are left out, so that they can be linked after a restore.
  * https://en.wikipedia.org/wiki/Cyclic_redundancy_check
  */
 import { crc32 } from 'node:zlib'
 import type { GraphSpec } from './graph.ts'
-import { endOf, idsAt, type Layout, listBytes, RECORD, recordAt } from './layout.ts'
+import { endOf, idsAt, type Layout, listBytes, RECORD, ROLE, recordAt } from './layout.ts'
 
-const VERSION = 5
+const VERSION = 6
+/** The same, without copies. */
+const OLDEST_VERSION = 5
 /** Of a block: a millisecond's work. */
 const BLOCK_BYTES = 1 << 18
 const chunkOf = (width: number): number => Math.max(1, Math.floor(BLOCK_BYTES / (21 + width)))
@@ -71,7 +75,7 @@ export function* blocksOf(
       const slot = from + i
       if (layout.heads > 0 && ((bytes[layout.heads + (slot >> 3)]! >> (slot & 7)) & 1) === 0) continue
       const record = recordAt(layout, slot)
-      heads[i] = 1
+      heads[i] = slot < linked && bytes[record + RECORD.role] === ROLE.copy ? 2 : 1
       times[i] = floats[record / 8 + RECORD.created]!
       times[count + i] = floats[record / 8 + RECORD.deleted]!
       const upper = words[record / 4 + RECORD.upper]!
@@ -127,7 +131,8 @@ export async function fillFrom(
   const first = await contents.next()
   if (first.done === true) throw new CheckpointError('there are no blocks')
   const head = headOf(first.value)
-  if (head.version !== VERSION) throw new CheckpointError(`version ${head.version} is not ${VERSION}`)
+  if (head.version !== VERSION && head.version !== OLDEST_VERSION)
+    throw new CheckpointError(`version ${head.version} is not ${VERSION}`)
   if (head.kind !== kindOf(spec)) throw new CheckpointError(`a graph of ${head.kind} is not one of ${kindOf(spec)}`)
   const { slots, entry, upperUsed, coded } = head
   if (!(slots <= layout.slotsMax && entry <= slots && upperUsed <= layout.upperEnd - layout.upper))

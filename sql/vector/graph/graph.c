@@ -7,9 +7,19 @@
  * node's lock, ids before the count; readers take no lock. A torn list is a list all the same: an id that is read while it
  * is written may be of two halves, but every slot below `slots` has a complete vector, and other ids are passed over. A
  * node's own lists are all written before the first other node names it.
+ *
+ * Equal vectors would fill each other's lists and every walk's candidates. So only the first, the original, is a node. Its
+ * copies hang from it in a chain, newest first, which a search follows when its walk is over:
+ *
+ *     ... <-> original <-> ...
+ *                `-> copy -> copy -> copy
+ *
+ * An original with many copies is a crowd. Walks begin at crowds too: a placeholder often lies where no links lead.
  */
 #include "../../types/vector/kernel.h"
 
+/* So many copies make a crowd, and so many crowds are listed. */
+enum { CROWD_COPIES = 16, CROWDS_MAX = 32 };
 
 typedef struct {
   u32 stride, records, upper, upper_stride; /* bytes of a record; the first block; upper: bytes per layer */
@@ -20,6 +30,7 @@ typedef struct {
   u32 vectors, vector_stride, codes, code_stride, code_groups; /* places in a block; code_groups of eight elements */
   u32 coded, tried, poor;       /* coded: walks measure codes, or upper halves; tried, poor: how well they did */
   u32 dead;                     /* slots; the owner counts them */
+  u32 crowds, crowd[CROWDS_MAX];
 } Graph;
 
 typedef struct {
@@ -29,14 +40,16 @@ typedef struct {
 
 /*
  * `links`: of the lowest layer, up to 2m. Behind them, at graph.scale, 1 / |v| where the metric is cosine, else 1; where
- * there are codes it lies in the code.
+ * there are codes it lies in the code. The last place of an original's or a copy's list names the next copy; the chain's last
+ * names itself. A copy's only link is its original, and behind that lies the length of the chain from it on.
  */
 typedef struct {
   double created, deleted;
   u32 upper; /* address of a u16, the level, then for each layer from 1 a list of up to m; 0: level 0 */
-  u16 lock;
+  unsigned char lock, role;
   List links;
 } Record;
+enum { ALONE, COPY, ORIGINAL };
 
 typedef struct {
   double at;
@@ -46,7 +59,7 @@ typedef struct {
   u32 visited, near, open, rest; /* counts */
   u32 table_bits, seen, table, spare;
   i64 last; /* the sweep's last answer ended here */
-  u32 position, expanded, query_bytes;
+  u32 position, chains, query_bytes; /* chains: how many REST has of them */
   u32 code; float code_scale, code_norm; /* of the query; code: bytes behind its floats, 0: the walk measures floats */
   u32 kind;                              /* what they are measured against then */
   /* addresses, set once */
@@ -54,7 +67,7 @@ typedef struct {
   u32 touched; /* what touch() loaded: kept, so that it is loaded */
 } Context;
 
-enum { HEAP_MAX = 131072, TABLE_BITS_MAX = 18, SEEN_MAX = 131072, RETURNED = 0x80000000u };
+enum { HEAP_MAX = 131072, TABLE_BITS_MAX = 18, SEEN_MAX = 131072, RETURNED = 0x80000000u, CHAIN = 0x40000000u };
 /* WALKED and SWEPT: an answer lies in NEAR. */
 enum { WALKING, WALKED, SWEEPING, SWEPT, OVER };
 enum { MORE, ROUND, NOTHING };
@@ -272,7 +285,7 @@ INLINE i64 key(float d, u32 slot) {
   i32 bits = __builtin_bit_cast(i32, d + 0.0f);
   return (i64)(bits ^ ((bits >> 31) & 0x7fffffff)) << 32 | slot;
 }
-INLINE u32 slot_of(i64 k) { return (u32)k & ~RETURNED; }
+INLINE u32 slot_of(i64 k) { return (u32)k & ~(RETURNED | CHAIN); }
 INLINE float distance_of(i64 k) {
   i32 bits = (i32)(k >> 32);
   return __builtin_bit_cast(float, bits ^ ((bits >> 31) & 0x7fffffff));
@@ -497,17 +510,20 @@ INLINE void write_list(List *list, const i64 *chosen, u32 count) {
   __atomic_store_n(&list->count, (u16)count, __ATOMIC_SEQ_CST);
 }
 
+INLINE u32 role(const Graph *g, u32 slot) { return __atomic_load_n(&record(g, slot)->role, __ATOMIC_SEQ_CST); }
+INLINE u32 next_copy(const Graph *g, u32 slot) { return id_at(links(g, slot, 0), 2 * g->m - 1); }
+
 /* `node` gets a link to `slot`; when it has no room for one more, the worst of its neighbours go. */
 static void connect(const Graph *g, Context *c, u32 node, u32 slot, float d, u32 layer) {
   u32 slots[8 + 200];
   float out[8 + 200];
   i64 keys[8 + 200], chosen[8 + 200];
-  u32 max = layer == 0 ? 2 * g->m : g->m;
   Record *r = record(g, node);
   TAKE(r->lock);
+  u32 max = layer == 0 ? 2 * g->m - (r->role == ORIGINAL) : g->m;
   List *list = links(g, node, layer);
   u32 n = read_list(g, list, slots);
-  int there = 0;
+  int there = r->role == COPY; /* only a torn list leads to one */
   for (u32 i = 0; i < n; i++) there |= slots[i] == slot;
   if (!there && n < max) {
     set_id(list, n, slot);
@@ -563,7 +579,56 @@ static void judge_codes(Graph *g, const Query *q, const i64 *near, u32 count) {
   if (tried >= 64 && poor * 16 > tried) __atomic_store_n(&g->coded, 0, __ATOMIC_SEQ_CST);
 }
 
+static int are_equal(const Graph *g, u32 a, u32 b) {
+  const u32 *x = (const u32 *)vector(g, a), *y = (const u32 *)vector(g, b);
+  u32 element = g->kind >> 3, words = element == SPARSE ? 4 + 2 * x[0] : g->groups * (element == F16 ? 2 : 4);
+  for (u32 i = 0; i < words; i++)
+    if (x[i] != y[i]) return 0;
+  return 1;
+}
+
+/* Of the candidates for a slot's links the one that has its very vector, or NO_SLOT. Only those as near as itself are compared. */
+static u32 original_among(const Graph *g, const Query *q, u32 slot, const i64 *near, u32 count) {
+  float own = measure(g, q, slot), tolerance = 1e-4f * (1 + __builtin_fabsf(own));
+  for (u32 i = 0; i < count; i++) {
+    u32 other = slot_of(near[i]);
+    if (__builtin_fabsf(distance_of(near[i]) - own) > tolerance) continue;
+    if (other != slot && are_equal(g, slot, other) && role(g, other) != COPY) return other;
+  }
+  return NO_SLOT;
+}
+
+/* `slot` becomes the first of the original's copies. */
+EXPORT(chain) void chain(Graph *g, u32 original, u32 slot) {
+  Record *r = record(g, original), *copy = record(g, slot);
+  u32 last = 2 * g->m - 1;
+  TAKE(r->lock);
+  u32 next = r->role == ORIGINAL ? next_copy(g, original) : slot;
+  u32 length = next == slot ? 1 : id_at(links(g, next, 0), 1) + 1;
+  set_id(&copy->links, 0, original);
+  set_id(&copy->links, 1, length);
+  set_id(&copy->links, last, next);
+  copy->links.count = 1;
+  __atomic_store_n(&copy->role, COPY, __ATOMIC_SEQ_CST);
+  if (r->links.count > last) __atomic_store_n(&r->links.count, (u16)last, __ATOMIC_SEQ_CST);
+  set_id(&r->links, last, slot);
+  __atomic_store_n(&r->role, ORIGINAL, __ATOMIC_SEQ_CST);
+  RELEASE(r->lock);
+  if (length != CROWD_COPIES) return;
+  TAKE(g->lock);
+  if (g->crowds < CROWDS_MAX) {
+    g->crowd[g->crowds] = original;
+    __atomic_add_fetch(&g->crowds, 1, __ATOMIC_SEQ_CST);
+  }
+  RELEASE(g->lock);
+}
+
 EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
+  for (u32 i = 0, crowds = __atomic_load_n(&g->crowds, __ATOMIC_SEQ_CST); i < crowds; i++)
+    if (are_equal(g, slot, g->crowd[i])) {
+      chain(g, g->crowd[i], slot);
+      return;
+    }
   u32 mine = level(g, slot);
   u32 entry = __atomic_load_n(&g->entry, __ATOMIC_SEQ_CST);
   if (entry == 0) {
@@ -583,6 +648,11 @@ EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
   u32 picked[32];
   for (u32 layer = highest;; layer--) {
     n = nearest(g, c, &q, n, g->ef_construction, layer, NO_SLOT);
+    u32 original = layer == 0 ? original_among(g, &q, slot, near, n) : NO_SLOT;
+    if (original != NO_SLOT) {
+      chain(g, original, slot);
+      return;
+    }
     u32 max = layer == 0 ? g->m + g->m / 2 : g->m;
     i64 *chosen = picks + layer * 256;
     if (layer == 0 && g->coded && (slot & 7) == 0) judge_codes(g, &q, near, n);
@@ -644,7 +714,7 @@ EXPORT(stored_all) void stored_all(const Graph *g, Context *c, u32 from, const u
 
 /*
  * A checkpoint's block at `from`: the slots from `first` on, `count` of `slots`. Upper lists take `upper_used` bytes.
- * Gives how many were good: what follows is damaged.
+ * A head is 0 where no vector begins, else 1 + ALONE or COPY. Gives how many were good: what follows is damaged.
  */
 EXPORT(restored) u32 restored(Graph *g, u32 from, u32 first, u32 count, u32 slots, u32 upper, u32 upper_used) {
   u32 width = 2 + 6 * g->m;
@@ -656,10 +726,12 @@ EXPORT(restored) u32 restored(Graph *g, u32 from, u32 first, u32 count, u32 slot
     const List *list = (const List *)lists;
     u32 slot = first + i;
     if (list->count > 2 * g->m || uppers[i] > upper_used) return i;
+    if (heads[i] != 1 + ALONE && (heads[i] != 1 + COPY || list->count != 1)) return i;
     for (u32 j = 0; j < list->count; j++)
       if (id_at(list, j) >= slots) return i;
     if (g->heads) AT(unsigned char, g->heads)[slot >> 3] |= 1 << (slot & 7);
     Record *r = record(g, slot);
+    r->role = heads[i] - 1;
     r->created = created[i];
     r->deleted = deleted[i];
     g->dead += deleted[i] < __builtin_inf();
@@ -737,6 +809,52 @@ INLINE void offer(Context *c, i64 *near, i64 *rest, i64 x) {
   } else rest[c->rest++] = x | RETURNED;
 }
 
+/* The copies of an original that lies at the distance `d` wait in REST until the walk is over. */
+static void put_off_copies(const Graph *g, Context *c, u32 original, float d) {
+  u32 first;
+  /* Read again when it was torn. */
+  do {
+    __atomic_thread_fence(__ATOMIC_SEQ_CST);
+    first = next_copy(g, original);
+  } while (first >= __atomic_load_n(&g->slots, __ATOMIC_SEQ_CST) || !is_head(g, first) || role(g, first) != COPY ||
+           id_at(links(g, first, 0), 0) != original);
+  AT(i64, c->rest_at)[c->rest++] = key(d, first) | CHAIN;
+  c->chains++;
+}
+
+INLINE int is_too_far(const Context *c) {
+  return c->seen + 512 > SEEN_MAX || c->open + 512 > HEAP_MAX || c->rest + 512 > HEAP_MAX;
+}
+/* Whether the slot is seen for the first time. */
+static int see(Context *c, u32 slot) {
+  if (c->seen * 2 + 1024 > 1u << c->table_bits) grow_table(c);
+  u32 *place = found(AT(u32, c->table), c->table_bits, slot);
+  if (*place) return 0;
+  *place = slot + 1;
+  c->seen++;
+  return 1;
+}
+
+/*
+ * Follows each chain in REST as long as its copies better NEAR; one that has ended is RETURNED. 0: it was broken off,
+ * at `stop` distances or for lack of room.
+ */
+static int take_copies(const Graph *g, Context *c, u32 stop) {
+  i64 *near = AT(i64, c->near_at), *rest = AT(i64, c->rest_at);
+  for (u32 i = 0, count = c->chains > 0 ? c->rest : 0; i < count; i++)
+    while (((u32)rest[i] & (CHAIN | RETURNED)) == CHAIN) {
+      u32 slot = slot_of(rest[i]), next = next_copy(g, slot);
+      float d = distance_of(rest[i]);
+      if (c->near == c->effort && d >= distance_of(near[0])) break;
+      if (c->visited >= stop || is_too_far(c)) return 0;
+      c->visited++;
+      if (is_wanted(g, c, slot) && see(c, slot)) offer(c, near, rest, key(d, slot));
+      rest[i] = key(d, next) | CHAIN | (next == slot ? RETURNED : 0);
+      c->chains -= next == slot;
+    }
+  return 1;
+}
+
 /* What the walk found by codes, by its vectors. */
 static void measure_again(const Graph *g, Context *c, const Query *q, i64 *near) {
   u32 slots[4];
@@ -790,7 +908,7 @@ static void start_sweep(Context *c) {
 
 /* The context's query, scale, at, allow, from, until and effort are set. An exact search is a sweep from the beginning. */
 EXPORT(begin_exact) void begin_exact(Context *c) {
-  c->rest = c->visited = c->seen = c->expanded = 0;
+  c->rest = c->visited = c->seen = c->chains = 0;
   c->last = KEY_MIN;
   start_sweep(c);
 }
@@ -824,6 +942,14 @@ EXPORT(begin) void begin(const Graph *g, Context *c, u32 without) {
     c->seen++;
     if (is_wanted(g, c, slot)) greatest_push(near, c->near++, k);
   }
+  for (u32 i = 0, crowds = __atomic_load_n(&g->crowds, __ATOMIC_SEQ_CST); i < crowds; i++) {
+    u32 slot = g->crowd[i];
+    if (!see(c, slot)) continue;
+    i64 k = key(measure(g, &q, slot), slot);
+    least_push(open, c->open++, k);
+    if (is_wanted(g, c, slot)) offer(c, near, AT(i64, c->rest_at), k);
+  }
+  if (without != NO_SLOT && role(g, without) == ORIGINAL) put_off_copies(g, c, without, measure(g, &q, without));
   c->state = WALKING;
 }
 
@@ -836,6 +962,10 @@ static void begin_round(const Graph *g, Context *c) {
   for (u32 i = 0; i < count; i++) {
     i64 x = rest[i];
     u32 slot = slot_of(x);
+    if ((u32)x & CHAIN) {
+      if (!((u32)x & RETURNED)) rest[c->rest++] = x;
+      continue;
+    }
     if (!((u32)x & RETURNED)) {
       least_push(open, c->open++, x);
       if (!is_wanted(g, c, slot)) continue;
@@ -851,7 +981,8 @@ static void begin_round(const Graph *g, Context *c) {
  *
  *   OPEN  seen and not walked from: the least is next
  *   NEAR  the best of this round
- *   REST  seen and neither: for the next round; with RETURNED's bit what is (or was) in OPEN already
+ *   REST  seen and neither: for the next round; with RETURNED's bit what is (or was) in OPEN already; with CHAIN's,
+ *         copies from that one on
  */
 EXPORT(run) u32 run(const Graph *g, Context *c, u32 budget) {
   u32 slots[8 + 200];
@@ -866,14 +997,14 @@ EXPORT(run) u32 run(const Graph *g, Context *c, u32 budget) {
       i64 k = open[0];
       if (c->near == all && k > near[0]) break;
       if (c->visited >= stop) return MORE;
-      if (c->seen + 512 > SEEN_MAX || c->open + 512 > HEAP_MAX || c->rest + 512 > HEAP_MAX) {
+      if (is_too_far(c)) {
         /* Too far for walking: the sweep finds the rest. What NEAR holds was not returned and is found again. */
-        c->near = c->open = 0;
+        c->near = c->open = c->chains = 0;
         break;
       }
       c->open--;
       if (c->open > 0) least_down(open, c->open, 0, open[c->open]);
-      c->expanded++;
+      if (role(g, slot_of(k)) == ORIGINAL) put_off_copies(g, c, slot_of(k), distance_of(k));
       u32 count = unseen(g, c, slot_of(k), 0, slots);
       if (q.code) touch(g, c, slots, count, open, c->open);
       measure_all(g, &q, slots, count, out);
@@ -886,6 +1017,10 @@ EXPORT(run) u32 run(const Graph *g, Context *c, u32 budget) {
         least_push(open, c->open++, x);
         if (is_wanted(g, c, slots[i])) offer(c, near, rest, x);
       }
+    }
+    if (!take_copies(g, c, stop)) {
+      if (!is_too_far(c)) return MORE;
+      c->near = 0;
     }
     if (c->near > 0) {
       c->state = WALKED;

@@ -30,6 +30,7 @@ import {
   listBytes,
   PAGE,
   RECORD,
+  ROLE,
   recordAt,
   STAGE_BYTES,
   upperBytes,
@@ -212,6 +213,7 @@ export class Graph {
       codeGroups: layout.codeGroups,
       coded: layout.isRough ? 1 : 0,
       dead: 0,
+      crowds: 0,
     }
     for (const [name, value] of Object.entries(header)) this.#set(name as keyof typeof GRAPH, value)
     if (pool === undefined) return
@@ -403,7 +405,7 @@ export class Graph {
     if (entry <= linked) return entry
     let below = 0
     for (let slot = 0; slot < linked; slot++)
-      if (this.#isHead(slot) && (below === 0 || this.#level(slot) > this.#level(below - 1))) below = slot + 1
+      if (this.#isNode(slot) && (below === 0 || this.#level(slot) > this.#level(below - 1))) below = slot + 1
     return below
   }
 
@@ -451,13 +453,17 @@ export class Graph {
 
   /**
    * After a restore, when every vector that there is was given: slots without one are dead, and the graph is made not to
-   * lead through them; their neighbours are joined with each other instead.
+   * lead through them; their neighbours are joined with each other instead. Copies are chained again.
    */
   async dropAbsent(): Promise<void> {
     const absent = this.#absent
     invariant(absent !== undefined, 'nothing was restored')
     this.#absent = undefined
-    if (!absent.includes(1)) return
+    if (absent.includes(1)) await this.#leadRoundAll(absent)
+    await this.#chainCopies(absent)
+  }
+
+  async #leadRoundAll(absent: Uint8Array): Promise<void> {
     let entry = 0
     let top = -1
     let since = performance.now()
@@ -467,7 +473,7 @@ export class Graph {
         since = performance.now()
       }
       if (absent[slot] === 1) this.markDeleted(slot, -Infinity)
-      else if (this.#isHead(slot)) {
+      else if (this.#isNode(slot)) {
         const level = this.#level(slot)
         if (level > top && (this.#links(slot, 0).length > 0 || slot === this.#word('entry') - 1)) {
           top = level
@@ -477,6 +483,30 @@ export class Graph {
       }
     }
     this.#set('entry', entry)
+  }
+
+  /** Where an original is absent, the first of its copies is linked in its place. */
+  async #chainCopies(absent: Uint8Array): Promise<void> {
+    const heirs = new Map<Slot, Slot>()
+    let since = performance.now()
+    for (let slot = 0; slot < absent.length; slot++) {
+      if (absent[slot] === 1 || !this.#isHead(slot) || this.#isNode(slot)) continue
+      const former = this.#links(slot, 0)[0]!
+      const original = absent[former] === 1 ? heirs.get(former) : former
+      if (original !== undefined) this.#inside.kernel.chain(HEADER_AT, original, slot)
+      else {
+        const record = recordAt(this.#layout, slot)
+        this.#bytes[record + RECORD.role] = ROLE.alone
+        // Its lists are of when it was linked, and may name what is absent.
+        for (let layer = 0; layer <= this.#level(slot); layer++) this.#bytes[this.#listAt(slot, layer)] = 0
+        this.link(slot)
+        heirs.set(former, this.#isNode(slot) ? slot : this.#links(slot, 0)[0]!)
+      }
+      if (performance.now() - since > DROP_SLICE_MS) {
+        await new Promise(setImmediate)
+        since = performance.now()
+      }
+    }
   }
 
   /** A slot's list without those that are absent: in their place stand the best of what they lead to. */
@@ -532,6 +562,11 @@ export class Graph {
     return heads === 0 || ((this.#bytes[heads + (slot >> 3)]! >> (slot & 7)) & 1) === 1
   }
 
+  /** A vector begins here, and is no copy. */
+  #isNode(slot: Slot): boolean {
+    return this.#isHead(slot) && this.#bytes[recordAt(this.#layout, slot) + RECORD.role] !== ROLE.copy
+  }
+
   /** Index of the record's first word. */
   #record(slot: Slot): number {
     return recordAt(this.#layout, slot) / 4
@@ -543,10 +578,13 @@ export class Graph {
   }
 
   #links(slot: Slot, layer: number): readonly Slot[] {
-    if (layer > this.#level(slot)) return []
+    return layer > this.#level(slot) ? [] : idsAt(this.#bytes, this.#listAt(slot, layer))
+  }
+
+  #listAt(slot: Slot, layer: number): number {
     const record = this.#record(slot)
-    if (layer === 0) return idsAt(this.#bytes, record * 4 + RECORD.list)
-    return idsAt(this.#bytes, this.#words[record + RECORD.upper]! + 2 + (layer - 1) * listBytes(this.spec.m))
+    if (layer === 0) return record * 4 + RECORD.list
+    return this.#words[record + RECORD.upper]! + 2 + (layer - 1) * listBytes(this.spec.m)
   }
 
   /** Room for the lists of the layers 1 to `level`; 0 when there are none or there is no room. */

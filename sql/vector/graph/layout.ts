@@ -8,7 +8,7 @@
  *
  *     block    | record 0 | record 1 | ... | code 0 | code 1 | ... | vector 0 | vector 1 | ...      BLOCK slots, with codes
  *              | record 0, vector 0 | record 1, vector 1 | ...                                      all slots, without
- *     record   | created f64 | deleted f64 | upper u32 | lock u16 | list of up to 2m | scale f32, without codes |
+ *     record   | created f64 | deleted f64 | upper u32 | lock u8 | role u8 | list of up to 2m | scale f32, without codes |
  *     list     | count u16 | ids, 3 bytes each |
  *     code     | scale f32 | norm f32 | an i8 for each element, padded to 8 |
  *     vector   | elements, padded to 16 |     or, parted: | their upper 16 bits, padded to 16 | the lower 16 bits, likewise |
@@ -65,6 +65,8 @@ export const GRAPH = {
   codeGroups: 20,
   coded: 21,
   dead: 24,
+  /** How many; their slots follow. */
+  crowds: 25,
 } as const
 
 /** Words of a context; `at` (0) is a double, `last` (18) an i64. */
@@ -94,8 +96,10 @@ export const CONTEXT = {
 } as const
 export const CONTEXT_BYTES = 168
 
-/** Of a record: two doubles, a word, and the byte where its list begins. */
-export const RECORD = { created: 0, deleted: 1, upper: 4, list: 22 } as const
+/** Of a record: two doubles, a word, the byte of its role, and that where its list begins. */
+export const RECORD = { created: 0, deleted: 1, upper: 4, role: 21, list: 22 } as const
+/** Among slots of equal vectors: see graph.c. */
+export const ROLE = { alone: 0, copy: 1, original: 2 } as const
 /** Bytes of an id; no slot is beyond. */
 const ID_BYTES = 3
 const IDS_MAX = 2 ** 24

@@ -22,6 +22,7 @@ export interface GraphKernel {
   readonly __stack_pointer: { value: number }
   readonly link: (g: number, c: number, slot: Slot) => void
   readonly link_some: (g: number, c: number, until: Slot, count: number) => number
+  readonly chain: (g: number, original: Slot, copy: Slot) => void
   readonly choose_again: (g: number, c: number, node: Slot, layer: number, list: number, count: number) => void
   readonly stored: (g: number, c: number, slot: Slot) => void
   readonly stored_all: (g: number, c: number, from: number, list: number, count: number, bytes: number) => void

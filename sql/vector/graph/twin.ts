@@ -7,7 +7,7 @@ import { DISTANCES } from '../../types/vector/distance.ts'
 import { fromHalves } from '../../types/vector/half.ts'
 import type { VectorElement, VectorMetric } from '../vector-index.ts'
 import type { GraphSpec, Slot } from './graph.ts'
-import { GRAPH, HEADER_AT, idsAt, RECORD, recordAt } from './layout.ts'
+import { GRAPH, HEADER_AT, idsAt, RECORD, ROLE, recordAt } from './layout.ts'
 
 type Dense = Float32Array
 
@@ -134,13 +134,19 @@ export function plainSearch(
       : codedDistance(spec.metric, queryCode, codeOf(spec.metric, stored, 127))
   const near = (slot: Slot): Near => (isRough ? { slot, distance: roughly(vector(slot)) } : exactly(slot))
 
+  /** Of the lowest layer, in order. */
+  const walkedFrom: Slot[] = without === undefined ? [] : [without]
   const walk = (starts: readonly Near[], effort: number, layer: number, isWanted: (slot: Slot) => boolean): Near[] => {
     const seen = new Set([without, ...starts.map(({ slot }) => slot)])
     const open = [...starts]
-    const found = starts.filter(({ slot }) => isWanted(slot))
+    const found = starts
+      .filter(({ slot }) => isWanted(slot))
+      .sort(byDistance)
+      .slice(0, effort)
     while (open.length > 0) {
       const next = open.sort(byDistance).shift()!
       if (found.length === effort && byDistance(next, found.at(-1)!) > 0) break
+      if (layer === 0 && next.slot !== without) walkedFrom.push(next.slot)
       for (const slot of links(next.slot, layer)) {
         if (seen.has(slot)) continue
         seen.add(slot)
@@ -156,6 +162,15 @@ export function plainSearch(
     return found
   }
 
+  const copiesOf = (original: Slot): Slot[] => {
+    const next = (slot: Slot): Slot =>
+      Buffer.from(memory.buffer).readUIntLE(record(slot) * 4 + RECORD.list + 2 + 3 * (2 * spec.m - 1), 3)
+    const copies: Slot[] = []
+    if (bytes[record(original) * 4 + RECORD.role] !== ROLE.original) return copies
+    for (let slot = next(original); slot !== copies.at(-1); slot = next(slot)) copies.push(slot)
+    return copies
+  }
+
   if (header('entry') === 0) return []
   let best = near(header('entry') - 1)
   const top = upper(best.slot) === 0 ? 0 : bytes[upper(best.slot)]!
@@ -168,7 +183,15 @@ export function plainSearch(
       }
     }
   }
-  const starts = top === 0 ? [best] : walk([best], BEAM, 1, () => true)
-  const found = walk(starts.slice(0, effort), effort, 0, (slot) => slot !== without && isWanted(slot))
+  const starts = (top === 0 ? [best] : walk([best], BEAM, 1, () => true)).slice(0, effort)
+  for (const crowd of words.subarray(HEADER_AT / 4 + GRAPH.crowds + 1).subarray(0, header('crowds')))
+    if (crowd !== without && !starts.some(({ slot }) => slot === crowd)) starts.push(near(crowd))
+  const mayBeFound = (slot: Slot): boolean => slot !== without && isWanted(slot)
+  const found = walk(starts, effort, 0, mayBeFound)
+  for (const copy of walkedFrom.flatMap(copiesOf).filter(mayBeFound).map(near)) {
+    if (found.length === effort && copy.distance >= found.at(-1)!.distance) continue
+    found.push(copy)
+    found.sort(byDistance).splice(effort)
+  }
   return isRough ? found.map(({ slot }) => exactly(slot)).sort(byDistance) : found
 }

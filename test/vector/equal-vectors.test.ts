@@ -1,0 +1,95 @@
+/** Many slots hold one vector, as placeholders do: they are found, and do not keep searches from what else there is. */
+import { crc32 } from 'node:zlib'
+import { expect, onTestFinished, test } from 'vitest'
+import { Graph, type GraphSpec } from '../../sql/vector/graph/graph.ts'
+import { GraphPool } from '../../sql/vector/graph/pool.ts'
+
+const LIMITS = { bytesMax: 64 << 20 }
+const SLOTS = 3000
+const SPEC: GraphSpec = { element: 'f32', metric: 'l2', dimensions: 48, m: 16, efConstruction: 64 }
+
+/** A share of the slots holds the placeholder; the others, and the queries, lie in clusters. */
+function sample(share: number, element: number) {
+  let state = 1
+  const random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32
+  const spread = () => random() + random() + random() - 1.5
+  const centres = Array.from({ length: 100 }, () => Float32Array.from({ length: SPEC.dimensions }, spread))
+  const ordinary = () => new Uint8Array(centres[Math.floor(random() * 100)]!.map((n) => n + spread() * 1.2).buffer)
+  const placeholder = new Uint8Array(new Float32Array(SPEC.dimensions).fill(element).buffer)
+  return {
+    placeholder,
+    stored: Array.from({ length: SLOTS }, () => (random() < share ? placeholder : ordinary())),
+    queries: Array.from({ length: 50 }, ordinary),
+    allow: Uint8Array.from({ length: SLOTS / 8 }, () => 1 << Math.floor(random() * 8)),
+  }
+}
+
+async function linked(spec: GraphSpec, stored: readonly Uint8Array[], pool?: GraphPool): Promise<Graph> {
+  const graph = Graph.create(spec, LIMITS, pool)
+  for (const vector of stored) graph.append(vector, 1)
+  await graph.linkAll(0, stored.length)
+  return graph
+}
+
+async function recall(graph: Graph, queries: readonly Uint8Array[], limit: number, allow?: Uint8Array) {
+  let found = 0
+  for (const query of queries) {
+    const bound = (await graph.exact(query, { limit, allow })).distances.at(-1)! + 1e-4
+    const search = graph.search(query, { effort: Math.max(limit, 40), allow })
+    found += (await search.next())!.distances.subarray(0, limit).filter((distance) => distance <= bound).length
+    search.close()
+  }
+  return found / queries.length / limit
+}
+
+test.each([
+  ['l2', 0.1, 0],
+  ['l2', 0.5, 1],
+  ['cosine', 0.3, 1],
+  ['inner-product', 0.3, 1],
+] as const)('%s, a share of %d all %d: also filtered, after deletes and a restore', async (metric, share, element) => {
+  const spec = { ...SPEC, metric }
+  const { placeholder, stored, queries, allow } = sample(share, element)
+  const check = async (graph: Graph) => {
+    expect(await recall(graph, [placeholder], 100)).toBe(1)
+    expect(await recall(graph, [placeholder], 10, allow)).toBe(1)
+    expect(await recall(graph, queries, 10)).toBeGreaterThan(0.95)
+    expect(await recall(graph, queries, 10, allow)).toBeGreaterThan(0.95)
+  }
+  let graph = await linked(spec, stored)
+  await check(graph)
+  // The first of the placeholders among them.
+  const isGone = (slot: number) => slot < 200 || slot % 10 === 0
+  for (const slot of stored.keys()) if (isGone(slot)) graph.markDeleted(slot, 2)
+  await check(graph)
+  for (let restores = 0; restores < 2; restores++) {
+    graph = await Graph.restore(spec, LIMITS, graph.checkpoint(SLOTS))
+    for (const [slot, vector] of stored.entries()) if (!isGone(slot)) graph.setVector(slot, vector)
+    await graph.dropAbsent()
+    await check(graph)
+  }
+})
+
+test('linked by threads, they come before all others, each once, round after round', async () => {
+  const pool = new GraphPool(2)
+  onTestFinished(() => pool.close())
+  const { placeholder, stored } = sample(0.5, 1)
+  const graph = await linked(SPEC, stored, pool)
+  const search = graph.search(placeholder, { effort: 70 })
+  const slots: number[] = []
+  for (let hits = await search.next(); hits !== undefined; hits = await search.next()) slots.push(...hits.slots)
+  expect(slots.toSorted((a, b) => a - b)).toEqual([...stored.keys()])
+  expect(slots.slice(0, 1400).filter((slot) => stored[slot] !== placeholder)).toEqual([])
+  graph.close()
+})
+
+test('a checkpoint of version 5, which knows no copies, is read', async () => {
+  const { stored, queries } = sample(0, 0)
+  const blocks = [...(await linked(SPEC, stored)).checkpoint(SLOTS)]
+  const head = Buffer.from(Buffer.from(blocks[0]!.subarray(4)).toString().replace('"version":6', '"version":5'))
+  const sealed = Buffer.concat([Buffer.from(Uint32Array.of(crc32(head)).buffer), head])
+  const graph = await Graph.restore(SPEC, LIMITS, blocks.with(0, sealed))
+  for (const [slot, vector] of stored.entries()) graph.setVector(slot, vector)
+  await graph.dropAbsent()
+  expect(await recall(graph, queries, 10)).toBeGreaterThan(0.95)
+})
