@@ -24,8 +24,10 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import type pg from 'pg'
 import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
-import { forgetChanges } from './backup/changes.ts'
+import { keepNewest } from './backup/keep.ts'
+import { showMoment } from './backup/moment.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
+import { byName, ofMixedFolder, readSources, showSource } from './backup/sources.ts'
 import { takeBackup } from './backup/take.ts'
 import { addSharding } from './distributed/sharding.ts'
 import { verifyLedger } from './ledger.ts'
@@ -119,7 +121,7 @@ function commands(): Command {
       'Backs up a running server, all databases. Into a folder that has backups, only what is new is copied.',
     )
     .argument('<folder>', 'where backups are kept')
-    .option('--keep <number>', 'keep so many backups, and take older ones away', count)
+    .option('--keep <number>', 'keep so many backups of this server or cluster, and take older ones away', count)
     .addOption(
       new Option(
         '--follow',
@@ -134,9 +136,9 @@ function commands(): Command {
       }
       const taken = await withProgress((progress) => takeBackup(archive, connectionOf(server), progress))
       say(`backup ${taken.name}: ${size(taken.bytes)} in ${taken.files} files, ${size(taken.copiedBytes)} of it copied`)
+      await warnIfMixed(archive, taken.name)
       if (server.keep !== undefined) {
-        const gone = await archive.keepNewest(server.keep)
-        await forgetChanges(archive)
+        const gone = await keepNewest(archive, taken.name, server.keep, warn)
         if (gone > 0) say(`${gone} older ${gone === 1 ? 'backup was' : 'backups were'} taken away`)
       }
     })
@@ -155,10 +157,11 @@ function commands(): Command {
         say(await verifyLedger({ ...connectionOf(server), database }, tip))
         return
       }
-      const { name, files, bytes } = await withProgress((progress) =>
+      const { name, files, bytes, reach } = await withProgress((progress) =>
         verifyBackup(new Archive(folder), backup, progress),
       )
       say(`backup ${name} is whole: ${size(bytes)} in ${files} files`)
+      if (reach !== undefined) say(`the changes after it are whole until ${showMoment(reach)}`)
     })
 
   program
@@ -187,10 +190,12 @@ function commands(): Command {
         const { restoreAt } = await import('./backup/restore-at.ts')
         const { name, at } = await withProgress((progress) => restoreAt(archive, moment, data, progress))
         say(`${data} is as the store was at ${at} (backup ${name}, and the changes after it). ${start}`)
+        await warnIfMixed(archive, name)
         return
       }
       const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
       say(`backup ${name} (${size(bytes)}) is in ${data}. ${start}`)
+      if (options.backup === undefined) await warnIfMixed(archive, name)
     })
 
   program
@@ -198,13 +203,18 @@ function commands(): Command {
     .description('Lists the backups of a folder.')
     .argument('<folder>')
     .action(async (folder: string) => {
-      const archive = new Archive(folder)
-      for (const name of await archive.names()) {
-        const { files, server } = (await archive.read(name)).backup
+      const { sources, unreadable } = await readSources(new Archive(folder))
+      for (const listed of sources.flat().sort(byName)) {
+        const {
+          name,
+          backup: { files, server },
+        } = listed
+        const whose = sources.length > 1 ? `  ${showSource(sources.find((each) => each.includes(listed))!)}` : ''
         say(
-          `${name}  ${size(files.reduce((sum, file) => sum + file.bytes, 0)).padStart(9)}  ${server.split(' on ')[0]}`,
+          `${name}  ${size(files.reduce((sum, file) => sum + file.bytes, 0)).padStart(9)}  ${server.split(' on ')[0]}${whose}`,
         )
       }
+      if (unreadable.length > 0) throw new BackupError(unreadable.join('\n'))
     })
 
   addTransfer(program, connecting, connectionOf)
@@ -338,6 +348,13 @@ const connectionOf = (server: Server, database = server.dbname ?? process.env.PG
 })
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
+
+const warn = (line: string): void => void process.stderr.write(`alopex-cli: ${line}\n`)
+
+async function warnIfMixed(archive: Archive, name: string): Promise<void> {
+  const mixed = await ofMixedFolder(archive, name)
+  if (mixed !== undefined) warn(mixed)
+}
 
 function count(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError('It must be a number from 1 on.')

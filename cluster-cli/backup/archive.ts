@@ -17,6 +17,7 @@ import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 const FORMAT = 1
 /** Of a cluster whose ranges are spread: an earlier release would restore only a part of it. */
 const SPREAD_FORMAT = 2
+const UNDER_WAY_MS = 24 * 3_600_000
 
 export interface StoredFile {
   readonly name: string
@@ -31,6 +32,9 @@ export interface Backup {
   readonly server: string
   /** RocksDB's own name of the store: files of another one are never taken for its. */
   readonly store: string
+  /** Of which the store was a node, and the host and port that were asked. Older backups do not say. */
+  readonly cluster?: string
+  readonly address?: string
   /**
    * Of the store's own time: all that was committed up to `after` is in it, and nothing later than `upTo`. Older backups do
    * not say so.
@@ -147,23 +151,29 @@ export class Archive {
     if (hash.digest('hex') !== file.sha256) throw new BackupError(`${file.name} is damaged in the backup: ${path}`)
   }
 
-  /** Takes away all but the newest backups, and contents that none of those needs. Answers how many backups went. */
-  async keepNewest(count: number): Promise<number> {
-    const names = await this.names()
-    const gone = names.slice(0, Math.max(0, names.length - count))
+  /** Its contents stay until the next sweep. */
+  async remove(name: string): Promise<void> {
+    await rm(join(this.folder, 'backups', `${name}.json`), { force: true })
+  }
+
+  /** Takes away contents that no list names: those that were `released`, and others once they are too old for a backup that is under way. */
+  async sweep(released: readonly StoredFile[]): Promise<void> {
     const needed = new Set<string>()
-    const kept: Backup[] = []
-    for (const name of names.slice(gone.length)) kept.push((await this.read(name)).backup)
-    for (const { files } of kept) for (const { sha256 } of files) needed.add(sha256)
-    for (const name of gone) await rm(join(this.folder, 'backups', `${name}.json`))
+    for (const name of await this.names())
+      for (const { sha256 } of (await this.read(name)).backup.files) needed.add(sha256)
+    for (const { sha256 } of released) if (!needed.has(sha256)) await rm(this.contentsPath(sha256), { force: true })
     const folder = join(this.folder, 'contents')
     for (const start of await readdir(folder)) {
-      if (start.startsWith('coming-')) await rm(join(folder, start))
-      else
-        for (const sha256 of await readdir(join(folder, start)))
-          if (!needed.has(sha256)) await rm(join(folder, start, sha256))
+      const paths = start.startsWith('coming-')
+        ? [join(folder, start)]
+        : (await readdir(join(folder, start)))
+            .filter((each) => !needed.has(each))
+            .map((each) => join(folder, start, each))
+      for (const path of paths) {
+        const found = await stat(path).catch(() => undefined)
+        if (found !== undefined && Date.now() - found.mtimeMs > UNDER_WAY_MS) await rm(path, { force: true })
+      }
     }
-    return gone.length
   }
 }
 

@@ -7,7 +7,8 @@
  *     the others                            f64 after, f64 up to (0: more comes), timing, a batch of what was committed between
  *     timing (timing.ts; not in format 1)   f64 since, f64 seen, u8 state of the clocks
  *
- * What lies between the two moments is complete with the frame that names its end.
+ * What lies between the two moments is complete with the frame that names its end. A length that leads nowhere is a torn end only
+ * if nothing whole lies behind it.
  */
 import { type FileHandle, mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -46,34 +47,47 @@ export async function copyName(archive: string): Promise<string> {
   return name
 }
 
-/** The files, oldest first. */
-async function filesByStore(archive: string): Promise<ReadonlyMap<string, readonly string[]>> {
+interface ChangesFile {
+  readonly path: string
+  /** undefined: its first frame is damaged, and it may be any store's. */
+  readonly store: string | undefined
+}
+
+/** Oldest first. */
+async function allFiles(archive: string): Promise<readonly ChangesFile[]> {
   const names = await readdir(folderOf(archive)).catch(() => [])
-  const found = new Map<string, string[]>()
+  const found: ChangesFile[] = []
   // Sorted without the Z: a second file from the same moment has more digits before it.
   const stems = names.filter((name) => name.endsWith('Z')).map((name) => name.slice(0, -1))
   for (const stem of stems.sort()) {
     const path = join(folderOf(archive), `${stem}Z`)
-    const head = await headOf(path)
+    const head = await headOf(path).catch((error: unknown) => {
+      if (error instanceof BackupError) return { format: FORMAT, store: undefined }
+      throw error
+    })
     // Broken off before it began.
     if (head === undefined) continue
     if (head.format > FORMAT) throw new BackupError(`${path} was written by a later release: format ${head.format}`)
-    found.set(head.store, [...(found.get(head.store) ?? []), path])
+    found.push({ path, store: head.store })
   }
   return found
 }
 const filesOf = async (archive: string, store: string): Promise<readonly string[]> =>
-  (await filesByStore(archive)).get(store) ?? []
+  (await allFiles(archive)).filter((file) => (file.store ?? store) === store).map(({ path }) => path)
 
 async function headOf(path: string): Promise<{ readonly format: number; readonly store: string } | undefined> {
   const file = await open(path)
   try {
-    const frame = await frameAt(file, 0, (await file.stat()).size)
+    const { size } = await file.stat()
+    const frame = await frameAt(file, 0, size)
+    if (frame === undefined && (await behindDamage(file, 0, size)) !== undefined) throw damageAt(path, 0)
     return frame && JSON.parse((await checked(file, path, frame)).toString())
   } finally {
     await file.close()
   }
 }
+
+const damageAt = (path: string, at: number): BackupError => new BackupError(`${path} is damaged at byte ${at}`)
 
 interface Place {
   readonly start: number
@@ -92,32 +106,61 @@ async function frameAt(file: FileHandle, at: number, size: number): Promise<Plac
     : { start: at + HEAD_BYTES, length, sum: head.readUInt32LE(4) }
 }
 
-async function checked(file: FileHandle, path: string, { start, length, sum }: Place): Promise<Buffer> {
+async function contentsOf(file: FileHandle, { start, length }: Place): Promise<Buffer> {
   const contents = Buffer.allocUnsafe(length)
   await file.read(contents, 0, length, start)
-  if (crc32(contents) !== sum) throw new BackupError(`${path} is damaged at byte ${start}`)
   return contents
 }
 
-/** Of one file, as far as they are whole. */
-async function* framesOf(path: string): AsyncGenerator<Frame> {
+async function checked(file: FileHandle, path: string, place: Place): Promise<Buffer> {
+  const contents = await contentsOf(file, place)
+  if (crc32(contents) !== place.sum) throw damageAt(path, place.start)
+  return contents
+}
+
+/** Where the file goes on behind a frame at `at` that is not whole; undefined: nowhere. */
+async function behindDamage(file: FileHandle, at: number, size: number): Promise<number | undefined> {
+  if (size - at <= HEAD_BYTES) return undefined
+  const rest = Buffer.alloc(size - at)
+  await file.read(rest, 0, rest.length, at)
+  for (let start = 1 + HEAD_BYTES; start + MOMENTS_BYTES <= rest.length; start++) {
+    const length = rest.readUInt32LE(start - HEAD_BYTES)
+    if (length < MOMENTS_BYTES || start + length > rest.length) continue
+    const [after, upTo] = [rest.readDoubleLE(start), rest.readDoubleLE(start + 8)]
+    if (!Number.isInteger(after) || after < 1 || !Number.isInteger(upTo) || (upTo !== 0 && upTo < after)) continue
+    if (crc32(rest.subarray(start, start + length)) === rest.readUInt32LE(start - 4)) return at + start - HEAD_BYTES
+  }
+  // The last frame may be all there but for its length.
+  return crc32(rest.subarray(HEAD_BYTES)) === rest.readUInt32LE(4) ? size : undefined
+}
+
+/** Of one file, checked, up to its torn end; in the place of damaged ones stands the error. */
+async function* framesOf(path: string): AsyncGenerator<Frame | BackupError> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
     const isTimed = (await headOf(path))?.format !== 1
     const moments = Buffer.alloc(MOMENTS_BYTES + (isTimed ? TIMING_BYTES : 0))
-    let place = await frameAt(file, 0, size)
-    while (place !== undefined) {
-      place = await frameAt(file, place.start + place.length, size)
-      if (place === undefined || place.length < moments.length) return
-      const found = place
-      await file.read(moments, 0, moments.length, found.start)
+    const head = await frameAt(file, 0, size)
+    for (let at = head === undefined ? size : head.start + head.length; at < size; ) {
+      const place = await frameAt(file, at, size)
+      const isWhole =
+        place !== undefined && place.length >= moments.length && crc32(await contentsOf(file, place)) === place.sum
+      if (!isWhole) {
+        const next = await behindDamage(file, at, size)
+        if (place === undefined && next === undefined) return
+        yield damageAt(path, at)
+        at = next ?? size
+        continue
+      }
+      at = place.start + place.length
+      await file.read(moments, 0, moments.length, place.start)
       const upTo = moments.readDoubleLE(8)
       yield {
         after: timestamp(moments.readDoubleLE(0)),
         upTo: upTo === 0 ? undefined : timestamp(upTo),
         timing: isTimed ? decodeTiming(moments.subarray(MOMENTS_BYTES)) : undefined,
-        batch: async () => (await checked(file, path, found)).subarray(moments.length),
+        batch: async () => (await checked(file, path, place)).subarray(moments.length),
       }
     }
   } finally {
@@ -146,7 +189,10 @@ export async function* changesAfter(
 ): AsyncGenerator<Frame> {
   let reached = after
   let damage: BackupError | undefined
-  for (const path of await filesOf(archive, store)) {
+  const paths = await filesOf(archive, store)
+  for (const [i, path] of paths.entries()) {
+    // A file holds what was committed before the next one begins.
+    if (i + 1 < paths.length && (await beginningOf(paths[i + 1]!)) <= after) continue
     try {
       for await (const frame of continuing(path, reached)) {
         damage = undefined
@@ -163,21 +209,31 @@ export async function* changesAfter(
   if (damage !== undefined) throw damage
 }
 
-/** A file's frames beyond a moment, checked. Only the last frame of a stretch tells whether the stretch lies beyond it. */
+/**
+ * A file's frames beyond a moment. Only the last frame of a stretch tells whether the stretch lies beyond it. Damage does not
+ * matter where a later stretch still ends before that moment.
+ */
 async function* continuing(path: string, from: Timestamp): AsyncGenerator<Frame> {
   let reached = from
   let stretch: Frame[] = []
+  let damage: BackupError | undefined
   for await (const frame of framesOf(path)) {
-    if (frame.after > reached) return
+    if (frame instanceof BackupError) {
+      damage = frame
+      continue
+    }
+    if (frame.after > reached) break
     stretch.push(frame)
     if (frame.upTo === undefined) continue
     if (frame.upTo > reached) {
-      for (const each of stretch) await each.batch()
+      if (damage !== undefined) break
       yield* stretch
       reached = frame.upTo
     }
+    damage = undefined
     stretch = []
   }
+  if (damage !== undefined) throw damage
 }
 
 /** How far the changes go on from a moment; what lies beyond `until` is not read. */
@@ -198,7 +254,7 @@ export async function lastMoment(archive: string, store: string): Promise<Timest
     let last: Timestamp | undefined
     try {
       for await (const frame of framesOf(path)) {
-        await frame.batch()
+        if (frame instanceof BackupError) break
         last = frame.upTo ?? last
       }
     } catch (error) {
@@ -217,7 +273,9 @@ export async function forgetChanges(archive: Archive): Promise<void> {
     const { store, after } = (await archive.read(name)).backup
     if (after !== undefined) oldest.set(store, after)
   }
-  for (const [store, paths] of await filesByStore(archive.folder)) {
+  const files = await allFiles(archive.folder)
+  for (const store of new Set(files.flatMap(({ store }) => store ?? []))) {
+    const paths = files.filter((file) => file.store === store).map(({ path }) => path)
     const after = oldest.get(store)
     for (const [i, path] of paths.entries()) {
       const next = paths[i + 1]
@@ -228,8 +286,16 @@ export async function forgetChanges(archive: Archive): Promise<void> {
   }
 }
 
+/** Infinity: it holds nothing, or does not tell. */
 async function beginningOf(path: string): Promise<number> {
-  for await (const { after } of framesOf(path)) return after
+  try {
+    for await (const frame of framesOf(path)) {
+      if (frame instanceof BackupError) break
+      return frame.after
+    }
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error
+  }
   return Number.POSITIVE_INFINITY
 }
 

@@ -11,6 +11,7 @@ import { addressOf } from '../replication/replication.ts'
 import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { showMoment, showTime } from './moment.ts'
+import { ofMixedFolder, readSources } from './sources.ts'
 import { takeFrom } from './take.ts'
 import { Timekeeper, type Timing } from './timing.ts'
 
@@ -97,7 +98,7 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
     const { piece, clock } = rows[0]!
     return { piece, timing: timekeeper.answered(askedMs, clock * 1000, timestamp(piece.readDoubleLE(8))) }
   }
-  const { store, first } = (await goOn(archive, next, say)) ?? (await begin(archive, client, next, say))
+  const { store, first } = (await goOn(archive, client, next, say)) ?? (await begin(archive, client, next, say))
   const writer = new ChangeWriter(archive.folder, store)
   let written = timestamp(first.piece.readDoubleLE(0))
   /** Of the last frame; undefined while that one awaits its end. */
@@ -134,10 +135,17 @@ interface Answer {
 }
 type Next = (after: Timestamp | null) => Promise<Answer>
 
-/** Where the copy of the newest backup's store has left off; undefined: there is none, or the server cannot go on there. */
-async function goOn(archive: Archive, next: Next, say: (line: string) => void): Promise<Start | undefined> {
-  if ((await archive.names()).length === 0) return undefined
-  const { store } = (await archive.read()).backup
+/** Where the copy of the server's store has left off; undefined: there is none, or the server cannot go on there. */
+async function goOn(
+  archive: Archive,
+  client: pg.Client,
+  next: Next,
+  say: (line: string) => void,
+): Promise<Start | undefined> {
+  const stores = new Set((await readSources(archive)).sources.flat().map(({ backup }) => backup.store))
+  // Of one alone nothing need be asked: a server goes on only with a copy that it has begun.
+  const store = stores.size > 1 ? await storeOf(client) : [...stores][0]
+  if (store === undefined || !stores.has(store)) return undefined
   const last = await lastMoment(archive.folder, store)
   if (last === undefined) return undefined
   try {
@@ -151,10 +159,18 @@ async function goOn(archive: Archive, next: Next, say: (line: string) => void): 
   }
 }
 
+async function storeOf(client: pg.Client): Promise<string> {
+  const { rows } = await client.query<{ store: string }>('select store from alopex_backup_begin()')
+  await client.query('select alopex_backup_end()')
+  return rows[0]!.store
+}
+
 async function begin(archive: Archive, client: pg.Client, next: Next, say: (line: string) => void): Promise<Start> {
   // First, so that nothing is missing between the two.
   const first = await next(null)
   const { name, store } = await takeFrom(archive, client)
   say(`backup ${name}`)
+  const mixed = await ofMixedFolder(archive, name)
+  if (mixed !== undefined) say(mixed)
   return { store, first }
 }

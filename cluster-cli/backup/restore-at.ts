@@ -14,6 +14,7 @@ import { changesAfter, type Frame, reachOf } from './changes.ts'
 import { type Base, locate } from './locate.ts'
 import { readMoment, showTime } from './moment.ts'
 import { type Checked, restoreBackup } from './restore.ts'
+import { byName, readSources } from './sources.ts'
 
 export interface Restored extends Checked {
   /** As PostgreSQL writes it, in the zone of this machine. */
@@ -28,30 +29,54 @@ export async function restoreAt(
   progress: Progress = QUIET,
 ): Promise<Restored> {
   const time = readMoment(text)
-  const base = await newestBefore(archive, time)
-  const { name, after, store } = base
-  const until = await locate(changesAfter(archive.folder, store, after, timestamp(Number.MAX_SAFE_INTEGER)), base, time)
-  if (until === base.upTo && (await reachOf(archive.folder, store, after, until)) < until)
-    throw new BackupError(`the changes end within the backup ${name}. That backup alone: restore -b ${name}`)
+  const { name, after, store, until } = await wayTo(archive, time)
   const checked = await restoreBackup(archive, name, data, progress, (folder) =>
     replay(changesAfter(archive.folder, store, after, until), until, folder, progress),
   )
   return { ...checked, at: showTime(time) }
 }
 
-async function newestBefore(archive: Archive, time: number): Promise<Base> {
-  let oldest: number | undefined
-  for (const each of (await archive.names()).toReversed()) {
-    const { name, backup } = await archive.read(each)
-    const { after, upTo, store } = backup
-    if (after === undefined || upTo === undefined) continue
-    oldest = backup.readyMs ?? millisecondsOf(timestamp(upTo))
-    if (oldest <= time) return { name, store, after: timestamp(after), upTo: timestamp(upTo) }
+/** From the newest backup whose changes reach the time: another node's or server's may have none. */
+async function wayTo(archive: Archive, time: number): Promise<Base & { readonly until: Timestamp }> {
+  let refusal: BackupError | undefined
+  for await (const base of newestBefore(archive, time)) {
+    const { name, after, store } = base
+    try {
+      const until = await locate(
+        changesAfter(archive.folder, store, after, timestamp(Number.MAX_SAFE_INTEGER)),
+        base,
+        time,
+      )
+      if (until === base.upTo && (await reachOf(archive.folder, store, after, until)) < until)
+        throw new BackupError(`the changes end within the backup ${name}. That backup alone: restore -b ${name}`)
+      return { ...base, until }
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error
+      refusal = refusal === undefined ? error : new BackupError(`${refusal.message}\n${error.message}`)
+    }
   }
+  throw refusal
+}
+
+/** One of each store, newest first; at least one. */
+async function* newestBefore(archive: Archive, time: number): AsyncGenerator<Base> {
+  const { sources, unreadable } = await readSources(archive)
+  const stores = new Set<string>()
+  let oldest: number | undefined
+  for (const { name, backup } of sources.flat().sort(byName).reverse()) {
+    const { after, upTo, store } = backup
+    if (after === undefined || upTo === undefined || stores.has(store)) continue
+    oldest = backup.readyMs ?? millisecondsOf(timestamp(upTo))
+    if (oldest > time) continue
+    stores.add(store)
+    yield { name, store, after: timestamp(after), upTo: timestamp(upTo) }
+  }
+  if (stores.size > 0) return
   throw new BackupError(
-    oldest === undefined
-      ? `there is no backup in ${archive.folder} that changes could follow`
-      : `${showTime(time)} is before the first backup, which holds the store as it was at ${showTime(oldest)}`,
+    unreadable[0] ??
+      (oldest === undefined
+        ? `there is no backup in ${archive.folder} that changes could follow`
+        : `${showTime(time)} is before the first backup, which holds the store as it was at ${showTime(oldest)}`),
   )
 }
 

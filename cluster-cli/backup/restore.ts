@@ -6,7 +6,7 @@ import { mkdir, readdir, rename, rm, rmdir, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
-import { timestamp } from '../../storage/keys/brand.ts'
+import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
 import { reachOf } from './changes.ts'
 
@@ -16,12 +16,12 @@ export interface Checked {
   readonly bytes: number
 }
 
-/** Reads everything again. Throws at the first file that is missing or damaged. */
+/** Reads everything again. Throws at the first file that is missing or damaged. `reach`: where the changes after it end, if there are any. */
 export async function verifyBackup(
   archive: Archive,
   name: string | undefined,
   progress: Progress = QUIET,
-): Promise<Checked> {
+): Promise<Checked & { readonly reach: Timestamp | undefined }> {
   const found = await archive.read(name)
   let bytes = 0
   progress.begin(
@@ -32,8 +32,8 @@ export async function verifyBackup(
     for await (const piece of counting(archive.contents(file), progress)) bytes += piece.length
   // The changes that follow it are checked as they are read.
   const { store, after } = found.backup
-  if (after !== undefined) await reachOf(archive.folder, store, timestamp(after))
-  return { name: found.name, files: found.backup.files.length, bytes }
+  const reach = after === undefined ? undefined : await reachOf(archive.folder, store, timestamp(after))
+  return { name: found.name, files: found.backup.files.length, bytes, reach: reach === after ? undefined : reach }
 }
 
 /** `finish`: what else is done in the folder before it is moved to its place. */

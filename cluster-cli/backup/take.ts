@@ -52,10 +52,11 @@ export async function takeBackup(
 }
 
 /** Through a session that is there already. */
-export async function takeFrom(archive: Archive, client: pg.ClientBase, progress: Progress = QUIET): Promise<Taken> {
+export async function takeFrom(archive: Archive, client: pg.Client, progress: Progress = QUIET): Promise<Taken> {
   // Not while the checkpoint is read, however long that lasts.
   await client.query("set statement_timeout = 0; set idle_session_timeout = 0; set client_encoding = 'UTF8'")
   const version = await client.query<{ version: string }>('select version()')
+  const cluster = await clusterOf(client)
   const taken = new Date().toISOString()
   const offered = await client.query<Offered>('select * from alopex_backup_begin()')
   const readyMs = Date.now()
@@ -83,8 +84,24 @@ export async function takeFrom(archive: Archive, client: pg.ClientBase, progress
     files.push({ name, bytes: stored.bytes, modifiedMs, sha256: stored.sha256 })
   }
   await client.query('select alopex_backup_end()')
-  const name = await archive.write({ taken, server: version.rows[0]!.version, store, after, upTo, readyMs, files })
+  for (const file of files)
+    if (!(await archive.has(file)))
+      throw new BackupError(`${file.name} was taken out of ${archive.folder} meanwhile: run the backup again`)
+  const source = { store, ...(cluster !== undefined && { cluster }), address: `${client.host}:${client.port}` }
+  const name = await archive.write({ taken, server: version.rows[0]!.version, ...source, after, upTo, readyMs, files })
   return { name, store, files: files.length, bytes: files.reduce((sum, file) => sum + file.bytes, 0), copiedBytes }
+}
+
+/** undefined: the server is on its own, or does not tell this role. */
+async function clusterOf(client: pg.ClientBase): Promise<string | undefined> {
+  try {
+    const { rows } = await client.query<{ cluster: string | null }>('select cluster from pg_catalog.alopex_replication')
+    return rows[0]?.cluster || undefined
+  } catch (error) {
+    // A release from before clusters has no such view.
+    if (error instanceof pg.DatabaseError && (error.code === '42P01' || error.code === '42501')) return undefined
+    throw error
+  }
 }
 
 async function* piecesOf(client: pg.ClientBase, name: string, bytes: number): AsyncGenerator<Uint8Array> {

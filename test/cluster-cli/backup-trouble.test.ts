@@ -1,18 +1,22 @@
 /** Backups of a server whose clock jumps, whose connections are used up, or whose disk is full. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { setTimeout } from 'node:timers/promises'
 import pg from 'pg'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { changesAfter } from '../../cluster-cli/backup/changes.ts'
 import { followServer } from '../../cluster-cli/backup/follow.ts'
-import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
+import { keepNewest } from '../../cluster-cli/backup/keep.ts'
+import { restoreBackup, verifyBackup } from '../../cluster-cli/backup/restore.ts'
 import { restoreAt } from '../../cluster-cli/backup/restore-at.ts'
 import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { switchOver } from '../../cluster-cli/replication/replication.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
+import { millisecondsOf } from '../../storage/keys/clock.ts'
 import { FAKE_TIME } from '../check/nodes.ts'
 import { ask } from '../support/cluster.ts'
 import { type StartOptions, startAlopex, startCluster } from '../support/server.ts'
@@ -57,6 +61,60 @@ test('a copy goes from a replica to its primary, also after a switchover', PATIE
   await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
   await switchOver(first.connection, undefined)
   await expect(ended).rejects.toThrow('enough')
+})
+
+test("a folder is shared by a cluster's nodes, a stranger, and a backup that is under way", PATIENT, async () => {
+  const primary = await start({ args: ['--mode', 'primary'] })
+  const replica = await start({ args: ['--mode', 'replica', '--primary', `127.0.0.1:${primary.connection.port}`] })
+  const stranger = await start({})
+  await primary.run('create table t (n int); create role copier login replication')
+  const archive = new Archive(join(folder, 'shared'))
+  const warnings: string[] = []
+  const keepOne = async (connection: pg.ClientConfig) => {
+    const { name } = await takeBackup(archive, connection)
+    await keepNewest(archive, name, 1, (line) => warnings.push(line))
+    return name
+  }
+  await keepOne({ ...primary.connection, user: 'copier' })
+  const ofReplica = await keepOne(replica.connection)
+  expect(await archive.names()).toEqual([ofReplica])
+
+  const said: string[] = []
+  const follow = () =>
+    followServer(archive, { ...primary.connection, user: 'copier' }, (line) => said.push(line)).catch((error) => error)
+  const stop = async (following: Promise<unknown>) => {
+    await primary.run('alter role copier nologin')
+    await primary.run("select pg_terminate_backend(pid) from pg_stat_activity where usename = 'copier'")
+    expect(await following).toMatchObject({ code: '28000' })
+    await primary.run('alter role copier login')
+  }
+  const first = follow()
+  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  const { name: followed } = await archive.read()
+  const reach = async () => (await verifyBackup(archive, followed)).reach ?? 0
+  await primary.run('insert into t values (1)')
+  await expect.poll(reach, PATIENT).toBeGreaterThan(0)
+  await stop(first)
+
+  const underWay = await archive.store(Readable.from([Buffer.from('not listed yet')]))
+  const later = [await keepOne(replica.connection), await keepOne(stranger.connection)]
+  expect(await archive.names()).toEqual([followed, ...later])
+  expect(warnings).toEqual([expect.stringContaining(`${followed} stays`)])
+  expect(existsSync(archive.contentsPath(underWay.sha256))).toBe(true)
+
+  const second = follow()
+  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await primary.run('insert into t values (2)')
+  await setTimeout(5)
+  const wanted = new Date()
+  await setTimeout(5)
+  await primary.run('insert into t values (3)')
+  await expect.poll(async () => millisecondsOf(timestamp(await reach())), PATIENT).toBeGreaterThan(wanted.getTime())
+  await stop(second)
+  expect(await archive.names()).toHaveLength(3)
+  const data = join(folder, 'among others')
+  await restoreAt(archive, wanted.toISOString(), data)
+  expect(await (await start({ folder: data })).run('table t order by n')).toEqual([1, 2])
 })
 
 test("a copy through a node of a distributed cluster goes on after the coordinator's death", PATIENT, async () => {

@@ -91,9 +91,13 @@ test('the second backup copies what is new; older ones go with --keep', async ()
   await backup()
   await client.query("insert into t values (-1, 'new')")
   const ran = await backup('--keep', '1')
-  expect(ran.text).toMatch(/ MB in \d+ files, [\d.]+ kB of it copied\n\d+ older backups were taken away\n/)
-  expect((await cli('list', archive)).text.trim().split('\n')).toHaveLength(1)
-  expect((await cli('verify', archive)).text).toContain('is whole')
+  expect(ran.text).toMatch(/ MB in \d+ files, [\d.]+ kB of it copied\n2 older backups were taken away\n/)
+  // The restored server's only one stays.
+  expect(ran.text).toContain('also holds backups of store')
+  const listed = (await cli('list', archive)).text.trim().split('\n')
+  expect(listed.map((line) => line.endsWith(`:${server.port}`))).toEqual([false, true])
+  for (const line of listed)
+    expect((await cli('verify', archive, '-b', line.split(' ')[0]!)).text).toContain('is whole')
 })
 
 test('a damaged or incomplete backup is told, and leaves the target as it was', async () => {

@@ -111,3 +111,26 @@ test('verify names a damaged file of the changes that follow its backup', async 
   writeFileSync(path, bytes)
   await expect(verifyBackup(backups, undefined)).rejects.toThrow(`${path} is damaged`)
 })
+
+test('whichever byte is damaged, it is told; wherever the file is cut, that is a torn end', async () => {
+  const path = await keep([1, 2, 'a'], [2, 0, 'b'], [2, 3, 'c'], [3, 4, 'd'])
+  const bytes = readFileSync(path)
+  for (let at = 0; at < bytes.length; at++) {
+    for (const damaged of new Set([bytes[at]! ^ 1, bytes[at]! ^ 0x80, 0])) {
+      if (damaged === bytes[at]) continue
+      writeFileSync(path, Buffer.from(bytes).fill(damaged, at, at + 1))
+      await expect(replayed(1, 4), `byte ${at}`).rejects.toThrow(`${path} is damaged`)
+    }
+    writeFileSync(path, bytes.subarray(0, at))
+    expect(['', 'a', 'abc']).toContain(await replayed(1, 4))
+  }
+})
+
+test('a damaged length from before a backup does not hide the changes after it', async () => {
+  const path = await keep([1, 2, 'a'], [2, 3, 'b'], [3, 4, 'c'])
+  const bytes = readFileSync(path)
+  bytes.writeUInt32LE(1 << 30, 8 + bytes.readUInt32LE(0))
+  writeFileSync(path, bytes)
+  expect(await replayed(3, 4)).toBe('c')
+  await expect(replayed(1, 4)).rejects.toThrow('is damaged')
+})
