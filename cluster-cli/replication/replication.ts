@@ -264,7 +264,10 @@ export function printLost(lost: readonly LostRow[]): string {
 
 /** All of it or nothing. What triggers and foreign keys did is among the rows, so they do not run again. */
 function printCommit(commit: readonly LostRow[]): string {
-  const lines = ['BEGIN', 'SET LOCAL session_replication_role = replica;']
+  const lines = [
+    'BEGIN',
+    'SET LOCAL session_replication_role = replica; SET LOCAL alopex.replica_replays = on; SET CONSTRAINTS ALL DEFERRED;',
+  ]
   for (const { node, committed_at: at, change, relation, row, sql } of commit) {
     // A name may hold line ends, which end a comment.
     lines.push(`-- ${node}, ${at}: ${change} ${relation} ${row ?? ''}`.replace(/[\r\n]+/g, ' ').trimEnd(), sql)

@@ -15,6 +15,8 @@ export interface Settings {
   readonly isReplica: boolean
   /** False in that role, unless alopex.replica_checks_keys is on: what is loaded was checked where it comes from. */
   readonly checksForeignKeys: boolean
+  /** In that role with alopex.replica_replays: no trigger or rule is at work, however it is enabled. */
+  readonly isReplaying: boolean
   /** array_nulls: a bare NULL in an array's text is one. */
   readonly arrayNulls: boolean
   /** standard_conforming_strings: in '…' a backslash is a character like others. */
@@ -40,6 +42,7 @@ export const DEFAULT_SETTINGS: Settings = {
   textSearchConfig: 'pg_catalog.english',
   isReplica: false,
   checksForeignKeys: true,
+  isReplaying: false,
   arrayNulls: true,
   standardStrings: true,
   nullEquals: false,

@@ -84,6 +84,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   clientEncoding: fc.constant('UTF8'),
   isReplica: fc.constant(false),
   checksForeignKeys: fc.constant(true),
+  isReplaying: fc.constant(false),
   arrayNulls: fc.constant(true),
   standardStrings: fc.constant(true),
   nullEquals: fc.constant(false),

@@ -5,6 +5,19 @@ import { ask, connect, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer 
 
 const CLI = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
 
+/** What the role replica alone does not put to rest. */
+const GUARDED = `
+  create table guarded (id int primary key, drawn int generated always as identity, place int unique deferrable,
+    during int4range, exclude using gist (during with &&) deferrable);
+  create table guarded_log (id serial primary key, what text);
+  create function logged() returns trigger language plpgsql as 'begin insert into guarded_log (what) values (tg_name); return new; end';
+  create trigger always after insert or update on guarded for each row execute function logged();
+  create trigger replica before insert or update on guarded for each statement execute function logged();
+  create rule ruled as on update to guarded do also insert into guarded_log (what) values ('rule');
+  alter table guarded enable always trigger always, enable replica trigger replica, enable always rule ruled;
+  insert into guarded (id, place, during) values (1, 1, '[1,2)'), (2, 2, '[2,3)')`
+const OF_GUARDED = 'select g::text from guarded g union all select l::text from guarded_log l order by 1'
+
 test(
   'another node takes over, and what only the old primary had answered can be made again',
   async () => {
@@ -17,6 +30,8 @@ test(
     await ask(first, "create table kept (id int primary key, note text); insert into kept values (1, 'shared')")
     await ask(first, 'create type pair as (a int, b text); create table alike (n numeric, p pair, j json)')
     await ask(first, "insert into alike values (1.0, '(,)', '{}'), (1.00, null, '{}'), (1.00, '(,)', '{}')")
+    await ask(first, GUARDED)
+    for (const node of [second, third]) await untilAnswer(node, 'select count(*)::int from guarded', [[2]])
     for (const node of [second, third]) await untilAnswer(node, 'select count(*)::int from alike', [[3]])
 
     // What the primary has answered ahead of the others, a replica's session reads.
@@ -37,6 +52,12 @@ test(
     await ask(first, "insert into heard values ('twice'), ('twice')")
     await ask(first, "update heard set word = 'again'")
     await ask(first, "delete from alike where scale(n) = 2 and p::text = '(,)'")
+    await ask(first, "insert into guarded (id, place, during) values (3, 3, '[5,6)')")
+    await ask(
+      first,
+      'update guarded set drawn = default, place = 3 - place, during = int4range(3 - id, 4 - id) where id < 3',
+    )
+    const guarded = await ask(first, OF_GUARDED)
     await ask(first, 'create role forgotten')
     await ask(first, 'create table "two\nlines; --" ()')
     await first.kill()
@@ -50,17 +71,21 @@ test(
     await untilAnswer(first, 'select id from kept order by id', [[1], [3]])
 
     // Any node may be asked.
-    await untilAnswer(first, "select change, sql from alopex_lost where database <> '' and sql !~ '^-- type |alike'", [
-      ['insert', "INSERT INTO public.kept (id, note) VALUES ('2', 'it''s lost');"],
-      ['update', "UPDATE ONLY public.kept SET note = 'changed' WHERE id = '1' AND note = 'shared';"],
-      ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
-      ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
-      ...Array(2).fill([
-        'update',
-        "UPDATE ONLY public.heard SET word = 'again' WHERE ctid = (SELECT ctid FROM ONLY public.heard WHERE word = 'twice' LIMIT 1);",
-      ]),
-      ['definition', '-- public."two lines; --" was created, altered, emptied or dropped'],
-    ])
+    await untilAnswer(
+      first,
+      "select change, sql from alopex_lost where database <> '' and sql !~ '^-- type |alike|guarded'",
+      [
+        ['insert', "INSERT INTO public.kept (id, note) VALUES ('2', 'it''s lost');"],
+        ['update', "UPDATE ONLY public.kept SET note = 'changed' WHERE id = '1' AND note = 'shared';"],
+        ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
+        ['insert', "INSERT INTO public.heard (word) VALUES ('twice');"],
+        ...Array(2).fill([
+          'update',
+          "UPDATE ONLY public.heard SET word = 'again' WHERE ctid = (SELECT ctid FROM ONLY public.heard WHERE word = 'twice' LIMIT 1);",
+        ]),
+        ['definition', '-- public."two lines; --" was created, altered, emptied or dropped'],
+      ],
+    )
     expect(await ask(first, "select change from alopex_lost where database = ''")).toEqual([['definition']])
     const script = execFileSync(
       process.execPath,
@@ -79,6 +104,8 @@ test(
     ])
     expect(await ask(next, 'select * from heard')).toEqual([['again'], ['again']])
     expect(await ask(next, 'select alike::text from alike order by 1')).toEqual([['(1.0,"(,)",{})'], ['(1.00,,{})']])
+    expect(await ask(next, OF_GUARDED)).toEqual(guarded)
+    await expect(ask(next, 'update guarded set drawn = 7')).rejects.toMatchObject({ code: '428C9' })
     // A newer write is not overwritten.
     await ask(next, "delete from kept where id = 2; update kept set note = 'newer'")
     await expect(ask(next, statements.join('\n'))).rejects.toThrow('the row has changed since')

@@ -209,7 +209,8 @@ export function bindAssignments(
       })
     }
     // UPDATE has no OVERRIDING SYSTEM VALUE. Who applies a peer's changes, and only a superuser can say so, sets what the peer drew.
-    const isForPeer = b.typeContext.settings.isReplica === true && b.typeContext.settings.checksForeignKeys === true
+    const { isReplica, checksForeignKeys, isReplaying } = b.typeContext.settings
+    const isForPeer = isReplaying === true || (isReplica === true && checksForeignKeys === true)
     if (column.identity === 'always' && value.kind !== 'default' && !isForPeer) {
       throw errorAt(b, '428C9', `column "${column.name}" can only be updated to DEFAULT`, undefined, {
         detail: `Column "${column.name}" is an identity column defined as GENERATED ALWAYS.`,

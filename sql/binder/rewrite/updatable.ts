@@ -110,7 +110,9 @@ export const hasInstead = (view: RelationRow, command: Query['command']): boolea
 export const rulesOf = (b: BindContext, row: RelationRow, command: Query['command']): readonly RuleRow[] =>
   row.rules?.filter(
     (rule) =>
-      rule.event === command && (b.typeContext.settings.isReplica === true ? 'RA' : 'OA').includes(rule.enabled),
+      rule.event === command &&
+      b.typeContext.settings.isReplaying !== true &&
+      (b.typeContext.settings.isReplica === true ? 'RA' : 'OA').includes(rule.enabled),
   ) ?? []
 
 /** Whether a rule does something else in place of every such change. */

@@ -109,7 +109,9 @@ export class ForeignQueue {
   #fires({ table }: TableWriter, constraint: ConstraintRow, duty: KeyDuty): boolean {
     const { settings } = this.#x.context
     const state = table.keyTriggerStates === undefined ? 'O' : keyTriggerState(table, constraint, duty)
-    return state === 'O' ? settings.checksForeignKeys : state === 'A' || (state === 'R' && settings.isReplica)
+    return state === 'O'
+      ? settings.checksForeignKeys
+      : !settings.isReplaying && (state === 'A' || (state === 'R' && settings.isReplica))
   }
 
   inserted(writer: TableWriter, key: Key, row: Row): void {

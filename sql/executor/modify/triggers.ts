@@ -351,9 +351,9 @@ export function triggersOf(table: RelationRow, x: Execution, env: CompileEnv): T
 
 function firingTriggers(table: RelationRow, settings: Execution['context']['settings']): readonly TriggerRow[] {
   if (table.triggers === undefined) return []
-  const { isReplica } = settings
+  const { isReplica, isReplaying } = settings
   return table.triggers
-    .filter(({ enabled }) => enabled === 'A' || enabled === (isReplica ? 'R' : 'O'))
+    .filter(({ enabled }) => !isReplaying && (enabled === 'A' || enabled === (isReplica ? 'R' : 'O')))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 

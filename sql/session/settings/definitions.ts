@@ -167,6 +167,9 @@ const OWN: readonly SettingDefinition[] = [
   ...VECTOR_PARAMETERS,
   ...CLUSTER_PARAMETERS,
   ownParameter('alopex.replica_checks_keys', 'bool', 'off', 'Keeps foreign keys at work in the role replica.', {}),
+  ownParameter('alopex.replica_replays', 'bool', 'off', 'Rests all triggers and rules in the role replica.', {
+    context: 'superuser',
+  }),
   ...TRIGRAM_PARAMETERS,
   ...PLANNER_PARAMETERS,
   ownParameter(

@@ -34,6 +34,8 @@ const OF_PLANS: ReadonlySet<string> = new Set([
   'standard_conforming_strings',
   'backslash_quote',
   'session_replication_role',
+  'alopex.replica_checks_keys',
+  'alopex.replica_replays',
 ])
 
 /** One number for equal texts, in all sessions: they share bound statements. */
@@ -400,8 +402,10 @@ export class SessionSettings {
         break
       case 'session_replication_role':
       case 'alopex.replica_checks_keys':
+      case 'alopex.replica_replays':
         this.live.isReplica = this.get('session_replication_role') === 'replica'
         this.live.checksForeignKeys = !this.live.isReplica || this.bool('alopex.replica_checks_keys')
+        this.live.isReplaying = this.live.isReplica && this.bool('alopex.replica_replays')
         break
       case 'xmloption':
         this.live.xmlOption = this.get(name)
