@@ -5,7 +5,18 @@
  *     notes of the outbox + the row as it is ──record──▶ copy ◀──merge── a peer's history
  *                                                         └──targetOf──▶ what the host writes to the table ──▶ shownIn
  */
-import { byName, byStrength, GONE, type History, NO_HISTORY, nameOf, ROW, THERE, type Write } from './history.ts'
+import {
+  byName,
+  byStrength,
+  GONE,
+  type History,
+  NO_HISTORY,
+  nameOf,
+  originOf,
+  ROW,
+  THERE,
+  type Write,
+} from './history.ts'
 import {
   areEqual,
   isDecimal,
@@ -264,21 +275,25 @@ export class Draft {
   }
 
   /**
-   * Says what is shown of the column `from` again, as `value` of the column `to`. It keeps its time, and no rank that would put it above
-   * a write which has replaced it elsewhere. What had lost to it still does.
+   * Says what is shown of the column `from` again, as `value` of the column `to`. It keeps its time and rank, and names its origin,
+   * so that it gives way to a write which has replaced that elsewhere. What had lost to it still does.
    */
   restate(from: string, to: string, value: string | null): void {
     const before = writesOf(this.shown, from, 'value').sort(byStrength)
-    const winner = before.at(-1) ?? { value, at: 0, rank: DEFAULT_RANK }
+    const strongest = before.at(-1)
+    const winner = strongest ?? { value, at: 0, rank: DEFAULT_RANK }
     const losers = before.filter((each) => each.value !== winner.value && each.rank !== DEFAULT_RANK)
     if (from === to) this.remove(before.filter((each) => !losers.includes(each)))
     else {
       this.drop(({ column }) => column === from || column === to)
-      for (const loser of losers) this.add({ ...loser, column: to })
+      for (const loser of losers) this.add({ ...loser, column: to, restates: originOf(loser) })
     }
     const at = Math.max(winner.at, ...losers.map((each) => each.at + 1))
-    const rank = Math.max(Math.min(winner.rank, 0), ...losers.map((each) => each.rank))
-    this.add({ column: to, kind: 'value', value, at, rank })
+    if (strongest === undefined) this.add({ column: to, kind: 'value', value, at, rank: DEFAULT_RANK })
+    // Equal ones too: one that was left out would seem overwritten.
+    const equals = before.filter((each) => each.value === winner.value)
+    for (const each of new Map(equals.map((equal) => [nameOf(originOf(equal)), equal])).values())
+      this.add({ ...each, column: to, value, at: each === winner ? at : each.at, restates: originOf(each) })
   }
 
   keepAsLoser(column: string, value: string | null): void {

@@ -30,8 +30,11 @@ export interface Write {
   readonly rank: number
   readonly at: number
   /** Of a reset: which count it has seen. */
-  readonly of?: { readonly writer: string; readonly serial: number }
+  readonly of?: WriteName
+  /** Of a value that DDL has said again: the write that it stands for, and with which it is overwritten. */
+  readonly restates?: WriteName
 }
+type WriteName = Pick<Write, 'writer' | 'serial'>
 
 export interface History {
   readonly seen: ReadonlyMap<string, number>
@@ -41,10 +44,13 @@ export interface History {
 
 export const NO_HISTORY: History = { seen: new Map(), writes: [] }
 
-export const nameOf = ({ writer, serial }: Write): string => `${serial} ${writer}`
+export const nameOf = ({ writer, serial }: WriteName): string => `${serial} ${writer}`
 
 export const byName = (a: Write, b: Write): number =>
   a.writer === b.writer ? a.serial - b.serial : a.writer < b.writer ? -1 : 1
+
+/** The write as a program made it. */
+export const originOf = ({ restates, writer, serial }: Write): WriteName => restates ?? { writer, serial }
 
 /** The winner comes last. */
 export const byStrength = (a: Write, b: Write): number => a.rank - b.rank || a.at - b.at || byName(a, b)
@@ -52,15 +58,26 @@ export const byStrength = (a: Write, b: Write): number => a.rank - b.rank || a.a
 export function merge(own: History, other: History): History {
   const others = new Set(other.writes.map(nameOf))
   const writes = [
-    ...own.writes.filter((write) => others.has(nameOf(write)) || !hasSeen(other, write)),
-    ...other.writes.filter((write) => !hasSeen(own, write)),
+    ...own.writes.filter((write) => others.has(nameOf(write)) || isNewTo(other, write)),
+    ...other.writes.filter((write) => isNewTo(own, write)),
   ]
   const seen = new Map(own.seen)
   mergeCounts(seen, other.seen)
   return { seen, writes: writes.sort(byName) }
 }
 
-const hasSeen = ({ seen }: History, { writer, serial }: Write): boolean => serial <= (seen.get(writer) ?? 0)
+/**
+ * Who has overwritten a write has also overwritten what says it again. Where peers have said it with different values, the order of
+ * merges may decide whether one of those is dropped; that then spreads like any removal.
+ */
+function isNewTo(history: History, write: Write): boolean {
+  if (hasSeen(history, write)) return false
+  const { restates } = write
+  if (restates === undefined || !hasSeen(history, restates)) return true
+  return history.writes.some((each) => nameOf(originOf(each)) === nameOf(restates))
+}
+
+const hasSeen = ({ seen }: History, { writer, serial }: WriteName): boolean => serial <= (seen.get(writer) ?? 0)
 
 export const areSame = (a: readonly Write[], b: readonly Write[]): boolean =>
   a.length === b.length && a.every((write, i) => byName(write, b[i]!) === 0)

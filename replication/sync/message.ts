@@ -97,11 +97,11 @@ export function readMessage(text: string): Message {
   return message as Message
 }
 
-/** [[[writer, seen], …], [[column, kind, value, writer's place, serial, rank, time, (reset writer's place, its serial)], …]] */
+/** [[[writer, seen], …], [[column, kind, value, writer's place, serial, rank, time, (place and serial of what it resets or restates)], …]] */
 export function printHistory({ seen, writes }: History): string {
   const writers = [...seen].sort(([a], [b]) => (a < b ? -1 : 1))
   const places = new Map(writers.map(([writer], place) => [writer, place]))
-  const printed = writes.map(({ column, kind, value, writer, serial, rank, at, of }) => [
+  const printed = writes.map(({ column, kind, value, writer, serial, rank, at, restates, of = restates }) => [
     ...[column, kind, value, places.get(writer), serial, rank, at],
     ...(of === undefined ? [] : [places.get(of.writer), of.serial]),
   ])
@@ -128,7 +128,8 @@ export function readHistory(json: unknown): History {
     check(isText(column) && Number.isInteger(rank) && Number.isInteger(at) && Math.abs(at) <= TIME_MAX, 'write')
     check(fits(column, kind, value), 'write')
     const of = kind === 'reset' ? { of: named(ofPlace, ofSerial) } : {}
-    return { column, kind, value, ...named(place, serial), rank, at, ...of }
+    const restates = kind === 'value' && ofPlace !== undefined ? { restates: named(ofPlace, ofSerial) } : {}
+    return { column, kind, value, ...named(place, serial), rank, at, ...of, ...restates }
   })
   const isOrdered = writes.every((write, i) => i === 0 || byName(writes[i - 1]!, write) < 0)
   check(seen.size === writers.length && isOrdered, 'history')

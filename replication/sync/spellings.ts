@@ -39,10 +39,11 @@ function moved({ seen, writes }: History, key: string): History {
     writer.includes(MOVED)
       ? writer
       : `${writer.split('/')[0]}${MOVED}${createHash('sha256').update(`${writer} ${key}`).digest('hex').slice(0, 24)}`
-  const asMoved = ({ of, ...write }: Write): Write => ({
+  const asMoved = ({ of, restates, ...write }: Write): Write => ({
     ...write,
     writer: renamed(write.writer),
     ...(of !== undefined && { of: { ...of, writer: renamed(of.writer) } }),
+    ...(restates !== undefined && { restates: { ...restates, writer: renamed(restates.writer) } }),
   })
   return {
     seen: new Map(Array.from(seen, ([writer, count]) => [renamed(writer), count])),

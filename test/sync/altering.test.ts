@@ -1,7 +1,8 @@
 /** DDL on tables that sync: each peer runs it for itself, and it takes back nothing that anybody wrote. */
+import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { Client, ClientOptions } from '../../server/sync/sync.ts'
-import { agreed, inSync, type Node, ok, pair, temporaryFolder } from './nodes.ts'
+import { agreed, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
 const rowsOf = async (nodes: readonly Node[], table = 't'): Promise<string> =>
   (await agreed(nodes, `SELECT r::text FROM ${table} r ORDER BY id`)).join(' ')
@@ -25,12 +26,39 @@ test('a change of type is no write of the rows', async () => {
   await b.sql(`UPDATE t SET m = 'ok' WHERE id = 2`)
   await inSync(a)
   expect(await rowsOf([a, b])).toBe('(2,9.00,ok) (3,3.00,sad) (4,4.00,sad) (5,5.00,sad)')
-  expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([['9.00', '2.00']])
+  expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([])
 
   await a.sql(`DELETE FROM t WHERE id = 3; UPDATE t SET m = 'ok' WHERE id = 4`)
   for (const node of [a, b]) await node.sql(`ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'`)
   await inSync(a)
   expect(await rowsOf([a, b])).toBe('(2,9.00,ok) (4,4.00,ok) (5,5.00,blue)')
+})
+
+test.each([
+  ['ALTER v TYPE numeric(4,1)', '.0'],
+  ['RENAME v TO w', ''],
+])('%s keeps the priority of keep_local, which still gives way to who has seen it', async (change, fraction) => {
+  const schema = (policy: string) => `CREATE TABLE t (id int PRIMARY KEY, v int) WITH (alopex.sync = ${policy})`
+  const [a, b] = await pair(schema('keep_local'), schema('on'))
+  const away = await startNode('c', {}, schema('on'))
+  await a.sql('INSERT INTO t SELECT i, 0 FROM generate_series(1, 4) i')
+  await inSync(a)
+  // Row 1 has reached one peer and not the other, row 2 neither; rows 3 and 4 only b changes.
+  await a.sql('UPDATE t SET v = 1 WHERE id = 1')
+  await inSync(a)
+  await a.sql('UPDATE t SET v = 1 WHERE id = 2')
+  await setTimeout(5)
+  await away.sql('INSERT INTO t VALUES (1, 3)')
+  await b.sql('UPDATE t SET v = 2 WHERE id > 1')
+  for (const node of [a, b, away]) await node.sql(`ALTER TABLE t ${change}`)
+  await ok(a.connect(away.peer))
+  await inSync(a)
+  const rows = [1, 1, 2, 2].map((value, i) => `(${i + 1},${value}${fraction})`)
+  expect(await rowsOf([a, b, away])).toBe(rows.join(' '))
+  expect(await agreed([a, b, away], 'SELECT lost FROM alopex_conflicts ORDER BY key')).toEqual([
+    [`3${fraction}`],
+    [`2${fraction}`],
+  ])
 })
 
 test("a change of type runs no cast of the table's owner", async () => {
