@@ -196,3 +196,10 @@ test("a spreadsheet's empty rows and cells stay nothing", async () => {
     '(2,1)',
   ])
 })
+
+test('NA and NO are countries, unless something says that they are answers', async () => {
+  expect(await load('id,country,answer,agrees\n1,NA,NA,NO\n2,NO,NO,NO\n3,NULL,YES,\n')).toEqual({
+    types: 'id integer, country text, answer boolean, agrees boolean',
+    rows: ['(1,NA,,f)', '(2,NO,f,f)', '(3,NULL,t,)'],
+  })
+})

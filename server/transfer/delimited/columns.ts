@@ -32,13 +32,18 @@ class ColumnStudy {
   #isLong = false
   /** Nan is also a name. */
   #hasDigits = false
+  /** NA beside nothing but NO: codes of countries, for all that one can tell. Text loses nothing. */
+  #hasNamibia = false
+  #isAllNorway = true
   readonly #moments = new Set<string>()
   #agreed = 0
   /** A cell that made it text too early to tell, and how many numbers or dates have followed it. */
   #suspect: { readonly cell: Cell; followers: number } | undefined
 
   add(text: string, line: number): void {
+    this.#hasNamibia ||= text.trim() === 'NA'
     if (isNothing(text)) return
+    this.#isAllNorway &&= text.trim() === 'NO'
     this.cells++
     this.#hasDigits ||= /[\d０-９]/.test(text)
     if (this.possible.size === 0) this.#followSuspect(text)
@@ -85,7 +90,7 @@ class ColumnStudy {
 
   get found(): FoundColumn {
     const { possible, slip } = this
-    if (this.cells === 0) return { type: 'text' }
+    if (this.cells === 0 || (this.#hasNamibia && this.#isAllNorway)) return { type: 'text' }
     if (possible.has('boolean')) return { type: 'boolean' }
     if (this.#hasDigits && (possible.has('point') || possible.has('comma'))) {
       // Where the two differ, one of them has a fraction.
