@@ -74,5 +74,11 @@ function preparePackage() {
   }
 }
 
-if (fs.existsSync(path.join(ROOT, 'storage/engine/native/build.cjs'))) compile(ROOT)
-else preparePackage()
+/** `npx` in a checkout links it and runs its scripts, with npm 10 before each command. `prepare` in package.json looks out for that too. */
+const isOnlyLinked =
+  process.env.npm_command === 'exec' &&
+  process.env.npm_lifecycle_event === 'install' &&
+  ADDONS.every(({ folder, name }) => fs.existsSync(path.join(ROOT, folder, 'build/Release', `${name}.node`)))
+
+if (!fs.existsSync(path.join(ROOT, 'storage/engine/native/build.cjs'))) preparePackage()
+else if (!isOnlyLinked) compile(ROOT)
