@@ -165,6 +165,8 @@ export interface BoundValues {
   readonly equal: readonly Value[]
   readonly lower: Value
   readonly upper: Value
+  /** What `further` gives, of the lower bound and of the upper. */
+  readonly further?: readonly (readonly Value[])[]
 }
 
 /** Whether a value of any integer type lies below, in, or above the column's own type. */
@@ -277,19 +279,28 @@ export function rangeSpan(space: KeySpace, prefix: Key, bounds: IndexBounds, val
   const { lower, upper } = bounds
   if (lower === undefined && upper === undefined && !bounds.notNull) return prefixSpan(prefix)
   const column = space.columns[bounds.equal.length]!
+  const endOf = (value: Value, further: readonly Value[] = []): Key => {
+    let key = append(prefix, column, value)
+    for (const [i, each] of further.entries()) {
+      const next = space.columns[bounds.equal.length + 1 + i]!
+      if (each === null || fit(next.type, each) !== 0) break
+      key = append(key, next, each)
+    }
+    return key
+  }
   let low: { readonly key: Key; readonly inclusive: boolean } | undefined
   let high: { readonly key: Key; readonly inclusive: boolean } | undefined
   if (lower !== undefined) {
     if (values.lower === null) return undefined
     const place = fit(column.type, values.lower)
     if (place > 0) return undefined
-    if (place === 0) low = { key: append(prefix, column, values.lower), inclusive: lower.inclusive }
+    if (place === 0) low = { key: endOf(values.lower, values.further?.[0]), inclusive: lower.inclusive }
   }
   if (upper !== undefined) {
     if (values.upper === null) return undefined
     const place = fit(column.type, values.upper)
     if (place < 0) return undefined
-    if (place === 0) high = { key: append(prefix, column, values.upper), inclusive: upper.inclusive }
+    if (place === 0) high = { key: endOf(values.upper, values.further?.[1]), inclusive: upper.inclusive }
   }
   if (column.descending) [low, high] = [high, low]
   // The ends without a value still leave the NULLs out, which lie before 01 or from ff on.

@@ -13,6 +13,8 @@ const bounds = ({ equal, lower, upper }: IndexBounds) => [
   ...equal.flatMap((each) => (each.kind === 'value' ? [each.expression] : each.kind === 'any' ? [each.array] : [])),
   lower?.expression,
   upper?.expression,
+  ...(lower?.further ?? []),
+  ...(upper?.further ?? []),
 ]
 
 function asked(source: BitmapSource): readonly (Expression | undefined)[] {

@@ -35,6 +35,8 @@ export interface Shared {
   outerSlots: number
   cteSlots: number
   subplans: number
+  /** Queries and joins that were planned a second time, in another way. */
+  secondPlans: number
   readonly reads: Set<Oid>
   readonly writes: Set<Oid>
   /** Those of them whose rows are only locked. */
@@ -86,6 +88,11 @@ export interface OutputKey {
   readonly nullsFirst: boolean
 }
 
+/** Reading some 5,000 rows. */
+const LONG_COST = 100
+/** In one statement. Without a bound, queries inside each other would double its planning with each level. */
+const SECOND_PLANS_MAX = 64
+
 export class Level {
   readonly parent: Level | undefined
   readonly shared: Shared
@@ -94,6 +101,8 @@ export class Level {
   readonly ctes = new Map<string, CteSource>()
   /** From the enclosing level: it wants no row whose rank, which this output column shows, is above the count. */
   rankBound: { readonly column: number; readonly count: number } | undefined
+  /** From the enclosing level: it will read about so many rows only. */
+  rowsWanted: number | undefined
   /** For the enclosing level: the order in which the plan gives its rows. */
   outputOrder: readonly OutputKey[] = []
   readonly #planSubquery: (level: Level, query: Query) => Plan
@@ -108,6 +117,11 @@ export class Level {
 
   child(): Level {
     return new Level(this, this.shared, this.#planSubquery)
+  }
+
+  /** Whether what has this plan is worth planning in another way; it is then counted. */
+  mayPlanAgain({ estimate }: Plan): boolean {
+    return estimate.totalCost >= LONG_COST && this.shared.secondPlans++ < SECOND_PLANS_MAX
   }
 
   /**

@@ -41,6 +41,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     outerSlots: 0,
     cteSlots: 0,
     subplans: 0,
+    secondPlans: 0,
     reads: new Set<Oid>(),
     writes: new Set<Oid>(),
     rowLocks: new Set<Oid>(),

@@ -14,8 +14,10 @@ export const RULES = [
   'hash-exists', // an EXISTS that stays, and that no index answers → a hashed IN (pull-up.ts)
   'group-subqueries', // (SELECT count(*) FROM b WHERE b.a = a.id) for most rows of a → a left join with b's groups (group-subqueries.ts)
   'drop-unused-columns', // what nobody reads of a subquery is not computed (pushdown.ts)
+  'drop-unused-joins', // a left join by a unique key, whose columns nobody reads, is left out (unused-joins.ts)
   // Conditions go where they leave out rows soonest.
   'push-conditions', // into subqueries, below their groups and windows, into the branches of a UNION (pushdown.ts)
+  'keys-into-subqueries', // … also those of a join: a long view is run for each of a few outer rows (subquery.ts)
   'conditions-from-or', // (a.x = 1 AND b.y = 1) OR (a.x = 2 AND b.y = 2) → also a.x = 1 OR a.x = 2 (derived.ts)
   'conditions-across-equality', // a.x = s.x AND a.x = 5 → also s.x = 5, for a subquery s (derived.ts)
   'cheap-conditions-first', // before those that run a subquery for each row (conditions.ts)
@@ -26,6 +28,7 @@ export const RULES = [
   // Joins.
   'reduce-outer-joins', // a condition that rejects NULLs makes an inner join of an outer one (join.ts)
   'null-test-to-antijoin', // LEFT JOIN b … WHERE b.id IS NULL (join.ts)
+  'keys-into-joins', // an outer join, or the joins on its padded side, are run for each of a few rows (join-pair.ts)
   'keep-smaller-side', // the side with fewer rows is hashed or kept, also of outer, semi- and antijoins (join-pair.ts)
   'semijoin-first', // EXISTS and IN before the other joins, or as the values to look up (semijoin.ts)
   'narrow-scan-to-keys', // only the stretch of a table between a hash table's least and greatest key is read (narrow.ts)
@@ -33,7 +36,8 @@ export const RULES = [
   // Orders that rows have already.
   'order-below-joins', // with LIMIT, an index's order is kept through joins (select.ts)
   'order-after-equality', // an index (a, b) gives the order of b where a = 5 (scan.ts)
-  'order-from-subquery', // a subquery's order is known outside of it (source.ts)
+  'order-from-subquery', // a subquery's order is known outside of it (subquery.ts)
+  'order-into-subqueries', // with LIMIT, a subquery is asked for the order, and the branches of a UNION ALL are merged (subquery.ts)
   'sort-ties-only', // with LIMIT, an index gives the first key, and only rows equal in it are sorted (order.ts)
   'groups-in-order', // GROUP BY and DISTINCT over rows in order need no table (grouping.ts)
   // Groups.

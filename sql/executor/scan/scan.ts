@@ -712,7 +712,14 @@ export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => Bo
     return as === undefined ? value : (x) => timeBound(value(x), expression.type, as, side, x.context.settings)
   }
   const [low, high] = [endOf(lower, 'lower'), endOf(upper, 'upper')]
-  return (x) => ({ equal: equals.map((value) => value(x)), lower: low(x), upper: high(x) })
+  const values = (x: Execution): BoundValues => ({
+    equal: equals.map((value) => value(x)),
+    lower: low(x),
+    upper: high(x),
+  })
+  if (lower?.further === undefined && upper?.further === undefined) return values
+  const further = [lower, upper].map((bound) => (bound?.further ?? []).map((e) => boundValue(e, env)))
+  return (x) => ({ ...values(x), further: further.map((end) => end.map((value) => value(x))) })
 }
 
 /** With more rows in one range of an index, the whole table is read instead. */

@@ -7,7 +7,7 @@ import { cursorName, printExpression } from '../../catalog/print/deparse-express
 import { printQuery } from '../../catalog/print/deparse-query.ts'
 import { Printer } from '../../catalog/print/printer.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { BitmapSource, IndexBounds, Plan, RowSource } from '../../plan/plan.ts'
+import type { BitmapSource, IndexBounds, Plan, RangeBound, RowSource } from '../../plan/plan.ts'
 import { conjunction, conjuncts } from '../conditions.ts'
 import {
   addChild,
@@ -313,10 +313,13 @@ export class Scans {
       return each.kind === 'any' ? `(${key} = ANY (${value(each.array)}))` : `(${key} = ${value(each.expression)})`
     })
     const next = keyText(bounds.equal.length)
-    if (bounds.lower !== undefined)
-      conditions.push(`(${next} ${bounds.lower.inclusive ? '>=' : '>'} ${value(bounds.lower.expression)})`)
-    if (bounds.upper !== undefined)
-      conditions.push(`(${next} ${bounds.upper.inclusive ? '<=' : '<'} ${value(bounds.upper.expression)})`)
+    const end = ({ expression, inclusive, further = [] }: RangeBound, sign: string): string => {
+      const row = (items: readonly string[]): string => (items.length > 1 ? `ROW(${items.join(', ')})` : items[0]!)
+      const values = [expression, ...further]
+      return `(${row(values.map((_, i) => keyText(bounds.equal.length + i)))} ${sign}${inclusive ? '=' : ''} ${row(values.map(value))})`
+    }
+    if (bounds.lower !== undefined) conditions.push(end(bounds.lower, '>'))
+    if (bounds.upper !== undefined) conditions.push(end(bounds.upper, '<'))
     if (bounds.notNull && bounds.lower === undefined && bounds.upper === undefined)
       conditions.push(`(${next} IS NOT NULL)`)
     return conditions

@@ -14,6 +14,7 @@ import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import type { Level } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from '../path.ts'
+import { isRepeatable } from '../repeatable.ts'
 import { alikeKeys } from './alike-keys.ts'
 import { narrowing } from './narrow.ts'
 
@@ -26,6 +27,8 @@ const FIRST_FETCH = 32 // rows that an index scan fetches at first
 const FEW_ROWS = 8 // so many rows a side may have that is expected to have one
 
 const SWAPPED_ROWS_MIN = 5000 // an inner side with fewer rows is kept in no time, and rows come as FROM suggests
+
+const LOOKUP_GAIN_MIN = 10 // a run for one outer row has to be so many times cheaper than the whole: there may be more than expected
 
 const HASHED_BYTES = 8 << 20 // a hash table with more goes to files under the default work_mem
 
@@ -46,6 +49,8 @@ export interface JoinContext {
   ): Path[]
   /** Whether rows that come in this order may spare most of them: LIMIT takes the first, or the groups of the first. */
   prefers?(order: readonly Order[]): boolean
+  /** FROM planned anew, for the first row in an order that meets a condition: where its tables give an order only when asked. */
+  firstBy?(order: Order, condition: Expression): Path[]
 }
 
 /** A member of a pool: a base relation, or an outer (or semi) join that is planned as a whole. */
@@ -59,7 +64,8 @@ export interface Member {
     available: ReadonlySet<number>,
     slotOf: (e: Expression) => Expression,
   ): Path[]
-  readonly base: boolean
+  /** What other relations' values are to it: a table or subquery tries them at little cost, joins have to be planned anew. */
+  readonly lookups: 'cheap' | 'costly' | 'none'
   /** Inner sides that read the outer row through slots, by the conditions they answer: made once for all join orders. */
   readonly inner?: Map<string, SlotInner | undefined>
 }
@@ -161,16 +167,19 @@ const numberOf = (e: Expression): number => {
   return number
 }
 
+const keyOf = ({ inner }: Member, between: readonly Expression[]): string =>
+  inner === undefined ? '' : between.map(numberOf).join(',')
+
 function slotInner(
   c: JoinContext,
   member: Member,
   between: readonly Expression[],
   outer: Path,
-  lateral: boolean,
+  serves: (path: Path) => boolean,
   available: ReadonlySet<number>,
   slotOf: (e: Expression) => Expression,
 ): SlotInner | undefined {
-  const key = member.inner === undefined ? '' : between.map(numberOf).join(',')
+  const key = keyOf(member, between)
   if (member.inner?.has(key)) return member.inner.get(key)
   const params: { slot: number; source: Expression }[] = []
   const slots = (e: Expression): Expression => {
@@ -182,7 +191,7 @@ function slotInner(
   }
   const reachable = new Set([...available, ...outer.relations])
   for (const e of between) for (const each of relationsIn(e)) if (!member.relations.has(each)) reachable.add(each)
-  const paths = member.paths(between, reachable, slots).filter((path) => lateral || isByValues(path.plan))
+  const paths = member.paths(between, reachable, slots).filter(serves)
   const found = paths.length === 0 ? undefined : { path: cheapest(paths), params }
   member.inner?.set(key, found)
   return found
@@ -206,8 +215,8 @@ export function joinOption(
   const options: JoinOption[] = []
   const lateral = [...member.needs].some((need) => !available.has(need))
   const selectivity = c.estimator.share(between, c.relations)
+  const paths = lateral ? [] : member.paths([], available, slotOf)
   if (!lateral) {
-    const paths = member.paths([], available, slotOf)
     const inner = cheapest(paths)
     const pair: JoinedPair = {
       c,
@@ -233,14 +242,29 @@ export function joinOption(
     if (!nullAware || options.length === 0) options.push(loopOption(pair, ordered))
     if (!ordered) options.push(...swappedOptions(pair))
   }
-  const asksForOne = join === 'semi' || join === 'anti'
-  if (join !== 'full' && !nullAware && (member.base || lateral || asksForOne) && (between.length > 0 || lateral)) {
-    const inner = slotInner(c, member, between, outer, lateral, available, slotOf)
+  const isCheap = member.lookups === 'cheap' || join === 'semi' || join === 'anti'
+  const serves = (path: Path): boolean =>
+    lateral ||
+    (isCheap && isByValues(path.plan)) ||
+    (costOf(path) * LOOKUP_GAIN_MIN <= costOf(cheapest(paths)) && mayRunAgain(c, member))
+  const mayPay = (whole: Path): boolean =>
+    member.lookups === 'costly' &&
+    rowsOf(outer) * COST.seek < costOf(whole) &&
+    c.level.shared.applies('keys-into-joins') &&
+    (member.inner?.has(keyOf(member, between)) === true || c.level.mayPlanAgain(whole.plan))
+  if (join !== 'full' && !nullAware && (lateral || (between.length > 0 && (isCheap || mayPay(cheapest(paths)))))) {
+    const inner = slotInner(c, member, between, outer, serves, available, slotOf)
     if (inner !== undefined) options.push(slotOption(c, outer, member, inner, join, slotOf, lateral, ordered))
   }
   invariant(options.length > 0, 'no way to join')
   return options.reduce((best, option) => (option.cost < best.cost ? option : best))
 }
+
+/** The rows of a WITH entry are kept. */
+const mayRunAgain = ({ relations, level }: JoinContext, member: Member): boolean =>
+  [...member.relations].every(
+    (at) => relations[at]!.kind === 'cte' || isRepeatable(level.shared.catalog, relations[at]),
+  )
 
 interface JoinedPair {
   readonly c: JoinContext
@@ -276,6 +300,8 @@ function joinedRows(join: PlanJoin, outerRows: number, found: number): number {
 /** Begins with a scan that another relation's values can narrow. */
 function isByValues(plan: Plan): boolean {
   if (plan.kind === 'nested-loop') return isByValues(plan.outer)
+  if (plan.kind === 'project') return isByValues(plan.input)
+  if (plan.kind === 'append') return plan.family !== undefined && plan.inputs.some(isByValues)
   return plan.kind === 'index-scan' || plan.kind === 'bitmap-scan' || plan.kind === 'virtual-scan'
 }
 

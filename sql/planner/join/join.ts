@@ -1,7 +1,7 @@
 /**
  * FROM: its inner joins are one pool of relations and conditions (join-order.ts finds their order, join-pair.ts joins two
- * sides). An outer join is one member of its pool, planned inside first; EXISTS and IN of WHERE are joined after the pool,
- * or to one member before it (semijoin.ts).
+ * sides). An outer join is one member of its pool, planned inside first: as a whole, or for the values of one row of the others.
+ * EXISTS and IN of WHERE are joined after the pool, or to one member before it (semijoin.ts).
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { FromItem, Relation } from '../../plan/query.ts'
@@ -35,6 +35,7 @@ import {
   within,
 } from './join-pair.ts'
 import { type SemiInner, type SemiJoin, semiJoin, semisFirst } from './semijoin.ts'
+import { onlyRelation } from './unused-joins.ts'
 
 /** Plans FROM with the conditions of WHERE; returns paths of which the caller may prefer one for its order. */
 export function planFrom(
@@ -61,7 +62,14 @@ function joinWithSemis(
   return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
 }
 
-function flatten(c: JoinContext, item: FromItem, members: Member[], conditions: Expression[]): void {
+/** Adds an item's members and conditions to a pool. `above`: what all of its rows will be asked. */
+function flatten(
+  c: JoinContext,
+  item: FromItem,
+  members: Member[],
+  conditions: Expression[],
+  above: readonly Expression[] = conditions,
+): void {
   if (item.kind === 'relation') {
     if (item.relation >= 0) members.push(baseMember(c, item.relation))
     return
@@ -74,14 +82,20 @@ function flatten(c: JoinContext, item: FromItem, members: Member[], conditions: 
     members.push(baseMember(c, inner.relation, guards))
     return
   }
-  if (item.type === 'inner') {
-    flatten(c, item.left, members, conditions)
-    flatten(c, item.right, members, conditions)
-    conditions.push(...foldedConjuncts(c, item.on))
+  const padded = { inner: [], left: [item.right], right: [item.left], full: [item.left, item.right] }[item.type]
+  if (padded.every((side) => rejectsPadded(c, above, relationsOf(side)))) {
+    const on = foldedConjuncts(c, item.on)
+    for (const side of [item.left, item.right]) flatten(c, side, members, conditions, [...above, ...on])
+    conditions.push(...on)
     return
   }
   members.push(outerJoinMember(c, item))
 }
+
+/** A condition that is never true for NULLs makes the padded rows of an outer join vanish: the join is an inner one. */
+const rejectsPadded = (c: JoinContext, above: readonly Expression[], padded: ReadonlySet<number>): boolean =>
+  c.level.shared.applies('reduce-outer-joins') &&
+  above.some((e) => rejectsNulls(c.level, e, (column) => padded.has(column.relation)))
 
 /** The parts of a join's condition, constants folded; TRUE is none. */
 const foldedConjuncts = (c: JoinContext, on: Expression | undefined): Expression[] =>
@@ -95,7 +109,7 @@ function baseMember(c: JoinContext, relation: number, guards: readonly Expressio
   return {
     relations: inside,
     needs: lateralNeeds(source, relation),
-    base: true,
+    lookups: 'cheap',
     paths: (conditions, available, slotOf) => {
       if (!conditions.every((e) => within(e, inside)) || lateralNeeds(source, relation).size > 0) {
         return c.scan(relation, conditions, available, slotOf, guards)
@@ -160,7 +174,7 @@ function outerJoinMember(c: JoinContext, item: FromItem & { kind: 'join' }): Mem
   return {
     relations: all,
     needs: needsOf(c, item, all),
-    base: false,
+    lookups: 'costly',
     paths: remembering((conditions, available, slotOf) =>
       outerJoin(c, item, left, right, conditions, available, slotOf),
     ),
@@ -200,10 +214,7 @@ function outerJoin(
     ;[outerSet, innerSet] = [innerSet, outerSet]
   }
   const on = foldedConjuncts(c, item.on)
-  // A condition that is never true for NULLs makes the padded rows vanish: the join is an inner one.
-  const strict = (set: ReadonlySet<number>): boolean =>
-    c.level.shared.applies('reduce-outer-joins') &&
-    above.some((e) => rejectsNulls(c.level, e, (column) => set.has(column.relation)))
+  const strict = (set: ReadonlySet<number>): boolean => rejectsPadded(c, above, set)
   if (type === 'full') {
     if (strict(innerSet) && strict(outerSet)) type = 'inner'
     else if (strict(outerSet)) type = 'left'
@@ -284,7 +295,7 @@ function sideMember(c: JoinContext, item: FromItem, set: ReadonlySet<number>, ow
   return {
     relations: set,
     needs: needsOf(c, item, set),
-    base: item.kind === 'relation',
+    lookups: onlyRelation(item) === undefined ? 'costly' : 'cheap',
     paths: remembering((conditions, available, slotOf) =>
       planSide(c, item, [...own, ...conditions], available, slotOf),
     ),
@@ -336,7 +347,7 @@ function joinPool(
     const inside = new Set(head.flatMap((member) => [...member.relations]))
     const within1 = usable.filter((e) => within(e, union(inside, available)))
     const path = cheapest(joinPool(c, head, within1, [], available, slotOf))
-    const whole: Member = { relations: inside, needs: NONE, base: false, paths: () => [path] }
+    const whole: Member = { relations: inside, needs: NONE, lookups: 'none', paths: () => [path] }
     const left = conditions.filter((e) => !within1.includes(e))
     return joinPool(c, [whole, ...ordered.slice(head.length)], left, semis, available, slotOf)
   }
@@ -371,7 +382,7 @@ function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
   const own = semi.on.filter(isOwn)
   const members: Member[] = []
   const ofJoins: Expression[] = []
-  for (const item of semi.inner) flatten(c, item, members, ofJoins)
+  for (const item of semi.inner) flatten(c, item, members, ofJoins, own)
   const pooled = [...own, ...ofJoins]
   /** Where all its rows are read. For the few that an outer row looks up, its subqueries stay conditions. */
   const whole = ({ nested }: SemiJoin): Path[] => {
@@ -387,7 +398,7 @@ function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
   const member: Member = {
     relations: inside,
     needs: NONE,
-    base: semi.inner.length === 1 && semi.inner[0]!.kind === 'relation',
+    lookups: 'costly',
     paths: (conditions, reachable, slots) =>
       conditions.length === 0 && reachable.size === 0
         ? (alone ??= whole(semi))

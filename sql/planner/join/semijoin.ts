@@ -108,7 +108,7 @@ function withSemis(c: JoinContext, member: Member, semis: readonly SemiInner[]):
   return {
     relations: member.relations,
     needs: NONE,
-    base: false,
+    lookups: 'none',
     paths(conditions) {
       if (known?.conditions !== conditions) known = { conditions, paths: pathsFor(conditions) }
       return known.paths
@@ -119,7 +119,7 @@ function withSemis(c: JoinContext, member: Member, semis: readonly SemiInner[]):
 /** An inner join with the subquery's different keys, where keys are all that is asked of it. */
 function ledBy(c: JoinContext, { join, member: inner, between }: SemiInner, member: Member): Path[] {
   const keys = hashKeys(c, between, member.relations, inner.relations)
-  if (join !== 'semi' || !member.base || keys.rest.length > 0) return []
+  if (join !== 'semi' || keys.rest.length > 0) return []
   const columns = keys.inner.map(withoutTextLabel)
   // Keys must differ for the join just when they do for their own columns.
   const isPlain = (column: Expression, at: number): boolean =>

@@ -3,6 +3,8 @@
  * are its first entries from either end.
  *
  *     SELECT min(a), max(a) FROM t      Aggregate ← Append ← Limit 1 ← Index Scan; Limit 1 ← Index Scan Backward
+ *
+ * The tables of a partitioned one, or of a UNION ALL, are merged for that.
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -10,7 +12,7 @@ import type { Query } from '../../plan/query.ts'
 import { sameExpression, withoutTextLabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { cheapest, filtered, type JoinContext } from '../join/join-pair.ts'
-import { costOf, type Path, pathOf, rowsOf } from '../path.ts'
+import { costOf, type Order, type Path, pathOf, projected, rowsOf, satisfies } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
 
 type Aggregate = Expression & { kind: 'aggregate' }
@@ -34,7 +36,10 @@ export function extremeRows(
     const row = catalog.aggregate(call.function)
     const name = row?.definition === undefined && call.filter === undefined ? row?.signature.slice(0, 4) : undefined
     if (name !== 'min(' && name !== 'max(') return []
-    const firsts = paths.flatMap((path) => firstRow(c, path, call.args[0]!, name === 'max('))
+    const descending = name === 'max('
+    const key = { expression: orderedValue(call.args[0]!), descending, nullsFirst: descending }
+    const ofScans = paths.flatMap((path) => firstRow(c, path, key))
+    const firsts = ofScans.length > 0 ? ofScans : firstOfMany(c, cheapest(paths), key)
     if (firsts.length === 0) return []
     ends.push(cheapest(firsts))
   }
@@ -47,30 +52,52 @@ export function extremeRows(
   ]
 }
 
+function orderedValue(arg: Expression): Expression {
+  const column = withoutTextLabel(arg)
+  return column.collation === arg.collation ? column : arg
+}
+
+const present = (arg: Expression): Expression => ({
+  kind: 'is-null',
+  arg,
+  negated: true,
+  argIsRow: false,
+  type: OID.bool,
+  typmod: -1,
+})
+
 /** The first row with a value, where the path is a scan in that value's order. */
-function firstRow(c: JoinContext, path: Path, arg: Expression, descending: boolean): Path[] {
+function firstRow(c: JoinContext, path: Path, { expression, descending }: Order): Path[] {
   const { plan } = path
   if (plan.kind !== 'index-scan' && plan.kind !== 'seq-scan') return []
-  const column = withoutTextLabel(arg)
-  const value = column.collation === arg.collation ? column : arg
   const at = path.order.findIndex((key) => !key.isFixed)
   const key = path.order[at]
-  if (key?.descending !== descending || !sameExpression(key.expression, value)) return []
+  if (key?.descending !== descending || !sameExpression(key.expression, expression)) return []
   const isNext = plan.kind === 'index-scan' && plan.bounds.equal.length === at
-  const present: Expression = {
-    kind: 'is-null',
-    arg: value,
-    negated: true,
-    argIsRow: false,
-    type: OID.bool,
-    typmod: -1,
-  }
   const rows = isNext
     ? { ...path, plan: { ...plan, bounds: { ...plan.bounds, notNull: true } } as Plan }
-    : filtered(c, path, [present])
-  const { startupCost, totalCost } = rows.plan.estimate
-  const cost =
-    startupCost + (totalCost - startupCost) * Math.min(1, (plan.filter === undefined ? 1 : UNEVEN) / rowsOf(rows))
-  const node = { kind: 'limit', input: rows.plan, limit: ONE, offset: undefined, ties: undefined } as const
-  return [pathOf(node, path.layout.entries, 1, startupCost, cost, path.relations)]
+    : filtered(c, path, [present(expression)])
+  return [firstOf(rows, plan.filter === undefined ? 1 : UNEVEN)]
+}
+
+/** The same where `whole` reads several tables as one. */
+function firstOfMany(c: JoinContext, whole: Path, key: Order): Path[] {
+  const [at] = whole.relations
+  const relation = whole.relations.size === 1 ? c.relations[at!] : undefined
+  const isMany =
+    relation?.kind === 'subquery' ||
+    (relation?.kind === 'table' && c.level.shared.catalog.children(relation.oid).length > 0)
+  if (!isMany || key.expression.kind !== 'var' || c.firstBy === undefined) return []
+  return c
+    .firstBy(key, present(key.expression))
+    .filter((path) => satisfies(path.order, [key]))
+    .map((path) => firstOf(projected(path, whole.layout.entries), UNEVEN))
+}
+
+/** `read`: the rows that it takes to find it. */
+function firstOf(path: Path, read: number): Path {
+  const { startupCost, totalCost } = path.plan.estimate
+  const cost = startupCost + (totalCost - startupCost) * Math.min(1, read / rowsOf(path))
+  const node = { kind: 'limit', input: path.plan, limit: ONE, offset: undefined, ties: undefined } as const
+  return pathOf(node, path.layout.entries, 1, startupCost, cost, path.relations)
 }

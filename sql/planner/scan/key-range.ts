@@ -7,9 +7,10 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../../catalog/types/collations.ts'
+import { comparison } from '../../plan/calls.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
-import type { IndexBounds } from '../../plan/plan.ts'
+import type { IndexBounds, RangeBound } from '../../plan/plan.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
@@ -59,6 +60,8 @@ const byEntries = (family: number | undefined): number | undefined => BYTE_FAMIL
 
 /** Of lists for several columns. */
 const COMBINATIONS_MAX = 10_000
+/** IS NOT NULL is a bound where fewer rows have a value. */
+const PRESENT_MAX = 0.9
 const hasLength = ({ kind }: Expression): boolean => kind === 'const' || kind === 'array'
 
 /** undefined: the index cannot serve them. */
@@ -100,14 +103,32 @@ export function keyRange(
   let multiple = 1
   /** Else `multiple` is a guess. */
   let isCounted = true
+  const isKeyOf = (key: IndexKey, e: Expression): boolean =>
+    key.expression === undefined
+      ? e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column === key.column
+      : sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
+  // Operators are known by the families of b-trees.
+  const isOfFamilyOf = (key: IndexKey, family: Oid | undefined): boolean =>
+    isHash || byEntries(family) === byEntries(catalog.opclass(key.opclass)?.family)
+  /** What a comparison of rows says of the keys behind the one at which it begins. */
+  const furtherOf = ({ source, strategy }: ColumnCondition): Pick<RangeBound, 'further'> => {
+    const row = origins.get(source)!
+    const further: Expression[] = []
+    for (let i = 1; row.kind === 'row-compare' && i < row.left.length; i++) {
+      const key = keys[equal.length + i]
+      const match = columnCondition(r, comparison(catalog.operator(row.operators[i]!)!, row.left[i]!, row.right[i]!))
+      if (key === undefined || match === undefined || key.folded === true) break
+      if (key.descending !== keys[equal.length]!.descending || match.strategy > 3 !== strategy > 3) break
+      if (!isKeyOf(key, match.column) || !isOfFamilyOf(key, match.family)) break
+      if (!isComparable(catalog.baseType(key.type), catalog.baseType(match.value.type))) break
+      further.push(outerOnly(match.value))
+    }
+    return further.length === 0 ? {} : { further }
+  }
+  let skipsNulls = false
   for (const key of keys) {
-    const isKey = (e: Expression): boolean =>
-      key.expression === undefined
-        ? e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column === key.column
-        : sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
-    const family = byEntries(catalog.opclass(key.opclass)?.family)
-    // Operators are known by the families of b-trees.
-    const isOfFamily = (each: Oid | undefined): boolean => isHash || byEntries(each) === family
+    const isKey = (e: Expression): boolean => isKeyOf(key, e)
+    const isOfFamily = (family: Oid | undefined): boolean => isOfFamilyOf(key, family)
     const matches = (key.folded === true ? matchesOf(key) : byBytes).filter(
       (match) => isOfFamily(match.family) && isKey(match.column),
     )
@@ -156,18 +177,33 @@ export function keyRange(
       if (!isLower && !isUpper) continue
       const isExact = exact.includes(match)
       const bound = isExact
-        ? { expression: boundOf(value), inclusive: strategy === 2 || strategy === 4 }
+        ? { expression: boundOf(value), inclusive: strategy === 2 || strategy === 4, ...furtherOf(match) }
         : { expression: boundOf(value), inclusive: true, as: type }
       if (isLower) lower = bound
       if (isUpper) upper = bound
       use(source, isExact)
+    }
+    const notNull = conditions.find(
+      (e) => e.kind === 'is-null' && e.negated && !e.argIsRow && isKey(stripRelabel(e.arg)),
+    )
+    // By itself it does not make the index one for a join.
+    const isAlone = used.size === 0 && conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
+    if (
+      notNull !== undefined &&
+      !lower &&
+      !upper &&
+      !isAlone &&
+      r.estimator.selectivity(notNull, r.relations) < PRESENT_MAX
+    ) {
+      skipsNulls = true
+      use(notNull)
     }
     break
   }
   const asked = [...used.keys()]
   const beside = predicate.filter((part) => !asked.some((e) => impliedBy(catalog, e, part)))
   return {
-    bounds: { equal, lower, upper, notNull: lower !== undefined || upper !== undefined },
+    bounds: { equal, lower, upper, notNull: skipsNulls || lower !== undefined || upper !== undefined },
     used,
     settled,
     answers,

@@ -4,40 +4,20 @@
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Plan } from '../../plan/plan.ts'
 import type { Query, Relation, Sample } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { Interval } from '../../types/value.ts'
-import { relationsIn } from '../conditions.ts'
 import { COST, DEFAULT_ROWS, type Estimator } from '../estimate.ts'
 import { filtered } from '../join/join-pair.ts'
-import { infoOf, layoutOf } from '../layout.ts'
-import type { Level, QueryPlanner } from '../level.ts'
-import { passSlots } from '../outer.ts'
+import { layoutOf } from '../layout.ts'
+import type { Level } from '../level.ts'
 import { costOf, type Path, pathOf, rowsOf, type WantedOrder } from '../path.ts'
-import { rankBoundOf } from '../select/group-top.ts'
-import { pushConditions, withoutUnused } from '../subqueries/pushdown.ts'
 import { familyPaths } from './family.ts'
 import { entriesOf, type ScanRequest, tablePaths } from './scan.ts'
+import type { Subqueries } from './subquery.ts'
 import { vectorPaths } from './vector.ts'
-
-/** A subquery in FROM, planned with the conditions that went inside. */
-export interface Derived {
-  readonly child: Level
-  readonly plan: Plan
-  readonly conditions: readonly Expression[]
-  readonly rest: readonly Expression[]
-}
-
-const sameConditions = (x: readonly Expression[], y: readonly Expression[]): boolean =>
-  x.length === y.length && x.every((e, i) => e === y[i])
-
-function readsOnly(e: Expression, relation: number): boolean {
-  const reads = relationsIn(e)
-  return reads.size === 1 && reads.has(relation)
-}
 
 /** A scan's condition on its own whole row (`t IS NOT NULL`): the row is made of the columns, since nothing above has made it yet. */
 export function spellRow(
@@ -84,30 +64,30 @@ export function scanPaths(
   guards: ReadonlySet<Expression>,
   available: ReadonlySet<number>,
   slotOf: (e: Expression) => Expression,
-  planQuery: QueryPlanner,
-  derived: Map<number, Derived>,
+  subqueries: Subqueries,
   order: WantedOrder | undefined,
 ): Path[] {
   const relation = query.relations[at]!
   const columns = used.get(at) ?? new Set<number>()
   const wholeRow = columns.has(0)
+  const requestFor = (wanted: ReadonlySet<number>): ScanRequest => ({
+    level,
+    estimator,
+    relations: query.relations,
+    relation: at,
+    wanted,
+    beside: wholeRow ? () => wanted : beside,
+    conditions,
+    guards,
+    available,
+    order,
+    slotOf,
+  })
   switch (relation.kind) {
     case 'table': {
       const live = relation.columns.flatMap((column, i) => (column.type === 0 ? [] : [i + 1]))
       const wanted = wholeRow ? new Set([...live, ...[...columns].filter((column) => column < 0)]) : columns
-      const request: ScanRequest = {
-        level,
-        estimator,
-        relations: query.relations,
-        relation: at,
-        wanted,
-        beside: wholeRow ? () => wanted : beside,
-        conditions,
-        guards,
-        available,
-        order,
-        slotOf,
-      }
+      const request = requestFor(wanted)
       if (relation.sample !== undefined) {
         const path = sampledPath(request, relation.sample, estimator, query)
         return [wholeRow ? addWholeRow(level, path, relation, at, live) : path]
@@ -117,24 +97,10 @@ export function scanPaths(
       const paths = family ?? [...plain, ...vectorPaths(request, plain.slice(1))]
       return wholeRow ? paths.map((path) => addWholeRow(level, path, relation, at, live)) : paths
     }
-    case 'subquery': {
-      const own = conditions.filter((e) => readsOnly(e, at))
-      let known = derived.get(at)
-      if (known === undefined || !sameConditions(known.conditions, own)) {
-        const child = level.child()
-        const pushed = pushConditions(level, relation.query, at, own)
-        child.rankBound = rankBoundOf(level, pushed.query, pushed.rest)
-        // What a statement changes or locks may be asked for more than its query shows.
-        const isRead = query.command === 'select' && query.rowLocks.length === 0
-        const inner = isRead ? withoutUnused(level, pushed.query, columns) : pushed.query
-        known = { child, plan: planQuery(child, inner), conditions: own, rest: pushed.rest }
-        derived.set(at, known)
-      }
-      const { child, plan, rest } = known
-      const above = conditions.filter((e) => !own.includes(e) || rest.includes(e))
-      const path = derivedPath(level, child, plan, relation, at, above, estimator, query, slotOf)
-      return [wholeRow ? addWholeRow(level, path, relation, at, allColumns(relation)) : path]
-    }
+    case 'subquery':
+      return subqueries
+        .paths(requestFor(columns))
+        .map((path) => (wholeRow ? addWholeRow(level, path, relation, at, allColumns(relation)) : path))
     case 'function': {
       const calls = relation.calls.map((source, i) => {
         const first = relation.calls.slice(0, i).reduce((sum, each) => sum + each.columns, 0)
@@ -260,34 +226,6 @@ function sourcePath(
   const path = pathOf(node, entries, rows, 0, rows * COST.row, new Set([at]))
   const kept = filtered({ level, estimator, relations: query.relations, scan: () => [] }, path, conditions, slotOf)
   return wholeRow ? addWholeRow(level, kept, relation, at, allColumns(relation)) : kept
-}
-
-function derivedPath(
-  level: Level,
-  child: Level,
-  plan: Plan,
-  relation: Relation,
-  at: number,
-  conditions: readonly Expression[],
-  estimator: Estimator,
-  query: Query,
-  slotOf: (e: Expression) => Expression,
-): Path {
-  const entries = entriesOf(relation, at, allColumns(relation), false)
-  const outside = child.params.map((param) => ({
-    slot: param.slot,
-    expression: level.lower(param.expression, layoutOf([]), slotOf),
-  }))
-  const inner: Plan = outside.length === 0 ? plan : passSlots(plan, outside)
-  const path: Path = {
-    plan: { ...inner, columns: entries.map((e) => infoOf(e)) },
-    layout: layoutOf(entries),
-    order: level.shared.applies('order-from-subquery')
-      ? child.outputOrder.map(({ column, ...direction }) => ({ expression: entries[column]!, ...direction }))
-      : [],
-    relations: new Set([at]),
-  }
-  return filtered({ level, estimator, relations: query.relations, scan: () => [] }, path, conditions, slotOf)
 }
 
 /** Appends the record of all columns, for a whole-row reference. */

@@ -61,6 +61,8 @@ export function vectorPaths(r: ScanRequest, others: readonly Path[]): Path[] {
     return (method === 'hnsw' || method === 'ivfflat') && isRead ? [index] : []
   })
   if (indexes.length === 0) return []
+  // An order that nobody has written here must not make an exact answer an approximate one.
+  if (r.level.rowsWanted !== undefined) return []
   // Everything in order is what a sort does best.
   if (order.rows === undefined && r.level.shared.enabled('enable_seqscan')) return []
   if (r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))) return []

@@ -26,9 +26,10 @@ export const ordersOf = (query: Query): Order[] =>
 
 /** LIMIT and OFFSET together, about; undefined: all rows. */
 export const limitOf = (level: Level, query: Query): number | undefined => {
-  const limit = query.limit && level.shared.fold(query.limit)
+  if (query.limit === undefined) return level.rowsWanted
+  const limit = level.shared.fold(query.limit)
   const offset = query.offset && level.shared.fold(query.offset)
-  if (limit === undefined || (limit.kind === 'const' && limit.value === null)) return undefined
+  if (limit.kind === 'const' && limit.value === null) return undefined
   const count = limit.kind === 'const' ? Number(limit.value) : LIMIT_UNKNOWN
   return count + (offset?.kind === 'const' && offset.value !== null ? Number(offset.value) : 0)
 }

@@ -18,12 +18,14 @@ import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
 import { splitByPartition } from '../join/partition-wise.ts'
 import { partsOf } from '../join/semijoin.ts'
+import { withoutUnusedJoins } from '../join/unused-joins.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level, OutputKey, QueryPlanner } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
 import { partnersOf, planRecheck } from '../recheck.ts'
 import { unitedPath } from '../scan/family.ts'
-import { type Derived, functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
+import { functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
+import { Subqueries } from '../scan/subquery.ts'
 import { columnsUsed } from '../scan/used.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
@@ -90,7 +92,7 @@ export function planRows(
 ): Planned {
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
   const pulled = pullUpLockedLaterals(level, pullUpSubqueries(level, expandCtes(level, given)))
-  const flat = groupSubqueries(level, estimator, pulled)
+  const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, pulled))
   const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
   const { query: joined, conditions: tests, semis } = pullUpSublinks(level, expandCtes(level, folded))
   const query = hashExists(level, expandCtes(level, joined))
@@ -101,12 +103,10 @@ export function planRows(
     return columnsUsed({ ...query, where: undefined }, [extra, asked, partsOf(semis, without)], but)
   }
   const used = usedBut(undefined, [])
-  const order = wantedOrder(level, query)
-  // Planned once, however many join orders try them.
-  const derived = new Map<number, Derived>()
+  const subqueries = new Subqueries(query, planQuery)
   const rows = new Map<Expression, Expression>()
   const prefers = preferredOrder(level, query)
-  const contextOf = (scanned: Query): JoinContext => ({
+  const contextOf = (scanned: Query, order = wantedOrder(level, query)): JoinContext => ({
     level,
     estimator,
     relations: query.relations,
@@ -126,21 +126,30 @@ export function planRows(
         new Set(first),
         available,
         slotOf,
-        planQuery,
-        derived,
+        subqueries,
         order,
       )
     },
   })
-  const context = contextOf(query)
   const split = conditions.flatMap((e) => splitAnd(e)).filter((e) => !(e.kind === 'const' && e.value === true))
-  if (split.some((e) => e.kind === 'const')) return { query, context, paths: [nothing(level, query, used)] }
+  const firstBy = (key: Order, condition: Expression): Path[] => {
+    const first = { order: [key], rows: 1, limit: undefined, offset: undefined, withTies: false }
+    return planFrom(contextOf(query, first), query.from, [...split, condition], semis)
+  }
+  const context = { ...contextOf(query), firstBy }
+  if (split.some((e) => e.kind === 'const'))
+    return { query, context: contextOf(query), paths: [nothing(level, query, used)] }
   const paths = planFrom(context, query.from, split, semis)
   const byPartition = semis.length > 0 ? undefined : splitByPartition(level, query, split)
   if (byPartition === undefined) return { query, context, paths }
   const parts = byPartition.queries.map((each) => cheapest(planFrom(contextOf(each), query.from, split, [])))
   const ordered = paths.filter((path) => isKept(context, path))
-  return { query, context, paths: [unitedPath(parts), ...ordered], ...(byPartition.groupsApart ? { parts } : {}) }
+  return {
+    query,
+    context: contextOf(query),
+    paths: [unitedPath(parts), ...ordered],
+    ...(byPartition.groupsApart ? { parts } : {}),
+  }
 }
 
 /** WHERE is false: no rows, of the columns that are asked for. */

@@ -15,15 +15,8 @@ import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
 import { mapChildren, raiseExpression, raiseOuter, replaceVars, rewrite, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import {
-  collectRelations,
-  conjunction,
-  conjuncts,
-  isByValue,
-  isVolatile,
-  relationsIn,
-  runsForEachRow,
-} from '../conditions.ts'
+import { collectRelations, conjunction, conjuncts, isVolatile, relationsIn, runsForEachRow } from '../conditions.ts'
+import { alikeKeys } from '../join/alike-keys.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 
@@ -322,13 +315,14 @@ function equalityAcross(
   level: Level,
   e: Expression,
 ): { outer: Expression; inner: Expression; function: Oid; operator: Oid } | undefined {
-  if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
-  const operator = level.shared.catalog.operator(e.operator)
-  const [x, y] = [e.args[0]!, e.args[1]!]
-  if (!isByValue(operator) || !operator.canHash || x.type !== y.type || isVolatile(level, e)) return undefined
-  if (isOuter(x) && isInner(y)) return { outer: x, inner: y, function: e.function, operator: e.operator }
+  const { catalog } = level.shared
+  const [x, y] = alikeKeys(catalog, e) ?? []
+  if (e.kind !== 'call' || x === undefined || y === undefined || isVolatile(level, e)) return undefined
+  const isCast = x !== e.args[0] || y !== e.args[1]
+  const operator = catalog.operator(isCast ? catalog.btree(x.type)!.eq : e.operator!)!
+  if (isOuter(x) && isInner(y)) return { outer: x, inner: y, function: operator.function, operator: operator.oid }
   if (!(isOuter(y) && isInner(x))) return undefined
-  const commuted = level.shared.catalog.operator(operator.commutator)
+  const commuted = catalog.operator(operator.commutator)
   return commuted && { outer: y, inner: x, function: commuted.function, operator: commuted.oid }
 }
 const levelsOf = (e: Expression): { own: boolean; outer: boolean } => {

@@ -6,8 +6,9 @@
  *
  * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
+import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Query, Relation, SetOperation } from '../../plan/query.ts'
+import type { OrderKey, Query, Relation, SetOperation } from '../../plan/query.ts'
 import { raiseExpression, sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { isVolatile } from '../conditions.ts'
@@ -35,6 +36,14 @@ export function pushConditions(level: Level, query: Query, at: number, condition
     else current = next
   }
   return { query: current, rest }
+}
+
+/** The same rows in an order of its targets; undefined: it has one of its own, or an order would choose other rows. */
+export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefined {
+  if (query.command !== 'select' || query.orderBy.length > 0 || query.limit !== undefined || query.offset !== undefined)
+    return undefined
+  if (query.distinct.kind === 'on' || query.hasSetReturning || query.windows.length > 0) return undefined
+  return { ...query, orderBy: keys }
 }
 
 /** With NULL for the columns that are not among `used` (from 1), and that the subquery itself does not sort or group by. */
@@ -100,6 +109,9 @@ function pushIntoBranches(
     if (relation.kind !== 'subquery') return undefined
     const inner = relation.query
     if (inner.limit !== undefined || inner.offset !== undefined || inner.rowLocks.length > 0) return undefined
+    const isCollatedAlike = (column: number): boolean =>
+      collationOf(inner.targets[column - 1]!.expression) === collationOf(query.targets[column - 1]!.expression)
+    if (columnsOf(e, at)?.every(isCollatedAlike) !== true) return undefined
     // The leaf stands a level below the operation.
     const next = pushOne(level, inner, at, raiseOthers(e, at))
     if (next === undefined) return undefined
