@@ -89,8 +89,8 @@ export interface Execution {
   stoppedBy: Pause | undefined
   /** WHERE CURRENT OF: the key of the row that a cursor stands on; undefined when that is no row of the table. Throws 34000, 24000. */
   readonly currentOf?: (cursor: string, table: Oid) => Key | undefined
-  /** Throws 40001 when the snapshot is too old for where the table's rows lie now. */
-  readonly refuseMoved?: (table: Oid) => void
+  /** Throws 40001 when the snapshot is too old for where the table's rows lie in that catalog. */
+  readonly refuseMoved?: (catalog: Catalog, table: Oid) => void
   /** Where constraint checks go that wait for the end of the transaction. */
   readonly deferred: DeferredChecks
   /** The graphs of vector indexes, and what the session sets about their searches. */

@@ -46,7 +46,7 @@ interface PointHost {
   readonly catalog: Catalog
   readonly context: CallContext
   readonly deferred: DeferredChecks
-  readonly transaction: { ensure(): Txn; refuseMoved(table: Oid): void }
+  readonly transaction: { ensure(): Txn; refuseMoved(catalog: Catalog, table: Oid): void }
   readonly server: { readonly vectors: VectorIndexes }
   readonly settings: { readonly vector: VectorSettings }
   readonly tracked: Counters
@@ -74,8 +74,8 @@ export class PointExecution implements Execution {
     this.get = (key: Key): Found | undefined => kv.get(key)
   }
 
-  refuseMoved(table: Oid): void {
-    this.#host.transaction.refuseMoved(table)
+  refuseMoved(catalog: Catalog, table: Oid): void {
+    this.#host.transaction.refuseMoved(catalog, table)
   }
   get counters(): Counters {
     return this.#host.tracked

@@ -8,7 +8,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { BeginOptions, Isolation, Kv, LongWait, Savepoint, Txn } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
-import type { RelationRow } from '../catalog/catalog.ts'
+import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import type { Editor } from '../catalog/store/editor.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
@@ -136,9 +136,10 @@ export class Transaction {
     }
   }
   /** Before a table is read: see young-indexes.ts. */
-  readonly refuseMoved = (table: Oid): void => {
+  /** `catalog`: the one that a statement runs with. The rows stay for it where that has them, whatever is committed meanwhile. */
+  readonly refuseMoved = (catalog: Catalog, table: Oid): void => {
     const { kv, young } = this.#host
-    const row = this.txn !== undefined && young.hasMoved(kv) ? this.catalog.relation(table) : undefined
+    const row = this.txn !== undefined && young.hasMoved(kv) ? catalog.relation(table) : undefined
     if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot)
   }
   /**

@@ -107,7 +107,7 @@ export const proposedRows = (x: Execution, index: RelationRow, search: ColumnSea
   pausing(x, searchIndex(x, index, [search]))
 
 function* searchIndex(x: Execution, index: RelationRow, searches: readonly ColumnSearch[]): Finding {
-  x.refuseMoved?.(index.index!.table)
+  x.refuseMoved?.(x.catalog, index.index!.table)
   const counters = x.counters.relation(index.oid)
   counters.scans++
   const prefix = entryPrefix(x.catalog.databaseOid, index)

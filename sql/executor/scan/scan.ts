@@ -370,7 +370,7 @@ class ScanSource {
 
   /** Asked when a scan begins: the counters of the index it reads, or of the table. */
   counted(x: Execution): RelationCounters {
-    x.refuseMoved?.(this.plan.table)
+    x.refuseMoved?.(x.catalog, this.plan.table)
     if (this.#counters !== x.counters) {
       this.#counters = x.counters
       this.#counted = x.counters.relation(this.plan.kind === 'index-scan' ? this.plan.index : this.plan.table)

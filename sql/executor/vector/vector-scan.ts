@@ -127,7 +127,7 @@ function* nearest(site: Site, x: Execution): Steps {
     read: 0,
     instrument: x.instruments?.get(plan),
   }
-  x.refuseMoved?.(plan.table)
+  x.refuseMoved?.(x.catalog, plan.table)
   const index = x.vectors.open(spec)
   x.counters.relation(spec.index).scans++
   const fits = query !== null && (spec.dimensions < 0 || dimensionsOf(query as VectorValue) === spec.dimensions)
