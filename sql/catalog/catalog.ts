@@ -782,6 +782,8 @@ export interface TableStatistics {
   /** Not by a user's ANALYZE. */
   readonly automatically?: boolean
   readonly columns: readonly ColumnStatistics[]
+  /** Of what indexes compute. They hold for an equal expression, whatever has become of the index. */
+  readonly expressions?: readonly { readonly expression: Expression; readonly statistics: ColumnStatistics }[]
 }
 export interface ColumnStatistics {
   readonly column: number

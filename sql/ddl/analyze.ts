@@ -2,15 +2,20 @@
  * ANALYZE: what the planner knows of a table. All rows are counted, a random sample of them is kept in its order in the
  * table; of each column: how many NULLs, how wide, how many distinct values (Haas and Stokes' estimator, as PostgreSQL has
  * it), the most common ones, equal-height buckets of the others, and how far the order of the values is that of the rows.
+ * The same of the expressions that indexes hold.
  */
 
 import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import { relationSpan, rowSpan } from '../access/keys.ts'
 import { layoutOf, rowReader } from '../access/row.ts'
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import { membersOf } from '../catalog/partitions/partitions.ts'
+import { constantFold } from '../executor/expression/evaluate.ts'
 import { BATCH_ROWS, type Pause, SLICE_OVER } from '../executor/operator.ts'
 import { orderOfIntegers } from '../executor/sort/radix.ts'
+import type { Expression } from '../plan/expression.ts'
+import { replaceVars } from '../plan/walk.ts'
 import { sliceOver } from '../session/scheduler.ts'
 import { createByteWriter } from '../types/bytes.ts'
 import { passNode, withInterludes } from '../types/deadline.ts'
@@ -21,6 +26,8 @@ import { drivePauses } from './query.ts'
 
 const TARGET = 100
 const SAMPLE_PER_TARGET = 300
+/** Rows for which an expression is computed. */
+const COMPUTED_ROWS = 5000
 
 export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly number[] | undefined): Promise<void> {
   const columns = table.columns.filter(
@@ -37,6 +44,17 @@ export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly 
     made.push(withInterludes(() => columnStatistics(column, ddl.editor.type(column.type), values, count)))
     if (sliceOver()) await ddl.session.waits.turn()
   }
+  const expressions = only === undefined ? [] : [...(before?.expressions ?? [])]
+  for (const expression of only === undefined ? indexedExpressions(ddl, table) : []) {
+    const values = withInterludes(() => valuesOf(ddl, expression, columns, sample))
+    if (values === undefined) continue
+    const type = ddl.editor.type(expression.type)
+    expressions.push({
+      expression,
+      statistics: withInterludes(() => columnStatistics({ number: 0 }, type, values, count)),
+    })
+    if (sliceOver()) await ddl.session.waits.turn()
+  }
   const kept = only === undefined ? [] : (before?.columns ?? []).filter((each) => !only.includes(each.column))
   ddl.editor.put('statistics', {
     oid: table.oid,
@@ -45,7 +63,37 @@ export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly 
     analyzedAt: Date.now(),
     ...(ddl.session.identity.worker === undefined ? {} : { automatically: true }),
     columns: [...kept, ...made].sort((a, b) => a.column - b.column),
+    ...(expressions.length === 0 ? {} : { expressions }),
   })
+}
+
+/** Of a partial index they may fail for the other rows; values of users' types would have to follow changes of these. */
+const indexedExpressions = ({ editor }: Ddl, table: RelationRow): Expression[] =>
+  table.indexes
+    .map((oid) => editor.relation(oid)!.index!)
+    .filter(({ method, predicate }) => method === 'btree' && predicate === undefined)
+    .flatMap(({ keys }) => keys.flatMap((key) => key.expression ?? []))
+    .filter(({ type }) => type < FIRST_USER_OID)
+
+/** For some of the sample's rows; undefined: it calls a user's function, or reads what was not sampled. */
+function valuesOf(
+  ddl: Ddl,
+  e: Expression,
+  columns: readonly ColumnRow[],
+  sample: Sample['sample'],
+): Value[] | undefined {
+  const values: Value[] = []
+  for (let at = 0; at < sample.length; at += Math.ceil(sample.length / COMPUTED_ROWS)) {
+    const given = replaceVars(e, (_, column, { type, typmod }) => {
+      const value = sample[at]![columns.findIndex(({ number }) => number === column)]
+      return value === undefined ? undefined : { kind: 'const', value, type, typmod }
+    })
+    passNode()
+    const folded = constantFold(given, ddl.editor, ddl.session.context)
+    if (folded.kind !== 'const') return undefined
+    values.push(folded.value)
+  }
+  return values
 }
 
 interface Sample {
@@ -152,7 +200,7 @@ interface Run {
 
 /** `values`: of a sample, in the table's order. */
 export function columnStatistics(
-  column: ColumnRow,
+  column: Pick<ColumnRow, 'number' | 'statisticsTarget' | 'options'>,
   type: Type,
   values: readonly Value[],
   totalRows: number,
@@ -219,7 +267,7 @@ export function columnStatistics(
 }
 
 /** SET (n_distinct = …): what the sample cannot know. */
-function distinctAsSet(column: ColumnRow): number | undefined {
+function distinctAsSet(column: Pick<ColumnRow, 'options'>): number | undefined {
   const option = column.options?.find((each) => each.startsWith('n_distinct='))
   return option === undefined ? undefined : Number(option.slice('n_distinct='.length))
 }

@@ -8,13 +8,13 @@ import type { Catalog, ColumnStatistics } from '../catalog/catalog.ts'
 import type { Call, Expression } from '../plan/expression.ts'
 import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
-import { ExpressionList } from '../plan/walk.ts'
+import { ExpressionList, sameExpression } from '../plan/walk.ts'
 import { MICROS_PER_DAY } from '../types/datetime/calendar.ts'
 import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
 import { OID } from '../types/oids.ts'
 import { type ArrayValue, Numeric, type Value } from '../types/value.ts'
-import { relationsIn } from './conditions.ts'
+import { rebase, relationsIn } from './conditions.ts'
 import type { TableSizes } from './level.ts'
 import { rowsWhenNew } from './scan/new-table.ts'
 
@@ -89,8 +89,8 @@ export function createEstimator(
   const looks = new Map<string, ColumnStatistics | undefined>()
   const columnStatistics = (e: Expression, relations: readonly Relation[]): ColumnStatistics | undefined => {
     const column = stripRelabel(e)
-    if (column.kind !== 'var' || column.level !== 0) return undefined
-    const relation = relations[column.relation]
+    if (column.kind !== 'var') return expressionStatistics(column, relations)
+    const relation = column.level === 0 ? relations[column.relation] : undefined
     if (relation?.kind !== 'table') return undefined
     const analyzed = catalog.statistics(relation.oid)
     if (analyzed !== undefined && analyzed.rows > 0)
@@ -100,9 +100,16 @@ export function createEstimator(
     if (!looks.has(name)) looks.set(name, table && sizes.firstLook?.(table, column.column))
     return looks.get(name)
   }
+  const expressionStatistics = (e: Expression, relations: readonly Relation[]): ColumnStatistics | undefined => {
+    const table = tableOf(e, relations)
+    const [at] = relationsIn(e)
+    return (table === undefined ? undefined : catalog.statistics(table))?.expressions?.find(({ expression }) =>
+      sameExpression(rebase(stripRelabel(expression), at!), e),
+    )?.statistics
+  }
   /** What the shares in a column's statistics are of. */
   const rowsBehind = (e: Expression, relations: readonly Relation[]): number => {
-    const { oid } = relations[(stripRelabel(e) as { relation: number }).relation] as { oid: Oid }
+    const oid = tableOf(e, relations)!
     return catalog.statistics(oid)?.rows || rowsOf(oid)
   }
   const rowsOf = (table: Oid): number => {
@@ -150,9 +157,8 @@ export function createEstimator(
   const distinctOf = (e: Expression, relations: readonly Relation[]): number => {
     const source = sourceOf(e, relations)
     if (source !== undefined) return distinctOf(source.expression, source.relations)
-    const column = stripRelabel(e)
-    const relation = column.kind === 'var' && column.level === 0 ? relations[column.relation] : undefined
-    return distinct(e, relations, relation?.kind === 'table' ? rowsOf(relation.oid) : DEFAULT_ROWS)
+    const table = tableOf(e, relations)
+    return distinct(e, relations, table === undefined ? DEFAULT_ROWS : rowsOf(table))
   }
 
   const equality = (left: Expression, right: Expression, relations: readonly Relation[]): number => {
@@ -168,9 +174,8 @@ export function createEstimator(
       const others = Math.max(1, distinct(left, relations, rowsBehind(left, relations)) - stats.commonValues.length)
       return Math.max(0, 1 - common - stats.nullFraction) / others
     }
-    const relation = isOwnColumn(left) ? relations[(stripRelabel(left) as { relation: number }).relation] : undefined
-    if (relation?.kind === 'table' && (stats !== undefined || isUnique(left, relations)))
-      return 1 / distinct(left, relations, rowsOf(relation.oid))
+    if (stats !== undefined || isUnique(left, relations))
+      return 1 / distinct(left, relations, rowsOf(tableOf(left, relations)!))
     return EQUAL
   }
 
@@ -346,7 +351,8 @@ export function createEstimator(
     call?: Call,
   ): number => {
     const row = catalog.operator(operator)
-    const swap = !isOwnColumn(left) && isOwnColumn(right)
+    const swap =
+      !isOwnColumn(left) && (isOwnColumn(right) || (relationsIn(left).size === 0 && relationsIn(right).size > 0))
     const [column, other] = swap ? [right, left] : [left, right]
     switch (row?.restriction) {
       case 'eqsel': {
@@ -403,6 +409,13 @@ export function createEstimator(
 function isOwnColumn(e: Expression): boolean {
   const column = stripRelabel(e)
   return column.kind === 'var' && column.level === 0
+}
+
+/** The one table that it is a column of, or is computed from. */
+function tableOf(e: Expression, relations: readonly Relation[]): Oid | undefined {
+  const [at, more] = relationsIn(e)
+  const relation = at === undefined || more !== undefined ? undefined : relations[at]
+  return relation?.kind === 'table' ? relation.oid : undefined
 }
 
 function isOfTable(e: Expression, relations: readonly Relation[]): boolean {

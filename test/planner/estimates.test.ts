@@ -21,6 +21,9 @@ const EXPECTED: readonly (readonly [condition: string, rows: number])[] = [
   ["tags @> ARRAY['t3']", 1428],
   ["tags && ARRAY['t3', 'u5']", 1529],
   [`j @> '{"a":3}'`, 1011],
+  ["(j ->> 'a')::int < 2", 2000],
+  ['9000 < id + 1', 1001],
+  ["upper(a) LIKE 'TEST 1%'", 1111],
 ]
 
 test('conditions are estimated by the values that statistics hold', async () => {
@@ -30,6 +33,7 @@ test('conditions are estimated by the values that statistics hold', async () => 
     `INSERT INTO t SELECT i, 'test ' || i, i % 100 = 0, ARRAY['t' || i % 7, 'u' || i % 100], jsonb_build_object('a', i % 10),
             CASE WHEN i % 4 = 0 THEN 'x' || i END FROM generate_series(1, 10000) i`,
   )
+  await e.ask("CREATE INDEX ON t (((j ->> 'a')::int), (id + 1), upper(a))")
   await e.ask('ANALYZE t')
   for (const [condition, rows] of EXPECTED) {
     const plan = await e.ask(`EXPLAIN SELECT * FROM t WHERE ${condition}`)

@@ -34,7 +34,7 @@ interface Derived {
 }
 
 /** A group is made anew for each row that asks for it, and large groups are asked for most. */
-const UNEVEN_GROUPS = 4
+const UNEVEN_GROUPS = 2
 
 /** Those of one query. Each plan is made once, however many join orders try it. */
 export class Subqueries {
