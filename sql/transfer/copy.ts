@@ -358,14 +358,8 @@ async function copyFrom(
   options: CopyOptions,
 ): Promise<string> {
   const table = relationOf(b, node.relation!)
-  const what = CANNOT_COPY[table.kind]
-  if (what !== undefined && !hasInstead(table, 'insert')) {
-    throw sqlError(
-      '42809',
-      `cannot copy to ${what} "${table.name}"`,
-      what === 'view' ? { hint: 'To enable copying to a view, provide an INSTEAD OF INSERT trigger.' } : {},
-    )
-  }
+  if (CANNOT_COPY[table.kind] !== undefined && !hasInstead(table, 'insert'))
+    await refuseKind(table, node, call, options)
   if (table.foreign !== undefined) throw notSupported('COPY into a foreign table')
   requireRight(session, table, 'a', columnsOf(table, namesOf(node.attlist)))
   if (isGoverned(session.catalog, table, readerOf(session)))
@@ -485,6 +479,20 @@ async function copyFrom(
     release()
   }
   return `COPY ${target.count}`
+}
+
+/** The client is asked for its data first, as by PostgreSQL: psql would otherwise run a script's rows as statements. Throws 42809. */
+async function refuseKind(table: RelationRow, node: CopyStmt, call: UtilityCall, options: CopyOptions): Promise<never> {
+  if (node.filename === undefined) {
+    const source = call.sink.copyIn(isText(options) ? 0 : 1, table.columns.length)
+    await source[Symbol.asyncIterator]().return?.()
+  }
+  const what = CANNOT_COPY[table.kind]
+  throw sqlError(
+    '42809',
+    `cannot copy to ${what} "${table.name}"`,
+    what === 'view' ? { hint: 'To enable copying to a view, provide an INSTEAD OF INSERT trigger.' } : {},
+  )
 }
 
 /** The mark that Windows programs put before it, in either order of bytes. */

@@ -64,6 +64,13 @@ Indexes:
     )
   })
 
+  test('the rows of a COPY into a view are not run as statements', async () => {
+    const input =
+      "create temp view shown as select 1 as a;\ncopy shown from stdin;\nselect 'a row';\n\\.\nselect 'after';\n"
+    const { out } = await psql(server, ['-qAt', '-v', 'VERBOSITY=sqlstate'], { input, mergeErrors: true })
+    expect(out).toBe('ERROR:  42809\nafter\n')
+  })
+
   describe('prints what PostgreSQL 15 prints', () => {
     const recorded = new Map(
       readBlocks(readFileSync(RECORDED, 'utf8')).map(({ command, printed }) => [command, printed]),
