@@ -64,7 +64,8 @@ export function registerMaintenance(): void {
         const known = ddl.editor.statistics(table.oid)
         const rows = session.server.sizes(session.databaseOid).live(table.oid)
         // What the columns hold is ANALYZE's to say.
-        if (known !== undefined && known.rows !== rows) ddl.editor.put('statistics', { ...known, rows })
+        if (known !== undefined && known.rows !== rows && table.partitioning === undefined)
+          ddl.editor.put('statistics', { ...known, rows })
       }
     if (analyzes)
       for (const { table, columns } of targets) {

@@ -11,6 +11,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { membersOf } from '../catalog/partitions/partitions.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import type { Counters } from '../executor/counters.ts'
 import type { TableSizes } from '../planner/level.ts'
@@ -141,10 +142,16 @@ function isDue(server: AnalyzedServer, settings: SessionSettings, database: Oid,
   const option = (name: string): string =>
     table.options?.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) ?? settings.get(name)
   if (table.options?.includes('autovacuum_enabled=false') === true) return false
-  const analyzed = server.catalogs.catalog(database).statistics(table.oid)?.rows ?? 0
+  const catalog = server.catalogs.catalog(database)
+  const analyzedOf = ({ oid }: RelationRow): number => catalog.statistics(oid)?.rows ?? 0
+  const analyzed = analyzedOf(table)
   const counted = server.counters(database).known(table.oid)
-  // What changed before this process began shows in the size.
-  const grown = Math.abs(server.sizes(database).rows(table.oid) - analyzed)
+  // What changed before this process began shows in the size. A partitioned table has the rows that were found in its partitions.
+  const rows =
+    table.partitioning === undefined
+      ? server.sizes(database).rows(table.oid)
+      : membersOf(catalog, table).reduce((sum, member) => sum + analyzedOf(member.table), 0)
+  const grown = Math.abs(rows - analyzed)
   const changed = Math.max(counted?.changedSinceAnalyze ?? 0, grown)
   const threshold = Number(option('autovacuum_analyze_threshold'))
   return changed > threshold + Number(option('autovacuum_analyze_scale_factor')) * analyzed

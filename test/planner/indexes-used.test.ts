@@ -50,6 +50,7 @@ const SERVED: readonly (readonly [string, ...unknown[]])[] = [
   ['big > 23990'],
   ['p = 5'],
   ['done'],
+  ['(id = 5) = true'],
   ['not id > 5'],
   ["tz > now() - interval '1 day'"],
   ["ts > now() - interval '1 day'"],

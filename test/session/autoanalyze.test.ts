@@ -52,3 +52,21 @@ test('a locked table is left for later', async () => {
   await until(e, ROWS('held'), '1000')
   await e.close()
 })
+
+test('a partitioned table is analyzed when it has grown, and not again', async () => {
+  const e = await openEmbedded(SETTINGS)
+  await e.ask('CREATE TABLE whole (id int) PARTITION BY RANGE (id); CREATE TABLE part PARTITION OF whole DEFAULT')
+  await e.ask('INSERT INTO whole SELECT generate_series(1, 1000)')
+  await until(e, ROWS('whole'), '1000')
+  await e.ask('VACUUM whole')
+  /** Returns when a whole round has passed. */
+  const aRoundLater = async (name: string): Promise<string[]> => {
+    await e.ask(`CREATE TABLE ${name} AS SELECT generate_series(1, 100) AS id`)
+    await until(e, ROWS(name), '100')
+    return [await e.ask(STATE('whole')), await e.ask(STATE('part'))]
+  }
+  const before = await aRoundLater('first')
+  expect(await aRoundLater('second')).toEqual(before)
+  expect(await e.ask(ROWS('whole'))).toBe('1000\nSELECT 1')
+  await e.close()
+})

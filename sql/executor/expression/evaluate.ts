@@ -287,6 +287,7 @@ export function constantFold(
   return fold(e)
 }
 
+const BOOLEAN_EQUAL = 60
 const TIMES: ReadonlySet<Oid> = new Set([OID.date, OID.timestamp, OID.timestamptz, OID.interval])
 
 /** For estimates: what it gives now, where that takes only constants, these parameters, the clock and the time zone. */
@@ -474,6 +475,10 @@ function simplify(e: Expression, catalog: Catalog): Expression {
   // A strict function with a NULL argument is never called, whatever the other arguments are.
   if (e.kind === 'call' && !e.setReturning && e.args.some((arg) => arg.kind === 'const' && arg.value === null))
     if (catalog.function(e.function)?.strict) return { kind: 'const', value: null, type: e.type, typmod: e.typmod }
+  if (e.kind === 'call' && e.function === BOOLEAN_EQUAL) {
+    const [condition, other] = e.args[0]!.kind === 'const' ? e.args.toReversed() : e.args
+    if (other!.kind === 'const' && other!.value === true && condition!.kind === 'call') return condition!
+  }
   if (e.kind === 'and' || e.kind === 'or') {
     const decided = e.kind === 'or'
     const args: Expression[] = []
