@@ -291,6 +291,7 @@ function targetsOf(ddl: Ddl, node: GrantStmt): (Securable & { relation?: Oid })[
       if (type === 'OBJECT_FUNCTION' || type === 'OBJECT_PROCEDURE' || type === 'OBJECT_ROUTINE')
         return [...editor.ownAll('function')]
           .filter((row) => row.namespace === namespace.oid)
+          .filter((row) => type === 'OBJECT_ROUTINE' || (row.kind === 'p') === (type === 'OBJECT_PROCEDURE'))
           .map((row) => functionTarget(ddl, row))
       const kinds = type === 'OBJECT_SEQUENCE' ? ['S'] : ['r', 'v', 'm', 'p']
       return [...editor.ownAll('relation')]
