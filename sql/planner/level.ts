@@ -132,6 +132,7 @@ export class Level {
     let known = this.#planned.get(query)
     if (known === undefined) {
       const child = this.child()
+      if (link?.kind === 'exists') child.rowsWanted = 1
       const plan = this.#planSubquery(child, link?.kind === 'exists' ? withoutTargets(query) : query)
       let number = 0
       known = { child, plan, number: () => (number ||= ++this.shared.subplans) }

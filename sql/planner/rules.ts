@@ -32,6 +32,7 @@ export const RULES = [
   'keep-smaller-side', // the side with fewer rows is hashed or kept, also of outer, semi- and antijoins (join-pair.ts)
   'semijoin-first', // EXISTS and IN before the other joins, or as the values to look up (semijoin.ts)
   'narrow-scan-to-keys', // only the stretch of a table between a hash table's least and greatest key is read (narrow.ts)
+  'first-rows-of-joins', // under EXISTS, or LIMIT without an order, partners are looked up instead of hashed first (select.ts)
   'offset-below-joins', // rows that OFFSET skips are not left-joined by a unique key (order.ts)
   // Orders that rows have already.
   'order-below-joins', // with LIMIT, an index's order is kept through joins (select.ts)

@@ -60,6 +60,7 @@ const SERVED = [
   'select at, id from post union all select at, id from reply order by 1, 2 limit 5 offset 3',
   'select min(at), max(at) from feed',
   'select max(k) from parted',
+  'select * from (select k from post intersect select k from reply) both_have where k = 7',
   'select id from post where note is not null',
   'select id from whole where id < 50',
   'select p.id, r.id from post p left join reply r on r.k = p.at join few f on f.k = p.k where f.id = 2',
@@ -154,6 +155,7 @@ const joins = fc.gen().map((g) => {
     `select ${shown} from ${all.text} where ${column()} = 21 ${also}`,
     `select ${shown} from ${all.text} where ${column()} in (select k from few where id < 4) ${also}`,
     `select ${shown} from ${all.text} join few f on f.k = ${column()} where f.id < 4 ${also}`,
+    `select count(*) from (select ${column()} from ${all.text} where true ${also} limit 9) s`,
     `select ${shown} from few f left join ${all.text} on f.k = ${column()} ${also} where f.id < 4`,
     `select id from few f where id < 5 and ${one('', 'not')} exists (select from ${all.text} where ${column()} = f.k ${also}) order by 1`,
   )
@@ -253,6 +255,16 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
     await expectSame(query)
   })
 
+  test.each([
+    'select count(*) from (select from post p join reply r on r.k = p.at limit 3) s',
+    'select count(*) from (select r.id from post p left join (reply r join post q on q.id = r.k) on r.k = p.at limit 3 offset 2) s',
+    'select exists (select from post p join reply r on r.k = p.at where p.id % 2 = 0)',
+    'select p.id, r.id from post p left join (reply r left join few f on f.k = r.k) on r.k = p.at order by 1, 2 limit 3',
+  ])('the first rows of %s need no hash table', async (query) => {
+    expect(await ourPlan(query)).not.toMatch(/Hash|Merge/)
+    await expectSame(query)
+  })
+
   test('a page begins where the last one ended', async () => {
     expect(await ourPlan('select * from post where (at, id) > (7, 4000) order by at, id limit 5')).toContain(
       'Index Cond: (ROW(at, id) >= ROW(7, 4000))',
@@ -264,6 +276,27 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
     await expectSame(`select count(*) from few f join (select k, nextval('counted') from post union all select k, 0 from reply) v
       on v.k = f.k where f.id < 3`)
     await expectSame("select nextval('counted')")
+    await expectSame("select max(k) from (select k, nextval('counted') from post union all select k, 0 from reply) v")
+    await expectSame("select nextval('counted')")
+  })
+
+  test('a constant that grouping sets leave out is sorted', () =>
+    expectSame(
+      'select 1 as one, 0 from few group by rollup (1) union all select id, 0 from post order by 1 nulls first limit 3',
+      true,
+    ))
+
+  test('a partition without an index is not read for each outer row', async () => {
+    await onBoth('begin; create index on half0 (name)')
+    expect(await ourPlan('select p.id from few f join parted p on p.name = f.name where f.k + 0 = 7')).not.toContain(
+      'Index Cond',
+    )
+    await onBoth('rollback')
+  })
+
+  test('LIKE is refused under a collation that is not deterministic, also beside an index', async () => {
+    for (const client of clients)
+      await expect(client.query("select id from post where ci like 'zz%'")).rejects.toMatchObject({ code: '0A000' })
   })
 
   test('views inside each other are planned in no time', async () => {

@@ -6,8 +6,10 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import { hasKeyOrder } from '../../catalog/types/collations.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Plan, PlanJoin } from '../../plan/plan.ts'
+import { inputsOf } from '../../plan/inputs.ts'
+import type { IndexBounds, Plan, PlanJoin } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
+import { some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { conjunction, isByValue, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
@@ -29,6 +31,8 @@ const FEW_ROWS = 8 // so many rows a side may have that is expected to have one
 const SWAPPED_ROWS_MIN = 5000 // an inner side with fewer rows is kept in no time, and rows come as FROM suggests
 
 const LOOKUP_GAIN_MIN = 10 // a run for one outer row has to be so many times cheaper than the whole: there may be more than expected
+
+const SHORT_COST = 10 // of reading some hundred rows
 
 const HASHED_BYTES = 8 << 20 // a hash table with more goes to files under the default work_mem
 
@@ -88,8 +92,7 @@ export function isNearest(path: Path): boolean {
 }
 
 /** Joined by ways that keep its order beside the cheapest way, since that order may be worth more than it costs. */
-export const isKept = (c: JoinContext, path: Path): boolean =>
-  path.order.length > 0 && (isNearest(path) || c.prefers?.(path.order) === true)
+export const isKept = (c: JoinContext, path: Path): boolean => isNearest(path) || c.prefers?.(path.order) === true
 
 export const cheapest = (paths: readonly Path[]): Path => {
   invariant(paths.length > 0, 'no path')
@@ -246,10 +249,10 @@ export function joinOption(
   const serves = (path: Path): boolean =>
     lateral ||
     (isCheap && isByValues(path.plan)) ||
-    (costOf(path) * LOOKUP_GAIN_MIN <= costOf(cheapest(paths)) && mayRunAgain(c, member))
+    (costOf(path) * LOOKUP_GAIN_MIN <= costOf(cheapest(paths)) && readsLittle(path.plan) && mayRunAgain(c, member))
   const mayPay = (whole: Path): boolean =>
     member.lookups === 'costly' &&
-    rowsOf(outer) * COST.seek < costOf(whole) &&
+    (ordered || rowsOf(outer) * COST.seek < costOf(whole)) &&
     c.level.shared.applies('keys-into-joins') &&
     (member.inner?.has(keyOf(member, between)) === true || c.level.mayPlanAgain(whole.plan))
   if (join !== 'full' && !nullAware && (lateral || (between.length > 0 && (isCheap || mayPay(cheapest(paths)))))) {
@@ -301,9 +304,22 @@ function joinedRows(join: PlanJoin, outerRows: number, found: number): number {
 function isByValues(plan: Plan): boolean {
   if (plan.kind === 'nested-loop') return isByValues(plan.outer)
   if (plan.kind === 'project') return isByValues(plan.input)
-  if (plan.kind === 'append') return plan.family !== undefined && plan.inputs.some(isByValues)
+  if (plan.kind === 'append') return plan.family !== undefined && plan.inputs.every(isByValues)
   return plan.kind === 'index-scan' || plan.kind === 'bitmap-scan' || plan.kind === 'virtual-scan'
 }
+
+/** Each of its scans is short, or bounded by an outer row's value. */
+function readsLittle(plan: Plan): boolean {
+  const inputs = inputsOf(plan)
+  if (inputs.length > 0) return inputs.every(readsLittle)
+  return plan.estimate.totalCost <= SHORT_COST || (plan.kind === 'index-scan' && isBounded(plan.bounds))
+}
+const isBounded = ({ equal, lower, upper }: IndexBounds): boolean =>
+  [
+    ...equal.map((each) => (each.kind === 'null' ? undefined : each.kind === 'any' ? each.array : each.expression)),
+    lower?.expression,
+    upper?.expression,
+  ].some((e) => e !== undefined && some(e, (node) => node.kind === 'outer'))
 
 const penalty = (c: JoinContext, setting: string): number => (c.level.shared.enabled(setting) ? 0 : DISABLED)
 

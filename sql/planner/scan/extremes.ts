@@ -88,6 +88,7 @@ function firstOfMany(c: JoinContext, whole: Path, key: Order): Path[] {
     relation?.kind === 'subquery' ||
     (relation?.kind === 'table' && c.level.shared.catalog.children(relation.oid).length > 0)
   if (!isMany || key.expression.kind !== 'var' || c.firstBy === undefined) return []
+  if (!isRepeatable(c.level.shared.catalog, relation)) return []
   return c
     .firstBy(key, present(key.expression))
     .filter((path) => satisfies(path.order, [key]))

@@ -9,7 +9,9 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
+import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { OID } from '../../types/oids.ts'
 
@@ -55,7 +57,8 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
       const [text, pattern] = e.args
       const prefix =
         pattern?.kind === 'const' && typeof pattern.value === 'string' && PREFIXES[e.function]?.(pattern.value)
-      if (!prefix) return []
+      // Under another collation the function fails, and has to be asked for that.
+      if (!prefix || !hasByteEquality(catalog, commonCollation(e.args))) return []
       const end = behind(prefix)
       return [
         ...compared(BYTES_FROM, text!, constant(prefix, OID.text)),

@@ -23,6 +23,7 @@ import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level, OutputKey, QueryPlanner } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
 import { partnersOf, planRecheck } from '../recheck.ts'
+import { isRepeatable } from '../repeatable.ts'
 import { unitedPath } from '../scan/family.ts'
 import { functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
 import { Subqueries } from '../scan/subquery.ts'
@@ -81,6 +82,8 @@ export interface Planned {
   readonly paths: Path[]
   /** The same rows by partition, when each partition is to be grouped by itself. */
   readonly parts?: readonly Path[]
+  /** The joins planned anew, also by ways whose first rows come soon. */
+  streamed?(): Path[]
 }
 
 /** FROM and WHERE: the paths to the rows that everything above works on. `extra`: pseudo-columns wanted (row keys). */
@@ -105,7 +108,8 @@ export function planRows(
   const used = usedBut(undefined, [])
   const subqueries = new Subqueries(query, planQuery)
   const rows = new Map<Expression, Expression>()
-  const prefers = preferredOrder(level, query)
+  const isInOrder = preferredOrder(level, query)
+  const prefers = isInOrder && ((order: readonly Order[]) => order.length > 0 && isInOrder(order))
   const contextOf = (scanned: Query, order = wantedOrder(level, query)): JoinContext => ({
     level,
     estimator,
@@ -141,7 +145,8 @@ export function planRows(
     return { query, context: contextOf(query), paths: [nothing(level, query, used)] }
   const paths = planFrom(context, query.from, split, semis)
   const byPartition = semis.length > 0 ? undefined : splitByPartition(level, query, split)
-  if (byPartition === undefined) return { query, context, paths }
+  const streamed = (): Path[] => planFrom({ ...context, prefers: () => true }, query.from, split, semis)
+  if (byPartition === undefined) return { query, context, paths, streamed }
   const parts = byPartition.queries.map((each) => cheapest(planFrom(contextOf(each), query.from, split, [])))
   const ordered = paths.filter((path) => isKept(context, path))
   return {
@@ -206,7 +211,7 @@ const lockKeys = (query: Query): Expression[] =>
   }))
 
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
-  const { query, context, paths, parts } = planRows(
+  const { query, context, paths, parts, streamed } = planRows(
     level,
     numberVolatileCalls(level, given),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
@@ -224,6 +229,14 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const first = ranked ?? (simple ? order : [])
   const count = limitOf(level, query)
   let path = first.length > 0 ? cheapestFor(level, paths, first, count) : cheapest(paths)
+  if (
+    simple &&
+    order.length === 0 &&
+    count !== undefined &&
+    streamed !== undefined &&
+    isLongJoin(level, query, path, count)
+  )
+    path = cheapestFor(level, [path, ...streamed().filter((each) => hasLookupsOnly(each.plan))], [], count)
   if (ranked !== undefined) {
     const sorted = sortPath(level, path, ranked, limit, undefined)
     path = {
@@ -330,6 +343,20 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   // A locked row may be another by now.
   if (query.rowLocks.length === 0) level.outputOrder = outputOrder(path, visible)
   return named(path.plan, visible)
+}
+
+/** Of more rows than are wanted. Where a lock or a volatile function could tell, they come as they would without a limit. */
+const isLongJoin = (level: Level, query: Query, path: Path, wanted: number): boolean =>
+  path.relations.size > 1 &&
+  rowsOf(path) > wanted &&
+  level.shared.applies('first-rows-of-joins') &&
+  isRepeatable(level.shared.catalog, query) &&
+  level.mayPlanAgain(path.plan)
+
+/** Where the first rows are not found as soon as expected, it must not come to comparing every pair. */
+function hasLookupsOnly(plan: Plan): boolean {
+  if (plan.kind === 'filter' || plan.kind === 'project') return hasLookupsOnly(plan.input)
+  return plan.kind !== 'nested-loop' || (plan.params.length > 0 && hasLookupsOnly(plan.outer))
 }
 
 /** As far as the targets show it. */

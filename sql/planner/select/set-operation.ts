@@ -168,7 +168,8 @@ function withOrderedBranches({ shared: { catalog } }: Level, query: Query): Quer
     const shown = (of: Query, target: number): Expression => of.targets[target]!.expression
     const keys = query.orderBy.filter(({ target }) => shown(branch.query, target).kind !== 'const')
     const sorted = inOrder(branch.query, keys)
-    if (sorted === undefined) return false
+    // Grouping sets may show NULL for a constant.
+    if (sorted === undefined || sorted.groupingSets !== undefined) return false
     relations[tree.relation] = { ...branch, query: sorted }
     return keys.every(({ target }) => collationOf(shown(sorted, target)) === collationOf(shown(query, target)))
   }

@@ -275,12 +275,12 @@ function existsToAny(level: Level, e: Expression): Expression {
   for (const each of conjuncts(inner.where)) {
     const pair = equalityAcross(level, each)
     if (pair === undefined) rest.push(each)
+    else if (each.kind === 'call' && each.args.some((side) => isInner(side) && hasIndexOn(level, inner, side))) return e
     else pairs.push(pair)
   }
   if (pairs.length === 0) return e
   const left: Query = { ...bare, where: undefined }
   if (readsOutside([left.from, left.relations, rest], 0) || rest.some((each) => isVolatileCall(level, each))) return e
-  if (pairs.some((pair) => hasIndexOn(level, inner, pair.inner))) return e
   const targets = pairs.map(
     (pair): Target => ({ name: '', expression: pair.inner, junk: false, tableOid: oid(0), columnNumber: 0 }),
   )

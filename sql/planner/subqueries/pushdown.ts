@@ -93,7 +93,7 @@ const conjoined = (x: Expression | undefined, y: Expression): Expression =>
 const hasSet = (e: Expression | undefined): boolean =>
   e !== undefined && some(e, (node) => node.kind === 'window' || (node.kind === 'call' && node.setReturning))
 
-/** Every branch of a UNION gets the condition; one that cannot take it keeps the whole from having it. */
+/** Every branch of a UNION or INTERSECT gets the condition; one that cannot take it keeps the whole from having it. */
 function pushIntoBranches(
   level: Level,
   query: Query,
@@ -126,7 +126,7 @@ function leavesOf(tree: SetOperation, into: number[]): boolean {
     into.push(tree.relation)
     return true
   }
-  if (tree.kind !== 'union' || tree.leftCasts !== undefined || tree.rightCasts !== undefined) return false
+  if (tree.kind === 'except' || tree.leftCasts !== undefined || tree.rightCasts !== undefined) return false
   return leavesOf(tree.left, into) && leavesOf(tree.right, into)
 }
 
