@@ -1,14 +1,21 @@
 /**
- * From a backup to a data folder that a server opens. It is put together beside its place and moved there when all of it is
- * on the disk: a restore that fails leaves its target as it was.
+ * From a backup to a data folder that a server opens. It is put together under another name and moved to its place when all of it is
+ * on the disk: a restore that fails leaves its target as it was. A target that is there stays, for it may be a mount point or a link,
+ * and gets the files one by one.
  */
-import { mkdir, readdir, rename, rm, rmdir, statfs } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { chmod, mkdir, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
 import { reachOf } from './changes.ts'
+
+/** In a target that is there: where it is put together, before the process's number. */
+const COMING = '.restoring-'
+/** Without it RocksDB sees no store. */
+const LAST_FILE = 'CURRENT'
 
 export interface Checked {
   readonly name: string
@@ -47,16 +54,18 @@ export async function restoreBackup(
   const found = await archive.read(name)
   const target = resolve(data)
   const there = await entriesOf(target)
-  if (there !== undefined && there.length > 0)
+  const abandoned = there?.filter(isAbandoned) ?? []
+  if (there?.some((entry) => entry !== 'lost+found' && !abandoned.includes(entry)) === true)
     throw new BackupError(`${target} is not empty: restore into a new folder, or take that one away first`)
-  const parent = dirname(target)
+  for (const entry of abandoned) await rm(join(target, entry), { recursive: true })
+  const parent = there === undefined ? dirname(target) : target
   await mkdir(parent, { recursive: true })
   const bytes = found.backup.files.reduce((sum, file) => sum + file.bytes, 0)
   const { bavail, bsize } = await statfs(parent)
   if (bavail * bsize < bytes)
     throw new BackupError(`${parent} has room for ${bavail * bsize} bytes, and the backup has ${bytes}`)
   progress.begin('restoring', bytes)
-  const coming = join(parent, `.${basename(target)}.restoring-${process.pid}`)
+  const coming = join(parent, `${there === undefined ? `.${basename(target)}` : ''}${COMING}${process.pid}`)
   try {
     await mkdir(coming, { mode: 0o700 })
     const rest = found.backup.files.find((file) => file.name === REST_FILE)
@@ -68,14 +77,29 @@ export async function restoreBackup(
     if (rest !== undefined)
       await (await import('./rest.ts')).addRest(coming, counting(archive.contents(rest), progress))
     await finish?.(coming)
-    if (there !== undefined) await rmdir(target)
-    await rename(coming, target)
+    await (there === undefined ? rename(coming, target) : moveEntries(coming, target))
     await syncFolder(parent)
   } catch (error) {
     await rm(coming, { recursive: true, force: true })
     throw error
   }
   return { name: found.name, files: found.backup.files.length, bytes }
+}
+
+/** What a restore that was killed has left. */
+function isAbandoned(entry: string): boolean {
+  const pid = entry.startsWith(COMING) ? Number(entry.slice(COMING.length)) : 0
+  if (!Number.isInteger(pid) || pid <= 0) return false
+  // In a container each run may have the same number.
+  return pid === process.pid || !existsSync(`/proc/${pid}`)
+}
+
+async function moveEntries(from: string, to: string): Promise<void> {
+  if ((await stat(to)).uid === process.getuid?.()) await chmod(to, 0o700)
+  for (const entry of await readdir(from)) if (entry !== LAST_FILE) await rename(join(from, entry), join(to, entry))
+  await syncFolder(to)
+  for (const entry of await readdir(from)) await rename(join(from, entry), join(to, entry))
+  await rm(from, { recursive: true })
 }
 
 /** For the first node of a new cluster. */

@@ -1,6 +1,15 @@
 /** `alopex-cli backup` under load, what it copies the second time, damage, and what a restored store holds. */
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import pg from 'pg'
@@ -126,6 +135,15 @@ test('a damaged or incomplete backup is told, and leaves the target as it was', 
   writeFileSync(join(target, 'mine'), '')
   expect((await cli('restore', archive, target)).text).toContain('is not empty')
   expect(readdirSync(target)).toEqual(['mine'])
+})
+
+test('a restore fills a folder that has to stay: behind a link, with lost+found and what a killed one left', async () => {
+  const [volume, link] = [join(folder, 'volume'), join(folder, 'link')]
+  for (const name of ['lost+found', '.restoring-99999999']) mkdirSync(join(volume, name), { recursive: true })
+  symlinkSync(volume, link)
+  expect(await cli('restore', archive, link)).toMatchObject({ code: 0 })
+  const { files } = (await new Archive(archive).read()).backup
+  expect(readdirSync(volume).sort()).toEqual([...files.map(({ name }) => name), 'lost+found'].sort())
 })
 
 test('who may not, and what is not there', async () => {
