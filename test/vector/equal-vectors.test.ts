@@ -70,11 +70,12 @@ test.each([
   }
 })
 
-test('linked by threads, they come before all others, each once, round after round', async () => {
+test('linked by threads, and once more, they come before all others, each once, round after round', async () => {
   const pool = new GraphPool(2)
   onTestFinished(() => pool.close())
   const { placeholder, stored } = sample(0.5, 1)
   const graph = await linked(SPEC, stored, pool)
+  await graph.linkAll(0, SLOTS / 2)
   const search = graph.search(placeholder, { effort: 70 })
   const slots: number[] = []
   for (let hits = await search.next(); hits !== undefined; hits = await search.next()) slots.push(...hits.slots)

@@ -624,6 +624,8 @@ EXPORT(chain) void chain(Graph *g, u32 original, u32 slot) {
 }
 
 EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
+  /* Linking that has failed is begun again: chained twice, a slot would close a circle. */
+  if (role(g, slot) != ALONE) return;
   for (u32 i = 0, crowds = __atomic_load_n(&g->crowds, __ATOMIC_SEQ_CST); i < crowds; i++)
     if (are_equal(g, slot, g->crowd[i])) {
       chain(g, g->crowd[i], slot);
