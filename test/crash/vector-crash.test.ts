@@ -54,10 +54,11 @@ const vectorOf = (id: string, n: string): string =>
 let dying = false
 
 async function untilKilled(step: (client: pg.Client) => Promise<unknown>): Promise<void> {
-  const client = await connected()
+  // On a busy machine the kill may come before the connection.
+  const connecting = connected()
   for (;;) {
     try {
-      await step(client)
+      await step(await connecting)
     } catch (error) {
       // A change may meet a table that is being rewritten in a deadlock, as anywhere.
       if ((error as { code?: string }).code === '40P01') continue
