@@ -209,11 +209,16 @@ async function alterTypesIn(
     if (changes.some(({ number }) => constraint.foreignKey!.columns.includes(number)))
       await lockRelation(ddl, other.oid, 'access-exclusive')
   const indexes = table.indexes.map((each) => current(ddl, each))
+  const unchanged = current(ddl, table.oid)
+  for (const { number, target } of changes) changeType(ddl, current(ddl, table.oid), number, target)
+  if (table.kind === 'c') return []
+  followTypes(
+    ddl,
+    unchanged,
+    changes.map(({ number }) => number),
+  )
   const rewritten: Retyping[] = []
   for (const change of changes) {
-    const now = current(ddl, table.oid)
-    changeType(ddl, now, now.columns[change.number - 1]!, change.target)
-    if (table.kind === 'c') continue
     const after = current(ddl, table.oid)
     const [before, next] = [table.columns[change.number - 1]!, after.columns[change.number - 1]!]
     if (changesValues(ddl.editor, before, change.conversion) || before.collation !== next.collation)
@@ -221,7 +226,6 @@ async function alterTypesIn(
     // Rows from before the column was added still lack it.
     else if (before.missing !== undefined) update(ddl, withColumn(after, { ...next, missing: before.missing }))
   }
-  if (table.kind === 'c') return []
   const isAlike = ({ number, target }: Retyping) =>
     comparesAlike(ddl.editor, table.columns[number - 1]!.type, target.type)
   const changed = changes.filter((each) => rewritten.includes(each) || !isAlike(each)).map(({ number }) => number)
@@ -273,8 +277,9 @@ function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retypin
   return { number: column.number, target, conversion: using(ddl, table, from, target, def.raw_default) }
 }
 
-/** In the catalog: the column, its default, and what was bound to its old type. */
-function changeType(ddl: Ddl, table: RelationRow, column: ColumnRow, target: Retyping['target']): void {
+/** In the catalog: the column and its default. */
+function changeType(ddl: Ddl, table: RelationRow, number: number, target: Retyping['target']): void {
+  const column = table.columns[number - 1]!
   forbidDependents(ddl, table, column)
   refuseRowUses(ddl, table)
   if (table.kind === 'c') {
@@ -294,14 +299,19 @@ function changeType(ddl: Ddl, table: RelationRow, column: ColumnRow, target: Ret
     }
     next = { ...next, default: coerceTo(b, stripped, target.type, target.typmod, 'assignment', 'implicit') }
   }
-  const after = retypeOthers(ddl, table, update(ddl, withColumn(table, next)), next)
-  // Indexes on the column follow its type.
-  for (const each of after.indexes) retypeIndex(ddl, table, after, each, next)
-  const statistics = ddl.editor.statistics(table.oid)
+  update(ddl, withColumn(table, next))
+}
+
+/** What was bound to the columns' old types; once all have their new ones, since it may compare them with each other. */
+function followTypes(ddl: Ddl, before: RelationRow, numbers: readonly number[]): void {
+  const isChanged = (number: number): boolean => numbers.includes(number)
+  const after = retypeOthers(ddl, before, current(ddl, before.oid), isChanged)
+  for (const each of after.indexes) retypeIndex(ddl, before, after, each, isChanged)
+  const statistics = ddl.editor.statistics(before.oid)
   if (statistics !== undefined)
     ddl.editor.put('statistics', {
       ...statistics,
-      columns: statistics.columns.filter((each) => each.column !== column.number),
+      columns: statistics.columns.filter((each) => !isChanged(each.column)),
     })
 }
 
@@ -452,12 +462,19 @@ function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void
   }
 }
 
-/** Checks and statistics over the column read it by its new type from now on, and foreign keys compare it so. */
-function retypeOthers(ddl: Ddl, before: RelationRow, table: RelationRow, column: ColumnRow): RelationRow {
+/** Checks and statistics over the columns read them by their new types from now on, and foreign keys compare them so. */
+function retypeOthers(
+  ddl: Ddl,
+  before: RelationRow,
+  table: RelationRow,
+  isChanged: (column: number) => boolean,
+): RelationRow {
+  const ownColumns = ({ columns, foreignKey }: ConstraintRow): readonly number[] =>
+    foreignKey!.table === table.oid ? [...columns, ...foreignKey!.columns] : columns
   const constraints = table.constraints.map((constraint): ConstraintRow => {
-    if (constraint.check !== undefined && usedColumns(constraint.check).includes(column.number))
+    if (constraint.check !== undefined && usedColumns(constraint.check).some(isChanged))
       return { ...constraint, check: rebound(ddl, before, table, constraint.check) }
-    if (constraint.foreignKey !== undefined && constraint.columns.includes(column.number)) {
+    if (constraint.foreignKey !== undefined && ownColumns(constraint).some(isChanged)) {
       const other = constraint.foreignKey.table === table.oid ? table : current(ddl, constraint.foreignKey.table)
       return {
         ...constraint,
@@ -468,13 +485,11 @@ function retypeOthers(ddl: Ddl, before: RelationRow, table: RelationRow, column:
   })
   const statisticsObjects = table.statisticsObjects?.map((object) => ({
     ...object,
-    expressions: object.expressions.map((e) =>
-      usedColumns(e).includes(column.number) ? rebound(ddl, before, table, e) : e,
-    ),
+    expressions: object.expressions.map((e) => (usedColumns(e).some(isChanged) ? rebound(ddl, before, table, e) : e)),
   }))
   const row = update(ddl, { ...table, constraints, ...(statisticsObjects && { statisticsObjects }) })
   for (const { table: other, constraint } of ddl.editor.referencing(table.oid)) {
-    if (other.oid === table.oid || !constraint.foreignKey!.columns.includes(column.number)) continue
+    if (other.oid === table.oid || !constraint.foreignKey!.columns.some(isChanged)) continue
     const changed = {
       ...constraint,
       foreignKey: { ...constraint.foreignKey!, operators: keyOperators(ddl, other, constraint, row) },
@@ -495,19 +510,25 @@ function rebound(ddl: Ddl, before: RelationRow, after: RelationRow, e: Expressio
   return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
 }
 
-function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid: Oid, column: ColumnRow): void {
+function retypeIndex(
+  ddl: Ddl,
+  before: RelationRow,
+  table: RelationRow,
+  indexOid: Oid,
+  isChanged: (column: number) => boolean,
+): void {
   const row = current(ddl, indexOid)
   const index = row.index!
-  const uses = (e: Expression | undefined): boolean => e !== undefined && usedColumns(e).includes(column.number)
+  const uses = (e: Expression | undefined): boolean => e !== undefined && usedColumns(e).some(isChanged)
   const keys = index.keys.map((key, i): IndexKey => {
     // Before a vector stand columns of b-tree classes.
     const isBefore = isVectorMethod(index.method) && i < index.keys.length - 1
     const method = isBefore ? 'btree' : (index.method as IndexMethod)
-    if (key.expression === undefined ? key.column !== column.number : !uses(key.expression)) return key
+    if (key.expression === undefined ? !isChanged(key.column) : !uses(key.expression)) return key
     const expression = key.expression && rebound(ddl, before, table, key.expression)
     if (expression !== undefined && !isImmutable(ddl, expression))
       throw sqlError('42P17', 'functions in index expression must be marked IMMUTABLE')
-    const { type, typmod } = expression ?? column
+    const { type, typmod } = expression ?? table.columns[key.column - 1]!
     const retyped = { ...key, ...(expression && { expression }), type, typmod }
     const natural = naturalCollation(ddl.editor, table, retyped)
     // One that was written for the index alone stays.
@@ -527,7 +548,8 @@ function retypeIndex(ddl: Ddl, before: RelationRow, table: RelationRow, indexOid
   const columns = row.columns.map((each, i) => {
     const key = keys[i]
     if (key !== undefined) return { ...each, type: key.type, typmod: key.typmod, collation: key.collation }
-    return index.include[i - keys.length] === column.number
+    const column = table.columns[index.include[i - keys.length]! - 1]
+    return column !== undefined && isChanged(column.number)
       ? { ...each, type: column.type, typmod: column.typmod, collation: column.collation }
       : each
   })
