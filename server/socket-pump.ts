@@ -65,8 +65,8 @@ const LOOP_BYTES_MAX = 192
  * this. Fewer: more changes between server and clients.
  */
 const TOGETHER_MAX = 8
-/** The sender starts when so much of a core is free, and stops below that: without one it costs a tenth instead of gaining it. */
-const SENDER_CORES = { start: 0.3, stop: 0.15 }
+/** The sender starts when so much of a core is free, and stops below that: on a core that it shares with clients it costs a tenth instead of gaining it. */
+const SENDER_CORES = { start: 0.7, stop: 0.4 }
 const CORES_LOOK_MS = 200
 
 /** Words of the control buffer, as in native/pump.cc. */
