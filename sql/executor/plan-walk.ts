@@ -3,22 +3,15 @@ import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { valuesIn } from '../catalog/partitions/prune.ts'
 import type { Expression, SortKey } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
-import type { BitmapSource, IndexBounds, Plan, PlanSortKey } from '../plan/plan.ts'
+import type { BitmapSource, Plan, PlanSortKey } from '../plan/plan.ts'
 import type { FrameBound } from '../plan/query.ts'
-import { forEachChild, some } from '../plan/walk.ts'
+import { boundsIn, forEachChild, some } from '../plan/walk.ts'
 
 const keys = (list: readonly (PlanSortKey | SortKey)[]) => list.map((key) => key.expression)
 const frame = (bound: FrameBound) => ('offset' in bound ? [bound.offset] : [])
-const bounds = ({ equal, lower, upper }: IndexBounds) => [
-  ...equal.flatMap((each) => (each.kind === 'value' ? [each.expression] : each.kind === 'any' ? [each.array] : [])),
-  lower?.expression,
-  upper?.expression,
-  ...(lower?.further ?? []),
-  ...(upper?.further ?? []),
-]
 
 function asked(source: BitmapSource): readonly (Expression | undefined)[] {
-  if (source.kind === 'range') return bounds(source.bounds)
+  if (source.kind === 'range') return boundsIn(source.bounds)
   return source.kind === 'index' ? source.questions.map(({ value }) => value) : source.sources.flatMap(asked)
 }
 
@@ -39,7 +32,7 @@ function maybeExpressionsOf(plan: Plan): readonly (Expression | undefined)[] {
     case 'nearest-scan':
       return [plan.value, plan.distance, plan.filter]
     case 'index-scan':
-      return [...bounds(plan.bounds), plan.filter]
+      return [...boundsIn(plan.bounds), plan.filter]
     case 'bitmap-scan':
       return [...asked(plan.source), plan.filter]
     case 'vector-scan':
@@ -53,7 +46,7 @@ function maybeExpressionsOf(plan: Plan): readonly (Expression | undefined)[] {
         plan.predicate,
         plan.filter,
         ...plan.tenant,
-        ...(plan.gather === undefined ? [] : bounds(plan.gather.bounds)),
+        ...(plan.gather === undefined ? [] : boundsIn(plan.gather.bounds)),
       ]
     case 'virtual-scan':
       return [plan.lookup?.value, plan.filter]

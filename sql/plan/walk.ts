@@ -2,6 +2,7 @@
 import { passNode } from '../types/deadline.ts'
 import { OID } from '../types/oids.ts'
 import type { Expression, SortKey, SubqueryLink } from './expression.ts'
+import type { IndexBounds } from './plan.ts'
 
 /** The same node with every direct child replaced. Queries inside are left alone; of a subquery's link only the left side is a child. */
 export function mapChildren(e: Expression, f: (child: Expression) => Expression): Expression {
@@ -265,3 +266,9 @@ export function withoutImplicit(e: Expression): Expression {
 /** A varchar compares as the text that it is taken for; as a char(n) or a citext it does not. */
 export const withoutTextLabel = (e: Expression): Expression =>
   e.kind === 'relabel' && e.type === OID.text && e.arg.type === OID.varchar ? e.arg : e
+
+/** The expressions that an index scan's bounds are computed from. */
+export const boundsIn = ({ equal, lower, upper }: IndexBounds): Expression[] => [
+  ...equal.flatMap((each) => (each.kind === 'null' ? [] : each.kind === 'any' ? each.array : each.expression)),
+  ...[lower, upper].flatMap((end) => (end === undefined ? [] : [end.expression, ...(end.further ?? [])])),
+]

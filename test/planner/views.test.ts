@@ -294,6 +294,28 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
     await onBoth('rollback')
   })
 
+  test('a view that no index serves is not read for each outer row', async () => {
+    await onBoth('begin; drop index post_k_idx')
+    const ranks = ['at', 'name', 'id desc'].map((key, i) => `rank() over (partition by k order by ${key}) as r${i}`)
+    const plan = await ourPlan(
+      `select v.* from few f join (select k, ${ranks} from post) v on v.k = f.k where f.id = 2`,
+    )
+    await onBoth('rollback')
+    expect(plan).toMatch(/Seq Scan on post/)
+    expect(plan).not.toMatch(/Seq Scan on post.*\n\s*Filter/)
+  })
+
+  test('an EXISTS that an index of dates answers for a timestamp is not hashed', async () => {
+    await onBoth(
+      `begin; create table days as select date '2020-01-01' + id as day from post; create index on days (day); analyze days`,
+    )
+    const query = `select exists (select from days where day = timestamp '2020-01-01' + f.k * interval '1 day') from few f where id = 2`
+    const plan = await ourPlan(query)
+    await expectSame(query)
+    await onBoth('rollback')
+    expect(plan).toContain('days_day_idx')
+  })
+
   test('LIKE is refused under a collation that is not deterministic, also beside an index', async () => {
     for (const client of clients)
       await expect(client.query("select id from post where ci like 'zz%'")).rejects.toMatchObject({ code: '0A000' })

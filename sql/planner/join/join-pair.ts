@@ -9,7 +9,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { IndexBounds, Plan, PlanJoin } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
-import { some } from '../../plan/walk.ts'
+import { boundsIn, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { conjunction, isByValue, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
@@ -314,12 +314,8 @@ function readsLittle(plan: Plan): boolean {
   if (inputs.length > 0) return inputs.every(readsLittle)
   return plan.estimate.totalCost <= SHORT_COST || (plan.kind === 'index-scan' && isBounded(plan.bounds))
 }
-const isBounded = ({ equal, lower, upper }: IndexBounds): boolean =>
-  [
-    ...equal.map((each) => (each.kind === 'null' ? undefined : each.kind === 'any' ? each.array : each.expression)),
-    lower?.expression,
-    upper?.expression,
-  ].some((e) => e !== undefined && some(e, (node) => node.kind === 'outer'))
+const isBounded = (bounds: IndexBounds): boolean =>
+  boundsIn(bounds).some((e) => some(e, (node) => node.kind === 'outer'))
 
 const penalty = (c: JoinContext, setting: string): number => (c.level.shared.enabled(setting) ? 0 : DISABLED)
 
