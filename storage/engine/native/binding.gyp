@@ -31,6 +31,7 @@
       'sources': ['<@(rocksdb_units)'],
       'include_dirs': ['<(rocksdb)/rocksdb'],
       'cflags_cc': ['-fno-builtin-memcmp', '-w'],
+      'conditions': [['OS=="linux"', { 'defines': ['ROCKSDB_RANGESYNC_PRESENT=1'] }]],
     },
     {
       'target_name': 'checksums',

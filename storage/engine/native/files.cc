@@ -118,6 +118,13 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
                   IODebugContext* debug) override {
     return Append(data, options, debug);
   }
+  IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
+    if (is_log_ && !failed_ && size_ > group_begins_ && state_->will_sync.load(std::memory_order_relaxed)) {
+      // Only a head start: the fsync that follows says whether it is on the disk.
+      file_->RangeSync(group_begins_, size_ - group_begins_, options, debug).PermitUncheckedError();
+    }
+    return file_->Flush(options, debug);
+  }
   IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
     size_ = zeros_end_ = size;
     return file_->Truncate(size, options, debug);

@@ -47,8 +47,11 @@ class Files final : public rocksdb::FileSystemWrapper {
  public:
   Files() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
 
-  // Before each group: a log that fails is cut back to here.
-  void BeginGroup() { state_->group.fetch_add(1, std::memory_order_relaxed); }
+  // Before each group: a log that fails is cut back to here. One that will be synced starts for the disk as soon as it is written.
+  void BeginGroup(bool will_sync) {
+    state_->will_sync.store(will_sync, std::memory_order_relaxed);
+    state_->group.fetch_add(1, std::memory_order_relaxed);
+  }
   // Whether the newest log has failed: nothing may be written before there is another.
   bool LogFailed() const { return state_->log_failed.load(); }
   // Whether an fsync failed: then nobody knows what is on disk, and nothing is ever written again.
@@ -75,6 +78,7 @@ class Files final : public rocksdb::FileSystemWrapper {
  private:
   struct State {
     std::atomic<uint64_t> group{0};
+    std::atomic<bool> will_sync{false};  // the group that is being written
     std::atomic<bool> log_failed{false}, sync_failed{false}, compactions_wait{false}, makes_room{false};
     std::atomic<uint64_t> lent{0};  // of the reserve, to what makes room
     Reserve reserve;

@@ -390,20 +390,27 @@ bool Store::WriteAtOnce(const Slice& serialized, bool sync) {
   std::string group = serialized.ToString();
   if (all_synced_ && !options_.no_sync) group.insert(kBatchHeaderBytes, kSyncedMark, sizeof kSyncedMark - 1);
   rocksdb::WriteBatch batch(std::move(group));
-  rocksdb::WriteOptions write;
-  write.sync = sync && !options_.no_sync;
-  write.no_slowdown = true;
-  files_->BeginGroup();
-  const Status status = db_->Write(write, &batch);
-  stretches_->Forget(batch);
+  const Status status = Write(&batch, sync && !options_.no_sync, true);
   if (status.ok()) {
     in_memory_ += bytes;
-    all_synced_ = write.sync;
   } else if (!status.IsIncomplete()) {
     has_to_resume_ = true;
     Refuse(status).PermitUncheckedError();
   }
   return status.ok();
+}
+
+// RocksDB would sync first and then fill the memtable. Here the disk works meanwhile. Nobody reads at a commit's timestamp
+// before its owner has been told, and after an fsync that fails nothing is written again.
+Status Store::Write(rocksdb::WriteBatch* batch, bool sync, bool no_slowdown) {
+  rocksdb::WriteOptions write;
+  write.no_slowdown = no_slowdown;
+  files_->BeginGroup(sync);
+  Status status = db_->Write(write, batch);
+  stretches_->Forget(*batch);
+  if (status.ok() && sync) status = db_->SyncWAL();
+  if (status.ok()) all_synced_ = sync;
+  return status;
 }
 
 Status Store::Refuse(const Status& why) {
@@ -429,19 +436,13 @@ Status Store::WriteGroupNow(std::string* serialized, bool sync, bool has_range_d
   // "All before me was synced": proof, for the next opening, that a bad record before this one is damage.
   if (all_synced_ && !options_.no_sync) serialized->insert(kBatchHeaderBytes, kSyncedMark, sizeof kSyncedMark - 1);
   rocksdb::WriteBatch batch(std::move(*serialized));
-  rocksdb::WriteOptions write;
-  write.sync = sync;
-  write.no_slowdown = files_->CompactionsWait();  // or it would wait for them
   EpochChange change(this, has_range_deletes);
-  files_->BeginGroup();
-  Status status = db_->Write(write, &batch);
-  stretches_->Forget(batch);
+  const Status status = Write(&batch, sync, files_->CompactionsWait());  // or it would wait for them
   if (status.IsIncomplete()) return Refuse(Status::NoSpace("no room to compact the store's files", ""));
   if (!status.ok()) {
     has_to_resume_ = true;
     return Refuse(status);
   }
-  all_synced_ = sync;
   return status;
 }
 

@@ -97,6 +97,7 @@ class Store {
   bool IsCompacting() const;
   Status MakeRoom(uint64_t bytes, bool makes_room);
   Status WriteGroupNow(std::string* serialized, bool sync, bool has_range_deletes, const Terms& terms);
+  Status Write(rocksdb::WriteBatch* batch, bool sync, bool no_slowdown);
   Status Refuse(const Status& why);
   Status ResumeDatabase();
   explicit Store(OpenOptions options) : options_(std::move(options)) {}
