@@ -24,7 +24,10 @@ const FILTER = "select count(*) from pgbench_accounts where (aid::numeric / 7)::
 const SHORT_SUMS = new URL('short-sums.pgbench', import.meta.url).pathname
 const DELETED_OF = 3_000_000
 /** Times the usual number. */
-const CLOSE_ROUNDS = 3
+const CLOSE_ROUNDS = 4
+/** Two processes of one program differ by some percent for as long as they run. So many rounds are taken of each. */
+const ROUNDS_OF_START = 2
+const WARMING_ROUNDS = 3
 const THREAD_MEGABYTES = { floor: 60, aim: 45 }
 
 /** Every thousandth account; each session has others. */
@@ -45,10 +48,12 @@ interface Work {
   readonly lines: readonly Line[]
   /** It takes long, and threads have no part in it: the server with one is left out. */
   readonly isLong?: boolean
-  /** Three runs before the rounds do not count: Alopex has much code to compile for it. */
+  /** Some runs before the rounds do not count: Alopex has much code to compile for it. */
   readonly warmsUp?: boolean
   /** The servers are closer to one another than a round is to the next: it gets more rounds. */
   readonly isClose?: boolean
+  /** Alopex is compared with itself: both are started anew, again and again. */
+  readonly restarts?: boolean
   run(server: TestServer): Promise<readonly number[]>
 }
 
@@ -95,25 +100,29 @@ function aggregates(changes: boolean): Work[] {
   ]
 }
 
-const NO_SLOWER = { floor: 1, aim: 1.2, of: 'to 1 thread' } as const
+const againstOneThread = (name: string, counts: readonly number[], ...args: string[]): Work => ({
+  lines: counts.map((clients) => ({ name: `${name}, ${clients} clients`, floor: 1, aim: 1.2, of: 'to 1 thread' })),
+  isClose: true,
+  warmsUp: true,
+  restarts: true,
+  async run(server) {
+    const rates: number[] = []
+    for (const clients of counts) rates.push(await pgbenchRate(server, 1, clients, ...args))
+    return rates
+  },
+})
 
 /** What leaves the table as it is comes first. */
 const WORKS: readonly Work[] = [
-  ...[8, 32].map((clients) => ({
-    ...benched({ name: `pgbench -S, ${clients} clients`, ...NO_SLOWER }, clients, '-S'),
-    warmsUp: clients === 8,
-  })),
+  againstOneThread('pgbench -S', [8, 32], '-S'),
   // The clients have little to do for these: a core is left even where there are two.
   benched({ name: 'sums of 300 rows, 8 clients' }, 8, '-f', SHORT_SUMS),
   repeated({ name: 'full sort', floor: 0.8, aim: 1.2 }, { query: SORT, count: 1, changes: false }),
   repeated({ name: 'a filter that computes' }, { query: FILTER, count: 1, changes: false }),
   ...aggregates(false),
   ...aggregates(true),
-  ...[32, 8].map((clients) => ({
-    ...benched({ name: `TPC-B, ${clients} clients`, ...NO_SLOWER }, clients),
-    warmsUp: clients === 32,
-  })),
-  benched({ name: 'TPC-B, 1 client', floor: 0.9, aim: 1.2 }, 1),
+  againstOneThread('TPC-B', [32, 8]),
+  { ...benched({ name: 'TPC-B, 1 client', floor: 0.9, aim: 1.2 }, 1), warmsUp: true },
   { ...benched({ name: 'updates of 100 rows, 8 clients' }, 8, '-f', MANY_ROWS), warmsUp: true },
   {
     lines: [
@@ -188,7 +197,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios.\n\n${table.join('\n')}\n\n${costs}`
+  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(CLOSE_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
@@ -196,15 +205,29 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
 /** By server, the figures of each round. */
 async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<(readonly number[])[][]> {
   const samples = servers.map((): (readonly number[])[] => [])
-  for (let round = work.warmsUp === true ? -3 : 0; round < rounds; round++) {
-    // What a server still does after its turn slows the next one.
-    for (const i of round % 2 === 0 ? [0, 1, 2] : [0, 2, 1]) {
-      if ((i === 0 && round < 0) || (i === 1 && work.isLong === true)) continue
-      const figures = await work.run(servers[i]!)
-      if (round >= 0) samples[i]!.push(figures)
+  for (let round = 0; round < rounds; round++) {
+    const restarts = work.restarts === true && round % ROUNDS_OF_START === 0
+    for (const server of restarts || round === 0 ? servers.slice(1) : []) {
+      if (restarts) await server.stop().then(() => server.start())
+      if (work.warmsUp === true) for (let i = 0; i < WARMING_ROUNDS; i++) await work.run(server)
     }
+    // What a server still does after its turn slows the next one.
+    for (const i of round % 2 === 0 ? [0, 1, 2] : [0, 2, 1])
+      if (i !== 1 || work.isLong !== true) samples[i]!.push(await work.run(servers[i]!))
   }
   return samples
+}
+
+/** The geometric mean of the starts' ratios, and its standard error. */
+function meanRatio(many: readonly number[], one: readonly number[]): { mean: number; error: number } {
+  const sum = (numbers: readonly number[]) => numbers.reduce((all, n) => all + n)
+  const starts = Array.from({ length: many.length / ROUNDS_OF_START }, (_, start) => {
+    const of = (rounds: readonly number[]) => sum(rounds.slice(start * ROUNDS_OF_START, (start + 1) * ROUNDS_OF_START))
+    return Math.log(of(many) / of(one))
+  })
+  const mean = sum(starts) / starts.length
+  const variance = sum(starts.map((ratio) => (ratio - mean) ** 2)) / (starts.length - 1)
+  return { mean: Math.exp(mean), error: Math.sqrt(variance / starts.length) }
 }
 
 /** `rounds`: by server; none for one that is left out. */
@@ -214,13 +237,15 @@ function cellsOf({ name, floor, aim, of }: Line, rounds: readonly (readonly numb
   const ratioTo = (other: readonly number[]) =>
     other.length === 0 ? undefined : median(other.map((figure, round) => rounds[2]![round]! / figure))
   const [toPostgres, toOne] = of === 'itself' ? [] : rounds.slice(0, 2).map(ratioTo)
-  const judged = of === 'itself' ? many : of === undefined ? toPostgres! : toOne!
+  const close = of === 'to 1 thread' ? meanRatio(rounds[2]!, rounds[1]!) : undefined
+  const judged = of === 'itself' ? many : (close?.mean ?? toPostgres!)
   const bound = (value: number | undefined) =>
     value === undefined ? '' : `${value}${of === 'to 1 thread' ? ` ${of}` : ''}`
   return [
     name,
     ...figures.map((n) => n?.toLocaleString('en-US', { maximumFractionDigits: n < 10 ? 2 : n < 100 ? 1 : 0 }) ?? '–'),
-    ...[toPostgres, toOne].map((ratio) => ratio?.toFixed(2) ?? '–'),
+    toPostgres?.toFixed(2) ?? '–',
+    close === undefined ? (toOne?.toFixed(2) ?? '–') : `${close.mean.toFixed(2)} ± ${close.error.toFixed(2)}`,
     bound(floor),
     bound(aim),
     floor === undefined ? '' : verdict(judged >= floor, aim !== undefined && judged >= aim),

@@ -20,7 +20,7 @@ import { type Analyst, connectAnalyst, QUESTIONS, type Question } from './questi
 
 const STATES = ['analyzed', 'unanalyzed'] as const
 type State = (typeof STATES)[number]
-const ROUNDS = { least: 3, most: 30 }
+const ROUNDS = { least: 3, most: 100 }
 /** Quick queries have as many rounds as their best would fit into the first of these; slow ones have fewer, by the second. */
 const [WARM_MS, ENOUGH_MS] = [300, 2000]
 /** A round that takes less than this share of the best so far is not the last: caches are still filling, or code is being compiled. */
