@@ -172,10 +172,9 @@ function commands(): Command {
     .option('--from <folder>', 'the same as the first argument')
     .option('--to <data>', 'the same as the second one')
     .option(...revision)
-    .addOption(
-      new Option('--at <time>', "the store as it was then, like '2026-01-02 03:04' (here) or with a zone").conflicts(
-        'backup',
-      ),
+    .option(
+      '--at <time>',
+      "the store as it was then, like '2026-01-02 03:04' (here) or with a zone; with -b, that backup's server",
     )
     .action(async (first: string | undefined, second: string | undefined, options: RestoreOptions) => {
       const places = [first, second].filter((each) => each !== undefined)
@@ -188,14 +187,15 @@ function commands(): Command {
       const moment = options.at
       if (moment !== undefined) {
         const { restoreAt } = await import('./backup/restore-at.ts')
-        const { name, at } = await withProgress((progress) => restoreAt(archive, moment, data, progress))
+        const { name, at } = await withProgress((progress) =>
+          restoreAt(archive, moment, data, progress, { backup: options.backup, warn }),
+        )
         say(`${data} is as the store was at ${at} (backup ${name}, and the changes after it). ${start}`)
-        await warnIfMixed(archive, name)
         return
       }
+      if (options.backup === undefined) await warnIfMixed(archive, (await archive.read()).name)
       const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
       say(`backup ${name} (${size(bytes)}) is in ${data}. ${start}`)
-      if (options.backup === undefined) await warnIfMixed(archive, name)
     })
 
   program

@@ -249,19 +249,39 @@ export async function reachOf(
 }
 
 /** Where a store's changes end: the last frame that is whole. */
-export async function lastMoment(archive: string, store: string): Promise<Timestamp | undefined> {
-  for (const path of (await filesOf(archive, store)).toReversed()) {
-    let last: Timestamp | undefined
+export const lastMoment = async (archive: string, store: string): Promise<Timestamp | undefined> =>
+  (await outerFrame(await filesOf(archive, store), 'last'))?.upTo
+
+/** Milliseconds since 1970. */
+export interface Period {
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** From when to when a store's changes were kept, by the clock of the command that kept them; undefined: never. */
+export async function followedPeriod(archive: string, store: string): Promise<Period | undefined> {
+  const paths = (await allFiles(archive)).filter((file) => file.store === store).map(({ path }) => path)
+  const [first, last] = [await outerFrame(paths, 'first'), await outerFrame(paths, 'last')]
+  const timeOf = ({ timing, upTo }: Frame): number => timing?.seenMs ?? millisecondsOf(upTo!)
+  return first && last && { fromMs: timeOf(first), toMs: timeOf(last) }
+}
+
+/** Of the whole frames that name their end. */
+async function outerFrame(paths: readonly string[], which: 'first' | 'last'): Promise<Frame | undefined> {
+  for (const path of which === 'first' ? paths : paths.toReversed()) {
+    let found: Frame | undefined
     try {
       for await (const frame of framesOf(path)) {
         if (frame instanceof BackupError) break
-        last = frame.upTo ?? last
+        if (frame.upTo === undefined) continue
+        found = frame
+        if (which === 'first') break
       }
     } catch (error) {
       // After a power cut the end may be of the right length and hold nothing.
       if (!(error instanceof BackupError)) throw error
     }
-    if (last !== undefined) return last
+    if (found !== undefined) return found
   }
   return undefined
 }

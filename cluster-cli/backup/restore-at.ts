@@ -1,6 +1,9 @@
 /**
  * A store as it was at a moment: the newest backup from before, and on top of it what was committed up to then. A version names its
  * commit's moment, so a transaction is there as a whole or not at all.
+ *
+ * Servers whose changes were kept one after the other, as before and after a restore, are one history, and the time chooses among them.
+ * Of those that were followed side by side the user has to name one: the one that is meant may be just the one whose changes end early.
  */
 import { type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
@@ -10,15 +13,22 @@ import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
 import { type Archive, BackupError } from './archive.ts'
-import { changesAfter, type Frame, reachOf } from './changes.ts'
+import { changesAfter, type Frame, followedPeriod, type Period, reachOf } from './changes.ts'
 import { type Base, locate } from './locate.ts'
 import { readMoment, showTime } from './moment.ts'
 import { type Checked, restoreBackup } from './restore.ts'
-import { byName, readSources } from './sources.ts'
+import { byName, type Listed, ofMixedFolder, readSources, type Sources, showSource } from './sources.ts'
 
 export interface Restored extends Checked {
   /** As PostgreSQL writes it, in the zone of this machine. */
   readonly at: string
+}
+
+export interface Choosing {
+  /** The name of any backup of the server that is meant. */
+  readonly backup?: string | undefined
+  /** Told before anything is written whose backup is taken, if none was named and the folder has others'. */
+  readonly warn?: (line: string) => void
 }
 
 /** `text`: as PostgreSQL reads it. */
@@ -27,9 +37,18 @@ export async function restoreAt(
   text: string,
   data: string,
   progress: Progress = QUIET,
+  { backup, warn }: Choosing = {},
 ): Promise<Restored> {
   const time = readMoment(text)
-  const { name, after, store, until } = await wayTo(archive, time)
+  const { sources, unreadable } = await readSources(archive)
+  const sourceOf = (name: string) => sources.filter((source) => source.some((each) => each.name === name))
+  const among = backup === undefined ? sources : sourceOf((await archive.read(backup)).name)
+  const { name, after, store, until } = await wayTo(archive, { sources: among, unreadable }, time)
+  if (backup === undefined && sources.length > 1) {
+    await refuseRivals(archive, sourceOf(name)[0]!, sources)
+    const mixed = await ofMixedFolder(archive, name)
+    if (mixed !== undefined) warn?.(mixed)
+  }
   const checked = await restoreBackup(archive, name, data, progress, (folder) =>
     replay(changesAfter(archive.folder, store, after, until), until, folder, progress),
   )
@@ -37,9 +56,9 @@ export async function restoreAt(
 }
 
 /** From the newest backup whose changes reach the time: another node's or server's may have none. */
-async function wayTo(archive: Archive, time: number): Promise<Base & { readonly until: Timestamp }> {
+async function wayTo(archive: Archive, among: Sources, time: number): Promise<Base & { readonly until: Timestamp }> {
   let refusal: BackupError | undefined
-  for await (const base of newestBefore(archive, time)) {
+  for (const base of newestBefore(archive, among, time)) {
     const { name, after, store } = base
     try {
       const until = await locate(
@@ -59,8 +78,7 @@ async function wayTo(archive: Archive, time: number): Promise<Base & { readonly 
 }
 
 /** One of each store, newest first; at least one. */
-async function* newestBefore(archive: Archive, time: number): AsyncGenerator<Base> {
-  const { sources, unreadable } = await readSources(archive)
+function* newestBefore(archive: Archive, { sources, unreadable }: Sources, time: number): Generator<Base> {
   const stores = new Set<string>()
   let oldest: number | undefined
   for (const { name, backup } of sources.flat().sort(byName).reverse()) {
@@ -78,6 +96,29 @@ async function* newestBefore(archive: Archive, time: number): AsyncGenerator<Bas
         ? `there is no backup in ${archive.folder} that changes could follow`
         : `${showTime(time)} is before the first backup, which holds the store as it was at ${showTime(oldest)}`),
   )
+}
+
+/** Throws if another server's changes were kept at the same time as the chosen one's. */
+async function refuseRivals(archive: Archive, chosen: readonly Listed[], sources: Sources['sources']): Promise<void> {
+  const own = await periodsOf(archive, chosen)
+  const overlaps = ({ fromMs, toMs }: Period) => own.some((each) => each.fromMs <= toMs && fromMs <= each.toMs)
+  const choices: string[] = []
+  for (const source of sources) {
+    const periods = source === chosen ? own : await periodsOf(archive, source)
+    if (source !== chosen && !periods.some(overlaps)) continue
+    const until = showTime(Math.max(...periods.map(({ toMs }) => toMs)))
+    choices.push(`  -b ${source.at(-1)!.name}  for ${showSource(source)}, followed until ${until}`)
+  }
+  if (choices.length > 1)
+    throw new BackupError(
+      `${archive.folder} holds the changes of several servers. Nothing was restored; say which is meant, by adding\n${choices.join('\n')}`,
+    )
+}
+
+async function periodsOf(archive: Archive, source: readonly Listed[]): Promise<Period[]> {
+  const stores = [...new Set(source.map(({ backup }) => backup.store))]
+  const periods = await Promise.all(stores.map((store) => followedPeriod(archive.folder, store)))
+  return periods.filter((period) => period !== undefined)
 }
 
 async function replay(

@@ -1,0 +1,107 @@
+/** Whose backup `restore --at` takes where a folder has the changes of several servers. */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { lastMoment } from '../../cluster-cli/backup/changes.ts'
+import { timestamp } from '../../storage/keys/brand.ts'
+import { millisecondsOf } from '../../storage/keys/clock.ts'
+import { ask } from '../support/cluster.ts'
+import { type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
+
+const COMMAND = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
+const PATIENT = { timeout: 120_000 }
+
+const folder = mkdtempSync(join(tmpdir(), 'alopex-whose-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+async function start(options: StartOptions = {}): Promise<TestServer> {
+  const server = await startAlopex(options)
+  onTestFinished(() => server.dispose())
+  return server
+}
+
+async function follow(server: TestServer, archive: string) {
+  const where = ['-h', server.host, '-p', `${server.port}`]
+  const child = spawn(process.execPath, [COMMAND, 'backup', archive, '--follow', ...where])
+  onTestFinished(() => void child.kill())
+  let said = ''
+  child.stdout.on('data', (text) => {
+    said += text
+  })
+  await expect.poll(() => said, PATIENT).toContain('is kept in')
+  const { name, backup } = await new Archive(archive).read()
+  return {
+    name,
+    /** Inserts a row; gives a time after that, which the changes have reached. */
+    async insert(text: string): Promise<string> {
+      await ask(server, `insert into t values ('${text}')`)
+      await setTimeout(5)
+      const time = new Date()
+      await setTimeout(5)
+      await ask(server, 'create table later (); drop table later')
+      const reached = async () => millisecondsOf((await lastMoment(archive, backup.store)) ?? timestamp(0))
+      await expect.poll(reached, PATIENT).toBeGreaterThan(time.getTime())
+      return time.toISOString()
+    },
+    async stop(): Promise<void> {
+      child.kill()
+      await once(child, 'exit')
+    },
+  }
+}
+
+let restores = 0
+function restore(archive: string, ...words: string[]) {
+  const data = join(folder, `data ${restores++}`)
+  const { status, stderr } = spawnSync(process.execPath, [COMMAND, 'restore', archive, data, ...words], {
+    encoding: 'utf8',
+  })
+  return { status, stderr, data }
+}
+
+const rowsIn = async (data: string) => (await ask(await start({ folder: data }), 'table t order by s')).flat()
+
+test('of servers that were followed side by side, one has to be named', PATIENT, async () => {
+  const archive = join(folder, 'side by side')
+  const servers = [await start(), await start()]
+  for (const server of servers) await ask(server, 'create table t (s text)')
+  const [first, second] = [await follow(servers[0]!, archive), await follow(servers[1]!, archive)]
+  await second.insert('second')
+  const both = await first.insert('first')
+  await first.stop()
+  const onlySecond = await second.insert('second again')
+  await second.stop()
+
+  for (const time of [both, onlySecond]) {
+    const { status, stderr, data } = restore(archive, '--at', time)
+    expect([status, existsSync(data)]).toEqual([1, false])
+    expect(stderr).toMatch(new RegExp(`-b ${first.name} .*:${servers[0]!.port}`))
+    expect(stderr).toMatch(new RegExp(`-b ${second.name} .*:${servers[1]!.port}`))
+  }
+  expect(await rowsIn(restore(archive, '--at', both, '-b', first.name).data)).toEqual(['first'])
+  expect(await rowsIn(restore(archive, '--at', both, '-b', second.name).data)).toEqual(['second'])
+  expect(restore(archive, '--at', onlySecond, '-b', first.name).stderr).toContain('later than the last change')
+  expect(restore(archive, '--at', both, '-b', 'none').stderr).toContain('there is no backup none')
+})
+
+test('a server and the one that was restored in its place are one history', PATIENT, async () => {
+  const archive = join(folder, 'in turn')
+  const server = await start()
+  await ask(server, 'create table t (s text)')
+  const former = await follow(server, archive)
+  const before = await former.insert('before')
+  await former.stop()
+  const restored = await follow(await start({ folder: restore(archive, '--at', before).data }), archive)
+  const after = await restored.insert('after')
+  await restored.stop()
+
+  expect(await rowsIn(restore(archive, '--at', before).data)).toEqual(['before'])
+  const { data, stderr } = restore(archive, '--at', after)
+  expect(stderr).toContain(`backup ${restored.name} is of`)
+  expect(await rowsIn(data)).toEqual(['after', 'before'])
+})
