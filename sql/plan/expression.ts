@@ -56,7 +56,7 @@ export type Expression =
       /** Planner: tells a volatile call from an equal one before it. */
       readonly repetition?: number
     } & Typed)
-  /** Binary-compatible: the same value under another type. */
+  /** Binary-compatible: the same value under another type; between integer and oid, the same bits (`signChange`). */
   | ({ readonly kind: 'relabel'; readonly arg: Expression; readonly display: Display } & Typed)
   /** Through the source type's output and the target type's input. */
   | ({ readonly kind: 'coerce-io'; readonly arg: Expression; readonly display: Display } & Typed)

@@ -3,6 +3,7 @@
  * handling a row 0.01, an operator 0.0025). From ANALYZE's statistics where there are some, else from a first look at a
  * large table's rows, else PostgreSQL's defaults.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog, ColumnStatistics } from '../catalog/catalog.ts'
 import type { Call, Expression } from '../plan/expression.ts'
@@ -12,6 +13,7 @@ import { ExpressionList, sameExpression } from '../plan/walk.ts'
 import { MICROS_PER_DAY } from '../types/datetime/calendar.ts'
 import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
+import { signChange } from '../types/number/oid-casts.ts'
 import { OID } from '../types/oids.ts'
 import { type ArrayValue, Numeric, type Value } from '../types/value.ts'
 import { rebase, relationsIn } from './conditions.ts'
@@ -436,7 +438,9 @@ function sourceOf(e: Expression, relations: readonly Relation[]) {
 }
 
 export const stripRelabel = (e: Expression): Expression =>
-  e.kind === 'relabel' && e.collation === undefined ? stripRelabel(e.arg) : e
+  e.kind === 'relabel' && e.collation === undefined && signChange(e.arg.type, e.type) === undefined
+    ? stripRelabel(e.arg)
+    : e
 
 /** Of an array, about. */
 export function elementsIn(e: Expression): number {

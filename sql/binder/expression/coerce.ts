@@ -15,6 +15,7 @@ import { functionCall } from '../../plan/calls.ts'
 import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Display, Expression } from '../../plan/expression.ts'
 import { passNode } from '../../types/deadline.ts'
+import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import {
   arrayTypeOf,
@@ -202,6 +203,12 @@ export function coerceType(
   }
   if (isDomain(b, target)) return intoDomain(b, e, target, context, display, location)
   const way = findPathway(b, target, e.type, context)
+  const base = baseType(b, e.type)
+  if (way.kind !== 'none' && signChange(base, target) !== undefined) {
+    // From an integer or an oid proper, so that the two types of the relabel tell what it does.
+    const arg = coerceType(b, e, base === OID.int2 ? OID.int4 : base, -1, context, 'implicit', location)
+    return { kind: 'relabel', arg, display, type: target, typmod: -1 }
+  }
   switch (way.kind) {
     case 'relabel':
       return { kind: 'relabel', arg: e, display, type: target, typmod: -1 }

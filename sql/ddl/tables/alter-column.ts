@@ -1,4 +1,5 @@
 /** ALTER TABLE … ADD COLUMN, DROP COLUMN, ALTER COLUMN TYPE: what touches the rows that are there. */
+
 import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
@@ -16,6 +17,7 @@ import type { Call, Expression } from '../../plan/expression.ts'
 import { forEachChild, rewrite, withoutImplicit } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
+import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { requireColumn, withColumn } from '../alter-target.ts'
@@ -409,6 +411,7 @@ function using(
 function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expression): boolean {
   let e = conversion
   for (;;) {
+    if (e.kind === 'relabel' && signChange(e.arg.type, e.type) !== undefined) return true
     if (e.kind === 'relabel' && !hasDomainRules(catalog, e.type)) e = e.arg
     else if (e.kind === 'call' && isWidening(e)) e = e.args[0]!
     else break

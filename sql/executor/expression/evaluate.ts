@@ -2,6 +2,7 @@
  * The meaning of an expression: one walk over its tree for one row. The generated code of compile.ts must agree with it,
  * values and errors alike; test/property/expression.test.ts says so.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collatedType } from '../../catalog/types/collations.ts'
@@ -13,6 +14,7 @@ import { forEachChild, mapChildren } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
+import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
@@ -64,6 +66,8 @@ function walk(e: Expression, w: Walk): Value {
       return walkCall(e, w)
     case 'relabel': {
       const value = walk(e.arg, w)
+      const change = signChange(e.arg.type, e.type)
+      if (change !== undefined) return change(value)
       const rules = domainRules(w.env.catalog, e.type)
       if (rules === undefined) return value
       return obey(rules, value, w.x, (i) => evaluate(rules.checks[i]!.check, [value], w.x, w.env))

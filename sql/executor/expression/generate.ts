@@ -12,11 +12,13 @@
  * Constants, function bodies and types come in as bindings by position: nothing a user wrote becomes source text.
  * NULL is tested where it can be: variables known not to be NULL cost no test.
  */
+
 import { collatedType } from '../../catalog/types/collations.ts'
 import { collationOf, fieldCollations } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { withoutTextLabel } from '../../plan/walk.ts'
 import { helpers } from '../../types/function.ts'
+import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
@@ -159,6 +161,8 @@ export class CodeWriter {
       }
       case 'relabel': {
         const arg = this.value(e.arg)
+        const change = signChange(e.arg.type, e.type)
+        if (change !== undefined) return this.#let(`${this.bind(change)}(${arg})`)
         const rules = domainRules(this.#env.catalog, e.type)
         if (rules === undefined) return arg
         const slot = this.fresh('b')

@@ -11,6 +11,7 @@ import { Derived } from '../../catalog/derived.ts'
 import { columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/types/collations.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
+import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -272,6 +273,8 @@ const same = (value: Value): Value => value
 
 function castOf(x: Execution, from: Oid, to: Oid): ((value: Value) => Value) | undefined {
   if (alike(from, to)) return same
+  const change = signChange(from, to)
+  if (change !== undefined) return change
   const cast = x.catalog.cast(from, to)
   if (cast === undefined) return undefined
   if (cast.method === 'b') return same
@@ -285,9 +288,10 @@ function converted(x: Execution, from: Oid, to: Oid, typmod: number, value: Valu
   const base = baseType(x.catalog, to)
   const cast = x.catalog.cast(from, base)
   const through =
-    from !== base && cast?.method === 'f'
+    signChange(from, base) ??
+    (from !== base && cast?.method === 'f'
       ? bindNullSafe(callSite(x.catalog, cast.function, [{ type: from, typmod: -1 }], base), x.context)
-      : undefined
+      : undefined)
   const result = through === undefined ? value : through(value)
   if (result === null || (through !== undefined && typmod === -1 && to === base)) return result
   return x.catalog

@@ -1,4 +1,5 @@
 import type { Expression } from '../../plan/expression.ts'
+import { signChange } from '../../types/number/oid-casts.ts'
 import type { Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { domainRules } from '../expression/domain.ts'
@@ -21,7 +22,8 @@ export function boundValue(e: Expression, env: CompileEnv): (x: Execution) => Va
       return () => value
     }
     case 'relabel':
-      if (domainRules(env.catalog, e.type) !== undefined) return (x) => evaluate(e, NO_ROW, x, env)
+      if (domainRules(env.catalog, e.type) !== undefined || signChange(e.arg.type, e.type) !== undefined)
+        return (x) => evaluate(e, NO_ROW, x, env)
       return boundValue(e.arg, env)
     default:
       return (x) => evaluate(e, NO_ROW, x, env)
