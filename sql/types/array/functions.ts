@@ -11,7 +11,7 @@ import type { Type, TypeContext } from '../type.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { compareArrays } from './order.ts'
 import { elementCount } from './revised.ts'
-import { EMPTY_ARRAY, extended, shaped, tooManyDimensions } from './shape.ts'
+import { EMPTY_ARRAY, extended, preceded, shaped, tooManyDimensions } from './shape.ts'
 import { printBounds } from './text.ts'
 
 const INT32_MAX = 2_147_483_647
@@ -117,7 +117,7 @@ function prepend(value: Value, array: ArrayValue | null): ArrayValue {
   if (array === null || array.dimensions.length === 0) return ArrayValue.of([value])
   if (array.dimensions.length > 1) throw sqlError('22000', 'argument must be empty or one-dimensional array')
   if (array.lower[0]! - 1 < -INT32_MAX - 1) throw sqlError('22003', 'integer out of range')
-  return shaped([value].concat(array.elements), [array.elements.length + 1], array.lower)
+  return preceded(array, [value], [array.dimensions[0]! + 1], array.lower)
 }
 
 const incompatible = (detail: string) => sqlError('2202E', 'cannot concatenate incompatible arrays', { detail })
@@ -136,14 +136,15 @@ function concatenate(a: ArrayValue | null, b: ArrayValue | null): ArrayValue | n
   if (m === n) {
     if (!sameLengths(a.dimensions.slice(1), b.dimensions.slice(1)) || !sameLengths(a.lower.slice(1), b.lower.slice(1)))
       throw incompatible('Arrays with differing element dimensions are not compatible for concatenation.')
-    return extended(a, b.elements, [a.dimensions[0]! + b.dimensions[0]!, ...a.dimensions.slice(1)])
+    const both = [a.dimensions[0]! + b.dimensions[0]!, ...a.dimensions.slice(1)]
+    return elementCount(a) < elementCount(b) ? preceded(b, a.elements, both, a.lower) : extended(a, b.elements, both)
   }
   const outer = m > n ? a : b
   const inner = m > n ? b : a
   if (!sameLengths(outer.dimensions.slice(1), inner.dimensions) || !sameLengths(outer.lower.slice(1), inner.lower))
     throw incompatible('Arrays with differing dimensions are not compatible for concatenation.')
   const dimensions = [outer.dimensions[0]! + 1, ...outer.dimensions.slice(1)]
-  return m > n ? extended(a, b.elements, dimensions) : shaped(a.elements.concat(b.elements), dimensions, b.lower)
+  return m > n ? extended(a, b.elements, dimensions) : preceded(b, a.elements, dimensions, b.lower)
 }
 
 /** The positions of elements not distinct from `wanted`, from `start`. */

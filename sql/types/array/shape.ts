@@ -1,7 +1,7 @@
 /** The limits on an array's shape, and what breaks them: six dimensions, 2^24 - 1 elements, bounds within int4. */
 import { sqlError } from '../error.ts'
 import { ArrayValue, type Value } from '../value.ts'
-import { withMore } from './revised.ts'
+import { withMore, withMoreBefore } from './revised.ts'
 
 export const DIMENSIONS_MAX = 6
 /** PostgreSQL's bound, by which it refuses; and ours: an array's elements are objects of the server's own memory. */
@@ -52,4 +52,16 @@ export function extended(array: ArrayValue, more: readonly Value[], dimensions: 
   itemCount(dimensions)
   checkBounds(dimensions, array.lower)
   return withMore(array, more, dimensions)
+}
+
+/** The same with more elements before its first. */
+export function preceded(
+  array: ArrayValue,
+  more: readonly Value[],
+  dimensions: readonly number[],
+  lower: readonly number[],
+): ArrayValue {
+  itemCount(dimensions)
+  checkBounds(dimensions, lower)
+  return withMoreBefore(array, more, dimensions, lower)
 }

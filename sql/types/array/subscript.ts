@@ -6,7 +6,7 @@
 import { sqlError } from '../error.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { elementAt, withElement } from './revised.ts'
-import { DIMENSIONS_MAX, EMPTY_ARRAY, extended, shaped, tooManyDimensions } from './shape.ts'
+import { DIMENSIONS_MAX, EMPTY_ARRAY, extended, preceded, shaped, tooManyDimensions } from './shape.ts'
 
 /** One `[lower:upper]`; an omitted bound is undefined and means the array's own. */
 export interface SliceBound {
@@ -109,6 +109,9 @@ export function assignSubscript(array: ArrayValue | null, indices: readonly numb
   const length = index - array.lower[0]! + 1
   const gap = length - array.dimensions[0]! - 1
   if (gap >= 0 && gap < array.dimensions[0]!) return extended(array, [...nulls(gap), value], [length])
+  const added = array.lower[0]! - index
+  if (added > 0 && added <= array.dimensions[0]!)
+    return preceded(array, [value, ...nulls(added - 1)], [array.dimensions[0]! + added], [index])
   const { elements, low } = stretched(array, index, index)
   elements[index - low] = value
   return new ArrayValue(elements, [elements.length], [low])

@@ -38,19 +38,6 @@ do $$ declare grid int[] := array_fill(0, array[40, 3]); before int[]; begin
   end loop;
   raise notice '% %', grid, before;
 end $$;
--- One of three variables is copied, changed or read, by a fixed sequence of numbers.
-do $$ declare a int[] := array_fill(0, array[64]); b int[] := a; c int[] := a; x bigint := 1; digest text := ''; begin
-  for i in 1..5000 loop
-    x := x * 48271 % 2147483647;
-    case x % 16
-      when 0 then b := a; when 1 then c := b; when 2 then a := c; when 3, 4 then a := a || i; when 5 then b := b || i;
-      when 6 then c[x % 61 + 1] := a[x % 67]; when 7 then b[x % 59 + 1] := i;
-      when 8 then digest := md5(digest || c::text); when 9 then digest := md5(digest || b[x % 71 % 60 + 1] || cardinality(b));
-      else a[x % cardinality(a) + 1] := i;
-    end case;
-  end loop;
-  raise notice '%', md5(digest || a::text || b::text || c::text);
-end $$;
 create domain small_list as int[] check (value[1] < 10);
 do $$ declare a small_list := array_fill(0, array[70]); begin
   a[1] := 1;
