@@ -8,13 +8,14 @@
  * it throws Busy, and the statement may wait and begin anew. `lockName` waits for a concurrent CREATE of the same name before.
  *
  * A new index is the one change that several transactions may make to a table at once: it is kept as an addition to whatever the table
- * is by then, and the table's descriptor is written only at the commit.
+ * is by then, and the table's descriptor is written only at the commit. Likewise a role is amended: its attributes, each membership
+ * and its settings are rows of their own in PostgreSQL, and who changes one does not wait for those who change another.
  */
-import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { catalogKey, statisticsKey } from '../../../storage/keys/map.ts'
 import type { Txn, WaitPolicy } from '../../../storage/kv/kv.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
-import type { CatalogEditor, CommentRow, Descriptor, DescriptorKind, RelationRow } from '../catalog.ts'
+import type { CatalogEditor, CommentRow, Descriptor, DescriptorKind, RelationRow, RoleRow } from '../catalog.ts'
 import { CLASS_OF, isShared, isSharedClass } from '../classes.ts'
 import { refuseOfForeign } from '../descriptors/foreign.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
@@ -28,8 +29,12 @@ export interface Change {
   readonly shared: boolean
   /** Only this index is added to the table: `row` follows from `old`. */
   readonly addedIndex?: Oid | undefined
+  /** Only this is done to the role: `row` follows from `old`. */
+  readonly amend?: Amendment | undefined
   old: Descriptor | undefined
 }
+
+export type Amendment = (role: RoleRow) => RoleRow
 
 /** What the editor needs of the store it came from. */
 export interface EditorBase {
@@ -121,7 +126,7 @@ export class Editor extends CatalogView implements CatalogEditor {
   addIndex(table: Oid, index: Oid): void {
     this.rebase()
     refuseOfForeign(this, withIndexes(this.relation(table)!, [index]))
-    if (this.#isWritten(table)) {
+    if (this.#isWritten('relation', table)) {
       this.put('relation', withIndexes(this.relation(table)!, [index]))
       return
     }
@@ -138,10 +143,38 @@ export class Editor extends CatalogView implements CatalogEditor {
     this.#changes.push(change)
   }
 
-  /** Whether this transaction has written the relation's whole descriptor, and so has it to itself. */
-  #isWritten(relation: Oid): boolean {
+  /** Changes a part of a role, by any name that tells it from the others. `writeAmendments` must come before the commit. */
+  amendRole(oid: Oid, part: string, amend: Amendment): void {
+    if (this.#isWritten('role', oid)) {
+      this.put('role', amend(this.role(oid)!))
+      return
+    }
+    const lock = (policy: WaitPolicy) => this.#txn.lockTarget(`role ${oid} ${part}`, 'exclusive', policy)
+    this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid}`, 'row-exclusive', policy))
+    this.#granted(lock)
+    this.#requireAsSeen('role', oid, true, lock)
+    const change: Change = { kind: 'role', oid, row: undefined, shared: true, old: undefined, amend }
+    this.#apply(change)
+    this.#changes.push(change)
+  }
+
+  /** As `writeAddedIndexes`. */
+  async writeAmendments(wait: (lock: Promise<unknown>) => Promise<unknown>): Promise<void> {
+    const amended = new Map<Oid, Amendment[]>()
+    for (const { kind, oid, amend } of this.#changes) {
+      if (amend !== undefined) amended.set(oid, [...(amended.get(oid) ?? []), amend])
+      else if (kind === 'role') amended.delete(oid)
+    }
+    for (const [role, amendments] of [...amended].sort(([a], [b]) => a - b))
+      await this.#rewrite<RoleRow>(catalogKey(0, CLASS_OF.role, role), wait, (newest) =>
+        amendments.reduce((row, amend) => amend(row), newest),
+      )
+  }
+
+  /** Whether this transaction has written the whole descriptor, and so has it to itself. */
+  #isWritten(kind: DescriptorKind, oid: Oid): boolean {
     return this.#changes.some(
-      ({ kind, oid, addedIndex }) => oid === relation && kind === 'relation' && addedIndex === undefined,
+      (each) => each.oid === oid && each.kind === kind && each.addedIndex === undefined && each.amend === undefined,
     )
   }
 
@@ -152,14 +185,21 @@ export class Editor extends CatalogView implements CatalogEditor {
       if (addedIndex !== undefined) added.set(oid, [...(added.get(oid) ?? []), addedIndex])
       else if (kind === 'relation') added.delete(oid)
     }
-    for (const [table, indexes] of [...added].sort(([a], [b]) => a - b)) {
-      const key = catalogKey(this.databaseOid, CLASS_OF.relation, table)
-      const granted = this.#txn.lock(key, 'no-key-update', 'wait')
-      if (granted instanceof Promise) await wait(granted)
-      const { buffer, start, end } = this.#txn.getNewest(key)!
-      const newest = decodeDescriptor(buffer.subarray(start, end)) as RelationRow
-      this.#txn.put(key, encodeDescriptor(withIndexes(newest, indexes)))
-    }
+    for (const [table, indexes] of [...added].sort(([a], [b]) => a - b))
+      await this.#rewrite<RelationRow>(catalogKey(this.databaseOid, CLASS_OF.relation, table), wait, (newest) =>
+        withIndexes(newest, indexes),
+      )
+  }
+
+  async #rewrite<Row extends Descriptor>(
+    key: Key,
+    wait: (lock: Promise<unknown>) => Promise<unknown>,
+    change: (newest: Row) => Row,
+  ): Promise<void> {
+    const granted = this.#txn.lock(key, 'no-key-update', 'wait')
+    if (granted instanceof Promise) await wait(granted)
+    const { buffer, start, end } = this.#txn.getNewest(key)!
+    this.#txn.put(key, encodeDescriptor(change(decodeDescriptor(buffer.subarray(start, end)) as Row)))
   }
 
   /** Takes the object away with its comments and statistics. */
@@ -189,24 +229,31 @@ export class Editor extends CatalogView implements CatalogEditor {
     const database = shared ? 0 : this.databaseOid
     const key = kind === 'statistics' ? statisticsKey(database, oid) : catalogKey(database, CLASS_OF[kind], oid)
     const lock = (policy: WaitPolicy) => this.#txn.lock(key, row === undefined ? 'update' : 'no-key-update', policy)
-    // Who is adding an index ends first: its commit must not wait for this transaction.
-    if (kind === 'relation' && this.#committed.local.get(kind, oid) !== undefined)
+    // Who is adding an index or amending a role ends first: its commit must not wait for this transaction.
+    if ((kind === 'relation' || kind === 'role') && this.#objects(shared, this.#committed).get(kind, oid) !== undefined)
       this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid}`, 'share', policy))
     this.#granted(lock)
     if (row !== undefined) this.#granted((policy) => this.lockName(kind, row, policy))
-    if (!this.current) {
-      const seen = this.#objects(shared, this.#committed).get(kind, oid)
-      this.rebase()
-      if (this.#objects(shared, this.#committed).get(kind, oid) !== seen) {
-        throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
-      }
-    }
+    this.#requireAsSeen(kind, oid, shared, lock)
     if (row !== undefined) this.#checkName(kind, row, shared)
     if (row === undefined) this.#txn.remove(key)
     else this.#txn.put(key, encodeDescriptor(row))
     const change: Change = { kind, oid, row, shared, old: undefined }
     this.#apply(change)
     this.#changes.push(change)
+  }
+
+  #requireAsSeen(
+    kind: DescriptorKind,
+    oid: Oid,
+    shared: boolean,
+    lock: (policy: WaitPolicy) => ReturnType<Txn['lock']>,
+  ): void {
+    if (this.current) return
+    const seen = this.#objects(shared, this.#committed).get(kind, oid)
+    this.rebase()
+    if (this.#objects(shared, this.#committed).get(kind, oid) !== seen)
+      throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
   }
 
   #objects(shared: boolean, from: { readonly local: Objects; readonly shared: Objects }): Objects {
@@ -217,6 +264,7 @@ export class Editor extends CatalogView implements CatalogEditor {
     const objects = change.shared ? this.shared : this.local
     if (change.addedIndex !== undefined)
       change.row = withIndexes(objects.get('relation', change.oid)!, [change.addedIndex])
+    if (change.amend !== undefined) change.row = change.amend(objects.get('role', change.oid)!)
     change.old = objects.set(change.kind, change.oid, change.row as RowOf[typeof change.kind] | undefined)
     this.#version = nextVersion()
     this.invalidate(change.kind)
@@ -286,7 +334,7 @@ export class Editor extends CatalogView implements CatalogEditor {
   undo(mark: number): void {
     while (this.#changes.length > mark) {
       const change = this.#changes.pop()!
-      this.#apply({ ...change, row: change.old, addedIndex: undefined })
+      this.#apply({ ...change, row: change.old, addedIndex: undefined, amend: undefined })
     }
   }
 }

@@ -8,6 +8,7 @@ import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED_KINDS } from '../../catalog/descriptors/named-objects.ts'
 import { grantableColumns } from '../../catalog/privileges/column-grants.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
+import type { Amendment } from '../../catalog/store/editor.ts'
 import { listText } from '../../session/control.ts'
 import { isMd5Verifier, makeMd5Verifier, makeScramVerifier, parseScramVerifier } from '../../session/scram-verifier.ts'
 import { settingDefinition } from '../../session/settings/definitions.ts'
@@ -164,9 +165,10 @@ export function registerRoles(): void {
     const { change } = options
     const onlyPassword = [...options.names].every((each) => each === 'password') && role.oid === roleOf(ddl)
     if (!onlyPassword) mayAlter(ddl, role, change)
-    const { password, ...rest } = role
-    const kept = options.clearPassword ? rest : { ...rest, ...(password === undefined ? {} : { password }) }
-    ddl.editor.put('role', { ...kept, ...change })
+    amend(ddl, role.oid, 'attributes', (now) => {
+      const { password: _, ...rest } = now
+      return { ...(options.clearPassword ? rest : now), ...change }
+    })
     for (const member of options.members) {
       if (node.action === -1) removeMember(ddl, role.oid, member, false)
       else addMember(ddl, role.oid, member, false, roleOf(ddl))
@@ -200,8 +202,7 @@ export function registerRoles(): void {
           detail: uses.join('\n'),
         })
       for (const other of [...ddl.editor.roles()]) {
-        if (other.memberOf.some((each) => each.role === row.oid))
-          ddl.editor.put('role', { ...other, memberOf: other.memberOf.filter((each) => each.role !== row.oid) })
+        if (other.memberOf.some((each) => each.role === row.oid)) setMembership(ddl, row.oid, other.oid, undefined)
       }
       ddl.editor.remove('role', row.oid)
     }
@@ -247,10 +248,11 @@ export function registerRoles(): void {
       throw sqlError('42501', role.superuser ? 'must be superuser to alter superusers' : 'permission denied')
     const settings = changeSettings(ddl, role.settings?.[scope] ?? [], node.setstmt!)
     if (role.oid !== self.oid && tokensIn(settings) !== tokensIn(role.settings?.[scope] ?? [])) mayAlter(ddl, role, {})
-    const { settings: before, ...rest } = role
-    const all = { ...before, [scope]: settings }
-    if (settings.length === 0) delete (all as Record<string, unknown>)[scope]
-    ddl.editor.put('role', Object.keys(all).length === 0 ? rest : { ...rest, settings: all })
+    amend(ddl, role.oid, `settings ${scope}`, ({ settings: before, ...rest }) => {
+      const all = { ...before, [scope]: settings }
+      if (settings.length === 0) delete (all as Record<string, unknown>)[scope]
+      return Object.keys(all).length === 0 ? rest : { ...rest, settings: all }
+    })
     return 'ALTER ROLE'
   })
 }
@@ -306,10 +308,7 @@ function addMember(ddl: Ddl, group: Oid, member: Oid, admin: boolean, grantor: O
     notice(ddl, `role "${row.name}" is already a member of role "${groupName}"`, '00000')
     return
   }
-  ddl.editor.put('role', {
-    ...row,
-    memberOf: [...row.memberOf.filter((each) => each.role !== group), { role: group, admin, grantor }],
-  })
+  setMembership(ddl, group, member, { role: group, admin, grantor })
 }
 
 function removeMember(ddl: Ddl, group: Oid, member: Oid, adminOnly: boolean): void {
@@ -319,8 +318,23 @@ function removeMember(ddl: Ddl, group: Oid, member: Oid, adminOnly: boolean): vo
     warning(ddl, '01000', `role "${row.name}" is not a member of role "${ddl.editor.role(group)!.name}"`)
     return
   }
-  const rest = row.memberOf.filter((each) => each.role !== group)
-  ddl.editor.put('role', { ...row, memberOf: adminOnly ? [...rest, { ...known, admin: false }] : rest })
+  setMembership(ddl, group, member, adminOnly ? { ...known, admin: false } : undefined)
+}
+
+function setMembership(ddl: Ddl, group: Oid, member: Oid, membership: RoleRow['memberOf'][number] | undefined): void {
+  amend(ddl, member, `in ${group}`, (row) => {
+    const others = row.memberOf.filter((each) => each.role !== group)
+    return { ...row, memberOf: membership === undefined ? others : [...others, membership] }
+  })
+}
+
+const committing = new WeakSet<Ddl['editor']>()
+
+function amend({ editor, session }: Ddl, role: Oid, part: string, amendment: Amendment): void {
+  editor.amendRole(role, part, amendment)
+  if (committing.has(editor)) return
+  committing.add(editor)
+  session.hooks.beforeCommit.push(() => editor.writeAmendments((lock) => session.waits.interruptible(lock, 'Lock')))
 }
 
 /** 'owner of table t', 'privileges for schema s': of this database; for others how many there are. */
