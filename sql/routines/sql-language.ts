@@ -25,9 +25,11 @@ import {
   bindContext,
   fittedTo,
   hasSamePolicies,
+  locksOf,
   makeStatement,
   type PreparedQuery,
   planQuery,
+  refuseReadOnly,
   type Statement,
 } from '../session/statement.ts'
 import { withInterludes } from '../types/deadline.ts'
@@ -214,7 +216,7 @@ export function* runSqlFunction(
     }
     for (let hasWaited = true; hasWaited; ) {
       hasWaited = false
-      const locks = lockTables(session, statements[at]!.prepared!)
+      const locks = lockTables(session, statements[at]!.prepared!, args)
       for (
         let lock = inside(session, caller, () => locks.next());
         !lock.done;
@@ -332,11 +334,15 @@ function checkColumns(columns: NonNullable<CallInfo['columns']>, types: readonly
 }
 
 /** The locks of a statement's tables; yields what it has to wait for. */
-function* lockTables(session: Backend, { planned }: PreparedQuery): Generator<Pause, void, undefined> {
+function* lockTables(
+  session: Backend,
+  prepared: PreparedQuery,
+  args: readonly Value[],
+): Generator<Pause, void, undefined> {
   const txn = session.transaction.ensure()
-  if (planned.writes.length > 0 && session.transaction.readOnly) session.requireWritable(planned.command.toUpperCase())
+  if (session.transaction.readOnly) refuseReadOnly(session.catalog, prepared.query, prepared.planned.writes)
   const isAlone = session.kv.lockedObjects === 0 && session.transaction.block !== 'block'
-  for (const { target, mode } of planned.locks) {
+  for (const { target, mode } of locksOf(session, prepared, args)) {
     if (mode === 'access-share' && isAlone) continue
     const granted = txn.lockTarget(target, mode, 'wait')
     if (granted instanceof Promise) yield new Pause(granted)

@@ -42,10 +42,12 @@ import {
   fieldOf,
   fittedTo,
   isCurrent,
+  locksOf,
   type PreparedQuery,
   prepareQuery,
   refuseFailed,
   refuseGiven,
+  refuseReadOnly,
   type Statement,
   sameFields,
   waitsInPlace,
@@ -344,7 +346,7 @@ export class Runner implements Runs {
     if (transaction.isolation !== 'read-committed' && !transaction.deferrable) transaction.ensure().beginStatement()
     // The catalog may have changed between Bind and Execute.
     const isStale = portal.prepared!.catalogVersion !== this.#session.catalog.version
-    const waiting = isStale ? this.#lockAnew(portal, announce) : this.#lockTables(portal.prepared!)
+    const waiting = isStale ? this.#lockAnew(portal, announce) : this.#lockTables(portal)
     if (waiting === undefined) return start()
     const waited = (): MaybePromise<T> => {
       this.#session.transaction.refreshCatalog()
@@ -358,7 +360,7 @@ export class Runner implements Runs {
 
   #lockAnew(portal: Portal, announce: boolean): Promise<void> | undefined {
     const binding = this.restartable(() => this.#prepareAgain(portal, announce))
-    const lock = () => this.#lockTables(portal.prepared!)
+    const lock = () => this.#lockTables(portal)
     return binding instanceof Promise ? binding.then(lock) : lock()
   }
 
@@ -424,8 +426,8 @@ export class Runner implements Runs {
       throw sqlError('55000', `materialized view "${unpopulated}" has not been populated`, {
         hint: 'Use the REFRESH MATERIALIZED VIEW command.',
       })
-    if (planned.writes.length > 0 && this.#session.transaction.readOnly && !this.#onlyTemporary(planned.writes))
-      this.#session.requireWritable(planned.command === 'select' ? 'SELECT FOR UPDATE' : planned.command.toUpperCase())
+    if (planned.writes.length > 0 && this.#session.transaction.readOnly)
+      refuseReadOnly(this.#session.catalog, portal.prepared.query, planned.writes)
     const { transaction } = this.#session
     this.#session.statementStart = this.#session.queryStart
     this.#session.lastQuery = portal.prepared
@@ -633,18 +635,14 @@ export class Runner implements Runs {
   }
 
   /** A read-only transaction may write temporary tables. */
-  #onlyTemporary(tables: readonly Oid[]): boolean {
-    return tables.every((table) => this.#session.catalog.relation(table)?.persistence === 't')
-  }
-
   /** Shared locks on the tables of a statement, so that DDL waits for open transactions and they for it. */
-  #lockTables(prepared: PreparedQuery): Promise<void> | undefined {
-    const { planned } = prepared
+  #lockTables({ prepared, parameters }: Portal): Promise<void> | undefined {
+    const { planned } = prepared!
     const onlyReads = planned.writes.length === 0
     // A single statement that reads at its snapshot is in nobody's way; it only waits for who has locked a table.
     if (onlyReads && this.#session.transaction.block !== 'block' && this.#session.kv.lockedObjects === 0)
       return undefined
-    return this.#lockFrom(planned.locks, 0)
+    return this.#lockFrom(locksOf(this.#session, prepared!, parameters), 0)
   }
 
   /** One after the other: who waits for a table does not stand in the way of others at the next one. */

@@ -36,9 +36,10 @@ import { SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
-import { type Accesses, checkAccess, type ViewAccess } from './access.ts'
+import { type Accesses, checkAccess, type ViewAccess, type Wanted } from './access.ts'
 import type { SessionContext } from './call-context.ts'
 import { Fitting, type Peek, peeksOf, variantOf } from './fitted-plans.ts'
+import { type LocksFor, partitionLocks } from './partition-locks.ts'
 import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
@@ -51,6 +52,8 @@ const VARIANTS_MAX = 20
 export interface PreparedQuery {
   readonly query: Query
   readonly planned: PlannedStatement
+  /** Where a run needs fewer locks than the plan has. */
+  readonly locksFor: LocksFor | undefined
   /** Its plan holds large values, such as `repeat('x', 100000000)` makes. */
   readonly isLarge: boolean
   /** It fails before it begins. Described it can be. */
@@ -208,7 +211,7 @@ export function prepareQuery(
 ): PreparedQuery {
   const known = statement.prepared
   if (known !== undefined && isCurrent(host, statement, known)) {
-    checkAccess(host.catalog, host.context.userOid, known, known.query)
+    checkAllowed(host, known, known.query)
     return known
   }
   const context = bindContext(host, statement.source, statement.givenTypes, !parameters, statement.reading)
@@ -299,14 +302,15 @@ export function hasVectorIndex(catalog: Catalog, tables: Iterable<Oid>): boolean
 /** Plans and compiles a bound query (also of EXPLAIN, DECLARE CURSOR, CREATE TABLE AS, COPY). */
 export function planQuery(
   host: StatementHost,
-  b: BindContext,
+  b: BindContext & { readonly isOnlyExplained?: boolean },
   query: Query,
   repeated: boolean,
   peek?: readonly Value[],
 ): PreparedQuery {
   const reader = readerOf(host)
   const allowed = secured(b, query, reader)
-  checkAccess(host.catalog, host.context.userOid, b, query)
+  if (b.isOnlyExplained === true) checkAccess(host.catalog, host.context.userOid, b, query)
+  else checkAllowed(host, b, query)
   const folded: FoldNotes = { hasError: false, bytes: 0 }
   const plan = planOnly(host, allowed, peek, folded)
   const views = viewLocks(host.catalog, b)
@@ -318,6 +322,7 @@ export function planQuery(
   const prepared: PreparedQuery = {
     query,
     planned,
+    locksFor: partitionLocks(host.catalog, planned, b.relationsUsed),
     isLarge: folded.bytes > CONSTANT_BYTES_MAX,
     failure: folded.hasError ? constantError(planned.plan, host.catalog, host.context) : undefined,
     given: b.parameters.length === 0 ? [] : givenConstants(planned.plan, host.catalog),
@@ -349,6 +354,33 @@ export function planQuery(
   if (fitting) fittings.set(prepared, { fitting, allowed })
   return prepared
 }
+
+/** As in PostgreSQL, that the transaction is read-only is said before that a privilege is missing. */
+function checkAllowed({ catalog, context, settings }: StatementHost, wanted: Wanted, query: Query): void {
+  try {
+    checkAccess(catalog, context.userOid, wanted, query)
+  } catch (error) {
+    const written = [...wanted.accesses].flatMap(([table, letters]) => (/[awd]/.test(letters) ? [table] : []))
+    if (settings.get('transaction_read_only') === 'on') refuseReadOnly(catalog, query, written)
+    throw error
+  }
+}
+
+/** In a read-only transaction: 25006, unless all that the query writes or locks is temporary. */
+export function refuseReadOnly(catalog: Catalog, query: Query, written: readonly Oid[]): void {
+  if (written.every((table) => catalog.relation(table)?.persistence === 't')) return
+  const command = query.replaces ?? query.command
+  const strength = command === 'select' ? query.rowLocks[0]?.strength : undefined
+  const words = strength === undefined ? command : `select for ${strength.replaceAll('-', ' ')}`
+  throw sqlError('25006', `cannot execute ${words.toUpperCase()} in a read-only transaction`)
+}
+
+/** What a run with these parameters has to lock. */
+export const locksOf = (
+  { context }: StatementHost,
+  { planned, locksFor }: PreparedQuery,
+  parameters: readonly Value[],
+): readonly TableLock[] => (locksFor === undefined ? planned.locks : locksFor(parameters, context))
 
 /** Not a field: a copy with another plan must not have it. */
 const fittings = new WeakMap<PreparedQuery, { readonly fitting: Fitting; readonly allowed: Query }>()

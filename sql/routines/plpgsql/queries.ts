@@ -22,9 +22,11 @@ import {
   fittedTo,
   hasSamePolicies,
   isQueryNode,
+  locksOf,
   makeStatement,
   type PreparedQuery,
   planQuery,
+  refuseReadOnly,
   type Statement,
 } from '../../session/statement.ts'
 import { executeParameters, preparedStatement } from '../../session/utilities/prepare.ts'
@@ -212,7 +214,7 @@ export function* queryRows<F extends Asking>(
   const { session } = frame
   const parameters = planned.parameters ?? given
   let { prepared } = planned
-  if (yield* lockTables(frame, prepared)) {
+  if (yield* lockTables(frame, prepared, parameters)) {
     renew(frame)
     ;({ prepared } = planned.again(frame))
   }
@@ -225,8 +227,7 @@ export function* queryRows<F extends Asking>(
   const txn = session.transaction.ensure()
   if (frame.isVolatile || !txn.hasBegun) txn.beginStatement()
   else if (writes.length > 0 || command !== 'select') throw inQuery(notVolatile(command), planned.fragment)
-  if (writes.length > 0 && session.transaction.readOnly && !isTemporary(frame, writes))
-    session.requireWritable(command === 'select' ? 'SELECT FOR UPDATE' : command.toUpperCase())
+  if (writes.length > 0 && session.transaction.readOnly) refuseReadOnly(session.catalog, prepared.query, writes)
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
   const { suspensions, doneOutside } = session.runner
@@ -275,16 +276,17 @@ const notVolatile = (command: string) =>
     `${command === 'select' ? 'SELECT FOR UPDATE/SHARE' : command.toUpperCase()} is not allowed in a non-volatile function`,
   )
 
-const isTemporary = ({ session }: Asking, tables: readonly Oid[]): boolean =>
-  tables.every((table) => session.catalog.relation(table)?.persistence === 't')
-
 /** Locks as for any statement. True: it has waited, so that others may have changed what was planned. */
-function* lockTables({ session }: Asking, { planned }: PreparedQuery): Generator<Pause, boolean, undefined> {
-  const { writes, locks } = planned
+function* lockTables(
+  { session }: Asking,
+  prepared: PreparedQuery,
+  parameters: readonly Value[],
+): Generator<Pause, boolean, undefined> {
+  const { writes } = prepared.planned
   if (writes.length === 0 && session.kv.lockedObjects === 0 && session.transaction.block !== 'block') return false
   const txn = session.transaction.ensure()
   let waited = false
-  for (const { target, mode } of locks) {
+  for (const { target, mode } of locksOf(session, prepared, parameters)) {
     const granted = txn.lockTarget(target, mode, 'wait')
     if (granted instanceof Promise) yield* waitFor(session, granted)
     waited ||= granted instanceof Promise

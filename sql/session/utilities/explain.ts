@@ -100,7 +100,13 @@ interface Explained {
 }
 
 /** The query behind what is explained; undefined: a utility statement without a plan. */
-function planned(session: Backend, node: Node, statement: Statement, call: UtilityCall): Explained | undefined {
+function planned(
+  session: Backend,
+  node: Node,
+  statement: Statement,
+  call: UtilityCall,
+  isRun: boolean,
+): Explained | undefined {
   if ('ExecuteStmt' in node) {
     const inner = preparedStatement(session, node.ExecuteStmt.name!)
     if (!inner.isQuery) return undefined
@@ -108,13 +114,13 @@ function planned(session: Backend, node: Node, statement: Statement, call: Utili
     const parameters = executeParameters(session, node.ExecuteStmt, prepared.parameterTypes, statement, call.parameters)
     return { prepared: fittedTo(session, prepared, parameters), parameters, statement: inner, creates: false }
   }
-  if ('DeclareCursorStmt' in node) return planned(session, node.DeclareCursorStmt.query!, statement, call)
+  if ('DeclareCursorStmt' in node) return planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
   if ('CreateTableAsStmt' in node) {
-    const inner = planned(session, node.CreateTableAsStmt.query!, statement, call)
+    const inner = planned(session, node.CreateTableAsStmt.query!, statement, call, isRun)
     return inner && { ...inner, creates: true }
   }
   if (!isQueryNode(node)) return undefined
-  return { ...innerQuery(session, statement, node, call.parameters), statement, creates: false }
+  return { ...innerQuery(session, statement, node, call.parameters, !isRun), statement, creates: false }
 }
 
 /** As running it would. After a wait the statement begins anew, and is planned for what is there then. */
@@ -138,7 +144,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   })
   const before = buffers()
   const from = performance.now()
-  const explained = planned(session, node.query!, statement, call)
+  const explained = planned(session, node.query!, statement, call, options.analyze)
   const planningMs = performance.now() - from
   const planningBuffers = options.buffers ? usedSince(before, buffers()) : undefined
   const answer = (lines: readonly string[]): string => {

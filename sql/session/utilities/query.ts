@@ -38,8 +38,9 @@ export function innerQuery(
   statement: Statement,
   node: Node,
   parameters: readonly Value[] | undefined,
+  isOnlyExplained = false,
 ): InnerQuery {
-  const b = contextOf(session, statement, parameters)
+  const b = { ...contextOf(session, statement, parameters), isOnlyExplained }
   const general = withInterludes(() => planQuery(session, b, bind(b, node), false))
   if (parameters !== undefined) refuseFailed(general)
   const values = settled(session, statement, general, parameters ?? [])
