@@ -201,6 +201,10 @@ export function columnsIn(parent: RelationRow, child: RelationRow): number[] {
 export const isReferencedPart = (table: RelationRow, { type, parent }: ConstraintRow): boolean =>
   type === 'f' && parent !== undefined && table.constraints.some((each) => each.oid === parent)
 
+/** A partition's copy of its partitioned table's foreign key. */
+export const isInheritedKey = (table: RelationRow, constraint: ConstraintRow): boolean =>
+  constraint.type === 'f' && constraint.parent !== undefined && !isReferencedPart(table, constraint)
+
 /** An index and those of partitioned tables that it is a part of. */
 export function indexLine(catalog: Catalog, index: Oid): Oid[] {
   const line: Oid[] = []

@@ -5,9 +5,10 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { droppedColumn } from '../../access/row.ts'
 import { findType, namesOf, typeName } from '../../binder/binder.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
-import type { ExtensionRow, FunctionRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import type { ConstraintRow, ExtensionRow, FunctionRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF, KIND_OF } from '../../catalog/classes.ts'
 import { keyTriggersOf } from '../../catalog/descriptors/key-triggers.ts'
+import { isInheritedKey } from '../../catalog/partitions/partitions.ts'
 import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import { preventInBlock } from '../../session/control.ts'
@@ -139,14 +140,14 @@ function relationsOf(ddl: Ddl, graph: Graph, address: ObjectAddress): readonly (
     case CLASS.relation: {
       const row = ddl.editor.relation(address.object)
       if (row?.index !== undefined) return [row.index.table]
-      return [row?.oid, ...(address.sub > 0 ? [] : (row?.constraints ?? []).map((each) => each.foreignKey?.table))]
+      return [row?.oid, ...(address.sub > 0 ? [] : (row?.constraints ?? []).map((each) => referencedBy(row!, each)))]
     }
     case CLASS.attrdef:
       return [graph.defaults.get(address.object)?.object]
     case CLASS.constraint: {
       const table = tableOfConstraint(ddl, graph, address.object)
       const constraint = table?.constraints.find((each) => each.oid === address.object)
-      return [table?.oid, constraint?.foreignKey?.table]
+      return [table?.oid, constraint && referencedBy(table!, constraint)]
     }
     case CLASS.trigger:
       return [tableOfTrigger(ddl, address.object)?.oid]
@@ -160,6 +161,10 @@ function relationsOf(ddl: Ddl, graph: Graph, address: ObjectAddress): readonly (
       return []
   }
 }
+
+/** The referenced table knows of a partitioned table's foreign key, not of each partition's copy. */
+const referencedBy = (table: RelationRow, constraint: ConstraintRow): Oid | undefined =>
+  isInheritedKey(table, constraint) ? undefined : constraint.foreignKey?.table
 
 function tableOfTrigger(ddl: Ddl, trigger: Oid): RelationRow | undefined {
   for (const row of ddl.editor.ownAll('relation')) if (row.triggers?.some((each) => each.oid === trigger)) return row

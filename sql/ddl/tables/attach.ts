@@ -6,10 +6,18 @@ import type { AlterTableCmd, PartitionBoundSpec, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../../storage/kv/kv.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
-import { columnsIn, isReferencedPart, partitionsOf } from '../../catalog/partitions/partitions.ts'
+import { columnsIn, isInheritedKey, isReferencedPart, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
-import { current, type Ddl, lockPartitions, requireOpen, requireRelationOwner, update } from '../context.ts'
+import {
+  current,
+  type Ddl,
+  lockPartitions,
+  lockRelation,
+  requireOpen,
+  requireRelationOwner,
+  update,
+} from '../context.ts'
 import { findColumn } from '../indexes/index-make.ts'
 import { withoutParent } from './alter-family.ts'
 import { addReferencedParts, releasePartition } from './foreign-parts.ts'
@@ -102,6 +110,12 @@ export async function requirePartition(
 
 export async function detach(ddl: Ddl, parent: RelationRow, child: RelationRow): Promise<void> {
   await lockPartitions(ddl, child.oid, 'access-exclusive')
+  // Its foreign keys become its own: who is changing the referenced table has not reckoned with them.
+  for (const constraint of child.constraints) {
+    if (constraint.foreignKey === undefined || !isInheritedKey(child, constraint)) continue
+    await lockRelation(ddl, constraint.foreignKey.table, 'share-row-exclusive')
+    await lockPartitions(ddl, constraint.foreignKey.table, 'share-row-exclusive')
+  }
   await releasePartition(ddl, child)
   for (const index of child.indexes) {
     const { parents: _, ...own } = current(ddl, index)
@@ -114,8 +128,7 @@ export async function detach(ddl: Ddl, parent: RelationRow, child: RelationRow):
   })
   leave(ddl, parent, { ...rest, constraints })
   for (const constraint of rest.constraints)
-    if (constraint.type === 'f' && constraint.parent !== undefined && !isReferencedPart(rest, constraint))
-      addReferencedParts(ddl, child.oid, constraint)
+    if (isInheritedKey(rest, constraint)) addReferencedParts(ddl, child.oid, constraint)
   removeCopies(ddl, child.oid)
 }
 

@@ -19,6 +19,8 @@ export interface DeferredCheck {
   readonly table: Oid
   /** Looks at the newest state, which need not be what it was. Throws 23503 or 23505, or what a trigger throws. */
   run(x: Execution): Steps
+  /** True: it passes, whatever follows. PostgreSQL would not have put it off at all. */
+  readonly isSettled?: (() => boolean) | undefined
 }
 
 type Entry =
@@ -38,12 +40,15 @@ export class DeferredChecks {
     return this.#pending === 0
   }
 
-  /** Whether a change of the table's rows has still to be looked at. */
+  /** Whether a change of the table's rows has still to be looked at. Checks that are settled count as run from then on. */
   isAbout(table: Oid): boolean {
-    return (
-      this.#pending > 0 &&
-      this.#journal.some((entry) => entry.kind === 'check' && !entry.done && entry.check.table === table)
-    )
+    if (this.#pending === 0) return false
+    const open = this.#journal.filter(
+      (entry) => entry.kind === 'check' && !entry.done && entry.check.table === table,
+    ) as (Entry & { kind: 'check' })[]
+    if (open.some((entry) => this.#running.has(entry) || entry.check.isSettled?.() !== true)) return true
+    if (open.length > 0) this.#finish(open)
+    return false
   }
 
   /** Whether the constraint's checks wait for the end of the transaction now. */
@@ -93,10 +98,14 @@ export class DeferredChecks {
       } finally {
         for (const entry of due) this.#running.delete(entry)
       }
-      for (const entry of due) entry.done = true
-      this.#pending -= due.length
-      this.#journal.push({ kind: 'ran', checks: due })
+      this.#finish(due)
     }
+  }
+
+  #finish(checks: readonly (Entry & { kind: 'check' })[]): void {
+    for (const entry of checks) entry.done = true
+    this.#pending -= checks.length
+    this.#journal.push({ kind: 'ran', checks })
   }
 
   mark(): number {

@@ -7,13 +7,14 @@ import type { Key } from '../../../storage/keys/brand.ts'
 import { prefixSpan } from '../../../storage/keys/map.ts'
 import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, pointWriter, rowSpan } from '../../access/keys.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
-import { membersOf } from '../../catalog/partitions/partitions.ts'
+import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
+import { membersOf, partitionsBelow } from '../../catalog/partitions/partitions.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
-import { type ForeignKey, type ParentPlace, pick } from './foreign-key.ts'
+import { type ForeignKey, foreignKeyOf, type ParentPlace, pick } from './foreign-key.ts'
 import { sameValue, type TableWriter, tableFields } from './modify-table.ts'
 import { haveSameKeys, keepsKey, placeNow } from './recheck.ts'
 import { Router } from './route.ts'
@@ -57,7 +58,7 @@ export function* childCheck(x: Execution, fk: ForeignKey, values: Row, verified:
 const ROUTERS = Symbol('the ways into partitioned tables that foreign keys refer to')
 
 /** Where the parent of these values lies; undefined: no partition is for such a key, or only a search can tell. */
-export function parentPlace(x: Execution, fk: ForeignKey, values: Row): ParentPlace | undefined {
+function parentPlace(x: Execution, fk: ForeignKey, values: Row): ParentPlace | undefined {
   const converted = fk.toParent(x)?.(values)
   return converted === undefined || converted.includes(null) ? undefined : placeOfKey(x, fk, converted)
 }
@@ -66,19 +67,19 @@ export function parentPlace(x: Execution, fk: ForeignKey, values: Row): ParentPl
 function placeOfKey(x: Execution, fk: ForeignKey, key: Row): ParentPlace | undefined {
   const { parentTable, env } = fk
   if (parentTable.partitioning === undefined) return fk.parentIn(parentTable)
-  let routers = x.kept.get(ROUTERS) as Map<RelationRow, Router> | undefined
+  let routers = x.kept.get(ROUTERS) as Map<ForeignKey, Router> | undefined
   if (routers === undefined) x.kept.set(ROUTERS, (routers = new Map()))
-  let router = routers.get(parentTable)
-  if (router === undefined) routers.set(parentTable, (router = new Router(parentTable, x, env)))
+  let router = routers.get(fk)
+  if (router === undefined) routers.set(fk, (router = new Router(parentTable, x, env)))
   // The columns of its partition key are all among those of its unique keys.
   const row: MutableRow = new Array(parentTable.columns.length).fill(null)
   for (let i = 0; i < key.length; i++) row[fk.parentPositions[i]!] = key[i]!
   const found = router.look(row)
-  return found === undefined || isLeaving(x, fk, found.table) ? undefined : fk.parentIn(found.table)
+  return found === undefined || isLeaving(fk, found.table) ? undefined : fk.parentIn(found.table)
 }
 
 /** An older snapshot still reads a partition that is being detached, but nothing may come to refer to its rows. */
-function isLeaving({ catalog }: Execution, { parentTable }: ForeignKey, table: RelationRow): boolean {
+function isLeaving({ parentTable, env: { catalog } }: ForeignKey, table: RelationRow): boolean {
   for (let at = table; at.oid !== parentTable.oid && at.bound !== undefined; at = catalog.relation(at.parents![0]!)!)
     if (at.detaching === true) return true
   return false
@@ -153,8 +154,8 @@ function entryValue(x: Execution, entry: Key): Key | undefined {
 /** Types that only their operator can compare: every parent is looked at. */
 function* searchParent(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
   const equals = fk.equals(x)
-  for (const { table } of membersOf(x.catalog, fk.parentTable)) {
-    if (isLeaving(x, fk, table)) continue
+  for (const { table } of membersOf(fk.env.catalog, fk.parentTable)) {
+    if (isLeaving(fk, table)) continue
     const { writer, positions } = fk.parentIn(table)
     for (const { key, row } of newestRows(x, rowSpan(x.catalog.databaseOid, table), writer)) {
       if (!equals(pick(row, positions), values)) continue
@@ -168,19 +169,69 @@ function* searchParent(x: Execution, fk: ForeignKey, values: Row): Waits<boolean
   return false
 }
 
+// ---- the other table is locked first
+
 const LOCKED = Symbol('tables that foreign keys have locked')
 
-/** Answers whether the execution had not locked it before. */
-export function* lockTable(x: Execution, table: RelationRow, mode: TableLockMode): Waits<boolean> {
-  const target = `relation ${table.oid}`
-  const name = `${mode} ${target}`
-  const locked = (x.kept.get(LOCKED) as Set<string> | undefined) ?? new Set()
-  if (locked.has(name)) return false
-  const granted = x.txn.lockTarget(target, mode, 'wait')
-  if (granted instanceof Promise) yield new Pause(granted)
-  x.kept.set(LOCKED, locked.add(name))
-  return true
+interface Locked {
+  readonly names: Set<string>
+  /** As it was after the last of these locks. */
+  catalog: Catalog
 }
+
+const lockedBy = (x: Execution): Locked => {
+  if (!x.kept.has(LOCKED)) x.kept.set(LOCKED, { names: new Set(), catalog: x.catalog } satisfies Locked)
+  return x.kept.get(LOCKED) as Locked
+}
+
+/**
+ * Locks tables, as the statement that PostgreSQL runs there would. Until then others may have emptied or changed them: gives the
+ * foreign key as it is now, undefined when it is gone.
+ */
+function* afterLocking(
+  x: Execution,
+  fk: ForeignKey,
+  tables: readonly RelationRow[],
+  mode: TableLockMode,
+): Waits<ForeignKey | undefined> {
+  const locked = lockedBy(x)
+  for (const { oid } of tables) {
+    const name = `${mode} ${oid}`
+    if (locked.names.has(name)) continue
+    const granted = x.txn.lockTarget(`relation ${oid}`, mode, 'wait')
+    if (granted instanceof Promise) yield new Pause(granted)
+    locked.names.add(name)
+    locked.catalog = (x.context as CatalogCallContext).newestCatalog()
+  }
+  const { catalog } = locked
+  if (catalog.version === fk.version) return fk
+  const child = catalog.relation(fk.childTable.oid)
+  const keys = child?.constraints.filter(({ type }) => type === 'f')
+  // A change of a column's type makes it anew, under its name.
+  const constraint =
+    keys?.find(({ oid }) => oid === fk.constraint.oid) ?? keys?.find(({ name }) => name === fk.constraint.name)
+  return child && constraint && foreignKeyOf(child, constraint, { ...fk.env, catalog })
+}
+
+/** The referenced table, and the partition where the parent of these child values lies. */
+export function* lockParentTables(x: Execution, given: ForeignKey, values: Row): Waits<ForeignKey | undefined> {
+  const fk = yield* afterLocking(x, given, [given.parentTable], 'row-share')
+  if (fk?.parentTable.partitioning === undefined) return fk
+  const place = parentPlace(x, fk, values)
+  return place === undefined ? fk : yield* afterLocking(x, fk, [place.writer.table], 'row-share')
+}
+
+/** The referencing table, with all its partitions. */
+export function* lockChildTables(x: Execution, given: ForeignKey, mode: TableLockMode): Waits<ForeignKey | undefined> {
+  let fk = yield* afterLocking(x, given, [given.childTable], mode)
+  for (let seen: ForeignKey | undefined; fk !== seen && fk?.childTable.partitioning !== undefined; ) {
+    seen = fk
+    fk = yield* afterLocking(x, fk, partitionsBelow(fk.env.catalog, fk.childTable), mode)
+  }
+  return fk
+}
+
+// ---- checks that were deferred
 
 /** At the end of the transaction: the child row must still be there, with these values, for its parent to matter. */
 export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: Row): Waits<void> {
@@ -194,14 +245,14 @@ export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: R
       (value !== null && values[i] !== null && run[i] !== undefined && run[i]!(value) === run[i]!(values[i]!)),
   )
   if (!same) return
-  yield* lockTable(x, fk.parentTable, 'row-share')
-  yield* childCheck(x, fk, values, undefined)
+  const current = yield* lockParentTables(x, fk, values)
+  if (current !== undefined) yield* childCheck(x, current, values, undefined)
 }
 
 export function* deferredParent(x: Execution, fk: ForeignKey, key: Row): Waits<void> {
   if (isDropped(x, fk)) return
-  yield* lockTable(x, fk.childTable, 'row-share')
-  yield* noAction(x, fk, key, true)
+  const current = yield* lockChildTables(x, fk, 'row-share')
+  if (current !== undefined) yield* noAction(x, current, key, true)
 }
 
 /** The constraint may have gone with its other table while the check waited. */

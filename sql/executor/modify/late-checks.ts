@@ -36,6 +36,10 @@ export function* uniqueCheck(
   })
 }
 
+/** Whether no other row has the value, and any that comes to have it must wait for this transaction. */
+export const isAlone = (x: Execution, bare: Key): boolean =>
+  x.txn.lock(bare, 'update', 'skip') === undefined && Array.from(entriesIn(x, prefixSpan(bare))).length < 2
+
 /** Asks of the row as it is by then. */
 export function* exclusionCheck(x: Execution, table: TableWriter, index: IndexWriter, key: Key): Waits<void> {
   const exclusion = new ExclusionRun(table, new IndexRun(index, table.prefix.length, x), x)

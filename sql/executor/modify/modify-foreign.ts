@@ -15,10 +15,8 @@
  */
 
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
-import type { TableLockMode } from '../../../storage/kv/kv.ts'
 import type { Catalog, ConstraintRow, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
 import { type KeyDuty, keyTriggerState } from '../../catalog/descriptors/key-triggers.ts'
-import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { ancestorsOf, membersOf } from '../../catalog/partitions/partitions.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
@@ -31,13 +29,13 @@ import {
   deferredChild,
   deferredParent,
   isSuperseded,
-  lockTable,
+  lockChildTables,
+  lockParentTables,
   noAction,
-  parentPlace,
   type Waits,
 } from './foreign-checks.ts'
 import { type ForeignKey, foreignKeyOf, pick } from './foreign-key.ts'
-import { exclusionCheck, uniqueCheck } from './late-checks.ts'
+import { exclusionCheck, isAlone, uniqueCheck } from './late-checks.ts'
 import { CHANGED, type NotYet, TableRun } from './modify-rows.ts'
 import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 import { newestPlace } from './recheck.ts'
@@ -185,17 +183,23 @@ export class ForeignQueue {
   }
 
   lateUnique(table: TableWriter, index: IndexWriter, bare: Key, values: Row): void {
-    this.#late(table, index, (x) => uniqueCheck(x, table, index, bare, values))
+    const now = this.#x
+    this.#late(
+      table,
+      index,
+      (x) => uniqueCheck(x, table, index, bare, values),
+      () => isAlone(now, bare),
+    )
   }
 
   lateExclusion(table: TableWriter, index: IndexWriter, key: Key): void {
     this.#late(table, index, (x) => exclusionCheck(x, table, index, key))
   }
 
-  #late(table: TableWriter, index: IndexWriter, check: LateCheck): void {
+  #late(table: TableWriter, index: IndexWriter, check: LateCheck, isSettled?: () => boolean): void {
     const constraint = constraintOf(table.table, index.relation)
     if (constraint !== undefined && this.#x.deferred?.waits(constraint))
-      this.#x.deferred.add({ constraint, table: table.table.oid, run: check })
+      this.#x.deferred.add({ constraint, table: table.table.oid, run: check, isSettled })
     else this.#events.push({ kind: 'late', check })
   }
 
@@ -272,10 +276,7 @@ export class ForeignQueue {
     switch (event.kind) {
       case 'child': {
         const { values } = event
-        let fk = yield* this.#locked(event.fk, event.fk.parentTable, 'row-share')
-        const place = fk && parentPlace(x, fk, values)
-        if (fk !== undefined && place !== undefined && place.writer.table !== fk.parentTable)
-          fk = yield* this.#locked(fk, place.writer.table, 'row-share')
+        const fk = yield* lockParentTables(x, event.fk, values)
         if (fk === undefined) return
         this.#verified ??= new Map()
         let verified = this.#verified.get(fk)
@@ -295,9 +296,10 @@ export class ForeignQueue {
         const { old, now } = event
         const action = now === undefined ? event.fk.onDelete : event.fk.onUpdate
         const isChange = action !== 'no-action' && action !== 'restrict'
-        const fk = yield* this.#locked(event.fk, event.fk.childTable, isChange ? 'row-exclusive' : 'row-share')
+        const fk = yield* lockChildTables(x, event.fk, isChange ? 'row-exclusive' : 'row-share')
         this.#verified = undefined
         if (fk === undefined) return
+        if (fk.version !== this.#env.catalog.version) this.#env = { ...this.#env, catalog: fk.env.catalog }
         const acting = this.#act(fk, old, now)
         yield* isChange ? asOwnerOf(x, fk.childTable, acting) : acting
         return
@@ -307,20 +309,6 @@ export class ForeignQueue {
         this.#verified = undefined
         yield* event.run.tell(event)
     }
-  }
-
-  /**
-   * Locks the other table, as the statement that PostgreSQL runs there would. Others may have emptied or changed it while this
-   * statement waited: gives the foreign key as it is now, undefined when it is gone.
-   */
-  *#locked(fk: ForeignKey, table: RelationRow, mode: TableLockMode): Waits<ForeignKey | undefined> {
-    if (yield* lockTable(this.#x, table, mode))
-      this.#env = { ...this.#env, catalog: (this.#x.context as CatalogCallContext).newestCatalog() }
-    const { catalog } = this.#env
-    if (catalog.version === fk.version) return fk
-    const child = catalog.relation(fk.childTable.oid)
-    const constraint = child?.constraints.find((each) => each.name === fk.constraint.name)
-    return child && constraint && this.#foreignKey(child, constraint)
   }
 
   *#act(fk: ForeignKey, old: Row, now: Row | undefined): Waits<void> {
@@ -341,9 +329,7 @@ export class ForeignQueue {
     }
     const whole = this.table(fk.childTable)
     if (whole.triggers !== undefined) yield* whole.triggers.begin(operation)
-    for (const each of parts) {
-      const part = each === fk ? fk : yield* this.#locked(each, each.childTable, 'row-exclusive')
-      if (part === undefined) continue
+    for (const part of parts) {
       const run = this.table(part.childTable)
       for (const child of yield* childrenOf(x, part, old, Number.POSITIVE_INFINITY)) {
         refuseReplaced(x, fk, operation)
