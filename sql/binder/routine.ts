@@ -7,7 +7,7 @@ import type { FuncCall, Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
-import { EMPTY_QUERY, type Query, type Target } from '../plan/query.ts'
+import { type ColumnInfo, EMPTY_QUERY, type Query, type Target } from '../plan/query.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { type BindContext, baseType, errorAt, typeName } from './context.ts'
@@ -50,7 +50,7 @@ function outTypes(b: BindContext, row: FunctionRow, args: readonly Oid[]): { typ
 
 /**
  * The last statement's query with its columns converted; `args` and `returns` are the types of the call. `final` undefined:
- * there is none, or it is no query.
+ * there is none, or it is no query. `listed`: the column definition list of a call that has one.
  */
 export function bindRoutineResult(
   b: BindContext,
@@ -58,6 +58,7 @@ export function bindRoutineResult(
   args: readonly Oid[],
   returns: Oid,
   final: Query | undefined,
+  listed?: readonly Pick<ColumnInfo, 'name' | 'type'>[],
 ): { readonly query: Query | undefined; readonly result: RoutineResult } {
   const outs = outTypes(b, row, args)
   if (returns === OID.void || (row.kind === 'p' && outs.types.length === 0))
@@ -80,8 +81,10 @@ export function bindRoutineResult(
   }
   const relation = composite ? b.catalog.relation(b.catalog.typeRow(baseType(b, wanted))!.relation) : undefined
   const fields = relation?.columns.filter((column) => !column.dropped)
-  const types = fields?.map((field) => field.type) ?? (outs.types.length > 0 ? outs.types : undefined)
-  const names = fields?.map((field) => field.name) ?? outs.names
+  const types =
+    fields?.map((field) => field.type) ?? (outs.types.length > 0 ? outs.types : listed?.map(({ type }) => type))
+  const names =
+    fields?.map((field) => field.name) ?? (outs.types.length > 0 ? outs.names : (listed ?? []).map(({ name }) => name))
   if (types === undefined) {
     // RETURNS record: whatever comes.
     const settled = columns.map((column) => (column.type === OID.unknown ? OID.text : column.type))

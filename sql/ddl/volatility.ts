@@ -4,14 +4,12 @@
  * writes such a function out before it looks (clauses.c, inline_function).
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import { bind, bindRoutineResult } from '../binder/binder.ts'
+import { expressionOf, mayBeWrittenOut } from '../binder/rewrite/written-out.ts'
 import type { FunctionRow, TypeRow } from '../catalog/catalog.ts'
 import { allows, securable } from '../catalog/privileges/privileges.ts'
 import type { Call, Expression } from '../plan/expression.ts'
-import { EMPTY_QUERY, type Query } from '../plan/query.ts'
 import { some } from '../plan/walk.ts'
-import { LANGUAGE } from '../routines/languages.ts'
-import { routineContext, statementsOf } from '../routines/sql-language.ts'
+import { bodyBinder } from '../session/statement.ts'
 import { OID } from '../types/oids.ts'
 import type { Ddl } from './context.ts'
 
@@ -56,43 +54,11 @@ function callVolatility(ddl: Ddl, e: Call, within: readonly Oid[]): Volatility {
 
 /** The expression that a function in SQL stands for; undefined for one that has to be called. */
 function writtenOut(ddl: Ddl, row: FunctionRow, call: Call, within: readonly Oid[]): Expression | undefined {
-  if (row.oid < 16384 || row.language !== LANGUAGE.sql || row.body === undefined) return undefined
-  if (row.kind !== 'f' || within.includes(row.oid)) return undefined
-  if (row.securityDefiner || row.returnsSet || row.returnType === OID.record || row.config !== undefined)
-    return undefined
-  const { session } = ddl
-  const right = securable(ddl.editor, 'function', row.oid)
-  if (right === undefined || !allows(ddl.editor, session.userOid, right, 'X')) return undefined
-  const { nodes, source } = statementsOf(session, ddl.editor, row)
-  if (nodes.length !== 1 || !('SelectStmt' in nodes[0]!)) return undefined
-  const types = row.argTypes.map((type, i) => (ddl.editor.typeRow(type)?.kind === 'p' ? call.args[i]!.type : type))
-  const b = routineContext(session, row, source, types)
-  const query = bind(b, nodes[0])
-  if (!isPlain(query)) return undefined
-  bindRoutineResult(b, row, types, call.type, query)
-  const e = query.targets[0]!.expression
-  if (some(e, (node) => node.kind === 'subquery' || node.kind === 'aggregate' || node.kind === 'window'))
-    return undefined
-  return row.strict && !isStrict(ddl, e, row.argTypes.length) ? undefined : e
-}
-
-/** SELECT e, and nothing else. */
-const isPlain = (query: Query): boolean =>
-  query.targets.length === 1 &&
-  !query.hasSetReturning &&
-  (Object.keys(EMPTY_QUERY) as (keyof Query)[]).every(
-    (key) => key === 'targets' || JSON.stringify(query[key]) === JSON.stringify(EMPTY_QUERY[key]),
-  )
-
-/** NULL whenever one of the parameters is. */
-function isStrict(ddl: Ddl, e: Expression, parameters: number): boolean {
-  const used = new Set<number>()
-  const hasOther = some(e, (node) => {
-    if (node.kind === 'param') used.add(node.index)
-    if (node.kind === 'call') return ddl.editor.function(node.function)?.strict !== true
-    return !['const', 'param', 'relabel', 'coerce-io', 'array-coerce', 'field', 'not'].includes(node.kind)
-  })
-  return !hasOther && used.size === parameters
+  if (!mayBeWrittenOut(row) || within.includes(row.oid)) return undefined
+  const { session, editor } = ddl
+  const right = securable(editor, 'function', row.oid)
+  if (right === undefined || !allows(editor, session.userOid, right, 'X')) return undefined
+  return expressionOf({ ...bodyBinder(session), catalog: editor }, row, call)?.body
 }
 
 /** Text forms of these depend on settings. */

@@ -3,6 +3,7 @@ import { passNode } from '../types/deadline.ts'
 import { OID } from '../types/oids.ts'
 import type { Expression, SortKey, SubqueryLink } from './expression.ts'
 import type { IndexBounds } from './plan.ts'
+import type { Query, Relation } from './query.ts'
 
 /** The same node with every direct child replaced. Queries inside are left alone; of a subquery's link only the left side is a child. */
 export function mapChildren(e: Expression, f: (child: Expression) => Expression): Expression {
@@ -108,6 +109,35 @@ export function some(e: Expression, test: (node: Expression) => boolean): boolea
 /** Bottom-up rewrite. */
 export const rewrite = (e: Expression, f: (node: Expression) => Expression): Expression =>
   f(mapChildren(e, (child) => rewrite(child, f)))
+
+/** What a walk through all of a query meets, among other plain objects. */
+export type TreeNode = Expression | Relation | (Query & { readonly kind?: undefined })
+
+const isBranch = (tree: unknown): tree is object =>
+  typeof tree === 'object' && tree !== null && (Array.isArray(tree) || Object.getPrototypeOf(tree) === Object.prototype)
+
+/** Bottom-up rewrite that goes into queries too; `depth`: how many are around the node. What stays as it is stays the same object. */
+export function mapTree<T>(tree: T, f: (node: TreeNode, depth: number) => TreeNode, depth = 0): T {
+  if (!isBranch(tree)) return tree
+  passNode()
+  let copy: Record<string, unknown> | undefined
+  for (const [key, value] of (tree as Partial<Expression>).kind === 'const' ? [] : Object.entries(tree)) {
+    const next = mapTree(value as unknown, f, isQuery(tree) ? depth + 1 : depth)
+    if (next !== value)
+      (copy ??= Object.assign(Array.isArray(tree) ? [] : {}, tree) as typeof copy & object)[key] = next
+  }
+  return (Array.isArray(tree) ? (copy ?? tree) : f((copy ?? tree) as TreeNode, depth)) as T
+}
+
+/** All of a tree, its queries' too. */
+export function nodesOf(tree: unknown): TreeNode[] {
+  const nodes: TreeNode[] = []
+  mapTree(tree, (node) => {
+    nodes.push(node)
+    return node
+  })
+  return nodes
+}
 
 const shapes = new WeakMap<object, number>()
 const mix = (hash: number, next: number): number => Math.imul(hash ^ next, 0x9e3779b1) ^ (hash >>> 15)

@@ -5,6 +5,7 @@
  */
 export const RULES = [
   // The query is rewritten.
+  'inline-functions', // a function in SQL → its expression; in FROM → its query (session/inlining.ts)
   'inline-ctes', // WITH q AS (…), read once → a subquery in FROM (pull-up.ts)
   'pull-up-subqueries', // FROM (SELECT … FROM a WHERE p) s → FROM a … WHERE p (pull-up.ts)
   'sublinks-to-joins', // EXISTS, IN → semijoin; NOT EXISTS → antijoin (pull-up.ts)

@@ -1,9 +1,9 @@
 /** Procedures, whatever they are written in: run by CALL. */
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { LANGUAGE } from '../catalog/languages.ts'
 import type { Pause } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { RecordValue, type Value } from '../types/value.ts'
-import { LANGUAGE } from './languages.ts'
 import { runPlpgsqlProcedure } from './plpgsql/functions.ts'
 import { waitFor } from './plpgsql/machine.ts'
 import { checkExecute } from './rights.ts'

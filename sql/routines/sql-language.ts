@@ -12,12 +12,10 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
-import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
-import { systemScope } from '../catalog/print/deparse.ts'
-import { bodyText, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
+import { namesIn, statementsOf } from '../binder/routine-body.ts'
+import type { FunctionRow } from '../catalog/catalog.ts'
 import { runPlan } from '../executor/executor.ts'
 import { Pause } from '../executor/operator.ts'
-import { parse } from '../parser/parser.ts'
 import type { Query } from '../plan/query.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Sink } from '../session/session.ts'
@@ -61,33 +59,6 @@ const SWEPT_EVERY = 16
 
 // ── The body ───────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** The statements of a body: a text of statements, RETURN …, or BEGIN ATOMIC … END. Locations are of `source`. */
-export function bodyStatements(body: string): { readonly nodes: readonly Node[]; readonly source: string } {
-  const standard = /^(RETURN |BEGIN ATOMIC)/.test(body)
-  const source = standard ? `CREATE FUNCTION f() RETURNS void ${body}` : body
-  const parsed = parse(source)
-  if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
-  if (!standard) return { nodes: parsed.map(({ node }) => node), source }
-  const create = parsed[0]?.node
-  const inner = create !== undefined && 'CreateFunctionStmt' in create ? create.CreateFunctionStmt.sql_body : undefined
-  return { nodes: inner === undefined ? [] : standardBody(inner), source }
-}
-
-/** Those of a function, as this session reads them. */
-export const statementsOf = (session: Backend, catalog: Catalog, row: FunctionRow): ReturnType<typeof bodyStatements> =>
-  bodyStatements(isStandard(row) ? bodyText(systemScope(catalog), row) : session.strings.ofBody(row))
-
-/** RETURN e is SELECT e; BEGIN ATOMIC … END is a list in a list. */
-export function standardBody(node: Node): readonly Node[] {
-  if ('ReturnStmt' in node) {
-    const target: Node = { ResTarget: { val: node.ReturnStmt.returnval! } }
-    return [{ SelectStmt: { targetList: [target], limitOption: 'LIMIT_OPTION_DEFAULT', op: 'SETOP_NONE' } }]
-  }
-  if ('List' in node) return (node.List.items ?? []).flatMap(standardBody)
-  // An empty body is a list of one empty node.
-  return Object.keys(node).length === 0 ? [] : [node]
-}
-
 /** Parameters by position and by name. */
 export function routineContext(session: Backend, row: FunctionRow, source: string, types: readonly Oid[]): BindContext {
   return {
@@ -95,8 +66,6 @@ export function routineContext(session: Backend, row: FunctionRow, source: strin
     routine: namesIn(row),
   }
 }
-
-const namesIn = (row: FunctionRow) => ({ name: row.name, parameters: parameterNames(row), isKept: isStandard(row) })
 
 const statementOf = (row: FunctionRow, node: Node, source: string, types: readonly Oid[]): Statement => ({
   ...makeStatement(node, source, source, types),
@@ -121,22 +90,29 @@ function prepareStatement(
   statement: Statement,
   types: readonly Oid[],
   returns: Oid | undefined,
+  listed?: CallInfo['columns'],
 ): { readonly prepared: PreparedQuery; readonly result: RoutineResult } {
   const b = routineContext(session, row, statement.source, types)
   let query: Query = bind(b, statement.node)
   let result: RoutineResult = { kind: 'void' }
   if (returns !== undefined) {
-    const final = bindRoutineResult(b, row, types, returns, query)
+    const final = bindRoutineResult(b, row, types, returns, query, listed)
     query = final.query ?? query
     result = final.result
   }
   return { prepared: planQuery(session, b, query, true), result }
 }
 
-function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], returns: Oid): Routine {
+function routineOf(
+  session: Backend,
+  row: FunctionRow,
+  types: readonly Oid[],
+  returns: Oid,
+  listed: CallInfo['columns'],
+): Routine {
   let all = kept.get(session)
   if (all === undefined) kept.set(session, (all = new Map()))
-  const key = `${row.oid} ${types.join(',')} ${returns}`
+  const key = `${row.oid} ${types.join(',')} ${returns} ${listed?.map(({ type }) => type).join(',')}`
   const known = all.get(key)
   const { catalog, searchPath } = session
   if (
@@ -149,7 +125,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
       known.statements.every(({ prepared }) => prepared === undefined || hasSamePolicies(prepared, session)))
   )
     return known
-  const { nodes, source } = statementsOf(session, session.catalog, row)
+  const { nodes, source } = statementsOf(session.strings, session.catalog, row)
   let result: RoutineResult = { kind: 'void' }
   const statements = nodes.map((node, i) => {
     checkStatement(node)
@@ -159,7 +135,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
       if (isLast) bindRoutineResult(routineContext(session, row, source, types), row, types, returns, undefined)
       return { statement, prepared: undefined }
     }
-    const ready = prepareStatement(session, row, statement, types, isLast ? returns : undefined)
+    const ready = prepareStatement(session, row, statement, types, isLast ? returns : undefined, listed)
     const { query } = ready.prepared
     if (row.volatility !== 'v' && (query.command !== 'select' || ready.prepared.planned.writes.length > 0))
       throw sqlError(
@@ -205,7 +181,7 @@ export function* runSqlFunction(
   const types = declared.map((type, i) => (isConcrete(session, type) ? type : (call.argTypes[i] ?? type)))
   const returns = isConcrete(session, row.returnType) ? row.returnType : call.returnType
   const caller = new SqlCaller(row)
-  const compile = () => inside(session, caller, () => routineOf(session, row, types, returns))
+  const compile = () => inside(session, caller, () => routineOf(session, row, types, returns, call.columns))
   let { statements, result } = compile()
   while (caller.at < statements.length) {
     const at = caller.at++
@@ -308,8 +284,6 @@ function resultOf(result: RoutineResult, values: Row, call: CallInfo): Value {
       checkRecord(call.columns, value)
     return value
   }
-  const columns = call.columns
-  if (columns !== undefined) checkColumns(columns, result.types)
   return new RecordValue(values, result.types, result.names)
 }
 /** A record that comes as one value is read by the columns that the query expects. */
@@ -319,18 +293,6 @@ function checkRecord(columns: NonNullable<CallInfo['columns']>, { types }: Recor
     type === columns[i]!.type || (isText(type) && isText(columns[i]!.type))
   if (types.length !== columns.length || !types.every(fits))
     throw sqlError('42804', 'function return row and query-specified return row do not match')
-}
-
-/** A column definition list says what the function gives. */
-function checkColumns(columns: NonNullable<CallInfo['columns']>, types: readonly Oid[]): void {
-  if (columns.length === types.length && columns.every((column, i) => column.type === types[i])) return
-  const detail =
-    columns.length < types.length
-      ? 'Final statement returns too many columns.'
-      : columns.length > types.length
-        ? 'Final statement returns too few columns.'
-        : 'Final statement returns other types than the column definition list has.'
-  throw sqlError('42P13', 'return type mismatch in function declared to return record', { detail })
 }
 
 /** The locks of a statement's tables; yields what it has to wait for. */
@@ -383,7 +345,7 @@ export async function runSqlProcedure(
   const { runner } = session
   const types = row.argTypes
   const scope = scopeOf(session, row)
-  const { nodes, source } = statementsOf(session, session.catalog, row)
+  const { nodes, source } = statementsOf(session.strings, session.catalog, row)
   let out: Row | undefined
   const caller = new SqlCaller(row)
   try {

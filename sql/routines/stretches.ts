@@ -5,9 +5,9 @@
  */
 import type { ReadView, Txn } from '../../storage/kv/kv.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { LANGUAGE } from '../catalog/languages.ts'
 import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
-import { LANGUAGE } from './languages.ts'
 import { paceOf } from './plpgsql/machine.ts'
 import { type Inside, scopeOf } from './rights.ts'
 import { Stepper } from './stepper.ts'

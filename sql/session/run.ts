@@ -634,7 +634,6 @@ export class Runner implements Runs {
     return command === 'insert' ? `INSERT 0 ${count}` : `${command.toUpperCase()} ${count}`
   }
 
-  /** A read-only transaction may write temporary tables. */
   /** Shared locks on the tables of a statement, so that DDL waits for open transactions and they for it. */
   #lockTables({ prepared, parameters }: Portal): Promise<void> | undefined {
     const { planned } = prepared!

@@ -8,6 +8,8 @@
 import type { Node } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
+import type { BodyBinder } from '../binder/rewrite/written-out.ts'
+import type { BodyReader } from '../binder/routine-body.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { jsonCastsBehind } from '../catalog/types/json-casts.ts'
@@ -39,6 +41,7 @@ import type { Value } from '../types/value.ts'
 import { type Accesses, checkAccess, type ViewAccess, type Wanted } from './access.ts'
 import type { SessionContext } from './call-context.ts'
 import { Fitting, type Peek, peeksOf, variantOf } from './fitted-plans.ts'
+import { withFunctionsInlined } from './inlining.ts'
 import { type LocksFor, partitionLocks } from './partition-locks.ts'
 import { type PointRead, pointRead } from './point.ts'
 import { selectInto } from './select-into.ts'
@@ -129,6 +132,7 @@ export interface StatementHost {
   readonly context: SessionContext
   readonly sizes: TableSizes
   readonly tempNamespace: Oid
+  readonly strings: BodyReader
 }
 
 const CONSTANT_BYTES_MAX = 256 << 10
@@ -201,6 +205,12 @@ export function bindContext(
     notice: (severity, code, message) => host.context.notice(severity, code, message),
   }
 }
+
+export const bodyBinder = (host: StatementHost): BodyBinder => ({
+  catalog: host.catalog,
+  strings: host.strings,
+  contextFor: (source, parameters) => bindContext(host, source, parameters, true),
+})
 
 /** Ready to run under the catalog as it is now. `parameters`: false when the protocol gives none (a simple query). */
 export function prepareQuery(
@@ -308,7 +318,11 @@ export function planQuery(
   peek?: readonly Value[],
 ): PreparedQuery {
   const reader = readerOf(host)
-  const allowed = secured(b, query, reader)
+  const calls = callsRoutine(query, host.catalog)
+  const governed = secured(b, query, reader)
+  const inlines =
+    (calls !== undefined || governed !== query) && !rulesIn(host.settings.get(DISABLED_RULES)).has('inline-functions')
+  const allowed = inlines ? withFunctionsInlined(bodyBinder(host), b, governed, reader) : governed
   if (b.isOnlyExplained === true) checkAccess(host.catalog, host.context.userOid, b, query)
   else checkAllowed(host, b, query)
   const folded: FoldNotes = { hasError: false, bytes: 0 }
@@ -318,7 +332,6 @@ export function planQuery(
   const planned = views.length + unread.length === 0 ? plan : { ...plan, locks: [...views, ...plan.locks, ...unread] }
   const env = compileEnv(host.catalog, chooseMode(planned.plan, repeated))
   const columns = outputColumns(query)
-  const calls = callsRoutine(query, host.catalog)
   const prepared: PreparedQuery = {
     query,
     planned,

@@ -23,8 +23,8 @@ import type {
   RelationRow,
   TypeRow,
 } from '../catalog.ts'
+import { LANGUAGE } from '../languages.ts'
 import { aclFromText } from '../privileges/acl.ts'
-import { PLPGSQL_LANGUAGE } from '../system-tables/function-view.ts'
 import { OWN_VIEWS } from '../system-tables/own-views.ts'
 import { builtinDomain } from './builtin-domains.ts'
 import { columnOf, type DataTable, dataTable, dataText, type FieldReader, fields, reader } from './tsv.ts'
@@ -201,8 +201,6 @@ export const types = new Table<TypeRow>('pg_type', (r) => {
 })
 const ARRAY_SUBSCRIPT_HANDLER = 6179
 
-const SQL_LANGUAGE = 14
-
 export const functions = new Table<FunctionRow>('pg_proc', (r) => {
   const argTypes = oids(r.numbers('proargtypes'))
   const all = r.texts('proallargtypes')
@@ -212,7 +210,7 @@ export const functions = new Table<FunctionRow>('pg_proc', (r) => {
   const source = r.text('prosrc')
   const language = r.number('prolang')
   const name = r.text('proname')
-  const sql = language === SQL_LANGUAGE
+  const sql = language === LANGUAGE.sql
   return {
     oid: oid(r.number('oid')),
     name,
@@ -237,7 +235,7 @@ export const functions = new Table<FunctionRow>('pg_proc', (r) => {
     leakproof: r.bool('proleakproof'),
     source: sql ? signature(name, argTypes) : source,
     ...(sql ? { body: r.nullable('prosqlbody') ?? source } : {}),
-    ...(language === PLPGSQL_LANGUAGE ? { body: source } : {}),
+    ...(language === LANGUAGE.plpgsql ? { body: source } : {}),
     ...(defaults === undefined ? {} : { defaults }),
     ...acl(r.texts('proacl')),
   }

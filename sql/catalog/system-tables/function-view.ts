@@ -6,11 +6,11 @@
  *     15980 the function   15981 the view   15982 its row type   15983 its rule
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { LANGUAGE } from '../languages.ts'
 
 const PG_CATALOG = 11
 const PG_CLASS = 1259
 const SUPERUSER = 10
-export const PLPGSQL_LANGUAGE = 13_563
 
 const TYPES = {
   oid: { oid: 26, length: 4, byValue: true, align: 'i', storage: 'p', collation: 0 },
@@ -86,7 +86,7 @@ export function functionRow({ oid: own, name, output, result, calledOnNull, acl,
     proname: name,
     pronamespace: PG_CATALOG,
     proowner: SUPERUSER,
-    prolang: rest.plpgsql === undefined ? 12 : PLPGSQL_LANGUAGE,
+    prolang: rest.plpgsql === undefined ? LANGUAGE.internal : LANGUAGE.plpgsql,
     procost: 1,
     prorows: output === undefined ? 0 : 10,
     provariadic: rest.isVariadic === true ? TYPES.any.oid : 0,

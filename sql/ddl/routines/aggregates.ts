@@ -15,8 +15,8 @@ import {
   typeName,
 } from '../../binder/binder.ts'
 import type { AggregateDefinition, FunctionRow, Transitions } from '../../catalog/catalog.ts'
+import { LANGUAGE } from '../../catalog/languages.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
-import { LANGUAGE } from '../../routines/languages.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { elementsOf, integerOf, nameNodes, textOf, truthOf, typeOf } from '../attributes.ts'

@@ -6,8 +6,8 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
+import { LANGUAGE } from '../../catalog/languages.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
-import { PLPGSQL_LANGUAGE } from '../../catalog/system-tables/function-view.ts'
 import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/types/collations.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
@@ -185,7 +185,7 @@ const noSession = (): never => {
 const FIRST_USER_OID = 16384
 /** Users' functions, and the few built in that are written in PL/pgSQL. */
 export const isRunBySession = ({ oid, body, language }: FunctionRow): boolean =>
-  body !== undefined && (oid >= FIRST_USER_OID || language === PLPGSQL_LANGUAGE)
+  body !== undefined && (oid >= FIRST_USER_OID || language === LANGUAGE.plpgsql)
 export const isBuiltIn = (fn: Oid): boolean => fn < FIRST_USER_OID
 
 export function siteOfCall(catalog: Catalog, e: Call): CallSite {

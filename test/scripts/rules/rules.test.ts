@@ -18,6 +18,13 @@ const TABLES = `
   INSERT INTO line SELECT i / 2, i % 2, i % 97 FROM generate_series(2, 12001) i;
   CREATE INDEX orders_customer ON orders (customer, total);
   CREATE INDEX orders_day ON orders (day);
+  CREATE FUNCTION is_on(o orders, wanted int) RETURNS bool LANGUAGE sql IMMUTABLE RETURN o.day = wanted;
+  CREATE FUNCTION is_within(x int, low int, width int) RETURNS bool LANGUAGE sql IMMUTABLE RETURN x >= low AND x < low + width;
+  CREATE FUNCTION above(least_total int) RETURNS SETOF orders LANGUAGE sql STABLE AS 'SELECT * FROM orders WHERE total > least_total';
+  CREATE FUNCTION initial(name text) RETURNS text LANGUAGE sql IMMUTABLE RETURN left(name, 3);
+  CREATE TABLE word (name text);
+  INSERT INTO word SELECT md5(i::text) FROM generate_series(1, 3000) i;
+  CREATE INDEX word_initial ON word (initial(name));
   ANALYZE`
 
 let database: Embedded

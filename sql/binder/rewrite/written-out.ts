@@ -1,0 +1,92 @@
+/**
+ * What a call of a function in SQL stands for, where that can be said without running it.
+ *
+ *     is_open(status)          →   status in ('new', 'paid')
+ *     from orders_of(c.id) o   →   from lateral (select * from orders where customer_id = c.id) o
+ *
+ * Which functions these are follows PostgreSQL (its wiki, "Inlining of SQL functions"). Here are the bodies, with their parameters;
+ * sql/session/inlining.ts puts them into a query.
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
+import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
+import { LANGUAGE } from '../../catalog/languages.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
+import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
+import { replaceVars, sameExpression, some } from '../../plan/walk.ts'
+import { OID } from '../../types/oids.ts'
+import { bind } from '../binder.ts'
+import type { BindContext } from '../context.ts'
+import { bindRoutineResult } from '../routine.ts'
+import { type BodyReader, namesIn, statementsOf } from '../routine-body.ts'
+
+/** Who reads bodies. */
+export interface BodyBinder {
+  readonly catalog: Catalog
+  readonly strings: BodyReader
+  contextFor(source: string, parameters: readonly Oid[]): BindContext
+}
+
+/** `b` has noted what the body names. */
+export interface WrittenOut<T> {
+  readonly b: BindContext
+  readonly body: T
+}
+
+/** It runs as its caller does: with the same role and settings. */
+export const mayBeWrittenOut = (row: FunctionRow): boolean =>
+  row.oid >= FIRST_USER_OID &&
+  row.language === LANGUAGE.sql &&
+  row.body !== undefined &&
+  row.kind === 'f' &&
+  !row.securityDefiner &&
+  row.config === undefined &&
+  row.returnType !== OID.void
+
+/** Of a function that gives one value. Throws what its body's mistakes are. */
+export function expressionOf(binder: BodyBinder, row: FunctionRow, call: Call): WrittenOut<Expression> | undefined {
+  if (row.returnsSet || row.returnType === OID.record) return undefined
+  const bound = boundBody(binder, row, call)
+  if (bound === undefined || !isPlain(bound.written) || bound.result.kind !== 'value') return undefined
+  const { b, written, query } = bound
+  // Where the result is converted, that is a query around the one that was written.
+  const body = replaceVars(query.targets[0]!.expression, () => written.targets[0]!.expression)
+  if (some(body, ({ kind }) => kind === 'subquery' || kind === 'aggregate' || kind === 'window')) return undefined
+  return row.strict && !isStrict(binder.catalog, body, row.argTypes.length) ? undefined : { b, body }
+}
+
+/** Of a function that gives rows, with a column for each of theirs. Throws what its body's mistakes are. */
+export function queryOf(binder: BodyBinder, row: FunctionRow, call: Call): WrittenOut<Query> | undefined {
+  if (!row.returnsSet || row.strict || row.volatility === 'v') return undefined
+  const bound = boundBody(binder, row, call)
+  return bound && { b: bound.b, body: bound.query }
+}
+
+function boundBody(binder: BodyBinder, row: FunctionRow, call: Call) {
+  const { catalog } = binder
+  const { nodes, source } = statementsOf(binder.strings, catalog, row)
+  if (nodes.length !== 1 || !('SelectStmt' in nodes[0]!) || nodes[0].SelectStmt.intoClause !== undefined)
+    return undefined
+  const types = row.argTypes.map((type, i) => (catalog.typeRow(type)?.kind === 'p' ? call.args[i]!.type : type))
+  const b = { ...binder.contextFor(source, types), routine: namesIn(row) }
+  // By standard_conforming_strings.
+  b.dependsOnSettings = row.body!.includes('\\')
+  const written = bind(b, nodes[0])
+  const { query = written, result } = bindRoutineResult(b, row, types, call.type, written)
+  return { b, written, query, result }
+}
+
+/** SELECT e, and nothing else. */
+const isPlain = (query: Query): boolean =>
+  query.targets.length === 1 && sameExpression({ ...query, targets: [] }, EMPTY_QUERY)
+
+/** NULL whenever one of the parameters is. */
+function isStrict(catalog: Catalog, e: Expression, parameters: number): boolean {
+  const used = new Set<number>()
+  const hasOther = some(e, (node) => {
+    if (node.kind === 'param') used.add(node.index)
+    if (node.kind === 'call') return catalog.function(node.function)?.strict !== true
+    return !['const', 'param', 'relabel', 'coerce-io', 'array-coerce', 'field', 'not'].includes(node.kind)
+  })
+  return !hasOther && used.size === parameters
+}

@@ -1,0 +1,51 @@
+/** The body of a function or procedure in SQL as parse trees, and the names that it has for its parameters. */
+import type { Node } from '@pgsql/types'
+import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
+import { systemScope } from '../catalog/print/deparse.ts'
+import { bodyText, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
+import { parse } from '../parser/parser.ts'
+import { sqlError } from '../types/error.ts'
+import type { BindContext } from './context.ts'
+
+/** Locations are of `source`. */
+export interface Body {
+  readonly nodes: readonly Node[]
+  readonly source: string
+}
+
+/** How a session reads the string constants of a body in quotes. */
+export interface BodyReader {
+  ofBody(row: FunctionRow): string
+}
+
+/** A text of statements, RETURN …, or BEGIN ATOMIC … END. */
+export function bodyStatements(body: string): Body {
+  const standard = /^(RETURN |BEGIN ATOMIC)/.test(body)
+  const source = standard ? `CREATE FUNCTION f() RETURNS void ${body}` : body
+  const parsed = parse(source)
+  if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
+  if (!standard) return { nodes: parsed.map(({ node }) => node), source }
+  const create = parsed[0]?.node
+  const inner = create !== undefined && 'CreateFunctionStmt' in create ? create.CreateFunctionStmt.sql_body : undefined
+  return { nodes: inner === undefined ? [] : standardBody(inner), source }
+}
+
+export const statementsOf = (reader: BodyReader, catalog: Catalog, row: FunctionRow): Body =>
+  bodyStatements(isStandard(row) ? bodyText(systemScope(catalog), row) : reader.ofBody(row))
+
+/** RETURN e is SELECT e; BEGIN ATOMIC … END is a list in a list. */
+export function standardBody(node: Node): readonly Node[] {
+  if ('ReturnStmt' in node) {
+    const target: Node = { ResTarget: { val: node.ReturnStmt.returnval! } }
+    return [{ SelectStmt: { targetList: [target], limitOption: 'LIMIT_OPTION_DEFAULT', op: 'SETOP_NONE' } }]
+  }
+  if ('List' in node) return (node.List.items ?? []).flatMap(standardBody)
+  // An empty body is a list of one empty node.
+  return Object.keys(node).length === 0 ? [] : [node]
+}
+
+export const namesIn = (row: FunctionRow): NonNullable<BindContext['routine']> => ({
+  name: row.name,
+  parameters: parameterNames(row),
+  isKept: isStandard(row),
+})
