@@ -166,7 +166,7 @@ function chainOf(plan: Plan, env: CompileEnv): { readonly bottom: Plan; readonly
 }
 
 function isStage(plan: Plan, isTop: boolean): plan is Join | Filter {
-  if (plan.kind === 'filter') return true
+  if (plan.kind === 'filter') return plan.isOnce !== true
   if (plan.kind === 'hash-join' ? plan.nullAware : plan.kind !== 'nested-loop' || plan.params.length > 0) return false
   const { join, outer } = plan as Join
   const isStreamed = join === 'inner' || join === 'left' || join === 'semi' || join === 'anti'

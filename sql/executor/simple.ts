@@ -107,12 +107,25 @@ export function compileFilter(plan: Of<'filter'>, env: CompileEnv): Operator {
   if (parts.some((e) => e.kind === 'const' && e.value !== true)) return opening(() => new Given(undefined))
   const input = env.compilePlan(plan.input, env)
   const predicate = compilePredicate(plan.predicate, env)
+  if (plan.isOnce === true) {
+    const nothing = compileRow([], env)
+    return { run: (x) => behind(result(nothing, predicate, x), input, x) }
+  }
   const isRowByRow = filtersRowByRow(plan.predicate, env)
   return {
     run(x) {
       return filtered(plan, input, predicate, x, isRowByRow)
     },
   }
+}
+/** The input's rows, if `gate` gives one. */
+function* behind(gate: Steps, input: Operator, x: Execution): Steps {
+  let isOpen = false
+  for (const step of gate) {
+    if (step instanceof Pause) yield step
+    else isOpen = true
+  }
+  if (isOpen) yield* input.run(x)
 }
 export function* filtered(
   plan: Plan,

@@ -133,7 +133,8 @@ export type PlanNode =
       }[]
       readonly ordinality: boolean
     }
-  | { readonly kind: 'filter'; readonly input: Plan; readonly predicate: Expression }
+  /** `isOnce`: it says the same of all rows, and is asked before any is read. */
+  | { readonly kind: 'filter'; readonly input: Plan; readonly predicate: Expression; readonly isOnce?: true }
   /** TABLESAMPLE of the scan below. */
   | ({ readonly kind: 'sample'; readonly input: Plan } & Sample)
   | { readonly kind: 'project'; readonly input: Plan; readonly targets: readonly Expression[] }

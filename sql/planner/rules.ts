@@ -21,6 +21,7 @@ export const RULES = [
   'keys-into-subqueries', // … also those of a join: a long view is run for each of a few outer rows (subquery.ts)
   'conditions-from-or', // (a.x = 1 AND b.y = 1) OR (a.x = 2 AND b.y = 2) → also a.x = 1 OR a.x = 2 (derived.ts)
   'conditions-across-equality', // a.x = s.x AND a.x = 5 → also s.x = 5, for a subquery s (derived.ts)
+  'ask-once', // WHERE $1 AND …: what reads no row is asked before any is read (join.ts)
   'cheap-conditions-first', // before those that run a subquery for each row (conditions.ts)
   'subquery-as-bound', // id = (SELECT max(id) …) is looked up in an index (scan.ts)
   'implied-bounds', // LIKE 'ab%', (a, b) > (1, 2), NOT and a boolean column bound an index scan (implied-bounds.ts)

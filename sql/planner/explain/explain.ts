@@ -167,10 +167,20 @@ class Builder {
     return built
   }
 
+  #once(plan: Extract<Plan, { kind: 'filter' }>, slots: Slots, level: QueryLevel): Built {
+    const node = newNode(plan, 'Result')
+    node.lines.push({
+      key: 'One-Time Filter',
+      value: this.#printing([], slots, node, level)(plan.predicate, this.#prefix),
+    })
+    return { node, entries: addChild(node, this.#build(plan.input, slots, level), 'Outer').entries }
+  }
+
   #make(plan: Plan, slots: Slots, level: QueryLevel): Built {
     switch (plan.kind) {
       case 'project':
       case 'filter': {
+        if (plan.kind === 'filter' && plan.isOnce === true) return this.#once(plan, slots, level)
         const below = this.#build(plan.input, slots, level)
         const { node } = below
         const print = this.#printing(below.entries, slots, node, level)

@@ -105,12 +105,13 @@ export function filtered(
   path: Path,
   conditions: readonly Expression[],
   slotOf?: (e: Expression) => Expression,
+  isOnce = false,
 ): Path {
   const predicate = conjunction(conditions.map((e) => c.level.lower(e, path.layout, slotOf)))
   if (predicate === undefined) return path
   const rows = rowsOf(path) * c.estimator.share(conditions, c.relations)
   return pathOf(
-    { kind: 'filter', input: path.plan, predicate },
+    { kind: 'filter', input: path.plan, predicate, ...(isOnce && { isOnce }) },
     path.layout.entries,
     rows,
     path.plan.estimate.startupCost,

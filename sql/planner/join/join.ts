@@ -3,6 +3,7 @@
  * sides). An outer join is one member of its pool, planned inside first: as a whole, or for the values of one row of the others.
  * EXISTS and IN of WHERE are joined after the pool, or to one member before it (semijoin.ts).
  */
+import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { FromItem, Relation } from '../../plan/query.ts'
 import { some } from '../../plan/walk.ts'
@@ -310,6 +311,12 @@ function joinPool(
   available: ReadonlySet<number> = NONE,
   slotOf: (e: Expression) => Expression = noSlots,
 ): Path[] {
+  const reach = new Set([...available, ...members.flatMap(({ relations }) => [...relations])])
+  // It would be left out without a word.
+  invariant(
+    given.every((e) => within(e, reach)),
+    'a condition reads a relation that is not joined',
+  )
   const conditions = members.length < 2 || members.length > POOL_MEMBERS_MAX ? given : withDerived(c, given, members)
   if (members.length === 0) {
     const result = pathOf(
@@ -363,8 +370,10 @@ function joinPool(
       ...paths.filter((path) => isKept(c, path)).map((path) => joined(path, true)),
     ]
   }
-  const top = [...floating, ...volatile]
-  return top.length === 0 ? paths : paths.map((path) => filtered(c, path, top, slotOf))
+  const { catalog, applies } = c.level.shared
+  const once = floating.filter((e) => applies('ask-once') && isRepeatable(catalog, e))
+  const each = [...floating.filter((e) => !once.includes(e)), ...volatile]
+  return paths.map((path) => filtered(c, filtered(c, path, each, slotOf), once, slotOf, true))
 }
 
 const locksRows = (e: Expression): boolean =>

@@ -167,12 +167,12 @@ export function joinAll(items: readonly FromItem[], where: Expression | undefine
     }),
   )
   if (where === undefined) return tree
-  if (tree.kind === 'join' && tree.type === 'inner')
+  if (tree.kind === 'join' && tree.type === 'inner' && tree.security !== true)
     return {
       ...tree,
       on: tree.on === undefined ? where : { kind: 'and', args: [tree.on, where], type: OID.bool, typmod: -1 },
     }
-  // A single relation with a condition: joined with nothing, so that the condition has a place.
+  // Joined with nothing, so that the condition has a place: it is no part of an outer join's, nor of a policy.
   return {
     kind: 'join',
     type: 'inner',
@@ -493,10 +493,12 @@ function toJoin(
   const base = query.relations.length
   const moved = lowerOuter(shape, base)
   const on = conjuncts(moved.where && level.shared.fold(moved.where))
+  const isAcross = (each: Expression): boolean => [...relationsIn(each)].some((relation) => relation < base)
+  const from = moved.from.map((item) => withoutConditions(item, isAcross, on))
+  // The inside is planned by itself.
+  if (from.some((item) => conditionsIn(item).some(isAcross))) return undefined
   // Only what really depends on the outer row is worth a join.
-  const reads = new Set<number>()
-  for (const each of on) collectRelations(each, reads)
-  if (exists && ![...reads].some((each) => each < base)) return undefined
+  if (exists && !on.some(isAcross)) return undefined
   if (lateralInside(moved.relations, base)) return undefined
   if (e.link.kind === 'any') {
     const link = e.link
@@ -509,9 +511,21 @@ function toJoin(
   }
   return {
     query: { ...query, relations: [...query.relations, ...moved.relations] },
-    join: { join: anti ? 'anti' : 'semi', inner: [...moved.from], on, nullAware: false },
+    join: { join: anti ? 'anti' : 'semi', inner: from, on, nullAware: false },
   }
 }
+
+/** Moves conditions of inner joins to `taken`, but none from below an outer join or of a policy. */
+function withoutConditions(item: FromItem, isTaken: (e: Expression) => boolean, taken: Expression[]): FromItem {
+  if (item.kind === 'relation' || item.type !== 'inner' || item.security === true) return item
+  const [left, right] = [withoutConditions(item.left, isTaken, taken), withoutConditions(item.right, isTaken, taken)]
+  const all = conjuncts(item.on)
+  taken.push(...all.filter(isTaken))
+  return { ...item, left, right, on: all.some(isTaken) ? conjunction(all.filter((e) => !isTaken(e))) : item.on }
+}
+
+const conditionsIn = (item: FromItem): Expression[] =>
+  item.kind === 'relation' ? [] : [...conjuncts(item.on), ...conditionsIn(item.left), ...conditionsIn(item.right)]
 
 /** A table of fewer rows is read in no time. */
 const LOOKED_UP_ROWS_MIN = 2000
