@@ -371,7 +371,9 @@ function joinPool(
     ]
   }
   const { catalog, applies } = c.level.shared
-  const once = floating.filter((e) => applies('ask-once') && isRepeatable(catalog, e))
+  // Of VALUES there is nothing to save, and an earlier condition may keep a later one from failing.
+  const asksOnce = applies('ask-once') && [...reach].some((relation) => c.relations[relation]!.kind !== 'values')
+  const once = floating.filter((e) => asksOnce && isRepeatable(catalog, e))
   const each = [...floating.filter((e) => !once.includes(e)), ...volatile]
   return paths.map((path) => filtered(c, filtered(c, path, each, slotOf), once, slotOf, true))
 }
