@@ -16,6 +16,7 @@ export const TABLES = `
   create table one partition of parted for values in (1); create table rest partition of parted default; insert into parted table t;
   create view joined as select t.id, u.a, coalesce(u.b, 2) as b from t left join u on u.id = t.a;
   create function after(n int) returns setof t language sql stable as 'select * from t where a > n';
+  create sequence ids start 100;
   create role reader; grant select on guarded to reader; alter table guarded enable row level security;
   create policy some_rows on guarded using (id <> 2 and exists (select where a is distinct from 4));
   create view allowed as table guarded; alter view allowed owner to reader;
@@ -89,6 +90,13 @@ class Writer {
       ...Array.from({ length: 9 }, () => select),
       () => `update t set b = ${this.#value(target)} where ${this.#condition(target)} returning id, b`,
       () => withOthers((from, where) => `update t set b = 9 from ${from} where ${where} returning t.id`),
+      () => `insert into heap ${this.#query(none, 3)} returning *`,
+      () =>
+        withOthers(
+          (from, on) =>
+            `merge into t using ${from} on ${on} when matched then do nothing when not matched then insert values (nextval('ids'))`,
+        ),
+      () => withOthers((from, where) => `select t.id from t, ${from} where ${where} for update of t`),
       () => withOthers((from, where) => `delete from t using ${from} where ${where} returning t.id`),
     )()
   }
@@ -104,6 +112,14 @@ class Writer {
       ],
       [
         () => `(${select()}) ${this.#one('union', 'union all', 'union all', 'except', 'intersect all')} (${select()})`,
+        () => {
+          const name = `w${this.#names++}`
+          const own = COLUMNS.map((column) => `${name}.${column}`)
+          const { text, columns } = this.#item(scope, 0)
+          const step = { ...scope, own: [...own, ...columns] }
+          const next = `select ${this.#column(step)}, ${name}.a, ${this.#one(...step.own)} from ${name}, ${text} where ${this.#condition(step)}`
+          return `with recursive ${name} (${COLUMNS}) as ((${this.#select(scope, 3)}) union ${next}) ${this.#select({ ...scope, ctes: [...scope.ctes, name] }, width)}`
+        },
         () => {
           const name = `w${this.#names++}`
           const cte = `${name} (${COLUMNS}) as ${this.#one('', '', 'materialized', 'not materialized')} (${this.#select(scope, 3)})`
@@ -142,6 +158,13 @@ class Writer {
       ...Array.from({ length: 7 }, () => plain),
       () => `select distinct ${list(() => this.#value(scope))} ${rest}`,
       () => `select ${list(() => this.#one(window, own)())} ${rest}`,
+      () =>
+        `select ${list(() => this.#value(around))} where ${around.outer.length > 0 ? this.#condition({ ...around, own: around.outer }) : 'true'}`,
+      () => `select ${list(() => this.#one(own, () => `generate_series(1, ${own()} % 3)`)())} ${rest}`,
+      () => {
+        const [key, shown] = [own(), Array.from({ length: width }, own)]
+        return `select * from (select distinct on (${key}) ${shown.map((column, i) => `${column} c${i}`)} ${rest} order by ${key}, ${shown}) d`
+      },
       () => grouped(own()),
       () => grouped(undefined),
     )()
@@ -164,6 +187,12 @@ class Writer {
       [
         ...Array.from({ length: 7 }, () => table),
         () => named(this.#one(`lateral (values ${row()}, ${row()})`, `after(${this.#column(scope)})`)),
+        () => {
+          const name = `r${this.#names++}`
+          const sides = [0, 1].map(() => this.#one(...SOURCES, ...scope.ctes))
+          const text = `(${sides[0]} x (id, a, c) ${this.#one('', 'left', 'right', 'full')} join ${sides[1]} y (d, a, b) using (a)) ${name}`
+          return { text, columns: COLUMNS.map((column) => `${name}.${column}`) }
+        },
         ...Array.from({ length: 2 * joins }, () => () => this.#join(scope, joins - 1)),
       ],
       [() => named(`(${this.#query({ ...scope, own: [] }, 3)})`), () => named(`lateral (${this.#query(scope, 3)})`)],
@@ -197,6 +226,10 @@ class Writer {
         () => `${value()} ${this.#one('<', '>=', '<>', 'is distinct from')} ${value()}`,
         () => `${value()} ${this.#one('<', '>=', '<>')} ${value()}`,
         () => `${value()} is ${not()} null`,
+        () => `${own().replace(/\..*/, '')} is ${not()} null`,
+        () => `${own()}::${this.#one('bigint', 'numeric', 'float8')} = ${value()}`,
+        () => `(${own()}, ${value()}) ${this.#one('<', '>=', '=')} (${value()}, ${value()})`,
+        () => `(${condition()}) is ${this.#one('not true', 'false', 'unknown')}`,
         () => `${own()} ${not()} in (${value()}, ${value()})`,
         () => `${this.#one('', '', 'not')} (${condition()} ${this.#one('or', 'or', 'and')} ${condition()})`,
       ],
@@ -224,6 +257,9 @@ class Writer {
           const inner = { ...around, own: columns }
           return `(select ${this.#aggregate(inner)} from ${text} where ${this.#condition(inner)})`
         },
+        () => `cardinality(array(${this.#query(scope, 1)}))`,
+        () =>
+          `case when ${this.#condition(scope.own.length > 0 ? scope : { ...scope, own: ['2'] })} then ${column()} else 2 end`,
         () => `(select * from (${this.#query(scope, 1)}) s order by 1 limit 1)`,
       ],
     )
