@@ -181,36 +181,33 @@ export function* runSqlFunction(
   const types = declared.map((type, i) => (isConcrete(session, type) ? type : (call.argTypes[i] ?? type)))
   const returns = isConcrete(session, row.returnType) ? row.returnType : call.returnType
   const caller = new SqlCaller(row)
-  const compile = () => inside(session, caller, () => routineOf(session, row, types, returns, call.columns))
-  let { statements, result } = compile()
+  const routine = inside(session, caller, () => routineOf(session, row, types, returns, call.columns))
+  const { statements } = routine
+  let { result } = routine
   while (caller.at < statements.length) {
-    const at = caller.at++
+    const { statement, prepared: planned } = statements[caller.at++]!
     const isLast = caller.at === statements.length
-    if (statements[at]!.prepared === undefined) {
-      yield* utilitySteps(session, row, caller, statements[at]!.statement, args)
+    if (planned === undefined) {
+      yield* utilitySteps(session, row, caller, statement, args)
       continue
     }
-    for (let hasWaited = true; hasWaited; ) {
-      hasWaited = false
-      const locks = lockTables(session, statements[at]!.prepared!, args)
-      for (
-        let lock = inside(session, caller, () => locks.next());
-        !lock.done;
-        lock = inside(session, caller, () => locks.next())
-      ) {
-        yield lock.value
-        hasWaited = true
-      }
-      if (!hasWaited) break
-      // Whoever was waited for may have changed the tables.
+    let prepared = planned
+    for (;;) {
+      const locks = lockTables(session, prepared, args)
+      const lock = () => inside(session, caller, () => locks.next())
+      for (let step = lock(); !step.done; step = lock()) yield step.value
+      // Until it had their locks, others could change its tables: also while the statements before it ran.
       session.transaction.refreshCatalog()
-      ;({ statements, result } = compile())
+      if (prepared.catalogVersion === session.catalog.version) break
+      const anew = () => prepareStatement(session, row, statement, types, isLast ? returns : undefined, call.columns)
+      const ready = inside(session, caller, anew)
+      prepared = ready.prepared
+      if (isLast) result = ready.result
     }
-    const { prepared } = statements[at]!
-    const steps = statementSteps(session, row, fittedTo(session, prepared!, args), args)
+    const steps = statementSteps(session, row, fittedTo(session, prepared, args), args)
     const next = () => steps.next()
     // The caller may stop at the first row, but what writes must end, with its checks and triggers: so the rows wait.
-    const { query } = prepared!
+    const { query } = prepared
     const held: Row[] | undefined = query.command !== 'select' || query.ctes.some(writes) ? [] : undefined
     try {
       for (let step = inside(session, caller, next); !step.done; step = inside(session, caller, next)) {
