@@ -1,4 +1,5 @@
 /** Conditions taken apart and put together, and what they read: for every stage of planning. */
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { OperatorRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import { forEachChild, some } from '../plan/walk.ts'
@@ -56,6 +57,30 @@ export const runsForEachRow = (e: Expression): boolean =>
 /** The parts of a condition that must all hold. */
 export const conjuncts = (e: Expression | undefined): Expression[] =>
   e === undefined ? [] : e.kind === 'and' ? e.args.flatMap(conjuncts) : [e]
+
+/**
+ * The conditions on a view and those inside it, each in their order. A cast outside comes after the test inside that it counts on, as
+ * in PostgreSQL, which asks the cheaper one first.
+ */
+export function inOrderOfWork(outside: readonly Expression[], inside: readonly Expression[]): Expression[] {
+  const isLater = (e: Expression): boolean => {
+    const [work, reads] = [workOf(e), relationsIn(e)]
+    const isBeside = (other: Expression) => [...relationsIn(other)].some((relation) => reads.has(relation))
+    return work > 1 && inside.some(isBeside) && inside.every((other) => !isBeside(other) || workOf(other) <= work)
+  }
+  const first = inside.length === 0 ? -1 : outside.findIndex(isLater)
+  return outside.toSpliced(first < 0 ? outside.length : first, 0, ...inside)
+}
+
+/** In calls of built-in functions. */
+function workOf(e: Expression): number {
+  let work = e.kind === 'coerce-io' ? 2 : e.kind !== 'call' ? 0 : e.function < FIRST_USER_OID ? 1 : USERS_CALL
+  forEachChild(e, (child) => {
+    work += workOf(child)
+  })
+  return work
+}
+const USERS_CALL = 100
 
 /** All of them: what a subquery has to find out for each row comes after what the row itself says. */
 export function conjunction(args: readonly Expression[]): Expression | undefined {

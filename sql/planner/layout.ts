@@ -34,7 +34,7 @@ export function layoutOf(entries: readonly Expression[]): Layout {
   return {
     entries,
     find(e) {
-      if (e.kind === 'var') return e.level === 0 ? (vars.get(keyOf(e.relation, e.column)) ?? -1) : -1
+      if (e.kind === 'var' && e.level === 0) return vars.get(keyOf(e.relation, e.column)) ?? -1
       return places.length === 0 ? -1 : (places[others.find(e)] ?? -1)
     },
   }

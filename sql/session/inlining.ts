@@ -20,7 +20,7 @@ import { aclAllows } from '../catalog/privileges/acl.ts'
 import { collationOf, collationOfColumn } from '../plan/collation.ts'
 import type { Call, Expression } from '../plan/expression.ts'
 import type { Query, Relation } from '../plan/query.ts'
-import { mapTree, nodesOf, raiseExpression } from '../plan/walk.ts'
+import { mapTree, nodesOf, raiseExpression, type TreeNode } from '../plan/walk.ts'
 import { wholeRowsUsed } from '../planner/subqueries/pull-up.ts'
 import { SqlError } from '../types/error.ts'
 
@@ -114,8 +114,10 @@ class Inlining<T> {
     const row = this.#candidate(call)
     const found = row && unlessMistaken(() => queryOf(this.#of.binder, row, call))
     if (row === undefined || found === undefined || !givesColumnsOf(found.body, relation)) return undefined
-    const writes = nodesOf(found.body).some((node) => 'command' in node && (node.modify ?? node.rowLocks[0]))
-    if (writes || this.#calls(found.body, ({ volatility }) => volatility === 'v')) return undefined
+    // Under grouping sets, two parameters with one argument would be NULL together.
+    const isApart = (node: TreeNode) => 'command' in node && (node.modify ?? node.rowLocks[0] ?? node.groupingSets)
+    if (nodesOf(found.body).some(isApart) || this.#calls(found.body, ({ volatility }) => volatility === 'v'))
+      return undefined
     const body = this.#inside(row, secured(found.b, found.body, this.#of.reader))
     if (nodesOf(body).length > NODES_MAX) return undefined
     this.#note(found.b, found.body)

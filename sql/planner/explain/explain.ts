@@ -186,10 +186,11 @@ class Builder {
         const print = this.#printing(below.entries, slots, node, level)
         if (plan.kind === 'project')
           return { node, entries: plan.targets.map((e) => entryOf(e, print, below.entries, node)) }
-        node.lines.push({
-          key: 'Filter',
-          value: print(plan.predicate, SCANS.has(node.json[0]![1] as string) ? this.#verbose : this.#prefix),
-        })
+        addFilter(
+          node,
+          plan,
+          print(plan.predicate, SCANS.has(node.json[0]![1] as string) ? this.#verbose : this.#prefix),
+        )
         return below
       }
       case 'with': {
@@ -647,3 +648,16 @@ const SCANS = new Set([
   'WorkTable Scan',
 ])
 const TITLES = { limit: 'Limit', unique: 'Unique', materialize: 'Materialize', 'lock-rows': 'LockRows' } as const
+
+/** A node has one line for all its filters. */
+function addFilter(
+  { lines }: Built['node'],
+  { input, predicate }: Extract<Plan, { kind: 'filter' }>,
+  text: string,
+): void {
+  const at = lines.findIndex(({ key }) => key === 'Filter')
+  const parts = (e: Expression | undefined, printed: string) => (e?.kind === 'and' ? printed.slice(1, -1) : printed)
+  const before = input.kind === 'filter' ? input.predicate : 'filter' in input ? input.filter : undefined
+  if (at < 0) lines.push({ key: 'Filter', value: text })
+  else lines[at] = { key: 'Filter', value: `(${parts(before, `${lines[at]!.value}`)} AND ${parts(predicate, text)})` }
+}

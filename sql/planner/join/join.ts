@@ -11,6 +11,7 @@ import {
   collectRelations,
   conjunction,
   conjuncts,
+  inOrderOfWork,
   isVolatile,
   rejectsNulls,
   relationsIn,
@@ -46,8 +47,7 @@ export function planFrom(
   semis: readonly SemiJoin[],
 ): Path[] {
   const members: Member[] = []
-  const pooled = [...conditions]
-  for (const item of items) flatten(c, item, members, pooled)
+  const pooled = flattenAll(c, items, members, conditions)
   const inners = semis.map((semi) => semiInner(c, semi))
   return joinWithSemis(c, members, pooled, inners)
 }
@@ -61,6 +61,13 @@ function joinWithSemis(
   const after = joinPool(c, members, pooled, inners)
   const early = semisFirst(c, members, inners)
   return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
+}
+
+/** The conditions of the items' joins, together with those from above. */
+function flattenAll(c: JoinContext, items: readonly FromItem[], members: Member[], above: readonly Expression[]) {
+  const inside: Expression[] = []
+  for (const item of items) flatten(c, item, members, inside, [...above, ...inside])
+  return inOrderOfWork(above, inside)
 }
 
 /** Adds an item's members and conditions to a pool. `above`: what all of its rows will be asked. */
@@ -286,8 +293,7 @@ function planSide(
   slotOf: (e: Expression) => Expression,
 ): Path[] {
   const members: Member[] = []
-  const pooled = [...conditions]
-  flatten(c, item, members, pooled)
+  const pooled = flattenAll(c, [item], members, conditions)
   return joinPool(c, members, pooled, [], available, slotOf)
 }
 
@@ -394,7 +400,7 @@ function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
   const members: Member[] = []
   const ofJoins: Expression[] = []
   for (const item of semi.inner) flatten(c, item, members, ofJoins, own)
-  const pooled = [...own, ...ofJoins]
+  const pooled = inOrderOfWork(own, ofJoins)
   /** Where all its rows are read. For the few that an outer row looks up, its subqueries stay conditions. */
   const whole = ({ nested }: SemiJoin): Path[] => {
     if (nested === undefined) return joinPool(c, members, pooled, [])

@@ -38,6 +38,8 @@ export function isSimple(level: Level, query: Query): boolean {
     query.rowLocks.every((lock) => lock.implied === true) &&
     !query.hasSetReturning &&
     query.from.length > 0 &&
+    // Only a subquery is given the values of another relation's row.
+    !query.relations.some((each) => each.kind === 'table' && readsOutside(each.sample, 0)) &&
     query.targets.every((target) => !target.junk && !isVolatile(level, target.expression))
   )
 }
