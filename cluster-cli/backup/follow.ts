@@ -1,7 +1,8 @@
 /**
  * `alopex-cli backup --follow`: a backup, and from then on all that is committed, into the same folder. It may be stopped and
  * started at any time, and so may the server: where the copy left off the server goes on, for an hour. After a longer break it
- * begins with a new backup, and times in between cannot be restored.
+ * begins with a new backup, and times in between cannot be restored. Each node of a cluster has changes of its own, so a new
+ * primary means a new backup. One that is primary again also gives what was committed meanwhile.
  */
 
 import pg from 'pg'
@@ -11,7 +12,7 @@ import { addressOf } from '../replication/replication.ts'
 import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { showMoment, showTime } from './moment.ts'
-import { ofMixedFolder, readSources } from './sources.ts'
+import { type Listed, ofMixedFolder, readSources } from './sources.ts'
 import { takeFrom } from './take.ts'
 import { Timekeeper, type Timing } from './timing.ts'
 
@@ -30,6 +31,7 @@ export const followServer = (
   inMaintenanceDatabase((database) => followIn(archive, { ...connection, database }, say), connection.database)
 
 async function followIn(archive: Archive, connection: pg.ClientConfig, say: (line: string) => void): Promise<never> {
+  /** Until a server has answered, the address may be wrong. */
   let wasThere = false
   /** Where a replica has said that the primary is: for the next try alone. */
   let primary: pg.ClientConfig | undefined
@@ -43,14 +45,15 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
     try {
       primary = undefined
       await client.connect()
+      wasThere = true
       await follow(archive, client, (line) => {
-        wasThere = true
         isAway = false
         say(line)
       })
     } catch (thrown) {
       const error = (thrown as Error).message.endsWith('is not queryable') ? (broken ?? thrown) : thrown
       const isReplica = error instanceof pg.DatabaseError && error.code === '0A000' && error.message.includes('replica')
+      wasThere ||= error instanceof pg.DatabaseError
       if (!isReplica && (!wasThere || !isPassing(error))) throw error
       if (isReplica) primary = await primaryOf(client)
       if (!isAway)
@@ -142,14 +145,16 @@ async function goOn(
   next: Next,
   say: (line: string) => void,
 ): Promise<Start | undefined> {
-  const stores = new Set((await readSources(archive)).sources.flat().map(({ backup }) => backup.store))
+  const { sources } = await readSources(archive)
+  const stores = storesOf(sources.flat())
   // Of one alone nothing need be asked: a server goes on only with a copy that it has begun.
   const store = stores.size > 1 ? await storeOf(client) : [...stores][0]
   if (store === undefined || !stores.has(store)) return undefined
   const last = await lastMoment(archive.folder, store)
   if (last === undefined) return undefined
+  let first: Answer
   try {
-    return { store, first: await next(last) }
+    first = await next(last)
   } catch (error) {
     if (!(error instanceof pg.DatabaseError) || error.code !== '55000') throw error
     say(
@@ -157,7 +162,16 @@ async function goOn(
     )
     return undefined
   }
+  // Else the newest backup would be one whose changes have ended, and --keep might take away the one that these follow.
+  for (const other of storesOf(sources.find((source) => storesOf(source).has(store))!)) {
+    if (other === store || ((await lastMoment(archive.folder, other)) ?? last) <= last) continue
+    await backUp(archive, client, say)
+    break
+  }
+  return { store, first }
 }
+
+const storesOf = (backups: readonly Listed[]): ReadonlySet<string> => new Set(backups.map(({ backup }) => backup.store))
 
 async function storeOf(client: pg.Client): Promise<string> {
   const { rows } = await client.query<{ store: string }>('select store from alopex_backup_begin()')
@@ -168,9 +182,14 @@ async function storeOf(client: pg.Client): Promise<string> {
 async function begin(archive: Archive, client: pg.Client, next: Next, say: (line: string) => void): Promise<Start> {
   // First, so that nothing is missing between the two.
   const first = await next(null)
+  return { store: await backUp(archive, client, say), first }
+}
+
+/** Answers of which store it is. */
+async function backUp(archive: Archive, client: pg.Client, say: (line: string) => void): Promise<string> {
   const { name, store } = await takeFrom(archive, client)
   say(`backup ${name}`)
   const mixed = await ofMixedFolder(archive, name)
   if (mixed !== undefined) say(mixed)
-  return { store, first }
+  return store
 }

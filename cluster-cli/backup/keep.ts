@@ -26,10 +26,8 @@ export async function keepNewest(
   const kept = own.filter((each) => !older.includes(each))
   const gone: Listed[] = []
   for (const listed of older) {
-    if (await isFollowed(archive, listed, own, kept))
-      warn(
-        `backup ${listed.name} stays: the changes of backup --follow go on from it, until that node is backed up again`,
-      )
+    if (await isFollowed(archive, listed, older, kept[0]!))
+      warn(`backup ${listed.name} stays: the changes of backup --follow go on from it, into the time of those kept`)
     else gone.push(listed)
   }
   for (const each of gone) await archive.remove(each.name)
@@ -40,16 +38,19 @@ export async function keepNewest(
   return gone.length
 }
 
-/** It is the last of its node, whose changes reach into the time of the backups that are kept. */
+/**
+ * It is the last of its node among the older ones, and that node's changes reach into the time of the backups that are kept. A later
+ * backup of the node stands in for it only as the oldest of those: otherwise the time before that one would be lost.
+ */
 async function isFollowed(
   archive: Archive,
   listed: Listed,
-  own: readonly Listed[],
-  kept: readonly Listed[],
+  older: readonly Listed[],
+  oldestKept: Listed,
 ): Promise<boolean> {
   const { store } = listed.backup
-  if (own.findLast(({ backup }) => backup.store === store) !== listed) return false
-  if (kept.some(({ backup }) => backup.store === store)) return false
+  if (older.findLast(({ backup }) => backup.store === store) !== listed) return false
+  if (oldestKept.backup.store === store) return false
   const last = await lastMoment(archive.folder, store)
-  return last !== undefined && millisecondsOf(last) + LAG_MS >= millisecondsOf(timestamp(kept[0]!.backup.after ?? 0))
+  return last !== undefined && millisecondsOf(last) + LAG_MS >= millisecondsOf(timestamp(oldestKept.backup.after ?? 0))
 }

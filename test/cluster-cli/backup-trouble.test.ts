@@ -41,6 +41,7 @@ async function start(options: StartOptions) {
   })
   await client.connect()
   return {
+    server,
     connection,
     client,
     run: async (text: string) => (await client.query({ text, rowMode: 'array' })).rows?.flat(),
@@ -60,6 +61,71 @@ test('a copy goes from a replica to its primary, also after a switchover', PATIE
   })
   await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
   await switchOver(first.connection, undefined)
+  await expect(ended).rejects.toThrow('enough')
+})
+
+test('a copy that comes back to a former primary takes a backup, and --keep leaves no gap', PATIENT, async () => {
+  const first = await start({ args: ['--mode', 'primary'] })
+  const second = await start({ args: ['--mode', 'replica', '--primary', `127.0.0.1:${first.connection.port}`] })
+  await first.run('create table t (n int); create role copier login replication')
+  for (const { client } of [first, second]) await client.end()
+  const archive = new Archive(join(folder, 'there and back'))
+  const said: string[] = []
+  const ended = followServer(archive, { ...first.connection, user: 'copier' }, (line) => said.push(line)).catch(
+    (error) => error,
+  )
+  const untilBegun = (times: number) =>
+    expect.poll(() => said.filter((line) => line.startsWith('every commit')).length, PATIENT).toBe(times)
+  /** Gives a time after the commit, once the changes of the newest backup reach it. */
+  const insert = async (node: typeof first, n: number) => {
+    await ask(node.server, `insert into t values (${n})`)
+    await setTimeout(5)
+    const time = new Date()
+    await setTimeout(5)
+    await ask(node.server, 'update t set n = n')
+    const reach = async () => millisecondsOf((await verifyBackup(archive, undefined)).reach ?? timestamp(0))
+    await expect.poll(reach, { timeout: 20_000 }).toBeGreaterThan(time.getTime())
+    return time.toISOString()
+  }
+  await untilBegun(1)
+  await insert(first, 1)
+  await switchOver(first.connection, undefined)
+  await untilBegun(2)
+  await insert(second, 2)
+  await switchOver(second.connection, undefined)
+  await untilBegun(3)
+  expect(await archive.names()).toHaveLength(3)
+  await insert(first, 3)
+
+  // Only the changes of the primary's last backup cover the time behind one of its replica.
+  await takeBackup(archive, second.connection)
+  await ask(first.server, 'insert into t values (4)')
+  await setTimeout(5)
+  const wanted = new Date().toISOString()
+  const { name } = await takeBackup(archive, first.connection)
+  await insert(first, 5)
+  const [, , needed] = await archive.names()
+  const warnings: string[] = []
+  await keepNewest(archive, name, 2, (line) => warnings.push(line))
+  await ask(first.server, 'alter role copier nologin')
+  await ask(first.server, "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'copier'")
+  expect(await ended).toMatchObject({ code: '28000' })
+  const data = join(folder, 'between two that are kept')
+  await restoreAt(archive, wanted, data)
+  expect(await (await start({ folder: data })).run('table t order by n')).toEqual([1, 2, 3, 4])
+  expect(warnings).toContainEqual(expect.stringContaining(`${needed} stays`))
+})
+
+test('a copy outlasts a connection that breaks during its first backup', PATIENT, async () => {
+  const { connection, run } = await start({})
+  const archive = new Archive(join(folder, 'broken off'))
+  vi.spyOn(archive, 'store').mockImplementationOnce(async (pieces) => {
+    await run("select pg_terminate_backend(pid) from pg_stat_activity where application_name like '%--follow'")
+    return archive.store(pieces)
+  })
+  const ended = followServer(archive, connection, (line) => {
+    if (line.startsWith('every commit')) throw new Error('enough')
+  })
   await expect(ended).rejects.toThrow('enough')
 })
 
