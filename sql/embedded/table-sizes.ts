@@ -7,7 +7,8 @@
  *     never analyzed                      bytes ÷ the width of the first rows, or of its columns when the table is large
  *
  * Of a table that has many rows and no statistics, the planner also gets a first look at each column it asks about (first-look.ts).
- * A figure stays until the table's bytes have changed by an eighth.
+ * A figure stays until the table's bytes have changed by an eighth. The store's estimate of those is rough for rows in memory, and
+ * may stay at none however many come: so a figure also ends with ANALYZE, and one of a small table when many rows have come or gone.
  *
  * For people (pg_stat_user_tables) they are counted, where that takes no long time, and followed from then on.
  */
@@ -28,9 +29,21 @@ const LOOKED_THROUGH_BYTES = 16 << 20
 const LOOKED_AT = { rowsMin: 2500, bytesMax: 256 << 20 }
 const UNKNOWN_ROWS = 1000
 const KNOWN_MAX = 10_000 // tables whose figures are kept
+/** So many rows, and an eighth, may come or go before a small table is counted again. */
+const UNNOTICED_ROWS = 50
+/** A small table without bytes is counted again after so long: not all changes are counted here. */
+const BLIND_MS = 1000
+
+/** What tells that a table has changed. */
+interface Signs {
+  readonly bytes: number
+  /** NaN: its rows are not counted here. */
+  readonly counted: number
+  readonly analyzedAt: number | undefined
+  readonly atMs: number
+}
 
 interface Measured {
-  readonly bytes: number
   /** All of them when `whole`, else those of the sample. */
   readonly rows: number
   readonly whole: boolean
@@ -49,12 +62,12 @@ export function tableSizes(
   isSnapshot: boolean,
 ): CountedSizes {
   /** By where the table lies: one that is emptied or rewritten lies elsewhere. */
-  const known = new Map<number, Measured>()
+  const known = new Map<number, Measured & Signs>()
 
-  const measured = (catalog: Catalog, table: RelationRow, bytes: number): Measured => {
+  const measured = (catalog: Catalog, table: RelationRow, signs: Signs): Measured => {
     const before = known.get(table.storageId)
-    if (before !== undefined && Math.abs(bytes - before.bytes) <= before.bytes / 8) return before
-    const now = measure(kv, catalog, table, bytes)
+    if (before !== undefined && !isOutdated(before, signs)) return before
+    const now = { ...measure(kv, catalog, table, signs.bytes), ...signs }
     if (known.size >= KNOWN_MAX) known.clear()
     known.set(table.storageId, now)
     return now
@@ -68,14 +81,15 @@ export function tableSizes(
     const statistics = catalog.statistics(oid)
     if (isSnapshot && statistics !== undefined) return Math.max(1, statistics.rows)
     const bytes = kv.approximateBytes(relationSpan(catalog.databaseOid, table))
-    const { rows, whole, rowBytes } = measured(catalog, table, bytes)
-    if (whole) return Math.max(1, rows)
     const counted = counters.known(oid)?.rows ?? Number.NaN
+    const signs = { bytes, counted, analyzedAt: statistics?.analyzedAt, atMs: performance.now() }
+    const { rows, whole, rowBytes } = measured(catalog, table, signs)
+    if (whole) return Math.max(1, rows)
     // Fewer than were just seen: they came uncounted. Bytes say little of rows in memory, which all take the average width there.
     if (statistics === undefined || statistics.rows === 0 || statistics.bytes === 0)
-      return isFollowed && counted >= rows ? counted : Math.max(rows, bytes / rowBytes)
+      return isFollowed && counted >= rows ? counted : Math.max(rows, bytes / rowBytes, statistics?.rows ?? 0)
     if (!Number.isNaN(counted)) return Math.max(rows, counted)
-    return Math.max(rows, (statistics.rows * bytes) / statistics.bytes)
+    return Math.max(rows, statistics.rows * (bytes === 0 ? 1 : bytes / statistics.bytes))
   }
 
   const looks = new WeakMap<Measured, Map<ColumnRow, ColumnStatistics>>()
@@ -114,6 +128,13 @@ export function tableSizes(
   }
 }
 
+function isOutdated(before: Measured & Signs, now: Signs): boolean {
+  if (Math.abs(now.bytes - before.bytes) > before.bytes / 8 || now.analyzedAt !== before.analyzedAt) return true
+  if (!before.whole) return false
+  if (Math.abs(now.counted - before.counted) > UNNOTICED_ROWS + before.rows / 8) return true
+  return now.bytes === 0 && now.atMs - before.atMs > BLIND_MS
+}
+
 /** A guess does without a range that cannot be read: the statement may need none of its rows. */
 function ifInReach<T>(look: () => T): T | undefined {
   try {
@@ -127,7 +148,7 @@ function ifInReach<T>(look: () => T): T | undefined {
 /** Reads `rowsMax` rows at most. */
 function measure(kv: Kv, catalog: Catalog, table: RelationRow, bytes: number, rowsMax = SAMPLE_ROWS): Measured {
   const span = rowSpan(catalog.databaseOid, table)
-  const unknown = { bytes, rows: 1, whole: false, rowBytes: table.columns.length * 12 + 40 }
+  const unknown = { rows: 1, whole: false, rowBytes: table.columns.length * 12 + 40 }
   if (bytes > LOOKED_THROUGH_BYTES) return unknown
   const txn = kv.begin({ isolation: 'read-committed', readOnly: true, pid: 0, lockTimeoutMs: () => 0 })
   try {
@@ -145,7 +166,7 @@ function measure(kv: Kv, catalog: Catalog, table: RelationRow, bytes: number, ro
       }
     }
     scanner.close()
-    return { bytes, rows, whole, rowBytes: rows === 0 ? unknown.rowBytes : read / rows }
+    return { rows, whole, rowBytes: rows === 0 ? unknown.rowBytes : read / rows }
   } finally {
     txn.rollback()
   }

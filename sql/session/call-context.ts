@@ -1,7 +1,9 @@
 /** What functions may ask while a statement of this session runs. One object a session; its answers follow the session. */
+import type { Scanner } from '../../storage/engine/engine.ts'
 import type { Oid } from '../../storage/keys/brand.ts'
-import { tableSpan } from '../../storage/keys/map.ts'
+import { type KeySpan, tableSpan } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
+import { isOutOfReach } from '../../storage/range/errors.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import type { CatalogCallContext } from '../catalog/functions/call-context.ts'
 import { nameLookup } from '../catalog/lookup.ts'
@@ -199,13 +201,15 @@ export class SessionContext implements SessionCallContext {
 
   relationBytes(relation: Oid): number {
     const row = this.catalog.relation(relation)
-    return row === undefined ? 0 : relationBytes(this.host.kv, this.catalog, row)
+    if (row === undefined || row.storageId === 0) return 0
+    const span = tableSpan(this.catalog.databaseOid, row.storageId)
+    return this.host.kv.approximateBytes(span) || readBytes(this.host.kv, span)
   }
   databaseBytes(database: Oid): number {
     if (database !== this.catalog.databaseOid) return 0
     let total = 0
     for (const row of this.catalog.relations())
-      if (row.storageId !== 0) total += relationBytes(this.host.kv, this.catalog, row)
+      if (row.storageId !== 0) total += this.host.kv.approximateBytes(tableSpan(database, row.storageId))
     return total
   }
   sequenceLastValue(sequence: Oid): Int64 | null {
@@ -216,7 +220,27 @@ export class SessionContext implements SessionCallContext {
   }
 }
 
-function relationBytes(kv: Kv, catalog: Catalog, row: RelationRow): number {
-  if (row.storageId === 0) return 0
-  return kv.approximateBytes(tableSpan(catalog.databaseOid, row.storageId))
+const READ_BYTES_MAX = 4 << 20
+const PAGE_ROWS = 1024
+
+/** Where the store's estimate is none, as it may be for rows in memory or within one block: the bytes of those that can be read. */
+function readBytes(kv: Kv, span: KeySpan): number {
+  const txn = kv.begin({ isolation: 'read-committed', readOnly: true, pid: 0, lockTimeoutMs: () => 0 })
+  let scanner: Scanner | undefined
+  let bytes = 0
+  try {
+    txn.beginStatement()
+    scanner = txn.scan(span)
+    for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS)) {
+      bytes += page.bytes
+      if (bytes >= READ_BYTES_MAX) break
+    }
+  } catch (error) {
+    // The estimate does without such a range too.
+    if (!isOutOfReach(error)) throw error
+  } finally {
+    scanner?.close()
+    txn.rollback()
+  }
+  return bytes
 }

@@ -1,5 +1,7 @@
 /** How many rows a condition is expected to keep, of a table that was analyzed: as PostgreSQL 15 estimates it, about. */
-import { expect, test } from 'vitest'
+import { setTimeout } from 'node:timers/promises'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { openEmbedded } from '../session/embedded.ts'
 
 /** PostgreSQL's own estimates, of the same rows. */
@@ -115,4 +117,30 @@ test('a large table that was never analyzed is estimated by a look at its rows',
   await ask('BEGIN; ALTER TABLE big ALTER who TYPE numeric')
   expect(await ask('SELECT count(*) FROM big WHERE who < 0.5')).toBe('17\nSELECT 1')
   await close()
+})
+
+test('a table whose bytes the store estimates at none has its rows and a size all the same', async () => {
+  const engine = openMemoryEngine()
+  vi.spyOn(engine, 'approximateBytes').mockReturnValue(0)
+  const e = await openEmbedded(undefined, undefined, engine)
+  onTestFinished(() => e.close())
+  const planned = async (table: string) => Number(/rows=(\d+)/.exec(await e.ask(`EXPLAIN TABLE ${table}`))?.[1])
+  const fill = (table: string, rows: number) => e.ask(`INSERT INTO ${table} SELECT generate_series(1, ${rows})`)
+  for (const table of ['counted', 'analyzed', 'uncounted']) {
+    await e.ask(`CREATE TABLE ${table} (n int); ANALYZE ${table}`)
+    expect(await planned(table)).toBe(1)
+  }
+  const pages = "SELECT ceil(pg_relation_size('counted') / 1e6), pg_total_relation_size('counted') > 0"
+  expect(await e.ask(pages)).toBe('0|f\nSELECT 1')
+  await fill('counted', 2000)
+  expect.soft(await planned('counted')).toBe(2000)
+  expect.soft(await e.ask(pages)).toBe('1|t\nSELECT 1')
+
+  await e.ask('SET track_counts = off')
+  await fill('analyzed', 3000)
+  await e.ask('ANALYZE analyzed')
+  expect.soft(await planned('analyzed')).toBe(3000)
+  await fill('uncounted', 500)
+  await setTimeout(1100)
+  expect.soft(await planned('uncounted')).toBe(500)
 })
