@@ -572,7 +572,7 @@ function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | u
 }
 const FIRST_USER_OID = 16384
 
-function callsOne(tree: unknown, functions: ReadonlySet<number>): boolean {
+export function callsOne(tree: unknown, functions: { has(oid: number): boolean }): boolean {
   if (typeof tree !== 'object' || tree === null) return false
   passNode()
   if (Array.isArray(tree)) return tree.some((each) => callsOne(each, functions))
