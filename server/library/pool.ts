@@ -3,6 +3,9 @@
  * ran the last statement stays at hand until somebody else asks the pool.
  *
  * A session that has ended is replaced. Where it took something along, a transaction or a setting say, the next call fails first.
+ *
+ * A session that comes back in a transaction stays in it, as with node-postgres: a later call may bring the COMMIT. Whatever
+ * gets that session meanwhile is answered without being kept, so the program is warned.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -24,6 +27,9 @@ const PAUSE_MS_MAX = 6000
 /** Until they have, there is no other for so long. */
 const UNPAUSED_MS = 15_000
 const LOOK_AGAIN_MS = 2
+const LEFT_OPEN =
+  'a transaction was left open in a session of the pool: what later calls write there is lost unless COMMIT reaches that session. Use db.transaction(), or end a transaction before release()'
+const ROLLED_BACK = 'the pool has ended with a transaction still open: all that was written in it is rolled back'
 
 export class Pool extends pg.Pool implements Target {
   #atHand: Client | undefined
@@ -36,6 +42,7 @@ export class Pool extends pg.Pool implements Target {
   #pause: Promise<void> | undefined
   /** Of a session that has ended, until the program has been told. */
   #loss: string | undefined
+  #hasWarned = false
 
   constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
     super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
@@ -45,8 +52,9 @@ export class Pool extends pg.Pool implements Target {
     this.on('connect', (client) => this.#sessions.add(client as Client))
     this.on('remove', (client) => this.#sessions.delete(client as Client))
     this.on('acquire', (client) => this.#taken.add(client as Client))
-    this.on('release', (_, client) => {
+    this.on('release', (isBroken, client) => {
       this.#taken.delete(client as Client)
+      if (!isBroken) this.#warnIfOpen(client as Client)
       if (this.#inVain !== undefined) this.#cameBack(client as Client)
     })
   }
@@ -57,6 +65,7 @@ export class Pool extends pg.Pool implements Target {
     else this.#atHand = undefined
     try {
       const outcome = await client.run(name, text, values)
+      this.#warnIfOpen(client)
       if (this.#inVain !== undefined) this.#cameBack(client)
       const goesOn = this.#pause === undefined || client.isInTransaction
       if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && goesOn) this.#atHand = client
@@ -123,6 +132,12 @@ export class Pool extends pg.Pool implements Target {
     }
   }
 
+  #warnIfOpen(client: Client): void {
+    if (this.#hasWarned || !isLeftOpen(client)) return
+    this.#hasWarned = true
+    process.emitWarning(LEFT_OPEN)
+  }
+
   #cameBack(client: Client): void {
     const inVain = this.#inVain!
     if ((client.isInTransaction && !client.hasEnded) || !inVain.inTheWay.delete(client)) return
@@ -143,6 +158,8 @@ export class Pool extends pg.Pool implements Target {
   override end(callback: () => void): void
   override end(callback?: () => void): unknown {
     this.#putBack()
+    if (!this.ending && [...this.#sessions].some((client) => !this.#taken.has(client) && isLeftOpen(client)))
+      process.emitWarning(ROLLED_BACK)
     return super.end(callback!)
   }
 
@@ -157,6 +174,9 @@ export class Pool extends pg.Pool implements Target {
     client.release()
   }
 }
+
+/** What it still runs may be the transaction's end. */
+const isLeftOpen = (client: Client): boolean => client.isInTransaction && client.readyForQuery && !client.hasEnded
 
 const refuse = (error: Error, callback: Connected | undefined): unknown =>
   callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})

@@ -11,7 +11,7 @@ import { integer, pgTable, text } from 'drizzle-orm/pg-core'
 import knex from 'knex'
 import { Kysely, PostgresDialect } from 'kysely'
 import pg from 'pg'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { StoreLockedError } from '../../server/config/config.ts'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { takeOver } from '../../server/listening/visitors.ts'
@@ -507,4 +507,54 @@ test('a live query follows tables that its functions read', async () => {
   await counts.next()
   await db.execute('INSERT INTO t DEFAULT VALUES')
   expect((await counts.next()).value).toEqual([{ f: 1 }])
+})
+
+test('a live query follows what built-in functions read by a name, a number or a query of their own', async () => {
+  const db = await open()
+  await db.execute("CREATE EXTENSION tablefunc; CREATE TABLE t (a text, b text); SELECT lo_from_bytea(7, '')")
+  const insert = (word: string) => `INSERT INTO t VALUES ('${word}', 'root')`
+  for (const [query, change] of [
+    ["SELECT query_to_xml('TABLE t', false, false, '')", insert('one')],
+    ["SELECT table_to_xml('t', false, false, '')", insert('two')],
+    ["SELECT word FROM ts_stat('SELECT a::tsvector FROM t')", insert('three')],
+    ["SELECT * FROM crosstab('SELECT a, b, b FROM t') AS (a text, b text)", insert('four')],
+    ["SELECT * FROM connectby('t', 'a', 'b', 'root', 0) AS (a text, b text, level int)", insert('five')],
+    ['SELECT lo_get(7)', "SELECT lo_put(7, 0, 'x')"],
+  ] as const) {
+    const live = db.live(query)
+    const { value: before } = await live.next()
+    let after: unknown
+    void live.next().then(({ value }) => (after = value))
+    await db.execute(change)
+    await expect.poll(() => after, { timeout: 10_000, message: query }).toEqual(await db.query(query))
+    expect(after).not.toEqual(before)
+    await live.return()
+  }
+})
+
+test('a transaction that is left open in the pool is warned of, and so is its loss', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const warningsOf = async (use: (db: Database) => Promise<unknown>): Promise<unknown[]> => {
+    warn.mockClear()
+    const db = await open()
+    await db.execute('CREATE TABLE t (n int)')
+    await use(db)
+    await db.execute('INSERT INTO t VALUES ($1)', [1])
+    await db.close()
+    return warn.mock.calls.map(([message]) => message)
+  }
+  const [isOpen, isLost] = [expect.stringContaining('left open'), expect.stringContaining('rolled back')]
+  const giveBack = (isEnded: boolean) => async (db: Database) => {
+    const client = await db.pool.connect()
+    await client.query('BEGIN')
+    if (isEnded) void client.query('ROLLBACK')
+    client.release()
+  }
+  expect(await warningsOf((db) => db.execute('BEGIN'))).toEqual([isOpen, isLost])
+  expect(await warningsOf(giveBack(false))).toEqual([isOpen, isLost])
+  expect(await warningsOf((db) => db.execute('BEGIN').then(() => db.execute('COMMIT')))).toEqual([isOpen])
+  expect(await warningsOf(giveBack(true))).toEqual([])
+  expect(await warningsOf((db) => db.transaction((transaction) => transaction.execute('TABLE t')))).toEqual([])
+  expect(await warningsOf((db) => db.execute('BEGIN; TABLE t; COMMIT'))).toEqual([])
 })
