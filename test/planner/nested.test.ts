@@ -24,8 +24,13 @@ describe.skipIf(postgresBin() === undefined)('queries inside each other', { time
   })
 
   async function expectSame(query: string): Promise<void> {
-    const answers = clients.map((client) => client.query({ text: `begin; ${query}; rollback`, rowMode: 'array' }))
-    const [theirs, ours] = (await Promise.all(answers)).map((results) => results[1].rows.map(String).sort())
+    const answers = clients.map(async (client) => {
+      await client.query('begin')
+      const answer = client.query({ text: query, rowMode: 'array' })
+      const { rows, rowCount } = await answer.finally(() => client.query('rollback'))
+      return { rows: rows.map(String).sort(), rowCount }
+    })
+    const [theirs, ours] = await Promise.all(answers)
     expect(ours, query).toEqual(theirs)
   }
 
