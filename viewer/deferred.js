@@ -53,12 +53,13 @@ export function withStandIns(root, path, source) {
     const file = relative(root, join(dirname(path), from))
     if (!isAmong([...DEFERRED, ...DEFERRED_TABLES], file)) return statement
     const exporter = readFileSync(join(root, file), 'utf8')
-    const names = list.split(',').map((name) => name.trim()).filter((name) => name !== '' && !name.startsWith('type '))
-    const makers = names.map((name) => makerOf(file, exporter, name))
+    const values = list.split(',').map((name) => name.trim()).filter((name) => name !== '' && !name.startsWith('type '))
+    const names = values.map((value) => value.split(' as ')).map(([name, local = name]) => ({ name, local }))
+    const makers = names.map(({ name }) => makerOf(file, exporter, name))
     // An empty table will do for installing it, but not for looking into it.
-    if (makers.includes(undefined) || names.some((name) => source.includes(`${name}[`))) return statement
+    if (makers.includes(undefined) || names.some(({ local }) => source.includes(`${local}[`))) return statement
     files.push(file)
-    return names.map((name, i) => `const ${name} = standIns.${makers[i]}('${file}', '${name}');`).join('')
+    return names.map(({ name, local }, i) => `const ${local} = standIns.${makers[i]}('${file}', '${name}');`).join('')
   })
   if (files.length === 0) return { text, files }
   return { text: `import * as standIns from ${JSON.stringify(join(root, 'viewer/host/deferred.ts'))};${text}`, files }
