@@ -7,8 +7,8 @@
  *     never analyzed                      bytes ÷ the width of the first rows, or of its columns when the table is large
  *
  * Of a table that has many rows and no statistics, the planner also gets a first look at each column it asks about (first-look.ts).
- * A figure stays until the table's bytes have changed by an eighth. The store's estimate of those is rough for rows in memory, and
- * may stay at none however many come: so a figure also ends with ANALYZE, and one of a small table when many rows have come or gone.
+ * A figure stays until the table's bytes have changed by an eighth. The store counts old versions too, and files by whole blocks:
+ * so a figure also ends with ANALYZE, and one of a small table when many rows have come or gone.
  *
  * For people (pg_stat_user_tables) they are counted, where that takes no long time, and followed from then on.
  */
@@ -85,7 +85,7 @@ export function tableSizes(
     const signs = { bytes, counted, analyzedAt: statistics?.analyzedAt, atMs: performance.now() }
     const { rows, whole, rowBytes } = measured(catalog, table, signs)
     if (whole) return Math.max(1, rows)
-    // Fewer than were just seen: they came uncounted. Bytes say little of rows in memory, which all take the average width there.
+    // Fewer than were just seen: they came uncounted.
     if (statistics === undefined || statistics.rows === 0 || statistics.bytes === 0)
       return isFollowed && counted >= rows ? counted : Math.max(rows, bytes / rowBytes, statistics?.rows ?? 0)
     if (!Number.isNaN(counted)) return Math.max(rows, counted)

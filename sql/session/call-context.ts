@@ -1,8 +1,7 @@
 /** What functions may ask while a statement of this session runs. One object a session; its answers follow the session. */
-import type { Scanner } from '../../storage/engine/engine.ts'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type KeySpan, tableSpan } from '../../storage/keys/map.ts'
-import type { Kv } from '../../storage/kv/kv.ts'
+import type { Kv, Scanner } from '../../storage/kv/kv.ts'
 import { isOutOfReach } from '../../storage/range/errors.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import type { CatalogCallContext } from '../catalog/functions/call-context.ts'
@@ -220,27 +219,22 @@ export class SessionContext implements SessionCallContext {
   }
 }
 
-const READ_BYTES_MAX = 4 << 20
 const PAGE_ROWS = 1024
 
-/** Where the store's estimate is none, as it may be for rows in memory or within one block: the bytes of those that can be read. */
+/** Where the store's estimate is none, as it is for rows within one block of a file: the bytes of the first ones. */
 function readBytes(kv: Kv, span: KeySpan): number {
   const txn = kv.begin({ isolation: 'read-committed', readOnly: true, pid: 0, lockTimeoutMs: () => 0 })
   let scanner: Scanner | undefined
-  let bytes = 0
   try {
     txn.beginStatement()
     scanner = txn.scan(span)
-    for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS)) {
-      bytes += page.bytes
-      if (bytes >= READ_BYTES_MAX) break
-    }
+    return scanner.next(PAGE_ROWS)?.bytes ?? 0
   } catch (error) {
     // The estimate does without such a range too.
-    if (!isOutOfReach(error)) throw error
+    if (isOutOfReach(error)) return 0
+    throw error
   } finally {
     scanner?.close()
     txn.rollback()
   }
-  return bytes
 }

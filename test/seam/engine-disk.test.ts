@@ -360,3 +360,17 @@ describe('on disk', () => {
     await engine.close()
   })
 })
+
+test('the bytes of a span in the memtable are about right, whatever lies around it', async () => {
+  const engine = openRocksEngine({ path: freshPath(), ...small, writeBufferBytes: 64 << 20 })
+  const tables = Array.from({ length: 60 }, (_, n) => ({ rows: n % 3 ? 3000 : 40, width: n % 2 ? 100 : 600 }))
+  const start = (n: number) => k(`${100 + n}/`)
+  for (const [n, { rows, width }] of tables.entries())
+    await write(engine, (b) => {
+      for (let row = 0; row < rows; row++) b.put(k(`${start(n)}${row}`), t(1), Buffer.alloc(width))
+    })
+  const shares = tables.map(({ rows, width }, n) => engine.approximateBytes(start(n), start(n + 1)) / rows / width)
+  expect.soft(shares.filter((share) => share < 0.4 || share > 3)).toEqual([])
+  expect.soft(engine.approximateBytes(k('130'), start(30))).toBe(0)
+  await engine.close()
+})

@@ -30,6 +30,7 @@
 #include "keys.h"
 #include "huge_pages.h"
 #include "log_check.h"
+#include "memtable.h"
 
 namespace alopex {
 
@@ -161,6 +162,7 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const OpenOptions& options, const std
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10, false));
   if (id == kData) {
     family.comparator = Order();
+    family.memtable_factory = NewMemtableFactory();
     family.prefix_extractor = std::make_shared<UserKeyTransform>();
     family.memtable_prefix_bloom_size_ratio = 0.02;
     // A search of the skip list touches some thirty places all over it.
