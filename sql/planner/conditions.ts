@@ -1,6 +1,6 @@
 /** Conditions taken apart and put together, and what they read: for every stage of planning. */
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
-import type { OperatorRow } from '../catalog/catalog.ts'
+import type { Catalog, OperatorRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import { forEachChild, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
@@ -45,6 +45,16 @@ export const isVolatile = (level: Level, e: Expression): boolean =>
     if (node.kind === 'call') return level.shared.catalog.function(node.function)?.volatility === 'v'
     return node.kind === 'subquery' || node.kind === 'subplan'
   })
+
+/** Whatever it does with this level's rows, no error or effect tells of their values. */
+export const isLeakproof = (catalog: Catalog, e: Expression): boolean =>
+  !some(e, (node) => {
+    if (SILENT.has(node.kind) || relationsIn(node).size === 0) return false
+    // A domain has checks.
+    if (node.kind === 'relabel') return catalog.baseType(node.type) !== node.type
+    return (node.kind !== 'call' && node.kind !== 'any-array') || catalog.function(node.function)?.leakproof !== true
+  })
+const SILENT: ReadonlySet<Expression['kind']> = new Set(['var', 'and', 'or', 'not', 'is-null', 'boolean-test'])
 
 /** Whether it has a subquery that reads this level's rows. */
 export const runsForEachRow = (e: Expression): boolean =>

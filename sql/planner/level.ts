@@ -17,7 +17,7 @@ import type { Query } from '../plan/query.ts'
 import { mapChildren, raiseExpression, sameExpression } from '../plan/walk.ts'
 import type { CallContext } from '../types/function.ts'
 import type { Peek, Tester } from './estimate.ts'
-import type { Layout } from './layout.ts'
+import { type Layout, layoutOf } from './layout.ts'
 import { isRepeatable } from './repeatable.ts'
 import type { Rule } from './rules.ts'
 
@@ -37,6 +37,8 @@ export interface Shared {
   subplans: number
   /** Queries and joins that were planned a second time, in another way. */
   secondPlans: number
+  /** The subplans that marks stand for, by the marks' slots (answers.ts). */
+  readonly answers: Map<number, () => Expression>
   readonly reads: Set<Oid>
   readonly writes: Set<Oid>
   /** Those of them whose rows are only locked. */
@@ -108,6 +110,7 @@ export class Level {
   readonly #planSubquery: (level: Level, query: Query) => Plan
   readonly #assignedRows: AssignedRow[] = []
   readonly #planned = new Map<Query, PlannedSubquery>()
+  readonly #marks = new Map<Query, Expression>()
 
   constructor(parent: Level | undefined, shared: Shared, planSubquery: (level: Level, query: Query) => Plan) {
     this.parent = parent
@@ -153,6 +156,16 @@ export class Level {
     return this.shared.outerSlots++
   }
 
+  /** Stands for a subquery that reads none of this level's rows, here and in the levels below, until it is lowered. */
+  markOf(e: Subquery): Expression {
+    const known = this.#marks.get(e.query)
+    if (known !== undefined) return known
+    const mark = { kind: 'outer', slot: this.newSlot(), type: e.type, typmod: e.typmod, ...collationPart(e) } as const
+    this.#marks.set(e.query, mark)
+    this.shared.answers.set(mark.slot, () => this.lower(e, layoutOf([])))
+    return mark
+  }
+
   /** The slot in which the enclosing level hands down this value (an expression whose level is one too high for us). */
   #outer(e: Expression & { level: number }): Expression {
     const expression = raiseExpression(e, -1)
@@ -190,6 +203,8 @@ export class Level {
           if (node.level > 0) return this.#outer(node)
           if (missing !== undefined) return missing(node)
           throw new InvariantError(`column ${node.relation}.${node.column} is not in the row`)
+        case 'outer':
+          return this.shared.answers.get(node.slot)?.() ?? node
         case 'aggregate':
           if (node.level > 0) return this.#outer(node)
           break
@@ -211,6 +226,7 @@ export class Level {
             params,
             type: node.type,
             typmod: node.typmod,
+            ...collationPart(node),
             number: number(),
             ...(item === undefined ? {} : { answerSlot: item.slot }),
             ...(params.length > 0 && this.shared.applies('cheap-conditions-first') ? { isAskedLast: true } : {}),

@@ -42,6 +42,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     cteSlots: 0,
     subplans: 0,
     secondPlans: 0,
+    answers: new Map(),
     reads: new Set<Oid>(),
     writes: new Set<Oid>(),
     rowLocks: new Set<Oid>(),

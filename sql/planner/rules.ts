@@ -18,12 +18,14 @@ export const RULES = [
   'drop-unused-joins', // a left join by a unique key, whose columns nobody reads, is left out (unused-joins.ts)
   // Conditions go where they leave out rows soonest.
   'push-conditions', // into subqueries, below their groups and windows, into the branches of a UNION (pushdown.ts)
-  'keys-into-subqueries', // … also those of a join: a long view is run for each of a few outer rows (subquery.ts)
+  'having-before-groups', // a HAVING that reads only keys of GROUP BY → WHERE (pushdown.ts)
+  'leakproof-through-barriers', // what can tell nothing of a row goes into a security_barrier view (pushdown.ts)
+  'keys-into-subqueries', // a join's conditions go into a subquery too: a long view is run for each of a few outer rows (subquery.ts)
   'conditions-from-or', // (a.x = 1 AND b.y = 1) OR (a.x = 2 AND b.y = 2) → also a.x = 1 OR a.x = 2 (derived.ts)
   'conditions-across-equality', // a.x = s.x AND a.x = 5 → also s.x = 5, for a subquery s (derived.ts)
   'ask-once', // WHERE $1 AND …: what reads no row is asked before any is read (join.ts)
   'cheap-conditions-first', // before those that run a subquery for each row (conditions.ts)
-  'subquery-as-bound', // id = (SELECT max(id) …) is looked up in an index (scan.ts)
+  'subquery-as-bound', // id = (SELECT max(id) …) is planned like id = $1 (answers.ts)
   'implied-bounds', // LIKE 'ab%', (a, b) > (1, 2), NOT and a boolean column bound an index scan (implied-bounds.ts)
   'or-by-indexes', // a = 1 OR b = 2 is looked up in an index for each (bitmap.ts)
   'remember-subqueries', // a subquery runs once for each value that it reads of the row (level.ts)
@@ -39,9 +41,10 @@ export const RULES = [
   // Orders that rows have already.
   'order-below-joins', // with LIMIT, an index's order is kept through joins (select.ts)
   'order-after-equality', // an index (a, b) gives the order of b where a = 5 (scan.ts)
+  'order-of-lists', // … and the order of a, b where a IN (1, 2) (scan.ts)
   'order-from-subquery', // a subquery's order is known outside of it (subquery.ts)
   'order-into-subqueries', // with LIMIT, a subquery is asked for the order, and the branches of a UNION ALL are merged (subquery.ts)
-  'sort-ties-only', // with LIMIT, an index gives the first key, and only rows equal in it are sorted (order.ts)
+  'sort-ties-only', // with LIMIT, an index gives the first keys, and only rows equal in them are sorted (order.ts)
   'groups-in-order', // GROUP BY and DISTINCT over rows in order need no table (grouping.ts)
   // Groups.
   'drop-dependent-keys', // GROUP BY a primary key says all of its row (grouping.ts)

@@ -59,6 +59,12 @@ const SERVED: readonly (readonly [string, ...unknown[]])[] = [
   ['id in (select 5 union select 7)'],
   ['id in (select unnest($1::int[]))', [1, 2]],
   ["id in (select id from t where state = 'new' order by id limit 1 for update skip locked)"],
+  ["id = (select id from t where state = 'new' order by id limit 1 for update skip locked)"],
+  ['id = (select 5 + floor(random())::int)'],
+  ['id = (select 5) or big = any (array(select 7))'],
+  ['(a, b) = (select a, b from t where id = 3 for share)'],
+  ['id in (with me as materialized (select 5 as id) select id from t where id = (select id from me))'],
+  ['id in (select x.id from t x left join t y on y.big = x.a where x.id = (select 5) and y.b is null offset 0)'],
 ]
 
 const oneOf = fc.constantFrom
@@ -192,6 +198,61 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     ).toBe(0)
   })
 
+  test('lists and several keys of an index give the order that is asked for', async () => {
+    const lists = [
+      'a in (900, 3, null, 41, 3)',
+      'a in (9, 8) and b in (12, 1, 4)',
+      'a in (9, 8, 7) and b = 2',
+      'a = 9',
+      'id in (70, 2, 9000)',
+      'big = any (array(select id * 7919 % 24000 from t where id < 3000))',
+      'true',
+    ]
+    for (const list of lists)
+      for (const order of ['a, b desc', 'a desc, b', 'a, b', 'b desc', 'id desc', 'big', 'big desc']) {
+        await expectSame(`select id from t where ${list} order by ${order}, id limit 40`)
+        const keys = order.replace(' desc', '')
+        await expectSame(`select ${keys}, count(*) from t where ${list} group by ${keys} order by ${order} limit 2000`)
+        await expectSame(`select min(a), max(a), max(b), max(id), min(big) from t where ${list}`)
+      }
+  })
+
+  test.each([
+    "select count(*) from parted where id % 7 = (select nextval('runs'))",
+    "select count(*) from parted where id % 7 not in (select nextval('runs'))",
+    "select count(*) from t where (a, b) = (select nextval('runs'), 1)",
+    "select count(*) from t where id > 20000 and b + 0 = (select nextval('runs'))",
+    "select count(*) from parted where id < 0 and id = (select nextval('runs'))",
+    "select count(*) from t where id = coalesce((select 1), (select nextval('runs')))",
+    "select count(*) from (select a from t union all select id from parted) s where a = (select nextval('runs'))",
+    "select (select count(*) from t where id % 1000 = (select nextval('runs')) + n) from generate_series(1, 3) n",
+  ])('a subquery runs as often as in PostgreSQL: %s', async (query) => {
+    await onBoth('drop sequence if exists runs; create sequence runs')
+    await expectSame(query)
+    await expectSame("select nextval('runs')")
+  })
+
+  test("a subquery's value keeps its collation", async () => {
+    await expectSame("select count(*) from t where s < (select v from t where v = 'N1')")
+    await expectSame("select 'a' < (select v from t where v = 'N1') as before")
+  })
+
+  test('a row that has changed meanwhile is compared with the same answer', async () => {
+    await onBoth(
+      'create table pair (id int primary key, n int); insert into pair values (1, 0), (2, 0); create sequence turn',
+    )
+    for (const [at, { host, port }] of servers.entries()) {
+      const other = new pg.Client({ host, port, user: 'postgres', database: 'alopex' })
+      await other.connect()
+      await other.query('begin; update pair set n = n + 1')
+      const waiting = clients[at]!.query("update pair set n = n + 10 where id = (select nextval('turn'))")
+      await expect.poll(async () => (await other.query('select from pg_locks where not granted')).rowCount).toBe(1)
+      await other.query('commit')
+      await Promise.all([waiting, other.end()])
+    }
+    await expectSame('select *, (select last_value from turn) from pair order by id')
+  })
+
   test.each(['UTC', 'America/New_York', 'Pacific/Apia'])('give the rows of PostgreSQL in %s', async (zone) => {
     await onBoth(`set timezone = '${zone}'`)
     await clients[1]!.query('set enable_seqscan = off')
@@ -203,13 +264,18 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
       { arbitrary: fc.tuple(fc.constant('t'), single), weight: 2 },
       fc.tuple(fc.constant('parted'), joined('or', timeCondition('tz'))),
     )
-    for (const [[table, condition], hasParameters] of fc.sample(fc.tuple(asked, fc.boolean()), {
-      seed: zone.length,
-      numRuns: Number(process.env.RUNS ?? 120),
-    })) {
+    for (const [[table, condition], hasParameters, asks] of fc.sample(
+      fc.tuple(asked, fc.boolean(), oneOf('', '', 'select')),
+      {
+        seed: zone.length,
+        numRuns: Number(process.env.RUNS ?? 120),
+      },
+    )) {
       const values: unknown[] = []
       const literal = (value: unknown) => (value === null ? 'null' : pg.escapeLiteral(`${value}`))
-      const text = condition((value, type) => `${hasParameters ? `$${values.push(value)}` : literal(value)}::${type}`)
+      const text = condition(
+        (value, type) => `(${asks} ${hasParameters ? `$${values.push(value)}` : literal(value)}::${type})`,
+      )
       await expectSame(`select count(*), sum(id) from ${table} where ${text}`, values)
     }
     await onBoth('reset all')

@@ -27,6 +27,8 @@ type Quantified = Extract<SubqueryLink, { kind: 'any' | 'all' }>
 export interface SubplanSite {
   readonly expression: SubplanExpression
   readonly operator: () => Operator
+  /** What its answer is kept under. */
+  readonly name: object
   /** A kept answer holds only while these stay the same. */
   readonly watched: Surroundings
   /** It runs for each row, and must not run twice for one. */
@@ -49,9 +51,29 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
   return {
     expression: e,
     operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined })),
+    name: isInitPlan(e) ? nameOf(e) : {},
     watched: surroundingsOf(e.plan),
     isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
+  }
+}
+
+/** It has one value for all rows. */
+export const isInitPlan = ({ params, link }: SubplanExpression): boolean => params.length === 0 && !('left' in link)
+
+const names = new WeakMap<Plan, object>()
+
+/** It may stand in several places, and has one answer: in each partition's scan, and where a changed row is asked again. */
+function nameOf({ plan }: SubplanExpression): object {
+  return names.get(plan) ?? names.set(plan, {}).get(plan)!
+}
+
+/** Whether asking would only look an answer up. */
+export function answeredTest(e: SubplanExpression): (x: Execution) => boolean {
+  const [name, watched] = [nameOf(e), surroundingsOf(e.plan)]
+  return (x) => {
+    const kept = x.kept.get(name) as { readonly seen: readonly unknown[] } | undefined
+    return kept !== undefined && areAsSeen(watched, x, kept.seen)
   }
 }
 
@@ -236,9 +258,10 @@ function remembered(site: SubplanSite, x: Execution, make: () => Value): () => V
 function keepWhile<T>(site: SubplanSite, x: Execution, make: () => T, watched = site.watched): () => T {
   let kept: { readonly answer: T; readonly seen: readonly unknown[] } | undefined
   return () => {
-    kept ??= x.kept.get(site) as typeof kept
+    if (kept !== undefined && areAsSeen(watched, x, kept.seen)) return kept.answer
+    kept = x.kept.get(site.name) as typeof kept
     if (kept === undefined || !areAsSeen(watched, x, kept.seen))
-      x.kept.set(site, (kept = { seen: seenOf(watched, x), answer: make() }))
+      x.kept.set(site.name, (kept = { seen: seenOf(watched, x), answer: make() }))
     return kept.answer
   }
 }

@@ -46,18 +46,19 @@ import { Stamps } from '../../access/stamp.ts'
 import { CTID, isVersionColumn } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Plan, RangeBound } from '../../plan/plan.ts'
-import { some } from '../../plan/walk.ts'
+import type { Plan, RangeBound, SubplanExpression } from '../../plan/plan.ts'
+import { mapChildren, some } from '../../plan/walk.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
 import { Given, opening, Stepping } from '../cursor.ts'
-import { filtersRowByRow } from '../effects.ts'
+import { filtersRowByRow, fitsLoop } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { CodeWriter } from '../expression/generate.ts'
+import { answeredTest, isInitPlan } from '../expression/subplan.ts'
 import {
   BATCH_ROWS,
   type Cursor,
@@ -98,6 +99,8 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     const condition = plan.filter && ctidCondition(plan.filter, plan.wanted.indexOf(CTID))
     if (condition !== undefined) return compileByCtid(plan, condition, env)
   }
+  const answers = plan.kind === 'seq-scan' && plan.currentOf === undefined ? answersIn(plan.filter, env) : []
+  if (answers.length > 0) return compileOnceAnswered(plan, answers, env)
   const isRowByRow = plan.filter !== undefined && filtersRowByRow(plan.filter, env)
   if (plan.filter !== undefined && (isRowByRow || mayStop(plan.filter, env.catalog))) {
     // Such a row may have to be evaluated again or handed on alone, which a page's loop cannot do.
@@ -151,6 +154,46 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     return withSmallTable(plan, { operator, counted: (x) => source.counted(x), decoder }, env)
   }
   return opening((x) => new RangeCursor(source, x))
+}
+
+/** The subqueries that have one value for all rows, where nothing else keeps a filter out of a page's loop. */
+function answersIn(filter: Expression | undefined, env: CompileEnv): SubplanExpression[] {
+  const found: SubplanExpression[] = []
+  const without = (e: Expression): Expression => {
+    if (e.kind !== 'subplan' || !isInitPlan(e)) return mapChildren(e, without)
+    found.push(e)
+    return { kind: 'const', value: null, type: e.type, typmod: e.typmod }
+  }
+  return filter !== undefined && mayStop(filter, env.catalog) && fitsLoop(without(filter), env) ? found : []
+}
+
+/** Whole rows are made and asked one by one until they have had those subqueries run. The other pages are read in the loop. */
+function compileOnceAnswered(plan: ScanPlan, answers: readonly SubplanExpression[], env: CompileEnv): Operator {
+  const source = new ScanSource(plan, env)
+  const span = rowSpan(env.catalog.databaseOid, source.table)
+  const oneByOne = compilePages(plan, env)
+  const tests = answers.map(answeredTest)
+  function* firstPages(x: Execution, scanner: Scanner): Iterable<Page | Pause> {
+    while (!tests.every((isAnswered) => isAnswered(x))) {
+      const page = scanner.next(FIRST_ROWS)
+      if (page === undefined) return
+      source.counted(x).rowsRead += page.count
+      yield page
+      if (x.sliceOver()) yield SLICE_OVER
+    }
+  }
+  return {
+    *run(x) {
+      const scanner = x.txn.scan(span, { valueBytes: source.valueBytes })
+      source.counted(x).scans++
+      try {
+        yield* oneByOne(x, firstPages(x, scanner))
+        yield* source.scanned(x, { next: (rows) => scanner.next(rows), close() {} }, source.reading(x))
+      } finally {
+        scanner.close()
+      }
+    },
+  }
 }
 
 /** The rows with the listed ctids: by their keys, where these follow from them. */

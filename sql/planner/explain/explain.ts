@@ -129,7 +129,7 @@ class Builder {
   /** Subqueries and CTEs so far. */
   #subplans = 0
   /** What an InitPlan's result is called, $0…. */
-  readonly #parameters = new Map<SubplanExpression, number>()
+  readonly #parameters = new Map<Plan, number>()
   readonly #names = new Map<SubplanExpression, string>()
 
   constructor(
@@ -604,11 +604,11 @@ class Builder {
   ): string {
     const once = e.params.length === 0
     if (once && (e.link.kind === 'scalar' || e.link.kind === 'exists' || e.link.kind === 'array')) {
-      let parameter = this.#parameters.get(e)
+      let parameter = this.#parameters.get(e.plan)
       if (parameter === undefined) {
         const made = this.level(e.plan, slots)
         parameter = this.#parameters.size
-        this.#parameters.set(e, parameter)
+        this.#parameters.set(e.plan, parameter)
         made.relationship = 'InitPlan'
         made.subplanName = `InitPlan ${++this.#subplans} (returns $${parameter})`
         level.initPlans.push(made)

@@ -303,11 +303,14 @@ function joinedRows(join: PlanJoin, outerRows: number, found: number): number {
 
 /** Begins with a scan that another relation's values can narrow. */
 function isByValues(plan: Plan): boolean {
-  if (plan.kind === 'nested-loop') return isByValues(plan.outer)
+  if (plan.kind === 'nested-loop') return isByValues(givesAnswers(plan) ? plan.inner : plan.outer)
   if (plan.kind === 'project') return isByValues(plan.input)
   if (plan.kind === 'append') return plan.family !== undefined && plan.inputs.every(isByValues)
   return plan.kind === 'index-scan' || plan.kind === 'bitmap-scan' || plan.kind === 'virtual-scan'
 }
+
+const givesAnswers = ({ outer, params }: Plan & { kind: 'nested-loop' }): boolean =>
+  outer.kind === 'result' && params.some(({ expression }) => some(expression, ({ kind }) => kind === 'subplan'))
 
 /** Each of its scans is short, or bounded by an outer row's value. */
 function readsLittle(plan: Plan): boolean {

@@ -166,7 +166,7 @@ function ask(
   const isRead = ({ column, expression }: IndexKey): boolean =>
     expression !== undefined || conditions.some((e) => some(e, (node) => node.kind === 'var' && node.column === column))
   for (const index of indexes.byKey.filter(({ index }) => index!.keys.some(isRead))) {
-    const range = keyRange(r, index, known, false)
+    const range = keyRange(r, index, known)
     if (range === undefined || ![...range.used.values()].some((e) => conditions.includes(e))) continue
     const { bounds, multiple, share } = range
     answers.push({ source: { kind: 'range', index: index.oid, bounds }, searches: multiple, share })

@@ -36,7 +36,7 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
   if (row === undefined || row.virtual === true || !hasFamily(catalog, row)) return undefined
   if (relation.only && row.partitioning === undefined) return undefined
   r.level.shared.reads.add(row.oid)
-  const tests = row.partitioning === undefined ? [] : partitionTests(r)
+  const tests = row.partitioning === undefined ? [] : partitionTests(r, row)
   const kept = tests.length === 0 ? undefined : keptByConstants(r, row, tests)
   const all = relation.only
     ? []

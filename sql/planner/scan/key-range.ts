@@ -16,7 +16,6 @@ import { OID } from '../../types/oids.ts'
 import { conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
 import { elementsIn, INTEGERS, stripRelabel, TIMES } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
-import { isRepeatable } from '../repeatable.ts'
 import { impliedBounds } from './implied-bounds.ts'
 import { impliedBy } from './implies.ts'
 import type { ScanRequest } from './scan.ts'
@@ -27,8 +26,6 @@ export interface KeyRange {
   readonly used: ReadonlyMap<Expression, Expression>
   /** The conditions that need not be asked any more. */
   readonly settled: ReadonlySet<Expression>
-  /** Subqueries, which are answered before the scan begins. */
-  readonly answers: readonly { readonly slot: number; readonly expression: Expression }[]
   /** How many times the index is gone into. */
   readonly multiple: number
   /** Of the table's rows: those in the index, and those between the bounds. */
@@ -65,12 +62,7 @@ const PRESENT_MAX = 0.9
 const hasLength = ({ kind }: Expression): boolean => kind === 'const' || kind === 'array'
 
 /** undefined: the index cannot serve them. */
-export function keyRange(
-  r: ScanRequest,
-  index: RelationRow,
-  conditions: readonly Expression[],
-  takesSubqueries: boolean,
-): KeyRange | undefined {
+export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonly Expression[]): KeyRange | undefined {
   const predicate = predicateOf(r, index, conditions)
   if (predicate === undefined) return undefined
   const { keys, method } = index.index!
@@ -81,8 +73,7 @@ export function keyRange(
     const implied = impliedBounds(catalog, e)
     if (implied.length > 0 && !isVolatile(r.level, e)) for (const each of implied) origins.set(each, e)
   }
-  const matchesOf = (key?: IndexKey) =>
-    [...origins.keys()].flatMap((e) => columnCondition(r, e, takesSubqueries, key) ?? [])
+  const matchesOf = (key?: IndexKey) => [...origins.keys()].flatMap((e) => columnCondition(r, e, key) ?? [])
   const byBytes = matchesOf()
   const used = new Map<Expression, Expression>()
   const settled = new Set<Expression>()
@@ -93,13 +84,7 @@ export function keyRange(
   const equal: IndexBounds['equal'][number][] = []
   let lower: IndexBounds['lower']
   let upper: IndexBounds['upper']
-  const answers: KeyRange['answers'][number][] = []
   const outerOnly = (e: Expression): Expression => r.level.lower(e, layoutOf([]), r.slotOf)
-  const boundOf = (e: Expression): Expression => {
-    if (!isVolatile(r.level, e)) return outerOnly(e)
-    answers.push({ slot: r.level.newSlot(), expression: outerOnly(e) })
-    return { kind: 'outer', slot: answers.at(-1)!.slot, type: e.type, typmod: e.typmod }
-  }
   let multiple = 1
   /** Else `multiple` is a guess. */
   let isCounted = true
@@ -136,7 +121,7 @@ export function keyRange(
     const exact = matches.filter(({ value }) => isComparable(type, catalog.baseType(value.type)))
     const equality = exact.find(({ strategy }) => strategy === 3)
     if (equality !== undefined) {
-      equal.push({ kind: 'value', expression: boundOf(equality.value) })
+      equal.push({ kind: 'value', expression: outerOnly(equality.value) })
       use(equality.source)
       continue
     }
@@ -170,15 +155,15 @@ export function keyRange(
       continue
     }
     if (isHash) return undefined
-    const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type) && !isVolatile(r.level, value))
+    const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type))
     for (const match of [...exact, ...ofOtherTime]) {
       const { strategy, value, source } = match
       const [isLower, isUpper] = [strategy >= 3 && lower === undefined, strategy <= 3 && upper === undefined]
       if (!isLower && !isUpper) continue
       const isExact = exact.includes(match)
       const bound = isExact
-        ? { expression: boundOf(value), inclusive: strategy === 2 || strategy === 4, ...furtherOf(match) }
-        : { expression: boundOf(value), inclusive: true, as: type }
+        ? { expression: outerOnly(value), inclusive: strategy === 2 || strategy === 4, ...furtherOf(match) }
+        : { expression: outerOnly(value), inclusive: true, as: type }
       if (isLower) lower = bound
       if (isUpper) upper = bound
       use(source, isExact)
@@ -206,7 +191,6 @@ export function keyRange(
     bounds: { equal, lower, upper, notNull: skipsNulls || lower !== undefined || upper !== undefined },
     used,
     settled,
-    answers,
     multiple,
     held: r.estimator.share(predicate, r.relations),
     share: r.estimator.share([...asked, ...beside], r.relations),
@@ -222,18 +206,12 @@ export interface ColumnCondition {
 }
 
 /** `column op value` (either way round) where value does not read this relation. */
-export function columnCondition(
-  r: ScanRequest,
-  e: Expression,
-  takesSubqueries = false,
-  key?: IndexKey,
-): ColumnCondition | undefined {
+export function columnCondition(r: ScanRequest, e: Expression, key?: IndexKey): ColumnCondition | undefined {
   if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
   const catalog = r.level.shared.catalog
   if (!followsEntries(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3, key)) return undefined
   const usable = (value: Expression): boolean =>
-    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
-    (!isVolatile(r.level, value) || (takesSubqueries && relationsIn(value).size === 0 && isRepeatable(catalog, value)))
+    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) && !isVolatile(r.level, value)
   const [left, right] = [e.args[0]!, e.args[1]!]
   if (relationsIn(left).has(r.relation) && usable(right)) {
     const strategy = catalog.btreeStrategy(e.operator)

@@ -8,6 +8,7 @@ import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { PartitionTest, Pruning } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { isVolatile, relationsIn } from '../conditions.ts'
@@ -16,21 +17,24 @@ import { layoutOf } from '../layout.ts'
 import { columnCondition, isComparable, isOtherTime } from './key-range.ts'
 import type { ScanRequest } from './scan.ts'
 
-export const partitionTests = (r: ScanRequest): PartitionTest[] => r.conditions.flatMap((e) => testOf(r, e) ?? [])
+export const partitionTests = (r: ScanRequest, table: RelationRow): PartitionTest[] =>
+  r.conditions.flatMap((e) => testOf(r, table, e) ?? [])
 
-function testOf(r: ScanRequest, e: Expression): PartitionTest | undefined {
+function testOf(r: ScanRequest, table: RelationRow, e: Expression): PartitionTest | undefined {
   const { catalog } = r.level.shared
   const lower = (value: Expression) => r.level.lower(value, layoutOf([]), r.slotOf)
   const own = (arg: Expression) => {
     const column = stripRelabel(arg)
-    return column.kind === 'var' && column.level === 0 && column.relation === r.relation && column.column > 0
-      ? column
-      : undefined
+    if (column.kind !== 'var' || column.level > 0 || column.relation !== r.relation || column.column <= 0)
+      return undefined
+    // No subquery is run for a test that may say nothing.
+    const isKey = table.partitioning!.keys.some((key) => key.column === column.column)
+    return isKey || !some(e, (node) => node.kind === 'outer') ? column : undefined
   }
   switch (e.kind) {
     case 'and':
     case 'or': {
-      const tests = e.args.map((arg) => testOf(r, arg))
+      const tests = e.args.map((arg) => testOf(r, table, arg))
       // Of an OR every branch has to say something.
       if (e.kind === 'or' && tests.includes(undefined)) return undefined
       return { kind: e.kind, tests: tests.filter((test) => test !== undefined) }

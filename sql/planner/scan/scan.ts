@@ -14,7 +14,6 @@ import { filterOf, rebase, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level } from '../level.ts'
-import { passSlots } from '../outer.ts'
 import { type Order, type Path, pathOf, type WantedOrder } from '../path.ts'
 import { bitmapPaths } from './bitmap.ts'
 import { columnCondition, indexesByKey, keyRange } from './key-range.ts'
@@ -172,9 +171,9 @@ function indexPaths(
   const { catalog, applies } = r.level.shared
   const isHash = info.method === 'hash'
   const parameterized = r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))
-  const range = keyRange(r, index, r.conditions, !parameterized && applies('subquery-as-bound'))
+  const range = keyRange(r, index, r.conditions)
   if (range === undefined || (range.used.size === 0 && parameterized)) return []
-  const { bounds, used, settled, answers, multiple, share, held } = range
+  const { bounds, used, settled, multiple, share, held } = range
   const { equal } = bounds
   const usedIn = [...used.keys()]
   const rest = r.conditions.filter((e) => !settled.has(e))
@@ -217,11 +216,8 @@ function indexPaths(
   const pages = used.size === 0 ? Math.max(1, (total * held) / 80) * COST.page * 1.5 : 0
   const disabled = r.level.shared.enabled('enable_indexscan') ? 0 : DISABLED
   const cost = disabled + COST.seek * multiple + pages + found * (perRow + rest.length * COST.operator)
-  const make = (reverse: boolean): Path => {
-    const path = scanPath(reverse)
-    return answers.length === 0 ? path : { ...path, plan: passSlots(path.plan, answers) }
-  }
-  const scanPath = (reverse: boolean): Path => ({
+  const hasOrder = !isHash && (multiple === 1 || applies('order-of-lists'))
+  const make = (reverse: boolean): Path => ({
     ...pathOf(
       {
         kind: 'index-scan',
@@ -243,13 +239,13 @@ function indexPaths(
       disabled,
       cost,
       new Set([r.relation]),
-      isHash || multiple > 1 ? [] : orderOf(reverse),
+      hasOrder ? orderOf(reverse) : [],
     ),
     ...(used.size === 0 ? {} : { found, rest }),
   })
   // The rows' own order needs no bounds: that is the sequential scan.
   if (used.size === 0 && info.clustered) return [make(true)]
-  return isHash || unique || multiple > 1 ? [make(false)] : [make(false), make(true)]
+  return unique || !hasOrder ? [make(false)] : [make(false), make(true)]
 }
 
 /** What an index has under a collation of its own: (name COLLATE "C"). */

@@ -14,6 +14,7 @@ import { filtered } from '../join/join-pair.ts'
 import { layoutOf } from '../layout.ts'
 import type { Level } from '../level.ts'
 import { costOf, type Path, pathOf, rowsOf, type WantedOrder } from '../path.ts'
+import { answeredFirst } from '../subqueries/answers.ts'
 import { familyPaths } from './family.ts'
 import { entriesOf, type ScanRequest, tablePaths } from './scan.ts'
 import type { Subqueries } from './subquery.ts'
@@ -94,7 +95,9 @@ export function scanPaths(
       }
       const family = familyPaths(request)
       const plain = family ?? tablePaths(request)
-      const paths = family ?? [...plain, ...vectorPaths(request, plain.slice(1))]
+      const paths = (family ?? [...plain, ...vectorPaths(request, plain.slice(1))]).map((path) =>
+        answeredFirst(level, path),
+      )
       return wholeRow ? paths.map((path) => addWholeRow(level, path, relation, at, live)) : paths
     }
     case 'subquery':

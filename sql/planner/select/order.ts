@@ -56,18 +56,24 @@ export function cheapestFor(
   return paths.reduce((best, path) => (costWith(path) < costWith(best) ? path : best))
 }
 
-/** Rows that agree in the first key are sorted in memory. */
+/** Rows that agree in the first keys are sorted in memory. */
 const TIED_ROWS_MAX = 10_000
 
+/** How many of the order's keys the rows come by already. */
+const presortedKeys = (path: Path, order: readonly Order[]): number =>
+  order.findIndex((_, at) => !satisfies(path.order, order.slice(0, at + 1)))
+
 /**
- * Where rows come by the order's first key, and what is left to do is sorting those that agree in it: how many these are, about.
- * Undefined: all have to be sorted.
+ * Where rows come by the order's first keys, and what is left to do is sorting those that agree in them: how many these are at most,
+ * about. Undefined: all have to be sorted.
  */
 function tiedRows(level: Level, path: Path, order: readonly Order[], isLimited: boolean): number | undefined {
-  if (order.length < 2 || isFixedIn(path.order, order[0]!.expression) || !satisfies(path.order, order.slice(0, 1)))
-    return undefined
+  const presorted = order.slice(0, Math.max(0, presortedKeys(path, order)))
+  const varying = presorted.filter((key) => !isFixedIn(path.order, key.expression)).length
+  if (varying === 0) return undefined
   if (isNearest(path)) return 0
-  const tied = path.order.find((key) => !key.isFixed)?.tied ?? Number.POSITIVE_INFINITY
+  const keys = path.order.filter((key) => !key.isFixed).slice(0, varying)
+  const tied = Math.min(...keys.map((key) => key.tied ?? Number.POSITIVE_INFINITY))
   return isLimited && tied <= TIED_ROWS_MAX && level.shared.applies('sort-ties-only') ? tied : undefined
 }
 
@@ -105,7 +111,7 @@ export function sortPath(
   if (needed.length === 0) return path
   if (tiedRows(level, path, needed, isLimited) !== undefined) {
     const { startupCost, totalCost } = path.plan.estimate
-    const plan = sortPlan(path.plan, sortKeys(level, path, needed), limit, offset, 1)
+    const plan = sortPlan(path.plan, sortKeys(level, path, needed), limit, offset, presortedKeys(path, needed))
     const estimate = { ...plan.estimate, startupCost, totalCost: totalCost + rowsOf(path) * COST.operator }
     return { ...path, plan: { ...plan, estimate }, order: needed }
   }

@@ -28,9 +28,11 @@ import { unitedPath } from '../scan/family.ts'
 import { functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
 import { Subqueries } from '../scan/subquery.ts'
 import { columnsUsed } from '../scan/used.ts'
+import { semisWithAnswers, withAnswers } from '../subqueries/answers.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
+import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
 import {
   cheapestFor,
@@ -97,9 +99,10 @@ export function planRows(
   const pulled = pullUpLockedLaterals(level, pullUpSubqueries(level, expandCtes(level, given)))
   const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, pulled))
   const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
-  const { query: joined, conditions: tests, semis } = pullUpSublinks(level, expandCtes(level, folded))
-  const query = hashExists(level, expandCtes(level, joined))
-  const conditions = tests.map((e) => hashExistsIn(level, e))
+  const joined = pullUpSublinks(level, withAnswers(level, expandCtes(level, folded)))
+  const query = hashExists(level, expandCtes(level, joined.query))
+  const semis = semisWithAnswers(level, joined.semis)
+  const conditions = joined.conditions.map((e) => hashExistsIn(level, e))
   const extra = extraOf(query)
   const usedBut = (but: Expression | undefined, without: readonly Expression[]) => {
     const asked = conditions.flatMap(splitAnd).filter((e) => !without.includes(e))
@@ -213,7 +216,7 @@ const lockKeys = (query: Query): Expression[] =>
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    numberVolatileCalls(level, given),
+    numberVolatileCalls(level, havingAsWhere(level, given)),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )

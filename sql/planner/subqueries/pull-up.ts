@@ -345,7 +345,7 @@ const isInner = (e: Expression): boolean => levelsOf(e).own && !levelsOf(e).oute
 const isVolatileCall = (level: Level, e: Expression): boolean => hasVolatile(level, e)
 
 /** Anything in a tree that belongs to a query further out than this one. */
-function readsOutside(tree: unknown, depth: number): boolean {
+export function readsOutside(tree: unknown, depth: number): boolean {
   if (typeof tree !== 'object' || tree === null) return false
   if (Array.isArray(tree)) return tree.some((each) => readsOutside(each, depth))
   if (Object.getPrototypeOf(tree) !== Object.prototype) return false
