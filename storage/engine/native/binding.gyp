@@ -48,7 +48,7 @@
     },
     {
       'target_name': 'engine',
-      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'huge_pages.cc',
+      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'gaps.cc', 'huge_pages.cc',
         'log_check.cc', 'many.cc', 'memtable.cc', 'narrow.cc',
         'older_glibc.cc', 'reserve.cc', 'scattered.cc', 'store.cc', 'stretches.cc', 'writer.cc'],
       'dependencies': ['rocksdb', 'checksums'],

@@ -63,7 +63,7 @@ rocksdb::Iterator* FreshIterator::UseFor(const Slice& user) {
 }
 
 rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
-  if (kind_ == Kind::kSpan) SetBounds(from, to);
+  if (kind_ == Kind::kSpan || kind_ == Kind::kBackward) SetBounds(from, to);
   const uint64_t epoch = store_->epoch();
   const uint64_t sequence = store_->db()->GetLatestSequenceNumber();
   const bool settled = epoch_ == epoch && epoch % 2 == 0;
@@ -85,7 +85,11 @@ rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
       options.iterate_upper_bound = &to_slice_;
     }
     super_version_ = SuperVersion(*store_, family_);
-    iterator_.reset(store_->db()->NewIterator(options, store_->family(family_)));
+    if (family_ == kData && (kind_ == Kind::kPoint || kind_ == Kind::kSpan)) {
+      iterator_ = NewLeapingIterator(store_.get(), options);
+    } else {
+      iterator_.reset(store_->db()->NewIterator(options, store_->family(family_)));
+    }
   }
   epoch_ = epoch;
   sequence_ = sequence;
@@ -159,7 +163,8 @@ rocksdb::Iterator* PointReader::GiveUpWalk() {
 Cursor::Cursor(std::shared_ptr<Store> store, uint32_t family, bool fills_cache)
     : versioned_(family == kData),
       stretches_(store->stretches()),
-      iterator_(store, family, FreshIterator::Kind::kSpan, fills_cache) {}
+      iterator_(store, family, FreshIterator::Kind::kSpan, fills_cache),
+      backward_(store, family, FreshIterator::Kind::kBackward, fills_cache) {}
 
 Cursor::~Cursor() = default;
 
@@ -183,9 +188,9 @@ void Cursor::Start(const SpanOptions& options) {
   if (versioned_) {
     SetStoredKey(&from_, options.from, kNewest);
     SetStoredKey(&to_, options.to, kNewest);
-    it_ = iterator_.Use(from_, to_);
+    it_ = Current().Use(from_, to_);
   } else {
-    it_ = iterator_.Use(options.from, options.to);
+    it_ = Current().Use(options.from, options.to);
     from_.assign(options.from.data(), options.from.size());
   }
   if (reverse_) {
@@ -222,7 +227,7 @@ Status Cursor::Fill(uint32_t rows, PageOut* page) {
   }
   if (it_->Valid()) return Status::OK();
   const Status status = it_->status();
-  if (!status.ok()) iterator_.Drop();
+  if (!status.ok()) Current().Drop();
   return status;
 }
 

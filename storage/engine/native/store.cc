@@ -408,7 +408,9 @@ Status Store::Write(rocksdb::WriteBatch* batch, bool sync, bool no_slowdown) {
   rocksdb::WriteOptions write;
   write.no_slowdown = no_slowdown;
   files_->BeginGroup(sync);
+  gaps_.BeginWrite(*batch);
   Status status = db_->Write(write, batch);
+  gaps_.EndWrite();
   stretches_->Forget(*batch);
   if (status.ok() && sync) status = db_->SyncWAL();
   if (status.ok()) all_synced_ = sync;

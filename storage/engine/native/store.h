@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "files.h"
+#include "gaps.h"
 #include "garbage.h"
 #include "stretches.h"
 
@@ -55,6 +56,7 @@ class Store {
   rocksdb::ColumnFamilyHandle* family(uint32_t id) const { return families_[id]; }
   const rocksdb::Options& data_options() const { return data_options_; }
   Stretches* stretches() const { return stretches_.get(); }
+  Gaps* gaps() { return &gaps_; }
   const std::string& path() const { return options_.path; }
 
   // Whether blocks can be added to the cache without driving out others.
@@ -121,6 +123,7 @@ class Store {
   rocksdb::Options data_options_;
   std::shared_ptr<rocksdb::Cache> cache_;
   std::unique_ptr<Stretches> stretches_;
+  Gaps gaps_;
   rocksdb::DB* db_ = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families_;
 
