@@ -35,7 +35,10 @@ const CONTAINED: Readonly<Record<string, number>> = {
   arraycontsel: 0.005,
   matchingsel: 0.01,
   tsmatchsel: 0.001,
+  networksel: 0.005,
 }
+/** Of the operators of ranges and areas, those that few values meet. */
+const MEETING: ReadonlySet<string> = new Set(['&&', '@>', '<@'])
 /** So many values of a histogram at least tell something of the others. */
 const TRIED = 8
 /** Of a longer list the values are not looked at. */
@@ -388,6 +391,11 @@ export function createEstimator(
       case 'regexnesel':
       case 'icregexnesel':
         return (call && tried(call, column, relations)) ?? 1 - MATCH
+      case 'rangesel':
+      case 'multirangesel':
+      case 'areasel':
+        return (call && tried(call, column, relations)) ?? (MEETING.has(row.name) ? MATCH : RANGE)
+      case 'networksel':
       case 'contsel':
       case 'arraycontsel':
       case 'matchingsel':

@@ -28,6 +28,7 @@ const TABLES = `
   insert into parted select id, tz, ts from t where tz is not null and id % 2 = 0;
   create function optional(wanted int) returns bigint language plpgsql as 'begin return (select count(*) from t where wanted is null or id = wanted); end';
   create function optional_in_sql(wanted int) returns bigint language sql as 'select count(*) from t where wanted is null or id = wanted';
+  create index on t using gist (int8range(big, big + 3));
   analyze`
 
 const SERVED: readonly (readonly [string, ...unknown[]])[] = [
@@ -48,6 +49,7 @@ const SERVED: readonly (readonly [string, ...unknown[]])[] = [
   ['a in (1, 2) and b in (1, 2)'],
   ['(tz, id) < ($1, $2)', '2011-03-11', 5],
   ['big > 23990'],
+  ['int8range(big, big + 3) @> 500::int8'],
   ['p = 5'],
   ['done'],
   ['(id = 5) = true'],
@@ -230,6 +232,39 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     await onBoth('drop sequence if exists runs; create sequence runs')
     await expectSame(query)
     await expectSame("select nextval('runs')")
+  })
+
+  test('windows below a limit give what they give over all rows', async () => {
+    const calls = [
+      'row_number() over w',
+      'rank() over w',
+      'lag(id) over w',
+      'lag(id, -2) over w',
+      'lead(id) over w',
+      'ntile(9000) over w',
+      'sum(id) over w',
+      'sum(id) over (w rows 2 preceding)',
+      'sum(id) over (w rows between current row and 1 following)',
+      'count(*) over (order by a)',
+      'count(*) over ()',
+    ]
+    for (const call of calls) {
+      const query = `select ${call} as value, row_number() over w as n from t where id < 3000 window w as (order by a, id)`
+      await expectSame(`${query} order by a, id limit 4 offset 3`)
+      await expectSame(`select * from (${query}) s where n between 3 and 7 order by n`)
+    }
+    for (const limit of ['0', '1', '30', 'null offset 24015', '2 offset 23'])
+      await expectSame(`select a, sum(id) over (order by a) from t limit ${limit}`)
+    await expectSame('select x, row_number() over () from generate_series(1, 9) x order by x desc limit 2')
+    await expectSame('select x, row_number() over () from generate_series(1, 9) x limit 2')
+  })
+
+  test("a foreign key's children are found by an index without NULLs, and not missed by another partial one", async () => {
+    await onBoth(`create table owner (id int primary key); insert into owner values (1), (2);
+      create table owned (x int references owner on delete set null, y int references owner on delete cascade, note text);
+      create index on owned (x) where x is not null; create index on owned (y) where note is not null;
+      insert into owned values (1, 2, null), (2, 1, null), (null, 1, ''), (null, null, ''); delete from owner where id = 1`)
+    await expectSame('select * from owned order by x, y')
   })
 
   test("a subquery's value keeps its collation", async () => {

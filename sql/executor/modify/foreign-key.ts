@@ -11,6 +11,7 @@ import { Derived } from '../../catalog/derived.ts'
 import { columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/types/collations.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
+import type { Expression } from '../../plan/expression.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
@@ -150,7 +151,7 @@ export class ForeignKey {
     let best: IndexPath | null = null
     for (const { relation, space, clustered } of candidates) {
       const index = relation.index!
-      if (!index.valid || index.method !== 'btree' || index.predicate !== undefined) continue
+      if (!index.valid || index.method !== 'btree' || !holdsForChildren(index.predicate, constraint.columns)) continue
       const order: number[] = []
       for (const key of index.keys) {
         const at = key.column === 0 ? -1 : constraint.columns.indexOf(key.column)
@@ -300,3 +301,10 @@ function converted(x: Execution, from: Oid, to: Oid, typmod: number, value: Valu
 }
 
 export const pick = (row: Row, positions: readonly number[]): Row => positions.map((at) => row[at]!)
+
+/** Whether an index's predicate leaves out only rows that refer to nothing: `WHERE parent_id IS NOT NULL`. */
+function holdsForChildren(e: Expression | undefined, columns: readonly number[]): boolean {
+  if (e === undefined) return true
+  if (e.kind === 'and') return e.args.every((part) => holdsForChildren(part, columns))
+  return e.kind === 'is-null' && e.negated && !e.argIsRow && e.arg.kind === 'var' && columns.includes(e.arg.column)
+}

@@ -41,8 +41,11 @@ export class Subqueries {
   readonly #planned = new Map<number, Derived[]>()
   readonly #planQuery: QueryPlanner
   readonly #dropsColumns: boolean
+  readonly #firstRows: number | undefined
 
-  constructor(query: Query, planQuery: QueryPlanner) {
+  /** `firstRows`: the query has one relation, and wants so many of its rows as they come. */
+  constructor(query: Query, planQuery: QueryPlanner, firstRows: number | undefined) {
+    this.#firstRows = firstRows
     this.#planQuery = planQuery
     // What a statement changes or locks may be asked for more than its query shows.
     this.#dropsColumns = query.command === 'select' && query.rowLocks.length === 0
@@ -86,6 +89,7 @@ export class Subqueries {
     const ownRest = rest.filter((e) => readsOnly(e, relation))
     child.rankBound = rankBoundOf(level, query, ownRest)
     if (order.length > 0) child.rowsWanted = r.order?.rows
+    else if (rest.length === 0 && query.limit === undefined) child.rowsWanted = this.#firstRows
     const sorted = order.length === 0 ? query : inOrder(query, order)!
     const plan = this.#planQuery(child, this.#dropsColumns ? withoutUnused(level, sorted, r.wanted) : sorted)
     const derived = { asked: conditions, order: JSON.stringify(order), child, plan, rest }

@@ -48,7 +48,8 @@ import {
 } from './order.ts'
 import { planSetQuery } from './set-operation.ts'
 import { numberVolatileCalls } from './volatile-calls.ts'
-import { rankedOrder, windowPath } from './window.ts'
+import { windowPath } from './window.ts'
+import { rowsForWindows, withRankAsLimit } from './window-limit.ts'
 import { planCtes, withCtes } from './with.ts'
 
 export function planSelect(level: Level, query: Query, planQuery: QueryPlanner): Plan {
@@ -109,7 +110,7 @@ export function planRows(
     return columnsUsed({ ...query, where: undefined }, [extra, asked, partsOf(semis, without)], but)
   }
   const used = usedBut(undefined, [])
-  const subqueries = new Subqueries(query, planQuery)
+  const subqueries = new Subqueries(query, planQuery, semis.length === 0 ? firstRowsOfOne(level, query) : undefined)
   const rows = new Map<Expression, Expression>()
   const isInOrder = preferredOrder(level, query)
   const prefers = isInOrder && ((order: readonly Order[]) => order.length > 0 && isInOrder(order))
@@ -216,7 +217,7 @@ const lockKeys = (query: Query): Expression[] =>
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    numberVolatileCalls(level, havingAsWhere(level, given)),
+    numberVolatileCalls(level, withRankAsLimit(level, havingAsWhere(level, given))),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )
@@ -228,8 +229,8 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const order = ordersOf(query)
 
   const simple = !grouped && isPlainRows(query)
-  const ranked = grouped ? undefined : rankedOrder(level, query)
-  const first = ranked ?? (simple ? order : [])
+  const ranked = grouped ? undefined : rowsForWindows(level, query)
+  const first = ranked?.order ?? (simple ? order : [])
   const count = limitOf(level, query)
   let path = first.length > 0 ? cheapestFor(level, paths, first, count) : cheapest(paths)
   if (
@@ -241,11 +242,11 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   )
     path = cheapestFor(level, [path, ...streamed().filter((each) => hasLookupsOnly(each.plan))], [], count)
   if (ranked !== undefined) {
-    const sorted = sortPath(level, path, ranked, limit, undefined)
-    path = {
-      ...sorted,
-      plan: sorted.plan === path.plan ? limitPlan(path.plan, limit, undefined, undefined) : sorted.plan,
-    }
+    const wanted = level.lower(level.shared.fold(ranked.limit), layoutOf([]))
+    const sorted = sortPath(level, path, ranked.order, ranked.withTies ? undefined : wanted, undefined, true)
+    const peers = ranked.withTies ? sortKeys(level, sorted, ranked.order) : undefined
+    const isCut = sorted.plan !== path.plan && !ranked.withTies
+    path = isCut ? sorted : { ...sorted, plan: limitPlan(sorted.plan, wanted, undefined, peers) }
   }
   if (grouped && query.hasSetReturning) {
     path = expandSets(
@@ -382,9 +383,16 @@ function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
   )
     return undefined
   if (isGrouped(query)) return undefined
-  const order = isPlainRows(query) ? ordersOf(query) : rankedOrder(level, query)
-  if (order === undefined) return undefined
-  return { order, rows: limitOf(level, query), ...lowerLimit(level, query), withTies: query.withTies }
+  const first = isPlainRows(query) ? { order: ordersOf(query), withTies: query.withTies } : rowsForWindows(level, query)
+  return first && { ...first, rows: limitOf(level, query), ...lowerLimit(level, query) }
+}
+
+/** `SELECT … FROM sorted_view LIMIT 10`. Without scans, a vector index serves the view's order as it is. */
+function firstRowsOfOne(level: Level, query: Query): number | undefined {
+  const { applies, enabled } = level.shared
+  if (query.from.length !== 1 || query.from[0]!.kind !== 'relation' || query.orderBy.length > 0) return undefined
+  if (isGrouped(query) || !isPlainRows(query) || !enabled('enable_seqscan')) return undefined
+  return applies('order-into-subqueries') ? limitOf(level, query) : undefined
 }
 
 /** With LIMIT: the order of FROM's rows in which the first of them are enough. */

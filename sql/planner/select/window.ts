@@ -5,19 +5,17 @@
 import type { Expression } from '../../plan/expression.ts'
 import type { Query, Window } from '../../plan/query.ts'
 import { forEachChild, sameExpression } from '../../plan/walk.ts'
-import { isVolatile } from '../conditions.ts'
 import { COST } from '../estimate.ts'
 import type { JoinContext } from '../join/join-pair.ts'
-import type { Level } from '../level.ts'
-import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from '../path.ts'
+import { costOf, type Order, type Path, pathOf, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { ComputedBelow } from './computed-below.ts'
 import { groupTop } from './group-top.ts'
-import { ordersOf, sortPath } from './order.ts'
+import { sortPath } from './order.ts'
 
-type WindowExpression = Expression & { kind: 'window' }
+export type WindowExpression = Expression & { kind: 'window' }
 
-function callsOf(query: Query): WindowExpression[] {
+export function callsOf(query: Query): WindowExpression[] {
   const calls: WindowExpression[] = []
   const visit = (e: Expression): void => {
     if (e.kind === 'window') {
@@ -31,29 +29,7 @@ function callsOf(query: Query): WindowExpression[] {
 }
 
 /** What a row's value depends on is what stands before it. */
-const RANKS: ReadonlySet<string> = new Set(['window_row_number', 'window_rank', 'window_dense_rank'])
-
-/**
- * The order of a query whose windows only number its rows as they come: a LIMIT above takes the same rows below.
- *
- *     SELECT id, rank() OVER (ORDER BY v <=> $1) … ORDER BY v <=> $1 LIMIT 20
- */
-export function rankedOrder(level: Level, query: Query): readonly Order[] | undefined {
-  const { windows, limit, offset } = query
-  if (windows.length === 0 || limit === undefined || offset !== undefined || query.withTies) return undefined
-  if (query.distinct.kind !== 'none' || query.hasSetReturning || query.rowLocks.length > 0) return undefined
-  const orders = [ordersOf(query), ...windows.map((window) => window.orderBy)]
-  const order = orders.reduce((longest, each) => (each.length > longest.length ? each : longest))
-  const isRank = ({ function: fn, filter }: WindowExpression): boolean =>
-    filter === undefined && RANKS.has(level.shared.catalog.function(fn)?.source ?? '')
-  return order.length > 0 &&
-    windows.every(({ partitionBy }) => partitionBy.length === 0) &&
-    orders.every((each) => satisfies(order, each)) &&
-    !order.some((key) => isVolatile(level, key.expression)) &&
-    callsOf(query).every(isRank)
-    ? order
-    : undefined
-}
+export const RANKS: ReadonlySet<string> = new Set(['window_row_number', 'window_rank', 'window_dense_rank'])
 
 export function windowPath(c: JoinContext, input: Path, query: Query): Path {
   const calls = callsOf(query)

@@ -13,7 +13,15 @@ import { comparison } from '../../plan/calls.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
-import { mapChildren, raiseExpression, raiseOuter, replaceVars, rewrite, some } from '../../plan/walk.ts'
+import {
+  mapChildren,
+  raiseExpression,
+  raiseOuter,
+  replaceVars,
+  rewrite,
+  some,
+  withoutTextLabel,
+} from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { collectRelations, conjunction, conjuncts, isVolatile, relationsIn, runsForEachRow } from '../conditions.ts'
 import { alikeKeys } from '../join/alike-keys.ts'
@@ -267,11 +275,18 @@ export function hashExists(level: Level, query: Query): Query {
   }
 }
 
+/** Without what makes no difference to whether it has a row. */
+function forExists(level: Level, query: Query): Query {
+  const count = query.limit && level.shared.fold(query.limit)
+  const limit = count?.kind === 'const' && Number(count.value ?? 1) > 0 ? undefined : query.limit
+  return { ...query, targets: [], orderBy: [], distinct: { kind: 'none' }, limit, withTies: false }
+}
+
 function existsToAny(level: Level, e: Expression): Expression {
   if (e.kind !== 'subquery' || e.link.kind !== 'exists' || !level.shared.applies('hash-exists')) return e
   const inner = e.query
-  const bare: Query = { ...inner, targets: [], orderBy: [], distinct: { kind: 'none' }, limit: undefined }
-  if (inner.limit !== undefined || !isSimple(level, bare)) return e
+  const bare = forExists(level, inner)
+  if (!isSimple(level, bare)) return e
   const rest: Expression[] = []
   const pairs: { outer: Expression; inner: Expression; function: Oid; operator: Oid }[] = []
   for (const each of conjuncts(inner.where)) {
@@ -476,20 +491,13 @@ function toJoin(
   const inner = pullUpSubqueries(level, e.query)
   const exists = e.link.kind === 'exists'
   const plain: Query = exists
-    ? {
-        ...inner,
-        targets: [],
-        orderBy: [],
-        distinct: { kind: 'none' },
-        limit:
-          inner.limit?.kind === 'const' && inner.limit.value !== 0 && inner.offset === undefined
-            ? undefined
-            : inner.limit,
-      }
+    ? forExists(level, inner)
     : { ...inner, orderBy: [], distinct: inner.distinct.kind === 'all' ? { kind: 'none' } : inner.distinct }
   const isPlain = isSimple(level, { ...plain, targets: plain.targets.filter((target) => !target.junk) })
   if (!isPlain && !givesKeys(level, query, e)) return undefined
-  const shape = isPlain ? plain : selectAllOf(e.query)
+  // Keys are looked up only where they are columns.
+  const computes = plain.targets.some(({ junk, expression }) => !junk && withoutTextLabel(expression).kind !== 'var')
+  const shape = isPlain && !(computes && givesKeys(level, query, e)) ? plain : selectAllOf(e.query)
   if (e.link.kind === 'any' && anti) return undefined // NOT IN stays a hashed subplan, which has the right NULLs
   if (e.link.kind !== 'any' && !exists) return undefined
   const base = query.relations.length

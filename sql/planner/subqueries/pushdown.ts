@@ -96,8 +96,7 @@ export function withoutUnused(level: Level, query: Query, used: ReadonlySet<numb
   const targets = query.targets.map((target, at) => {
     const { expression: e } = target
     const spreads = some(e, (node) => node.kind === 'call' && node.setReturning)
-    if (used.has(at + 1) || keys.has(at) || spreads || isVolatile(level, e) || !isRepeatable(level.shared.catalog, e))
-      return target
+    if (used.has(at + 1) || keys.has(at) || spreads || !isRepeatable(level.shared.catalog, e)) return target
     return { ...target, expression: { kind: 'const', value: null, type: e.type, typmod: e.typmod } as const }
   })
   return { ...query, targets }
