@@ -214,9 +214,12 @@ export function* queryRows<F extends Asking>(
   const { session } = frame
   const parameters = planned.parameters ?? given
   let { prepared } = planned
-  if (yield* lockTables(frame, prepared, parameters)) {
+  // A new plan may reach other tables, which have to be locked in their turn.
+  while (yield* lockTables(frame, prepared, parameters)) {
+    const { catalogVersion } = prepared
     renew(frame)
     ;({ prepared } = planned.again(frame))
+    if (prepared.catalogVersion === catalogVersion) break
   }
   prepared = fittedTo(session, prepared, parameters)
   const { writes, command, outerSlots } = prepared.planned
