@@ -58,7 +58,7 @@ export function bindRoutineResult(
   args: readonly Oid[],
   returns: Oid,
   final: Query | undefined,
-  listed?: readonly Pick<ColumnInfo, 'name' | 'type'>[],
+  listed?: readonly Pick<ColumnInfo, 'name' | 'type' | 'typmod'>[],
 ): { readonly query: Query | undefined; readonly result: RoutineResult } {
   const outs = outTypes(b, row, args)
   if (returns === OID.void || (row.kind === 'p' && outs.types.length === 0))
@@ -102,7 +102,7 @@ export function bindRoutineResult(
       types,
       wanted,
       true,
-      fields?.map((field) => field.typmod),
+      (fields ?? listed)?.map((field) => field.typmod),
     ),
     result: { kind: 'row', types, names },
   }

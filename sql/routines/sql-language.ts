@@ -112,7 +112,7 @@ function routineOf(
 ): Routine {
   let all = kept.get(session)
   if (all === undefined) kept.set(session, (all = new Map()))
-  const key = `${row.oid} ${types.join(',')} ${returns} ${listed?.map(({ type }) => type).join(',')}`
+  const key = `${row.oid} ${types.join(',')} ${returns} ${listed?.flatMap(({ type, typmod }) => [type, typmod]).join(',')}`
   const known = all.get(key)
   const { catalog, searchPath } = session
   if (

@@ -112,7 +112,7 @@ class Inlining<T> {
     const { call } = relation.calls[0]!
     if (call.kind !== 'call' || !call.args.every((arg) => this.#isCheap(arg))) return undefined
     const row = this.#candidate(call)
-    const found = row && unlessMistaken(() => queryOf(this.#of.binder, row, call))
+    const found = row && unlessMistaken(() => queryOf(this.#of.binder, row, call, relation.columns))
     if (row === undefined || found === undefined || !givesColumnsOf(found.body, relation)) return undefined
     // Under grouping sets, two parameters with one argument would be NULL together.
     const isApart = (node: TreeNode) => 'command' in node && (node.modify ?? node.rowLocks[0] ?? node.groupingSets)

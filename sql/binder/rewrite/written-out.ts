@@ -12,7 +12,7 @@ import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
-import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
+import { type ColumnInfo, EMPTY_QUERY, type Query } from '../../plan/query.ts'
 import { replaceVars, sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { bind } from '../binder.ts'
@@ -55,14 +55,19 @@ export function expressionOf(binder: BodyBinder, row: FunctionRow, call: Call): 
   return row.strict && !isStrict(binder.catalog, body, row.argTypes.length) ? undefined : { b, body }
 }
 
-/** Of a function that gives rows, with a column for each of theirs. Throws what its body's mistakes are. */
-export function queryOf(binder: BodyBinder, row: FunctionRow, call: Call): WrittenOut<Query> | undefined {
+/** Of a function that gives rows, with the columns that FROM has for it. Throws what its body's mistakes are. */
+export function queryOf(
+  binder: BodyBinder,
+  row: FunctionRow,
+  call: Call,
+  listed: readonly ColumnInfo[],
+): WrittenOut<Query> | undefined {
   if (!row.returnsSet || row.strict || row.volatility === 'v') return undefined
-  const bound = boundBody(binder, row, call)
+  const bound = boundBody(binder, row, call, listed)
   return bound && { b: bound.b, body: bound.query }
 }
 
-function boundBody(binder: BodyBinder, row: FunctionRow, call: Call) {
+function boundBody(binder: BodyBinder, row: FunctionRow, call: Call, listed?: readonly ColumnInfo[]) {
   const { catalog } = binder
   const { nodes, source } = statementsOf(binder.strings, catalog, row)
   if (nodes.length !== 1 || !('SelectStmt' in nodes[0]!) || nodes[0].SelectStmt.intoClause !== undefined)
@@ -72,7 +77,7 @@ function boundBody(binder: BodyBinder, row: FunctionRow, call: Call) {
   // By standard_conforming_strings.
   b.dependsOnSettings = row.body!.includes('\\')
   const written = bind(b, nodes[0])
-  const { query = written, result } = bindRoutineResult(b, row, types, call.type, written)
+  const { query = written, result } = bindRoutineResult(b, row, types, call.type, written, listed)
   return { b, written, query, result }
 }
 
