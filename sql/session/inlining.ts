@@ -20,7 +20,7 @@ import { aclAllows } from '../catalog/privileges/acl.ts'
 import { collationOf, collationOfColumn } from '../plan/collation.ts'
 import type { Call, Expression } from '../plan/expression.ts'
 import type { Query, Relation } from '../plan/query.ts'
-import { mapTree, nodesOf, raiseExpression, type TreeNode } from '../plan/walk.ts'
+import { mapTree, nodesOf, raiseExpression, some, type TreeNode } from '../plan/walk.ts'
 import { wholeRowsUsed } from '../planner/subqueries/pull-up.ts'
 import { SqlError } from '../types/error.ts'
 
@@ -96,6 +96,9 @@ class Inlining<T> {
     if (this.#calls(body, ({ volatility }) => volatility === 'v' || (volatility === 's' && row.volatility === 'i')))
       return undefined
     if (body.type !== call.type || collationOf(body) !== undefined || nodesOf(body).length > NODES_MAX) return undefined
+    // A domain may refuse the NULL for which a strict function is not run at all.
+    if (row.strict && some(body, (e) => e.kind === 'relabel' && this.#catalog.typeRow(e.type)?.kind === 'd'))
+      return undefined
     this.#note(found.b, undefined)
     return body
   }

@@ -10,7 +10,7 @@ import { collationOf, collationPart, fieldCollations, hasDomainCollation } from 
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
-import { forEachChild, mapChildren } from '../../plan/walk.ts'
+import { forEachChild, mapChildren, some } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
@@ -355,19 +355,47 @@ export function constantError(plan: unknown, catalog: Catalog, context: CallCont
   if (!Array.isArray(plan) && Object.getPrototypeOf(plan) !== Object.prototype) return undefined
   passNode()
   const node = plan as Expression | PlanNode
-  // Which branch of CASE 1 WHEN … counts, and whether a row of constants passes a filter, is known before it runs, too.
-  if (node.kind === 'case' && node.arg?.kind === 'const') return undefined
+  // Whether a row of constants passes a filter is known before it runs, too.
   if (node.kind === 'filter' && isOfConstants(node.input)) return constantError(node.input, catalog, context)
+  if (node.kind === 'filter' && node.predicate.kind !== 'const' && mayBeDecided(node.predicate, catalog))
+    return constantError(node.predicate, catalog, context)
   if ('type' in node && typeof node.type === 'number' && isFoldable(node as Expression, catalog)) {
     const value = constantValue(node, catalog, context)
     return value instanceof SqlError ? value : undefined
   }
-  for (const each of Object.values(plan)) {
+  for (const each of unguardedParts(node, catalog) ?? Object.values(plan)) {
     const error = constantError(each, catalog, context)
     if (error !== undefined) return error
   }
   return undefined
 }
+
+/**
+ * Of an expression that computes only some of its parts: those up to the first test that may be decided before any row is read.
+ * What follows may never be computed: `case when $2 <> 0 then $1 / $2 end`. undefined: there is no such test.
+ */
+function unguardedParts(node: Expression | PlanNode, catalog: Catalog): readonly Expression[] | undefined {
+  // Bitmaps and the tests of partitions have AND and OR too.
+  if (!('type' in node)) return undefined
+  if (node.kind === 'case') {
+    if (node.arg !== undefined) return mayBeDecided(node.arg, catalog) ? [node.arg] : undefined
+    const at = node.whens.findIndex(({ when }) => mayBeDecided(when, catalog))
+    return at < 0 ? undefined : node.whens.flatMap(({ when, then }) => [when, then]).slice(0, 2 * at + 1)
+  }
+  if (node.kind !== 'and' && node.kind !== 'or' && node.kind !== 'coalesce') return undefined
+  const at = node.args.findIndex((arg) => mayBeDecided(arg, catalog))
+  return at < 0 ? undefined : node.args.slice(0, at + 1)
+}
+
+/** PostgreSQL computes more while planning than `constantFold` does: parameters, users' functions, subscripts, rows. */
+function mayBeDecided(e: Expression, catalog: Catalog): boolean {
+  if (e.kind === 'and' || e.kind === 'or') return e.args.some((arg) => mayBeDecided(arg, catalog))
+  if (e.kind === 'not') return mayBeDecided(e.arg, catalog)
+  return !some(e, (node) =>
+    node.kind === 'call' ? catalog.function(node.function)?.volatility !== 'i' : KNOWN_LATER.has(node.kind),
+  )
+}
+const KNOWN_LATER: ReadonlySet<Expression['kind']> = new Set(['column', 'outer', 'subplan', 'sql-value'])
 
 /**
  * What is constant in the values that a plan assigns once its parameters are given, and may fail: PostgreSQL plans with the
@@ -389,6 +417,8 @@ export function givenConstants(plan: Plan, catalog: Catalog): Expression[] {
 function givenParts(e: Expression, catalog: Catalog): Expression[] {
   if (e.kind === 'const' || e.kind === 'param') return []
   if (isGiven(e, catalog)) return [e]
+  const unguarded = unguardedParts(e, catalog)
+  if (unguarded !== undefined) return unguarded.flatMap((part) => givenParts(part, catalog))
   const parts: Expression[] = []
   forEachChild(e, (child) => parts.push(...givenParts(child, catalog)))
   return parts

@@ -189,13 +189,20 @@ function anyOf(
   const sources: BitmapSource[] = []
   let [searches, share] = [0, 0]
   for (const each of e.args) {
-    const answered = ask(r, indexes, conjuncts(each), lower)
+    const answered = ask(r, indexes, withoutGuardedCasts(conjuncts(each)), lower)
     if (answered === undefined) return undefined
     sources.push(answered.source)
     searches += answered.searches
     share += answered.share
   }
   return { source: { kind: 'or', sources }, searches, share }
+}
+
+/** What an index is asked is computed before any condition: of `is_number($1) and id = $1::int` the cast would fail. */
+function withoutGuardedCasts(conditions: readonly Expression[]): readonly Expression[] {
+  const guard = conditions.findIndex((e) => relationsIn(e).size === 0 && some(e, ({ kind }) => kind === 'call'))
+  const isCast = (e: Expression) => e.kind === 'coerce-io' && (e.arg.kind === 'const' || e.arg.kind === 'param')
+  return guard < 0 ? conditions : conditions.filter((e, at) => at <= guard || !some(e, isCast))
 }
 
 /** A condition as a question to an index; undefined where none of its columns has an operator class for it. */
