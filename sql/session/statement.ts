@@ -317,12 +317,8 @@ export function planQuery(
   repeated: boolean,
   peek?: readonly Value[],
 ): PreparedQuery {
-  const reader = readerOf(host)
   const calls = callsRoutine(query, host.catalog)
-  const governed = secured(b, query, reader)
-  const inlines =
-    (calls !== undefined || governed !== query) && !rulesIn(host.settings.get(DISABLED_RULES)).has('inline-functions')
-  const allowed = inlines ? withFunctionsInlined(bodyBinder(host), b, governed, reader) : governed
+  const allowed = forPlanner(host, b, query, calls !== undefined)
   if (b.isOnlyExplained === true) checkAccess(host.catalog, host.context.userOid, b, query)
   else checkAllowed(host, b, query)
   const folded: FoldNotes = { hasError: false, bytes: 0 }
@@ -360,12 +356,21 @@ export function planQuery(
     suspends: calls === 'volatile' || callsOne(query, WAITING),
     callsRoutine: calls !== undefined,
     once: b.dependsOnClock,
-    reader: host.catalog.hasRowSecurity ? reader : undefined,
+    reader: host.catalog.hasRowSecurity ? readerOf(host) : undefined,
     unpopulated: unpopulatedOf(host.catalog, b.relationsUsed),
   }
   const fitting = b.parameters.length > 0 && !searchesVectors(host.catalog, prepared) && Fitting.of(planned)
   if (fitting) fittings.set(prepared, { fitting, allowed })
   return prepared
+}
+
+/** The query with its tables' policies, and with functions in SQL written out. `hasCalls`: of users' functions. */
+export function forPlanner(host: StatementHost, b: BindContext, query: Query, hasCalls: boolean): Query {
+  const reader = readerOf(host)
+  const governed = secured(b, query, reader)
+  const inlines =
+    (hasCalls || governed !== query) && !rulesIn(host.settings.get(DISABLED_RULES)).has('inline-functions')
+  return inlines ? withFunctionsInlined(bodyBinder(host), b, governed, reader) : governed
 }
 
 /** As in PostgreSQL, that the transaction is read-only is said before that a privilege is missing. */

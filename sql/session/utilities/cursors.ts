@@ -12,7 +12,6 @@
  */
 import type { DeclareCursorStmt, FetchDirection, FetchStmt } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { secured } from '../../binder/binder.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
@@ -30,7 +29,7 @@ import { requireBlock } from '../control.ts'
 import { withRowKeys } from '../current-row.ts'
 import { type CursorState, type KeyColumn, newPortal, type Portal } from '../portal.ts'
 import type { Field, Format, MaybePromise, Sink } from '../session.ts'
-import { bindContext, type PreparedQuery, planOnly, readerOf, type Statement } from '../statement.ts'
+import { bindContext, forPlanner, type PreparedQuery, planOnly, type Statement } from '../statement.ts'
 import type { Marked } from '../transaction.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { innerQuery, rowSink } from './query.ts'
@@ -189,7 +188,7 @@ function keyed(
 ): { readonly prepared: PreparedQuery; readonly keys: readonly KeyColumn[] } {
   const found = withRowKeys(prepared.query, session.catalog)
   if (found === undefined) return { prepared, keys: [] }
-  const allowed = secured(bindContext(session, '', [], true), found.query, readerOf(session))
+  const allowed = forPlanner(session, bindContext(session, '', [], true), found.query, prepared.callsRoutine)
   const planned = { ...planOnly(session, allowed), locks: prepared.planned.locks }
   const operator = compilePlan(planned.plan, compileEnv(session.catalog, 'often'))
   const again = () => {

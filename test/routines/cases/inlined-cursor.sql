@@ -1,0 +1,12 @@
+create table p (i int, v int) partition by list (i);
+create table p1 partition of p for values in (1);
+create table p2 partition of p for values in (2);
+insert into p values (1, 1), (2, 0);
+create function is_one(i int) returns bool language sql immutable as 'select i = 1';
+begin;
+declare c cursor for select * from p where 1 / v = 1 and is_one(i) for update;
+fetch c;
+update p1 set v = 5 where current of c;
+fetch c;
+commit;
+select * from p order by i;
