@@ -83,6 +83,15 @@ test('every type has its place', async () => {
   expect(await db.query('SELECT t::text FROM t')).toEqual(await db.query('SELECT again::text AS t FROM again'))
 })
 
+test('a negative zero keeps its sign among other zeros', async () => {
+  const db = await open()
+  const file = temporaryFile()
+  await db.execute(`CREATE TABLE t AS SELECT z AS wide, z::real AS narrow, ARRAY[z, 0] AS list, ARRAY[z, 0]::vector(2) AS place
+    FROM unnest('{0,-0,0,0,-0,0}'::float8[]) z; CREATE TABLE again (LIKE t)`)
+  await db.execute(`COPY t TO '${file}' (FORMAT parquet); COPY again FROM '${file}' (FORMAT parquet)`)
+  expect(await db.query('SELECT again::text AS t FROM again')).toEqual(await db.query('SELECT t::text FROM t'))
+})
+
 test('what DuckDB writes is read, by the names of its columns', async () => {
   const db = await open()
   for (const codec of ['snappy', 'zstd', 'gzip', 'uncompressed']) {

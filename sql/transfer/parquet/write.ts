@@ -62,6 +62,8 @@ export function parquetWriter(
       data: data[i]!,
       // Of bytes that stand for something else the smallest is not the smallest value.
       statistics: forms[i]!.declared === undefined,
+      // The writer's dictionary has one entry for both zeros.
+      ...(hasNegativeZero(data[i]) && { encoding: 'PLAIN' as const }),
     }))
     void file.write({ columnData, rowGroupSize: GROUP_ROWS })
     data = columns.map(() => [])
@@ -100,3 +102,6 @@ export function parquetWriter(
     },
   }
 }
+
+const hasNegativeZero = (value: unknown): boolean =>
+  Array.isArray(value) ? value.some(hasNegativeZero) : Object.is(value, -0)
