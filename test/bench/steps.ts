@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { DiscardClient } from '../support/discard-client.ts'
 import { pgbench, psql } from '../support/psql.ts'
 import type { TestServer } from '../support/server.ts'
+import { CHURN } from './churn.ts'
 import type { Side, Step } from './contest.ts'
 import { schemaSteps } from './schema-changes.ts'
 import { searchSteps } from './searches.ts'
@@ -31,6 +32,7 @@ export const steps = (plan: Plan): Step[] => [
   ...deletes(plan),
   ...programs(plan),
   ...tpcb(plan),
+  ...churn(plan),
   memory('memory, after loads and transactions', { floorValue: 700, aimValue: 400 }),
   besideLongStatement(plan),
   longestWait(),
@@ -163,6 +165,23 @@ function tpcb(plan: Plan): Step[] {
       run: ({ server }) => tps(plan, server, ['-M', 'prepared', ...clients(count)]),
     }),
   )
+}
+
+function churn(plan: Plan): Step[] {
+  return CHURN.map(({ name, tables, script }, at) => {
+    const file = join(plan.folder, `churn-${at}.sql`)
+    writeFileSync(file, script)
+    return {
+      name: `${name}, 4 clients`,
+      unit: 'tps',
+      better: 'more',
+      rounds: plan.rounds,
+      async prepare({ server }) {
+        await sql(server, 'drop table if exists bench_churn', tables, 'analyze bench_churn')
+      },
+      run: ({ server }) => tps(plan, server, ['-M', 'prepared', '-f', file, ...clients(4)]),
+    }
+  })
 }
 
 function inserts(plan: Plan): Step[] {

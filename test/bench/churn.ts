@@ -1,0 +1,24 @@
+/** Small tables whose rows come and go. What earlier transactions have left behind must not slow the later ones. */
+export const CHURN = [
+  {
+    name: 'a queue: insert, and delete the oldest',
+    tables: `create table bench_churn (id bigserial primary key, payload text);
+      insert into bench_churn (payload) select 'a job' from generate_series(1, 100)`,
+    script: `insert into bench_churn (payload) values ('a job');
+      delete from bench_churn where id = (select id from bench_churn order by id limit 1 for update skip locked);`,
+  },
+  {
+    name: 'a queue: insert, and mark the oldest as done',
+    tables: `create table bench_churn (id bigserial primary key, state text, due timestamptz default now());
+      create index on bench_churn (state, due);
+      insert into bench_churn (state) select case when i > 100 then 'done' else 'new' end from generate_series(1, 10000) i`,
+    script: `insert into bench_churn (state) values ('new');
+      update bench_churn set state = 'done'
+        where id = (select id from bench_churn where state = 'new' order by due limit 1 for update skip locked);`,
+  },
+  {
+    name: 'ten counters without an index',
+    tables: 'create table bench_churn as select name, 0 as count from generate_series(1, 10) name',
+    script: '\\set name random(1, 10)\nupdate bench_churn set count = count + 1 where name = :name;',
+  },
+] as const
