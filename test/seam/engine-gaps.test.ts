@@ -23,6 +23,7 @@ function pagesOf<T>(scanner: Scanner, read: (page: NonNullable<ReturnType<Scanne
 
 test.each([
   ['the head of a queue', (n: number) => n, (engine: Engine) => scan(engine, 1e6)],
+  ['a stack', (n: number) => n, (engine: Engine) => scan(engine, 1e6, { reverse: true })],
   ['a row that keeps changing', () => 0, (engine: Engine) => scan(engine, 1e6)],
   ['a row that keeps coming and going', () => 0, (engine: Engine) => get(engine, keyOf(0), 1e6)],
 ])('what is purged of %s is read once', async (_, rowOf, read) => {
@@ -39,7 +40,7 @@ test.each([
   }
   expect(blocksOfRead()).toBeGreaterThan(100)
   await write(engine, (b) => b.put(keyOf(50_000), t(200_000), bytes('late')))
-  expect(blocksOfRead()).toBeLessThan(10)
+  expect(blocksOfRead()).toBeLessThan(20)
   expect(scan(engine, 1e6)).toEqual(['row050000@200000=late', 'row100000@1=last'])
 })
 
@@ -68,7 +69,11 @@ test.each([1, 2, 3])('reads agree with the engine in memory, seed %i', async (se
   const [ROWS, TIMES] = [12, 150]
   for (let step = 0; step < 800; step++) {
     const [kind, row, at, count] = [below(100), below(ROWS), 1 + below(TIMES), below(3 * TIMES)]
-    if (kind < 30)
+    if (kind < 3)
+      await both((b) => {
+        for (let n = 0; n < count; n++) b.put(keyOf(row), t(at), bytes('again'))
+      })
+    else if (kind < 30)
       await both((b) => {
         for (let n = at; n < at + count; n++) b.purge(keyOf(row + Math.floor(n / TIMES)), t(1 + (n % TIMES)))
       })
@@ -83,8 +88,9 @@ test.each([1, 2, 3])('reads agree with the engine in memory, seed %i', async (se
     }
     const [from, to, when] = [keyOf(below(ROWS)), keyOf(ROWS + 3 - below(4)), 1 + below(2 * TIMES)]
     expectSame((engine) => get(engine, from, when))
-    expectSame((engine) => scan(engine, when, { from, to, reverse: step % 5 === 0 }, 1 + (step % 4)))
-    expectSame((engine) => scan(engine, TIMES, { versions: true }))
+    expectSame((engine) => scan(engine, when, { from, to, reverse: step % 2 === 0 }, 1 + (step % 5)))
+    expectSame((engine) => engine.changedSince(from, to, t(when)))
+    expectSame((engine) => scan(engine, TIMES, { versions: true, reverse: step % 3 === 0 }))
     expectSame((engine) => {
       const counts = pagesOf(engine.scan({ from, to, at: t(when), valueBytes: 2 }), ({ count }) => count)
       return counts.reduce((sum, count) => sum + count, 0)

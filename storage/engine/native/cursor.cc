@@ -63,7 +63,7 @@ rocksdb::Iterator* FreshIterator::UseFor(const Slice& user) {
 }
 
 rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
-  if (kind_ == Kind::kSpan || kind_ == Kind::kBackward) SetBounds(from, to);
+  if (kind_ == Kind::kSpan) SetBounds(from, to);
   const uint64_t epoch = store_->epoch();
   const uint64_t sequence = store_->db()->GetLatestSequenceNumber();
   const bool settled = epoch_ == epoch && epoch % 2 == 0;
@@ -85,7 +85,7 @@ rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
       options.iterate_upper_bound = &to_slice_;
     }
     super_version_ = SuperVersion(*store_, family_);
-    if (family_ == kData && (kind_ == Kind::kPoint || kind_ == Kind::kSpan)) {
+    if (family_ == kData && kind_ != Kind::kWalk) {
       iterator_ = NewLeapingIterator(store_.get(), options);
     } else {
       iterator_.reset(store_->db()->NewIterator(options, store_->family(family_)));
@@ -163,8 +163,7 @@ rocksdb::Iterator* PointReader::GiveUpWalk() {
 Cursor::Cursor(std::shared_ptr<Store> store, uint32_t family, bool fills_cache)
     : versioned_(family == kData),
       stretches_(store->stretches()),
-      iterator_(store, family, FreshIterator::Kind::kSpan, fills_cache),
-      backward_(store, family, FreshIterator::Kind::kBackward, fills_cache) {}
+      iterator_(store, family, FreshIterator::Kind::kSpan, fills_cache) {}
 
 Cursor::~Cursor() = default;
 
@@ -188,9 +187,9 @@ void Cursor::Start(const SpanOptions& options) {
   if (versioned_) {
     SetStoredKey(&from_, options.from, kNewest);
     SetStoredKey(&to_, options.to, kNewest);
-    it_ = Current().Use(from_, to_);
+    it_ = iterator_.Use(from_, to_);
   } else {
-    it_ = Current().Use(options.from, options.to);
+    it_ = iterator_.Use(options.from, options.to);
     from_.assign(options.from.data(), options.from.size());
   }
   if (reverse_) {
@@ -227,7 +226,7 @@ Status Cursor::Fill(uint32_t rows, PageOut* page) {
   }
   if (it_->Valid()) return Status::OK();
   const Status status = it_->status();
-  if (!status.ok()) Current().Drop();
+  if (!status.ok()) iterator_.Drop();
   return status;
 }
 
@@ -341,7 +340,7 @@ Status ChangedSince(Store* store, const Slice& from, const Slice& to, uint64_t a
   options.iterate_lower_bound = &lower_slice;
   options.iterate_upper_bound = &upper_slice;
   options.table_filter = [after](const rocksdb::TableProperties& file) { return MayHoldNewer(file, after); };
-  std::unique_ptr<rocksdb::Iterator> it(store->db()->NewIterator(options, store->family(kData)));
+  const auto it = NewLeapingIterator(store, options);
   *changed = false;
   it->Seek(lower);
   while (it->Valid()) {

@@ -17,8 +17,7 @@ namespace alopex {
 // A kept iterator with bounds that may change between seeks.
 class FreshIterator {
  public:
-  // Of the two for a span, only kBackward can go both ways.
-  enum class Kind { kPoint, kSpan, kBackward, kWalk };
+  enum class Kind { kPoint, kSpan, kWalk };
   FreshIterator(std::shared_ptr<Store> store, uint32_t family, Kind kind, bool fills_cache = true)
       : store_(std::move(store)), family_(family), kind_(kind), fills_cache_(fills_cache) {}
   // The iterator, up to date, with stored-key bounds [from, to) (span iterators only).
@@ -133,17 +132,13 @@ class Cursor {
   void Move(const Slice& from, const Slice& to);
   // The first user key that the next page looks at; false at the end (or after an error, which Fill reports).
   bool Position(std::string* user) const;
-  // Of the store, when Start saw it (forward only).
+  // Of the store, when Start saw it.
   uint64_t epoch() const { return iterator_.epoch(); }
   // Fills a page with at most `rows` rows. An empty page without `needed` is the end.
   Status Fill(uint32_t rows, PageOut* page);
-  void DropIfStale(uint64_t super_version) {
-    iterator_.DropIfStale(super_version);
-    backward_.DropIfStale(super_version);
-  }
+  void DropIfStale(uint64_t super_version) { iterator_.DropIfStale(super_version); }
 
  private:
-  FreshIterator& Current() { return reverse_ ? backward_ : iterator_; }
   void FillPlain(uint32_t rows, PageOut* page);
   void FillForward(uint32_t rows, PageOut* page);
   void FillReverse(uint32_t rows, PageOut* page);
@@ -152,7 +147,7 @@ class Cursor {
 
   bool versioned_;
   Stretches* stretches_;
-  FreshIterator iterator_, backward_;
+  FreshIterator iterator_;
   std::unique_ptr<NarrowScan> narrow_;
   rocksdb::Iterator* it_ = nullptr;
   uint64_t at_ = 0;

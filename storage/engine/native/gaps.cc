@@ -12,11 +12,22 @@ constexpr uint32_t kStopsMin = 2;      // a shorter gap is not worth keeping
 constexpr uint32_t kStopsUntold = 64;  // a long one is told in parts: a write may come before its end
 constexpr size_t kGapsMax = 8192;
 
+// The next stored key that there can be.
+std::string After(const Slice& stored) {
+  std::string user = UserKey(stored).ToString(), next;
+  const uint64_t timestamp = TimestampOf(stored);
+  if (timestamp == kOldest) user += '\0';
+  SetStoredKey(&next, user, timestamp == kOldest ? kNewest : timestamp - 1);
+  return next;
+}
+
 class LeapingIterator final : public rocksdb::Iterator {
  public:
   LeapingIterator(Store* store, const rocksdb::ReadOptions& options)
       : store_(store),
+        begin_(options.iterate_lower_bound),
         end_(options.iterate_upper_bound),
+        sees_all_files_(!options.table_filter),
         sequence_(store->db()->GetLatestSequenceNumber()),
         inner_(store->db()->NewIterator(options, store->family(kData))) {}
 
@@ -27,11 +38,24 @@ class LeapingIterator final : public rocksdb::Iterator {
 
   void Seek(const Slice& key) override {
     inner_->Seek(key);
-    Arrive();
+    Arrive(Way::kForward);
   }
+  void SeekToFirst() override { Seek(*begin_); }
   void Next() override {
     inner_->Next();
-    Arrive();
+    Arrive(Way::kForward);
+  }
+  void SeekForPrev(const Slice& key) override {
+    inner_->SeekForPrev(key);
+    Arrive(Way::kBackward);
+  }
+  void SeekToLast() override {
+    inner_->SeekToLast();
+    Arrive(Way::kBackward);
+  }
+  void Prev() override {
+    inner_->Prev();
+    Arrive(Way::kBackward);
   }
   Status Refresh() override {
     sequence_ = store_->db()->GetLatestSequenceNumber();
@@ -39,14 +63,9 @@ class LeapingIterator final : public rocksdb::Iterator {
     return inner_->Refresh();
   }
 
-  void SeekToFirst() override { Refuse(); }
-  void SeekToLast() override { Refuse(); }
-  void SeekForPrev(const Slice&) override { Refuse(); }
-  void Prev() override { Refuse(); }
-
  private:
-  void Arrive() {
-    if (HasStopped()) Leap();
+  void Arrive(Way way) {
+    if (HasStopped()) Leap(way);
   }
 
   bool HasStopped() {
@@ -54,26 +73,34 @@ class LeapingIterator final : public rocksdb::Iterator {
     return !is_valid_ && (status_ = inner_->status()).IsIncomplete();
   }
 
-  // Nothing lies before the key of a stop; that key itself is still to be looked at.
-  void Leap() {
+  // Nothing lies on the way to the key of a stop; that key itself is still to be looked at.
+  void Leap(Way way) {
     Gaps* const gaps = store_->gaps();
+    const bool is_forward = way == Way::kForward;
     const Gaps::View view{std::stoull(Property("rocksdb.iterator.super-version-number")), sequence_};
-    const std::string from = Property("rocksdb.iterator.internal-key");
-    std::string at = from;
+    const std::string first = Property("rocksdb.iterator.internal-key");
+    std::string at = first;
     uint32_t stops = 0;
-    bool has_leapt = false, may_tell = true;
+    bool has_leapt = false, may_tell = sees_all_files_;
+    const auto tell = [&] {
+      return is_forward ? gaps->Learn(*store_, view, first, at) : gaps->Learn(*store_, view, After(at), After(first));
+    };
     for (;;) {
-      has_leapt |= gaps->Pass(view, &at);
-      if (CompareStored(at, *end_) >= 0) {
+      has_leapt |= gaps->Pass(view, way, &at);
+      if (is_forward ? CompareStored(at, *end_) >= 0 : CompareStored(at, *begin_) < 0) {
         status_ = Status::OK();
         break;
       }
-      inner_->Seek(at);
+      if (is_forward) {
+        inner_->Seek(at);
+      } else {
+        inner_->SeekForPrev(at);
+      }
       if (!HasStopped()) break;
       at = Property("rocksdb.iterator.internal-key");
-      if (++stops % kStopsUntold == 0 && may_tell) may_tell = gaps->Learn(*store_, view, from, at);
+      if (++stops % kStopsUntold == 0 && may_tell) may_tell = tell();
     }
-    if (may_tell && stops + has_leapt >= kStopsMin) gaps->Learn(*store_, view, from, at);
+    if (may_tell && stops + has_leapt >= kStopsMin) tell();
   }
 
   std::string Property(const char* name) const {
@@ -82,13 +109,9 @@ class LeapingIterator final : public rocksdb::Iterator {
     return value;
   }
 
-  void Refuse() {
-    is_valid_ = false;
-    status_ = Status::NotSupported("this iterator only seeks and goes forward");
-  }
-
   Store* const store_;
-  const Slice* const end_;
+  const Slice *const begin_, *const end_;
+  const bool sees_all_files_;
   uint64_t sequence_;  // read before the inner one takes its own
   const std::unique_ptr<rocksdb::Iterator> inner_;
   bool is_valid_ = false;
@@ -129,11 +152,11 @@ void Gaps::EndWrite() {
   is_writing_ = false;
 }
 
-bool Gaps::Pass(const View& view, std::string* key) {
+bool Gaps::Pass(const View& view, Way way, std::string* key) {
   std::lock_guard<std::mutex> lock(mutex_);
   const auto gap = view.files == files_ ? Around(*key) : gaps_.end();
   if (gap == gaps_.end() || gap->second.since > view.sequence) return false;
-  *key = gap->second.to;
+  *key = way == Way::kForward ? gap->second.to : gap->first;
   return true;
 }
 
@@ -162,10 +185,7 @@ void Gaps::Cut(const Slice& key) {
   if (around == gaps_.end()) return;
   auto gap = gaps_.extract(around);
   Add(std::move(gap.key()), {key.ToString(), gap.mapped().since});
-  if (TimestampOf(key) == kOldest) return;
-  std::string next;
-  SetStoredKey(&next, UserKey(key), TimestampOf(key) - 1);
-  Add(std::move(next), std::move(gap.mapped()));
+  Add(After(key), std::move(gap.mapped()));
 }
 
 void Gaps::Add(std::string from, Gap gap) {

@@ -19,6 +19,8 @@ namespace alopex {
 
 class Store;
 
+enum class Way { kForward, kBackward };
+
 class Gaps {
  public:
   // What an iterator sees: RocksDB's number for the set of memtables and files, and the writes up to a sequence number at least.
@@ -30,8 +32,8 @@ class Gaps {
   void BeginWrite(const rocksdb::WriteBatch& batch);
   void EndWrite();
 
-  // Moves a stored key that lies in a gap to the gap's end.
-  bool Pass(const View& view, std::string* key);
+  // Moves a stored key that lies in a gap to the gap's end, or to its beginning.
+  bool Pass(const View& view, Way way, std::string* key);
   // The view has nothing in [from, to). False: the store has changed since, so that says nothing.
   bool Learn(const Store& store, const View& view, std::string from, std::string to);
 
@@ -57,7 +59,7 @@ class Gaps {
   bool is_writing_ = false;
 };
 
-// An iterator over versioned keys that leaps over gaps. It goes forward only, and needs an upper bound.
+// An iterator over versioned keys that leaps over gaps. It needs a bound in each direction that it goes.
 std::unique_ptr<rocksdb::Iterator> NewLeapingIterator(Store* store, rocksdb::ReadOptions options);
 
 }  // namespace alopex
