@@ -7,6 +7,7 @@
  *
  * Integers that lie close together index an array, other integers take an open-addressed table of doubles, the rest a Map.
  */
+import { createHash } from 'node:crypto'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { hasByteEquality, orderOfText } from '../catalog/types/collations.ts'
@@ -184,27 +185,37 @@ class WholeColumn implements ColumnTable {
   }
 }
 
+/** V8 hashes a longer string by its length alone: such keys go by a digest. */
+const HASHED_LENGTH_MAX = 16_383
+const isLong = (key: Value): key is string => typeof key === 'string' && key.length > HASHED_LENGTH_MAX
+const digestOf = (key: string): string => createHash('sha512').update(key).digest('hex')
+
 class MapColumn implements ColumnTable {
   readonly #map = new Map<Value, number>()
+  #digests: Map<Value, number> | undefined
   readonly #hashKey: HashKey | undefined
   constructor(hashKey: HashKey | undefined) {
     this.#hashKey = hashKey
   }
   get size(): number {
-    return this.#map.size
+    return this.#map.size + (this.#digests?.size ?? 0)
   }
   #key(value: Value): Value {
     return this.#hashKey === undefined || value === null ? value : this.#hashKey(value)
   }
   find(value: Value): number {
-    return this.#map.get(this.#key(value)) ?? -1
+    const key = this.#key(value)
+    return (isLong(key) ? this.#digests?.get(digestOf(key)) : this.#map.get(key)) ?? -1
   }
   add(value: Value): number {
     const key = this.#key(value)
-    const found = this.#map.get(key)
+    return isLong(key) ? this.#addTo((this.#digests ??= new Map()), digestOf(key)) : this.#addTo(this.#map, key)
+  }
+  #addTo(map: Map<Value, number>, key: Value): number {
+    const found = map.get(key)
     if (found !== undefined) return found
-    const id = this.#map.size
-    this.#map.set(key, id)
+    const id = this.size
+    map.set(key, id)
     return id
   }
 }
