@@ -46,8 +46,8 @@ export const isVolatile = (level: Level, e: Expression): boolean =>
     return node.kind === 'subquery' || node.kind === 'subplan'
   })
 
-/** Whatever it does with this level's rows, no error or effect tells of their values. */
-export const isLeakproof = (catalog: Catalog, e: Expression): boolean =>
+/** What it does with this level's columns succeeds for all their values. */
+export const neverFails = (catalog: Catalog, e: Expression): boolean =>
   !some(e, (node) => {
     if (SILENT.has(node.kind) || relationsIn(node).size === 0) return false
     // A domain has checks.

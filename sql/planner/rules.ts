@@ -19,7 +19,6 @@ export const RULES = [
   // Conditions go where they leave out rows soonest.
   'push-conditions', // into subqueries, below their groups and windows, into the branches of a UNION (pushdown.ts)
   'having-before-groups', // a HAVING that reads only keys of GROUP BY → WHERE (pushdown.ts)
-  'leakproof-through-barriers', // what can tell nothing of a row goes into a security_barrier view (pushdown.ts)
   'keys-into-subqueries', // a join's conditions go into a subquery too: a long view is run for each of a few outer rows (subquery.ts)
   'conditions-from-or', // (a.x = 1 AND b.y = 1) OR (a.x = 2 AND b.y = 2) → also a.x = 1 OR a.x = 2 (derived.ts)
   'conditions-across-equality', // a.x = s.x AND a.x = 5 → also s.x = 5, for a subquery s (derived.ts)

@@ -222,6 +222,7 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
   test.each([
     "select count(*) from parted where id % 7 = (select nextval('runs'))",
     "select count(*) from parted where id % 7 not in (select nextval('runs'))",
+    "select lag(id) over (order by id) from t limit nextval('runs')",
     "select count(*) from t where (a, b) = (select nextval('runs'), 1)",
     "select count(*) from t where id > 20000 and b + 0 = (select nextval('runs'))",
     "select count(*) from parted where id < 0 and id = (select nextval('runs'))",
@@ -265,6 +266,23 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
       create index on owned (x) where x is not null; create index on owned (y) where note is not null;
       insert into owned values (1, 2, null), (2, 1, null), (null, 1, ''), (null, null, ''); delete from owner where id = 1`)
     await expectSame('select * from owned order by x, y')
+  })
+
+  test('nothing fails for a row that a barrier hides, or that WHERE leaves out of the groups', async () => {
+    await onBoth(`create table said (id int primary key, s text); insert into said values (1, '1'), (2, 'secret');
+      create table shown as select 1 as id; create view numbers as select id, s, s::int as n from said;
+      create view guarded with (security_barrier) as select * from numbers where id in (select id from shown)`)
+    for (const query of [
+      'select n from guarded where n = 1',
+      "select n from guarded where s <> 'secret' or id = (select id from said)",
+      'select n from numbers where id in (select id from shown) group by n having n = 1',
+    ])
+      expect((await clients[1]!.query(query)).rows, query).toEqual([{ n: 1 }])
+  })
+
+  test('long texts of one length are told apart', async () => {
+    const texts = "(select repeat('x', i % 2 * 17000) || 100 + i % 300 as x from generate_series(1, 450) i)"
+    await expectSame(`select count(*), count(distinct x) from ${texts} a join ${texts} b using (x)`)
   })
 
   test("a subquery's value keeps its collation", async () => {

@@ -1,14 +1,18 @@
 /**
  * What a view's options promise its readers. security_invoker: what it reads is checked for who reads the view, not for its
- * owner. security_barrier: only leakproof conditions from outside may come before the view's own; OFFSET 0 keeps the others out.
+ * owner. security_barrier: no condition from outside is asked of a row before the view's own, which OFFSET 0 sees to.
  * https://www.postgresql.org/docs/15/sql-createview.html
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import { isSet } from '../../catalog/descriptors/view-options.ts'
 import type { Query, Relation } from '../../plan/query.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
+
+const TRUE = /^(t|tr|tru|true|y|ye|yes|on|1)$/i
+
+const isSet = (view: RelationRow | undefined, option: string): boolean =>
+  view?.options?.some((each) => each.startsWith(`${option}=`) && TRUE.test(each.slice(option.length + 1))) === true
 
 const asksInvoker = (view: RelationRow | undefined): boolean => isSet(view, 'security_invoker')
 

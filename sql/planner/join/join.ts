@@ -241,8 +241,7 @@ function outerJoin(
   }
   const outerReach = union(outerSet, available)
   const innerReach = union(innerSet, available)
-  const down =
-    type === 'left' ? above.filter((e) => within(e, outerReach) && isRepeatable(c.level.shared.catalog, e)) : []
+  const down = type === 'left' ? above.filter((e) => within(e, outerReach) && !isVolatile(c.level, e)) : []
   const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
   const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
   const isOfInner = (e: Expression): boolean =>

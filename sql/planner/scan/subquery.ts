@@ -85,7 +85,7 @@ export class Subqueries {
   #plan(r: ScanRequest, conditions: readonly Expression[], order: readonly OrderKey[]): Derived {
     const { level, relation } = r
     const child = level.child()
-    const { query, rest } = pushConditions(level, relationOf(r), relation, conditions)
+    const { query, rest } = pushConditions(level, queryOf(r), relation, conditions)
     const ownRest = rest.filter((e) => readsOnly(e, relation))
     child.rankBound = rankBoundOf(level, query, ownRest)
     if (order.length > 0) child.rowsWanted = r.order?.rows

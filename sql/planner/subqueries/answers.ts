@@ -11,11 +11,12 @@ import type { Plan } from '../../plan/plan.ts'
 import type { FromItem, Query } from '../../plan/query.ts'
 import { mapChildren, some } from '../../plan/walk.ts'
 import { relationsIn } from '../conditions.ts'
+import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level, OuterParam } from '../level.ts'
 import { passSlots } from '../outer.ts'
 import type { Path } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { readsOutside, type SemiJoin } from './pull-up.ts'
+import { readsOutside } from './pull-up.ts'
 
 export const withAnswers = (level: Level, query: Query): Query => ({
   ...query,

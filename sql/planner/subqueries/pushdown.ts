@@ -6,18 +6,15 @@
  *
  * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
-import { isSet } from '../../catalog/descriptors/view-options.ts'
 import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { OrderKey, Query, Relation, SetOperation } from '../../plan/query.ts'
 import { raiseExpression, sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjunction, conjuncts, isLeakproof, isVolatile, relationsIn } from '../conditions.ts'
+import { conjunction, conjuncts, isVolatile, neverFails, relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
-
-type Subquery = Extract<Relation, { kind: 'subquery' }>
 
 export interface Pushed {
   readonly query: Query
@@ -26,39 +23,20 @@ export interface Pushed {
 }
 
 /** `conditions` read relation `at` (this query) and levels further out only. */
-export function pushConditions(
-  level: Level,
-  relation: Subquery,
-  at: number,
-  conditions: readonly Expression[],
-): Pushed {
-  const { query } = relation
-  const isBarrier = isOnlyBarrier(level, relation)
-  if (query.command !== 'select' || query.limit !== undefined || query.withTies) return { query, rest: conditions }
-  if (query.offset !== undefined && !isBarrier) return { query, rest: conditions }
+export function pushConditions(level: Level, query: Query, at: number, conditions: readonly Expression[]): Pushed {
+  if (query.command !== 'select' || query.limit !== undefined || query.offset !== undefined || query.withTies) {
+    return { query, rest: conditions }
+  }
   // Below row locks too: rows that the condition leaves out are not locked.
   if (!level.shared.applies('push-conditions')) return { query, rest: conditions }
   const rest: Expression[] = []
   let current = query
   for (const e of conditions) {
-    const stays = isVolatile(level, e) || (isBarrier && !tellsNothing(level, query, at, e))
-    const next = stays ? undefined : pushOne(level, current, at, raiseExpression(e, 1))
+    const next = isVolatile(level, e) ? undefined : pushOne(level, current, at, raiseExpression(e, 1))
     if (next === undefined) rest.push(e)
     else current = next
   }
   return { query: current, rest }
-}
-
-/** Its OFFSET is the 0 by which a security_barrier view keeps conditions out. */
-function isOnlyBarrier({ shared }: Level, { viewOid, query: { offset } }: Subquery): boolean {
-  if (viewOid === undefined || offset?.kind !== 'const' || offset.value !== 0) return false
-  return isSet(shared.catalog.relation(viewOid), 'security_barrier') && shared.applies('leakproof-through-barriers')
-}
-
-/** Neither the condition, nor what makes the columns that it reads. */
-function tellsNothing({ shared }: Level, { targets }: Query, at: number, e: Expression): boolean {
-  const columns = columnsOf(raiseExpression(e, 1), at)?.map((column) => targets[column - 1]!.expression)
-  return columns !== undefined && [e, ...columns].every((each) => isLeakproof(shared.catalog, each))
 }
 
 /** Not what could fail or be noticed: it would be asked of rows that WHERE leaves out, and of groups that another part of HAVING does. */
@@ -66,11 +44,14 @@ export function havingAsWhere(level: Level, query: Query): Query {
   const { catalog, applies } = level.shared
   if (query.having === undefined || query.groupingSets !== undefined || !applies('having-before-groups')) return query
   const keys = query.groupBy.map((key) => query.targets[key.target]!.expression)
-  const isKey = (e: Expression): boolean =>
-    keys.some((key) => sameExpression(key, e)) && hasByteEquality(catalog, collationOf(e))
+  // A view's column may be computed.
+  const isKey = (e: Var): boolean =>
+    query.relations[e.relation]!.kind === 'table' &&
+    keys.some((key) => sameExpression(key, e)) &&
+    hasByteEquality(catalog, collationOf(e))
   const isEarly = (e: Expression): boolean =>
     relationsIn(e).size > 0 &&
-    isLeakproof(catalog, e) &&
+    neverFails(catalog, e) &&
     !isVolatile(level, e) &&
     !some(e, (node) => node.kind === 'aggregate' || (node.kind === 'var' && node.level === 0 && !isKey(node)))
   const parts = conjuncts(query.having)

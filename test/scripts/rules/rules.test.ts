@@ -25,7 +25,6 @@ const TABLES = `
   CREATE TABLE word (name text);
   INSERT INTO word SELECT md5(i::text) FROM generate_series(1, 3000) i;
   CREATE INDEX word_initial ON word (initial(name));
-  CREATE VIEW cheap WITH (security_barrier) AS SELECT id, day, 1000 / total AS times FROM orders WHERE total BETWEEN 1 AND 500;
   ANALYZE`
 
 let database: Embedded
