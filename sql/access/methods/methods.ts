@@ -2,29 +2,46 @@
  * Which indexes hold terms, and what each of their operator classes does: the list that everything else asks. gist, spgist,
  * brin and bloom are the same structure as gin here, with classes of their own.
  */
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
 import { hasKeyOrder } from '../../catalog/types/collations.ts'
+import { classEquality } from '../../catalog/types/operator-classes.ts'
 import { OID } from '../../types/oids.ts'
 import { CUBES } from './cubes.ts'
 import { FIGURES, POINTS } from './figures.ts'
 import { arrayClass, JSONB, JSONB_PATH, TSVECTOR } from './gin.ts'
 import { integersClass } from './integers.ts'
-import { NETWORKS } from './networks.ts'
-import { COMPARISONS, EQUALITY, type Meaning, orderedClass, TEXT_COMPARISONS } from './ordered.ts'
+import { BRIN_NETWORKS, NETWORKS } from './networks.ts'
+import { boundOf, COMPARISONS, EQUALITY, type Meaning, orderedClass, TEXT_COMPARISONS } from './ordered.ts'
 import { PAIRS } from './pairs.ts'
 import { ARRAYS_OF_PATHS, PATHS } from './paths.ts'
-import { RANGES } from './ranges.ts'
+import { FLOAT_RANGES, RANGES } from './ranges.ts'
 import type { TermClass } from './terms.ts'
 import { TRIGRAMS } from './trigrams.ts'
 
-type ClassMaker = (key: IndexKey, catalog: Catalog) => TermClass
+type ClassMaker = (key: IndexKey, catalog: Catalog, queryType: Oid) => TermClass
 
 const ordered =
   (meanings: Readonly<Record<number, Meaning>>): ClassMaker =>
-  (key, catalog) => {
+  (key, catalog, queryType) => {
+    const equality = classEquality(catalog, key)
+    const answered = Object.entries(meanings).filter(
+      ([, meaning]) => equality === 'same' || (equality === 'finer' && meaning === '='),
+    )
     const byBytes = hasKeyOrder(catalog, key.type, key.collation === 0 ? undefined : key.collation)
-    return orderedClass(catalog.type(key.type), meanings, byBytes)
+    const bound = boundOf(catalog.baseType(key.type), catalog.baseType(queryType))
+    return orderedClass(
+      catalog.type(key.type),
+      Object.fromEntries(answered),
+      byBytes || meanings === TEXT_COMPARISONS,
+      bound,
+    )
   }
+const ranges: ClassMaker = (key, catalog) => {
+  const { oid, rangeType = oid } = catalog.typeRow(catalog.baseType(key.type))!
+  const subtype = catalog.baseType(catalog.typeRow(rangeType)!.range!.subtype)
+  return subtype === OID.float4 || subtype === OID.float8 ? FLOAT_RANGES : RANGES
+}
 const integers: ClassMaker = (_, catalog) => integersClass(catalog.type(OID.int4))
 const always =
   (made: TermClass): ClassMaker =>
@@ -45,7 +62,7 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^(?!gin_)\w+_ops$/, ordered(COMPARISONS)],
   ],
   gist: [
-    [/^(multi)?range_ops$/, always(RANGES)],
+    [/^(multi)?range_ops$/, ranges],
     [/^inet_ops$/, always(NETWORKS)],
     [/^point_ops$/, always(POINTS)],
     [/^(box|poly|circle)_ops$/, always(FIGURES)],
@@ -60,16 +77,16 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^gist_(?!_)\w+_ops$/, ordered(COMPARISONS)],
   ],
   spgist: [
-    [/^range_ops$/, always(RANGES)],
+    [/^range_ops$/, ranges],
     [/^inet_ops$/, always(NETWORKS)],
     [/^(quad|kd)_point_ops$/, always(POINTS)],
     [/^(box|poly)_ops$/, always(FIGURES)],
     [/^text_ops$/, ordered(TEXT_COMPARISONS)],
   ],
   brin: [
-    [/^range_inclusion_ops$/, always(RANGES)],
+    [/^range_inclusion_ops$/, ranges],
     [/^box_inclusion_ops$/, always(FIGURES)],
-    [/^inet_inclusion_ops$/, always(NETWORKS)],
+    [/^inet_inclusion_ops$/, always(BRIN_NETWORKS)],
     [/^\w+_bloom_ops$/, ordered(EQUALITY)],
     [/^\w+_minmax(_multi)?_ops$/, ordered(COMPARISONS)],
   ],
@@ -79,8 +96,15 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
 /** Whether indexes of this access method hold terms, not the columns' values in order. */
 export const holdsTerms = (method: string): boolean => CLASSES[method] !== undefined
 
-/** undefined: the index is of another kind, or of a class that nothing is known of. */
-export function termClass(catalog: Catalog, method: string, key: IndexKey): TermClass | undefined {
+/** undefined: the index is of another kind, or of a class that nothing is known of. `queryType`: of what is searched for. */
+export function termClass(
+  catalog: Catalog,
+  method: string,
+  key: IndexKey,
+  queryType = key.type,
+): TermClass | undefined {
   const name = catalog.opclass(key.opclass)?.name
-  return name === undefined ? undefined : CLASSES[method]?.find(([names]) => names.test(name))?.[1](key, catalog)
+  return name === undefined
+    ? undefined
+    : CLASSES[method]?.find(([names]) => names.test(name))?.[1](key, catalog, queryType)
 }

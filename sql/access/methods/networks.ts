@@ -41,3 +41,11 @@ export const NETWORKS: TermClass = {
     }
   },
 }
+
+/** BRIN numbers >>=, <<=, >> and << in its own way: here with the numbers that gist has for them. */
+const AS_IN_GIST: Readonly<Record<number, number>> = { 7: 27, 8: 25, 24: 26, 26: 24 }
+
+export const BRIN_NETWORKS: TermClass = {
+  ...NETWORKS,
+  search: (strategy, query, settings) => NETWORKS.search(AS_IN_GIST[strategy] ?? strategy, query, settings),
+}

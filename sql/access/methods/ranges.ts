@@ -3,8 +3,11 @@
  * numbers, in which spans are a little wider than they need be.
  */
 import { MultirangeValue, Numeric, type RangeValue, type Value } from '../../types/value.ts'
-import { ANYWHERE, at, placeless, type Span, since, spansWithin, spanTerm, until } from './spans.ts'
+import { ANYWHERE, at, endingInNaN, placeless, type Span, since, spansWithin, spanTerm, until } from './spans.ts'
 import { ALL, anyOf, NONE, type Search, type Term, type TermClass, term } from './terms.ts'
+
+/** BRIN's <, <=, > and >= have the strategy numbers from this one on. */
+const FIRST_COMPARISON = 20
 
 const EMPTY: Term = 'e'
 const within = (begin: Span, end: Span): Search => spansWithin('', begin, end)
@@ -34,14 +37,16 @@ function termOf(value: Value): Term {
 export const RANGES: TermClass = {
   terms: (value) => [termOf(value)],
   search(strategy, query) {
+    if (strategy >= FIRST_COMPARISON) return ALL
     if (strategy === 16) {
       const place = numberOf(query)
-      return place === undefined ? ALL : within(until(place), since(place))
+      return place === undefined || Number.isNaN(place) ? ALL : within(until(place), since(place))
     }
     const span = spanOf(query)
     if (span === null) return ALL
     if (span === undefined) return strategy === 7 ? ALL : strategy === 8 || strategy === 18 ? term(EMPTY) : NONE
     const { lower, upper } = span
+    if (Number.isNaN(lower) || Number.isNaN(upper)) return ALL
     switch (strategy) {
       case 1: // <<
         return within(ANYWHERE, until(lower))
@@ -54,6 +59,7 @@ export const RANGES: TermClass = {
       case 5: // >>
         return within(since(upper), ANYWHERE)
       case 6: // -|-
+      case 17: // the same, of BRIN
         return anyOf([within(ANYWHERE, at(lower)), within(at(upper), ANYWHERE)])
       case 7: // @>
         return within(until(lower), since(upper))
@@ -61,8 +67,14 @@ export const RANGES: TermClass = {
         return anyOf([term(EMPTY), within(since(lower), until(upper))])
       case 18: // =
         return within(at(lower), at(upper))
-      default: // comparisons, of BRIN
+      default:
         return ALL
     }
   },
+}
+
+/** NaN is greater than all other floats, but the term of a range that ends in it does not say so. */
+export const FLOAT_RANGES: TermClass = {
+  ...RANGES,
+  search: (strategy, query, settings) => anyOf([RANGES.search(strategy, query, settings), endingInNaN('')]),
 }

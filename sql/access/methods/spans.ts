@@ -74,6 +74,14 @@ export function spansWithin(prefix: string, begin: Span, end: Span): Search {
 export const pointsWithin = (prefix: string, { lower, upper }: Span): Search =>
   anyOf([term(placeless(prefix)), places(prefix + levelLabel(LEVEL_MIN), lower, upper)])
 
+/** Where `spanTerm` puts spans with NaN for a bound. Those with two bounds lie among the spans without length. */
+export const endingInNaN = (prefix: string): Search =>
+  anyOf([
+    term(placed(prefix + WITHOUT_BEGIN, Number.NaN)),
+    term(placed(prefix + WITHOUT_END, Number.NaN)),
+    { kind: 'span', from: prefix + levelLabel(LEVEL_MIN), to: prefix + levelLabel(LEVEL_MIN + 1) },
+  ])
+
 export const ANYWHERE: Span = { lower: Number.NEGATIVE_INFINITY, upper: Number.POSITIVE_INFINITY }
 export const until = (upper: number): Span => ({ lower: Number.NEGATIVE_INFINITY, upper })
 export const since = (lower: number): Span => ({ lower, upper: Number.POSITIVE_INFINITY })

@@ -7,6 +7,7 @@
  */
 import { type Trigram, trigramsInOrder, trigramsOf, trigramsOfPattern, WILD } from '../../types/extension/trigram.ts'
 import type { Settings } from '../../types/settings.ts'
+import { lowerPoint, upperPoint } from '../../types/text/regex-characters.ts'
 import { type Expression, parseRegex } from '../../types/text/regex-syntax.ts'
 import { ADVANCED } from '../../types/text/regex-tokens.ts'
 import { ALL, allOf, anyOf, NONE, type Search, type TermClass, term } from './terms.ts'
@@ -79,8 +80,12 @@ function needed(expression: Expression): Needed {
   switch (expression.kind) {
     case 'empty':
       return { text: '', searches: [] }
-    case 'character':
-      return expression.point === undefined ? ANYTHING : { text: String.fromCodePoint(expression.point), searches: [] }
+    case 'character': {
+      const { point } = expression
+      // Without regard to case ς matches Σ, which trigrams have as σ.
+      if (point === undefined || lowerPoint(upperPoint(point)) !== lowerPoint(point)) return ANYTHING
+      return { text: String.fromCodePoint(point), searches: [] }
+    }
     case 'sequence': {
       const parts = expression.parts.map(needed)
       return { text: parts.map((part) => part.text).join(''), searches: parts.flatMap((part) => part.searches) }

@@ -81,7 +81,8 @@ function compileSource(
   const index = env.catalog.relation(source.index)
   invariant(index?.index !== undefined, `index ${source.index}`)
   const questions = source.questions.map(({ key, strategy, value, any }) => {
-    const terms = termClass(env.catalog, index.index!.method, index.index!.keys[key]!)
+    const type = any ? env.catalog.typeRow(env.catalog.baseType(value.type))!.element : value.type
+    const terms = termClass(env.catalog, index.index!.method, index.index!.keys[key]!, type)
     invariant(terms !== undefined, `index ${index.name} holds terms`)
     return {
       key,
