@@ -61,11 +61,13 @@ export function spansWithin(prefix: string, begin: Span, end: Span): Search {
     openEnd ? places(prefix + WITHOUT_END, begin.lower, begin.upper) : NONE,
     ...LEVELS.map((level) => {
       const longest = 4 ** level
-      return places(
-        prefix + levelLabel(level),
+      const label = prefix + levelLabel(level)
+      const found = places(
+        label,
         Math.max(begin.lower, end.lower - longest - margin(longest)),
         Math.min(begin.upper, end.upper),
       )
+      return found.kind === 'span' ? { kind: found.kind, from: found.from, to: found.to, level: label } : found
     }),
   ])
 }

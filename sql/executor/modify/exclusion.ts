@@ -6,18 +6,20 @@
  *     such a row is there                           23P01; while somebody changes or deletes it, wait and ask again
  *
  * No lock would do: no single key stands for what excludes a row. Putting and the first look are one step that nobody gets in
- * between, so of two that exclude each other the second sees the first. Candidates come from the constraint's own index, by the
- * key that has read all of its own first.
+ * between, so of two that exclude each other the second sees the first. Candidates come from the constraint's own index, whose
+ * columns are read in turns, as for a query.
  */
 import type { Key } from '../../../storage/keys/brand.ts'
-import { prefixSpan } from '../../../storage/keys/map.ts'
+import { prefixSpan, successor } from '../../../storage/keys/map.ts'
 import { PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
 import { columnByte } from '../../access/keys.ts'
-import type { Search } from '../../access/methods/terms.ts'
+import type { Search, Term } from '../../access/methods/terms.ts'
+import type { RelationRow } from '../../catalog/catalog.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import { bindNullSafe, type Callable } from '../expression/functions.ts'
 import type { Execution } from '../operator.ts'
+import { inAll, LOOSE, type Searching } from '../scan/term-search.ts'
 import type { IndexRun } from './modify-rows.ts'
 import { exclusionDetail, type TableWriter, tableFields } from './modify-table.ts'
 
@@ -28,18 +30,31 @@ export interface Opponent {
   readonly values: Row
 }
 
+interface Place extends Span {
+  readonly level?: Term | undefined
+}
+
+/** By index and column, the levels at which entries have been seen. Only a hint: the other levels are looked at too. */
+const levelsUsed = new WeakMap<RelationRow, Set<Term>[]>()
+
+/** Most rows have few neighbours in one of the columns, and then little is needed of the others. */
+const FIRST_PAGE_ENTRIES = 8
+
 /** One exclusion constraint in one execution. */
 export class ExclusionRun {
   readonly #table: TableWriter
   readonly #index: IndexRun
   readonly #x: Execution
   readonly #operators: readonly Callable[]
+  readonly #levelsUsed: Set<Term>[]
 
   constructor(table: TableWriter, index: IndexRun, x: Execution) {
     this.#table = table
     this.#index = index
     this.#x = x
     this.#operators = index.writer.exclusion!.map(({ site }) => bindNullSafe(site, x.context))
+    this.#levelsUsed = levelsUsed.get(index.writer.relation) ?? []
+    levelsUsed.set(index.writer.relation, this.#levelsUsed)
   }
 
   get name(): string {
@@ -73,7 +88,7 @@ export class ExclusionRun {
   }
 
   /** For each key of the index, where the entries lie among which all opponents are. */
-  #ways(row: Row, key: Key, values: Row): readonly (readonly Span[])[] {
+  #ways(row: Row, key: Key, values: Row): readonly (readonly Place[])[] {
     const { terms, exclusion, space } = this.#index.writer
     if (terms === undefined) {
       this.#index.entry(row, key)
@@ -101,10 +116,14 @@ export class ExclusionRun {
     return undefined
   }
 
-  #present(ways: readonly (readonly Span[])[], values: Row, own: Key): Opponent | undefined {
-    const keys = firstToEnd(ways.map((spans) => this.#pages(spans)))
-    keys.delete(own)
-    for (const key of keys) {
+  #present(ways: readonly (readonly Place[])[], values: Row, own: Key): Opponent | undefined {
+    const search = inAll(
+      LOOSE,
+      ways.map((spans, column) => this.#rows(spans, column, own)),
+    )
+    let step = search.next()
+    while (step.done !== true) step = search.next()
+    for (const key of step.value as readonly Key[]) {
       const stored = this.#x.txn.getNewest(key)
       const found = stored && this.#opposing(values, key, stored.buffer, stored.start)
       if (found !== undefined) return found
@@ -118,25 +137,43 @@ export class ExclusionRun {
     return opposes ? { key, values: others } : undefined
   }
 
-  /** The keys of rows that entries in these spans stand for, a page at a time. */
-  *#pages(spans: readonly Span[]): Generator<Key[], void, undefined> {
-    for (const span of spans) {
+  /** The keys of the other rows that entries in these spans stand for. */
+  *#rows(spans: readonly Place[], column: number, own: Key): Searching<string> {
+    const keys = new Set<Key>()
+    let size = FIRST_PAGE_ENTRIES
+    for (const span of this.#worthReading(spans, column)) {
       const scanner = this.#x.txn.scanNewest(span)
       try {
-        for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
-          const { buffer, bytes } = page
-          const keys: Key[] = []
+        for (let page = scanner.next(size); page !== undefined; page = scanner.next(size)) {
+          const { buffer, bytes, count } = page
           for (let o = 0; o < bytes; ) {
             const from = o + PAGE_HEADER_BYTES
             const at = from + buffer.readUInt32LE(o)
             o = at + buffer.readUInt32LE(o + 4)
-            keys.push(this.#rowOf(buffer.latin1Slice(from, at) as Key, buffer.subarray(at, o)))
+            keys.add(this.#rowOf(buffer.latin1Slice(from, at) as Key, buffer.subarray(at, o)))
           }
-          yield keys
+          size = Math.min(2 * size, LOOSE.pageRecords)
+          yield count
         }
       } finally {
         scanner.close()
       }
+    }
+    keys.delete(own)
+    return [...keys].sort()
+  }
+
+  /** A search for ranges or figures has a span on each of sixty levels, most of them empty. One look rules out a run of those. */
+  *#worthReading(spans: readonly Place[], column: number): Generator<Span, void, undefined> {
+    const { txn } = this.#x
+    const used = (this.#levelsUsed[column] ??= new Set())
+    const prefix = this.#index.writer.space.prefix + columnByte(column)
+    for (const run of runsOf(spans, used)) {
+      if (run.length > 1) {
+        if (!txn.anyIn({ from: run[0]!.from, to: run.at(-1)!.to })) continue
+        for (const { level } of run) if (txn.anyIn(prefixSpan((prefix + level) as Key))) used.add(level!)
+      }
+      yield* run
     }
   }
 
@@ -149,7 +186,7 @@ export class ExclusionRun {
 }
 
 /** Spans that hold every entry a search may find; more, where terms have to come together. */
-function spansOf(column: Key, search: Search): readonly Span[] {
+function spansOf(column: Key, search: Search): readonly Place[] {
   switch (search.kind) {
     case 'all':
       return [prefixSpan(column)]
@@ -158,7 +195,9 @@ function spansOf(column: Key, search: Search): readonly Span[] {
     case 'term':
       return [prefixSpan((column + search.term) as Key)]
     case 'span':
-      return search.from < search.to ? [{ from: (column + search.from) as Key, to: (column + search.to) as Key }] : []
+      return search.from < search.to
+        ? [{ from: (column + search.from) as Key, to: (column + search.to) as Key, level: search.level }]
+        : []
     case 'and':
       return spansOf(column, search.parts[0]!)
     case 'or':
@@ -167,17 +206,15 @@ function spansOf(column: Key, search: Search): readonly Span[] {
   }
 }
 
-/** Draws from all in turn, until one has no more: what that one gave. */
-function firstToEnd(all: readonly Generator<Key[], void, undefined>[]): Set<Key> {
-  const drawn = all.map(() => new Set<Key>())
-  try {
-    for (;;)
-      for (const [i, pages] of all.entries()) {
-        const page = pages.next()
-        if (page.done === true) return drawn[i]!
-        for (const key of page.value) drawn[i]!.add(key)
-      }
-  } finally {
-    for (const pages of all) pages.return()
+/** The spans in runs: those of neighbouring levels that are not known to be in use together, each of the others by itself. */
+function runsOf(spans: readonly Place[], used: ReadonlySet<Term>): Place[][] {
+  const runs: Place[][] = []
+  let next: Term | undefined
+  for (const span of spans) {
+    const level = span.level === undefined || used.has(span.level) ? undefined : span.level
+    if (level !== undefined && level === next) runs.at(-1)!.push(span)
+    else runs.push([span])
+    next = level && successor(level as Key)
   }
+  return runs
 }
