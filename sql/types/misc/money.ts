@@ -5,14 +5,14 @@
 import { oid } from '../../../storage/keys/brand.ts'
 import { readInt64 } from '../bytes.ts'
 import { sqlError } from '../error.ts'
-import { type AggregateTable, type FunctionTable, scalar } from '../function.ts'
+import { type AggregateBody, type AggregateTable, type FunctionTable, scalar } from '../function.ts'
 import { divisionByZero, INT8_MAX, INT8_MIN, int8 } from '../number/int.ts'
 import { wrongBinaryLength } from '../number/integer.ts'
 import { rescale } from '../number/numeric.ts'
 import type { Type } from '../type.ts'
 import { type Int64, Numeric, type Value } from '../value.ts'
 import { compareNative, comparisons, NATIVE } from './comparison.ts'
-import { extremes, fold } from './extremes.ts'
+import { extremes } from './extremes.ts'
 
 const outOfRange = () => sqlError('22003', 'money out of range')
 
@@ -154,7 +154,26 @@ export const MONEY_FUNCTIONS: FunctionTable = {
   int8_cash: ofInteger,
 }
 
+const sum: AggregateBody<{ count: number; total: bigint }> = {
+  strict: true,
+  bind: () => ({
+    init: () => ({ count: 0, total: 0n }),
+    step(state, value: Int64) {
+      state.count++
+      state.total += BigInt(value)
+      checked(state.total)
+      return state
+    },
+    inverse(state, value: Int64) {
+      state.count--
+      state.total -= BigInt(value)
+      return state
+    },
+    final: ({ count, total }) => (count === 0 ? null : checked(total)),
+  }),
+}
+
 export const MONEY_AGGREGATES: AggregateTable = {
   ...extremes('money', compareNative),
-  'sum(money)': fold<Int64>(plus),
+  'sum(money)': sum,
 }
