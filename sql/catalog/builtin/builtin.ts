@@ -401,9 +401,12 @@ const btreeMembers = lazy(() => {
   }
   return out
 })
+/** `*=` and its kin tell 1.0 from 1.00, which no key, bound or hash table does: they count as ordinary operators. */
+const RECORD_IMAGE_OPS = oid(3194)
 const btreeByOperator = lazy(() => {
   const index = new Map<Oid, FamilyOperator>()
-  for (const member of btreeMembers()) if (!index.has(member.operator)) index.set(member.operator, member)
+  for (const member of btreeMembers())
+    if (member.family !== RECORD_IMAGE_OPS && !index.has(member.operator)) index.set(member.operator, member)
   return index
 })
 const btreeByFamily = lazy(() => {

@@ -10,6 +10,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { PartitionTest } from '../../plan/plan.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
 import type { CallContext } from '../../types/function.ts'
+import { OID } from '../../types/oids.ts'
 import type { ArrayValue, Row, Value } from '../../types/value.ts'
 import type { Catalog, PartitionBound, RangeEnd, RelationRow } from '../catalog.ts'
 import { hasKeyOrder } from '../types/collations.ts'
@@ -149,9 +150,12 @@ const only = (found: RelationRow | undefined): Found => (found === undefined ? N
 function byHash({ catalog, partitions, context }: Question, wanted: readonly Wanted[]): Found {
   if (!keepsEqualsTogether(catalog, partitions.partitioning)) return undefined
   const values: Value[] = []
-  for (const each of wanted) {
+  for (const [i, each] of wanted.entries()) {
     const value = each.isNull ? null : equalTo(each)
     if (value === undefined) return undefined
+    const { type } = partitions.partitioning.keys[i]!
+    // No narrower integer is equal to it, and their hash functions do not take it.
+    if (typeof value === 'bigint' && (type === OID.int2 || type === OID.int4)) return NONE
     values.push(value)
   }
   return only(partitions.find(values as Row, partitionHash(catalog, partitions.partitioning, context)))

@@ -10,6 +10,7 @@ import { type Collator, collatorFor, isByteOrder } from '../../types/text/collat
 import type { Type } from '../../types/type.ts'
 import type { ArrayValue, RecordValue } from '../../types/value.ts'
 import type { Catalog, ConstraintRow, IndexKey, RelationRow } from '../catalog.ts'
+import { classEquality } from './operator-classes.ts'
 
 const POSIX = 951
 
@@ -83,9 +84,10 @@ export function keyType(catalog: Catalog, { type, collation, folded }: IndexKey)
   return { ...plain, encodeKey: (value, to) => to.text(fold(bare(value as string))) }
 }
 
-/** Whether the entries of a key are alike just where its values are equal by a collation. */
+/** Whether the entries of a key are alike just where its values are equal by its operator class and a collation. */
 export const keyHasEquality = (catalog: Catalog, key: IndexKey, collation: Oid | undefined): boolean =>
-  key.folded === true ? key.collation === collation : hasByteEquality(catalog, collation)
+  classEquality(catalog, key) === 'same' &&
+  (key.folded === true ? key.collation === collation : hasByteEquality(catalog, collation))
 
 /** What a foreign key compares by: the referenced columns' collations, but C where their unique index tells equal strings apart. */
 export function referencedCollations(catalog: Catalog, { foreignKey, index }: ConstraintRow): Oid[] {
