@@ -280,6 +280,15 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
       expect((await clients[1]!.query(query)).rows, query).toEqual([{ n: 1 }])
   })
 
+  test('partitions are not joined one by one where a cast makes their keys equal', async () => {
+    await onBoth(`create extension citext; create table cased (s text) partition by list (s);
+      create table small partition of cased for values in ('a'); create table capital partition of cased for values in ('A');
+      insert into cased values ('a'), ('A'); set enable_partitionwise_join = on; set enable_partitionwise_aggregate = on`)
+    await expectSame('select count(*) from cased a join cased b on a.s::citext = b.s::citext')
+    await expectSame('select count(*) from cased group by s::citext')
+    await onBoth('reset all')
+  })
+
   test('long texts of one length are told apart', async () => {
     const texts = "(select repeat('x', i % 2 * 17000) || 100 + i % 300 as x from generate_series(1, 450) i)"
     await expectSame(`select count(*), count(distinct x) from ${texts} a join ${texts} b using (x)`)

@@ -4,6 +4,7 @@
  *
  *     a ⋈ b   =   a1 ⋈ b1,  a2 ⋈ b2,  …          hash tables are as large as one partition
  */
+
 import type { Catalog, PartitionBound, PartitionKey } from '../../catalog/catalog.ts'
 import { keepsEqualsTogether } from '../../catalog/partitions/partition-hash.ts'
 import { compareEnds, type Partitions, partitionsOf } from '../../catalog/partitions/partitions.ts'
@@ -11,6 +12,7 @@ import { collationOf, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { FromItem, Query } from '../../plan/query.ts'
 import { sameExpression } from '../../plan/walk.ts'
+import { OID } from '../../types/oids.ts'
 import { conjuncts, rebase } from '../conditions.ts'
 import { stripRelabel } from '../estimate.ts'
 import type { Level } from '../level.ts'
@@ -116,6 +118,8 @@ function areJoined(
 /** Whether the expression is a relation's partition key, under the key's collation. */
 export function isKey(given: Expression, relation: number, key: PartitionKey): boolean {
   const e = stripRelabel(given)
+  // As citext or bpchar, texts of different partitions are equal.
+  if (given.type !== key.type && (given.type !== OID.text || key.type !== OID.varchar)) return false
   if ((collationOf(e) || DEFAULT_COLLATION) !== (key.collation || DEFAULT_COLLATION)) return false
   if (key.expression !== undefined) return sameExpression(stripRelabel(rebase(key.expression, relation)), e)
   return e.kind === 'var' && e.level === 0 && e.relation === relation && e.column === key.column
