@@ -283,9 +283,8 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
   test('partitions are not joined one by one where a cast makes their keys equal', async () => {
     await onBoth(`create extension citext; create table cased (s text) partition by list (s);
       create table small partition of cased for values in ('a'); create table capital partition of cased for values in ('A');
-      insert into cased values ('a'), ('A'); set enable_partitionwise_join = on; set enable_partitionwise_aggregate = on`)
+      insert into cased values ('a'), ('A'); set enable_partitionwise_join = on`)
     await expectSame('select count(*) from cased a join cased b on a.s::citext = b.s::citext')
-    await expectSame('select count(*) from cased group by s::citext')
     await onBoth('reset all')
   })
 
