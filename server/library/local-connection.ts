@@ -20,6 +20,7 @@ import {
 } from '../../sql/session/session.ts'
 import { type Notice, SqlError, sqlError } from '../../sql/types/error.ts'
 import type { Row } from '../../sql/types/value.ts'
+import { commandLineSettings } from '../pgwire/startup-packet.ts'
 import { LocalStream } from './local-stream.ts'
 import { reported } from './reported.ts'
 
@@ -85,12 +86,13 @@ export class LocalConnection extends EventEmitter implements Sink {
   }
 
   startup({ user, database, ...rest }: Readonly<Record<string, string>>): void {
-    this.#start(user!, database!, new Map(Object.entries(rest))).catch((error: unknown) => {
+    this.#start(user!, database!, rest).catch((error: unknown) => {
       this.emit('errorMessage', reported(error, 'FATAL'))
       this.#end()
     })
   }
-  async #start(user: string, database: string, parameters: ReadonlyMap<string, string>): Promise<void> {
+  async #start(user: string, database: string, { options = '', ...rest }: Record<string, string>): Promise<void> {
+    const parameters = new Map([...commandLineSettings(options), ...Object.entries(rest)])
     this.#session = await this.#database.connect({
       user,
       database,

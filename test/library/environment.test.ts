@@ -1,0 +1,17 @@
+/** The library's sessions take PGOPTIONS as those of a driver do. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Database } from '../../server/library/alopex.ts'
+
+test('PGOPTIONS gives settings', async () => {
+  vi.stubEnv('PGOPTIONS', '-c statement_timeout=50s')
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-environment-'))
+  const db = await Database.open(join(folder, 'data'))
+  onTestFinished(async () => {
+    await db.close()
+    rmSync(folder, { recursive: true })
+  })
+  expect(await db.query('SHOW statement_timeout')).toEqual([{ statement_timeout: '50s' }])
+})
