@@ -121,8 +121,7 @@ export class ExtendedQuery implements NamedQueries {
     const { cache } = this.#session.path()
     if (known.cache !== cache) {
       known.cache = cache
-      const { variants: _, ...statement } = known.statement
-      known.statement = { ...statement, prepared: undefined }
+      known.statement = cache.counterpart(known.statement)
     }
     return known
   }

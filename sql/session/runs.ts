@@ -13,7 +13,7 @@ import type { Suspensions } from './suspend.ts'
 
 /** A prepared statement of this session. */
 export interface Named {
-  /** Shared with others while `cache` is the session's; after a change of search_path one of its own. */
+  /** As it is bound under the path of `cache`. */
   statement: Statement
   cache: StatementCache
   /** What the client was told its rows are. */

@@ -60,6 +60,17 @@ export class StatementCache {
     this.#keep(this.#extended, types.length === 0 ? text : `${types.join(',')}|${text}`, statement)
   }
 
+  /** A prepared statement of another path, for this one. Pools with a schema for each tenant change paths with every request. */
+  counterpart({ variants: _, forget, ...other }: Statement): Statement {
+    const { text, source, givenTypes, reading, labels } = other
+    const fresh = { ...other, prepared: undefined }
+    const isShared = forget !== undefined && other.isQuery && text === source && (reading ?? labels) === undefined
+    if (!isShared) return fresh
+    const known = this.extended(text, givenTypes)
+    if (known === undefined) this.keepExtended(text, givenTypes, fresh)
+    return known ?? fresh
+  }
+
   #keep(cache: LRUCache<string, Statement>, key: string, statement: Statement): void {
     if (key.length > CACHE_TEXT_MAX || statement.prepared?.isLarge === true) return
     statement.forget = () => cache.delete(key)
