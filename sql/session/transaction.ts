@@ -207,6 +207,9 @@ export class Transaction {
       lasting: this.lasting.count,
     })
   }
+  get savepoints(): readonly Level[] {
+    return this.#levels
+  }
   get isInSavepoint(): boolean {
     return this.#levels.length > 0
   }
@@ -300,7 +303,7 @@ export class Transaction {
       this.#finish(true)
       return undefined
     }
-    if (!txn.hasWrites) {
+    if (!txn.hasWrites && !txn.awaitsState) {
       // One that only reads can fail too, when it is SERIALIZABLE; that is known at once.
       let failure: Error | undefined
       txn.commitThen((error) => {

@@ -87,8 +87,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #moves: OwnMoves | undefined
   /** Undefined until so many rows are locked that the buffered writes stand for the locks. */
   #bulk: BulkLocks | undefined
-  /** Changes of unversioned state before this transaction began. */
-  readonly #stateChanges: number
+  /** So many changes of unversioned state have to be durable before anyone hears that it committed. */
+  #stateChanges = 0
   #many: MergedPage | undefined
   /** Open scans at the present snapshot, and at those of earlier statements. */
   #scans: Scans | undefined
@@ -103,7 +103,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.isolation = options.isolation
     this.id = txnId(store.range.nextTxnId())
     this.owner = new LockOwner(options.pid, this.id)
-    this.#stateChanges = store.state.changes
     this.#room = Math.min(FREE_BYTES, store.txnBytesMax)
     store.begun(this)
     store.snapshots.take(this, store.range.visible)
@@ -111,6 +110,14 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   get hasWrites(): boolean {
     return (this.#writes !== undefined && this.#writes.writes > 0) || this.owner.held[0].length > 0
+  }
+
+  relyOnState(): void {
+    this.#stateChanges = this.#store.state.changes
+  }
+
+  get awaitsState(): boolean {
+    return !this.#store.state.isDurable(this.#stateChanges)
   }
 
   get hasBegun(): boolean {
@@ -710,7 +717,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const writes = this.#writes
     const removals = this.#removals
     const hasRemovals = removals !== undefined && removals.length > 0
-    const hasState = !store.state.isDurable(this.#stateChangesToAwait())
     const serial = this.#serial?.isSafe === true ? undefined : this.#serial
     const isWriter = this.#writesAnything()
     if (serial !== undefined && !isWriter) {
@@ -722,7 +728,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       }
       store.dependencies.committed(serial, this.snapshot, undefined)
     }
-    if ((writes === undefined || writes.count === 0) && !hasRemovals && !hasState) {
+    if ((writes === undefined || writes.count === 0) && !hasRemovals && !this.awaitsState) {
       const at = this.snapshot
       store.committed(this.id, at)
       this.#end()
@@ -782,12 +788,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#checkActive()
     this.owner.pid = 0
     this.#store.snapshots.release(this)
-  }
-
-  /** What sequences gave out while this transaction ran must be durable before anyone hears that it committed. */
-  #stateChangesToAwait(): number {
-    const { changes } = this.#store.state
-    return changes === this.#stateChanges ? 0 : changes
   }
 
   rollback(): void {

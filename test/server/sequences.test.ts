@@ -1,5 +1,6 @@
 /** Serial columns over a restart: after a clean stop they go on where they were. */
 import { expect, onTestFinished, test } from 'vitest'
+import { connect } from '../support/cluster.ts'
 import { psql } from '../support/psql.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -31,4 +32,25 @@ test('a clean stop skips no number', async () => {
   await server.start()
   expect(await ask('insert into numbered values (default) returning id')).toBe('3')
   expect(await ask("select nextval('down'), nextval('unused')")).toBe('-12|1')
+})
+
+test('a number that a client has been given is not given again, though no row was written', async () => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  const client = await connect(server)
+  await client.query('create sequence tickets; create table load (text text)')
+  // The log has work, so what is not waited for is still on its way at the kill.
+  const loaders = await Promise.all([1, 2, 3].map(() => connect(server)))
+  const loading = Promise.allSettled(
+    loaders.map(async (loader) => {
+      for (;;) await loader.query("insert into load values (repeat('x', 3000000))")
+    }),
+  )
+  const draw = "select max(nextval('tickets'))::int as n from generate_series(1, 40)"
+  let last = 0
+  for (let i = 0; i < 20; i++) last = (await client.query(draw)).rows[0].n
+  await server.kill()
+  await loading
+  await server.start()
+  expect(Number((await psql(server, ['-qAtc', "select nextval('tickets')"])).out)).toBeGreaterThan(last)
 })

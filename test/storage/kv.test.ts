@@ -116,6 +116,8 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     const txn = begin(kv)
     kv.putState(key, Uint8Array.of(32))
     expect(kv.getState(key)).toEqual(Buffer.of(32))
+    expect(txn.awaitsState).toBe(false)
+    txn.relyOnState()
     await txn.commit()
     await engine.close()
 

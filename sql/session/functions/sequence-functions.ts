@@ -58,10 +58,16 @@ function used(session: Backend, relation: number, rights: string): RelationRow {
   return row
 }
 
+/** A client may use the value elsewhere once it has committed, even if it has written no row. */
+function lasting(session: Backend, row: RelationRow, value: Int64): Int64 {
+  if (row.persistence !== 't') session.transaction.ensure().relyOnState()
+  return value
+}
+
 function setval(session: Backend, relation: number, value: Int64, called: boolean): Int64 {
   const row = used(session, relation, 'w')
   if (row.persistence !== 't') session.requireSettable()
-  return session.sequences.setval(row, value, called)
+  return lasting(session, row, session.sequences.setval(row, value, called))
 }
 
 export const SEQUENCE_FUNCTIONS: FunctionTable = {
@@ -69,7 +75,7 @@ export const SEQUENCE_FUNCTIONS: FunctionTable = {
   nextval_oid: ofSession((session, relation: number, identity: boolean) => {
     const row = used(session, relation, identity === true ? '' : 'Uw')
     if (row.persistence !== 't') session.requireWritable('nextval()')
-    return session.sequences.nextval(row)
+    return lasting(session, row, session.sequences.nextval(row))
   }),
   currval_oid: ofSession((session, relation: number) => session.sequences.currval(sequence(session, relation, 'Ur'))),
   lastval: ofSession((session) => {
