@@ -31,6 +31,7 @@ const REPLACED = {
   'sql/executor/modify/modify.ts': 'table-operators.ts',
   'sql/types/datetime/zone-names.ts': 'zone-names.ts',
   'sql/session/threads/lending.ts': 'lending.ts',
+  'sql/session/nodes/passage.ts': 'passage.ts',
   'sql/transfer/copy.ts': 'writing.ts',
   'sql/routines/do.ts': 'writing.ts',
   'sql/routines/routines.ts': 'routines.ts',

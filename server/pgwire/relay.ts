@@ -19,9 +19,9 @@
 
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Line } from '../../sql/session/nodes/cluster.ts'
+import { type Line, PREPARATION } from '../../sql/session/nodes/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/nodes/leftovers.ts'
-import { type Passage, PREPARATION } from '../../sql/session/nodes/passage.ts'
+import type { Passage } from '../../sql/session/nodes/passage.ts'
 import { ANYWHERE, type Reach } from '../../sql/session/nodes/reach.ts'
 import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
@@ -122,6 +122,7 @@ export class Relay {
   /** What the session there has been set to. */
   #settings = ''
   #token: string | undefined
+  #discards = 0
   #isPassing = false
   /** The commit that the primary has begun and not answered. */
   #committing: string | undefined
@@ -201,13 +202,7 @@ export class Relay {
       if (SET_READ_ONLY.test(short) && !/serializable/i.test(short))
         return this.#passage.refresh()?.then(() => false) ?? false
       const bytes = Buffer.from(buffer.subarray(start - HEADER, end))
-      return this.#begin(true).then(
-        () => this.take(type, bytes, HEADER, bytes.length, decode),
-        (error: unknown) => {
-          this.#host.session.fail()
-          throw error
-        },
-      )
+      return this.#moveBlock(true).then(() => this.take(type, bytes, HEADER, bytes.length, decode))
     }
     if (short !== '' && !this.#isForGood && !this.#isInBatch && this.#host.session.transactionStatus === 'I') {
       // The session there forgets too, before its next use.
@@ -248,10 +243,11 @@ export class Relay {
   }
 
   #pass(frame: Frame): MaybePromise<boolean> {
+    if (this.#host.session.transactionStatus === 'T') return this.#moveBlock(false).then(() => this.#send(frame))
     // A session that answers nothing itself has no new settings to tell of.
     if (this.#passage.passesAll && this.#line !== undefined && this.#settings !== '' && !this.#isInBatch) {
       this.#isPassing = this.#hasPassedOn = true
-      this.#passage.leave(false)
+      this.#passage.leave()
       return this.#send(frame)
     }
     return this.#begin().then((isThere) => (isThere ? this.#send(frame) : this.#answerHere(frame)))
@@ -319,8 +315,9 @@ export class Relay {
       const { leavesState, sets, deallocates } = found
       if (prepared === undefined) this.#deallocates = deallocates
       else prepared.deallocates = deallocates
-      if (!this.#passage.isOfPrimary && (leavesState || (sets && (this.#isPassing || this.#passage.passesAll))))
-        this.#isForGood = true
+      const isThere = this.#isPassing || this.#passage.passesAll
+      const lasts = isThere ? leavesState || sets : leavesState && this.#passage.leaves(found, this.#isForGood)
+      if (lasts && !this.#passage.isOfPrimary) this.#isForGood = true
       this.#hasStateThere ||= this.#isForGood && leavesState
       return found
     }
@@ -363,9 +360,8 @@ export class Relay {
   }
 
   #asksOther(frame: Frame): MaybePromise<boolean> {
-    const { session } = this.#host
-    // What has begun here ends here.
-    const mayLeave = session.transactionStatus === 'I' && !(this.#passage.isOfPrimary && this.#isInBatch)
+    // A batch that has begun here ends here.
+    const mayLeave = !(this.#passage.isOfPrimary && this.#isInBatch)
     const leaves = (reach: Reach): boolean => mayLeave && this.#passage.leaves(reach, this.#isForGood)
     if (frame.type === FUNCTION_CALL) return leaves({ ...ANYWHERE, isForPrimary: true })
     if (frame.type === CLOSE) {
@@ -380,7 +376,7 @@ export class Relay {
       const name = this.#statementOf(frame)
       const known = name === undefined ? undefined : this.#prepared.get(name)
       if (known === undefined) return false
-      if (this.#passage.passesAll) return mayLeave
+      if (this.#passage.passesAll) return this.#host.session.transactionStatus === 'I'
       const reach = this.#passage.reach(known.sql)
       return reach instanceof Promise ? reach.then(leaves) : leaves(reach)
     }
@@ -408,16 +404,27 @@ export class Relay {
     return Promise.race([this.#calling.then(over, over), sleep(PROMPT_MS, undefined, { ref: false })])
   }
 
-  /** False: nobody is there, and this node answers. `isBegun`: a bare BEGIN was answered here. */
-  async #begin(isBegun = false): Promise<boolean> {
+  /** False: nobody is there, and this node answers. `block`: the statements that begin one there. */
+  async #begin(block?: string): Promise<boolean> {
     await this.#calling
     if (!(await this.#call(() => this.#passage.connect()))) return false
     this.#hasPassedOn = true
     if (this.#passage.passesAll) this.#isInBatch = false
-    if (isBegun) await this.#ask('begin')
+    if (block !== undefined) await this.#ask(block)
     this.#isPassing = true
-    this.#passage.leave(isBegun)
+    this.#passage.leave()
     return true
+  }
+
+  /** The block that was begun here goes on there, or has failed. */
+  async #moveBlock(isBare: boolean): Promise<void> {
+    try {
+      if (!(await this.#begin(this.#passage.giveUpBlock(isBare)))) throw sqlError('57P03', 'no primary answers')
+    } catch (error) {
+      this.#passage.failBlock()
+      if (this.#trunk !== undefined) await this.#ask('rollback')
+      throw error
+    }
   }
 
   /** True: there is a session there, with the settings of this one. */
@@ -442,9 +449,9 @@ export class Relay {
       // Throws when the session was ended during the wait: this very node may be the primary now.
       await this.#host.session.sync(this.#host.sink)
     }
-    const { settings, token } = this.#passage
+    const { settings, token, discards } = this.#passage
     const asked: string[] = []
-    if (this.#settings === '') asked.push('discard sequences')
+    if (discards !== this.#discards) asked.push('discard sequences')
     if (settings !== this.#settings) asked.push(settings)
     if (token !== this.#token) asked.push(`set alopex.session_token = '${token}'`)
     try {
@@ -455,6 +462,7 @@ export class Relay {
     }
     this.#settings = settings
     this.#token = token
+    this.#discards = discards
     return true
   }
 

@@ -244,7 +244,7 @@ export abstract class Backend implements ContextHost {
     this.counters.sessions++
     this.functionCalls = new FunctionCalls(this.counters)
     this.statistics = new StatisticsSeen(this)
-    this.sequences = new SequenceCache(server.kv, this.databaseOid)
+    this.sequences = new SequenceCache(server.kv, this.databaseOid, server.cluster?.isReplica === true)
     this.transaction = new Transaction({
       pid: this.pid,
       kv: server.kv,
@@ -492,6 +492,12 @@ export abstract class Backend implements ContextHost {
       this.transactionStart = this.queryStart
       this.transaction.start('block', this.transactionStart)
     } else this.transaction.block = 'block'
+  }
+
+  /** The block goes on on another node, with its settings: the client is not told that they are undone here. */
+  giveUpBlock(): void {
+    this.transaction.rollback()
+    this.#toReport.clear()
   }
 
   checkFailed(statement: Statement): void {

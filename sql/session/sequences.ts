@@ -53,6 +53,8 @@ export function settleSequences(kv: Kv): void {
 export class SequenceCache {
   readonly #kv: Kv
   readonly #database: Oid
+  /** On a replica the store changes without this process's doing. */
+  readonly #isCopy: boolean
   readonly #states: Map<string, State>
   /** What this session has got: currval, by sequence oid. */
   readonly #current = new Map<Oid, Int64>()
@@ -63,7 +65,11 @@ export class SequenceCache {
   /** Values taken ahead for this session (CACHE n). */
   readonly #cached = new Map<Oid, { next: bigint; left: bigint; readonly storage: number }>()
 
-  constructor(kv: Kv, database: Oid) {
+  /** How often the session has forgotten all it got. */
+  discards = 0
+
+  constructor(kv: Kv, database: Oid, isCopy = false) {
+    this.#isCopy = isCopy
     this.#kv = kv
     this.#database = database
     let states = shared.get(kv)
@@ -83,6 +89,7 @@ export class SequenceCache {
       const stored = this.#kv.getState(this.#key(row))
       const [value, called] = stored === undefined ? [] : Buffer.from(stored).toString('latin1').split(' ')
       state = storedState(row, value === undefined ? row.sequence!.start : int64(BigInt(value)), called === '1')
+      if (this.#isCopy) return state
       this.#states.set(name, state)
     }
     this.#lastRow = row
@@ -222,6 +229,7 @@ export class SequenceCache {
     return state.called ? state.value : null
   }
   discard(): void {
+    this.discards++
     this.#cached.clear()
     this.#current.clear()
     this.#last = undefined

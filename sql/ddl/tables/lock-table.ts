@@ -16,6 +16,7 @@ export function registerLockTable(): void {
     requireBlock(session, call, 'LOCK TABLE')
     // LOCKMODE counts from 1 (AccessShareLock) to 8 (AccessExclusiveLock).
     const request = { session, mode: TABLE_LOCK_MODES[(node.mode ?? 8) - 1]!, waits: node.nowait !== true }
+    if ((node.mode ?? 8) > 3) session.passage?.refuseHere('LOCK TABLE')
     const names = (node.relations ?? []).flatMap((each) => ('RangeVar' in each ? [each.RangeVar] : []))
     for (let at = 0; at < names.length; ) {
       const name = names[at]!

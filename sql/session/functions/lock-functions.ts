@@ -28,6 +28,7 @@ interface Variant {
 
 /** '' when it has waited for it, true or false when it only tried. */
 function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Value {
+  session.passage?.refuseHere('an advisory lock')
   const target = targetOf(session, keys)
   const policy = waits ? 'wait' : 'skip'
   // A call that cannot wait where it stands is not made again when its statement begins anew: its answer is kept, and so is its lock.

@@ -223,3 +223,6 @@ export interface Cluster {
   /** Forced, this node becomes the primary though nobody could agree. Tells what may be lost; the session ends soon after. */
   promote(isForced: boolean): Promise<string>
 }
+
+/** Begins what another node is told for a session's sake: it is no statement of the client's. */
+export const PREPARATION = '/* preparation */ '

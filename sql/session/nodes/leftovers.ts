@@ -1,5 +1,5 @@
 /**
- * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors. A function
+ * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors, locks. A function
  * or trigger may do that without the statement's text showing it. The replica is told, by a parameter that it keeps from the client,
  * and passes everything on from then on; otherwise its own answers would go by the wrong role or tenant.
  */
@@ -11,12 +11,14 @@ export const LEFTOVERS = 'alopex.leftovers'
 interface Watched {
   readonly settings: SessionSettings
   readonly tempNamespace: number
+  readonly mayHoldLocks: boolean
   readonly portals: { readonly named: ReadonlyMap<string, unknown> }
 }
 
 export class Leftovers {
   readonly #session: Watched
   #known = ''
+  #hasToldLocks = false
   /** As of the last look, if that found no cursors. */
   #seen: { readonly changes: number; readonly tempNamespace: number } | undefined
 
@@ -26,7 +28,9 @@ export class Leftovers {
 
   /** Between transactions. */
   tell(sink: Sink | undefined): void {
-    const { settings, tempNamespace, portals } = this.#session
+    const { settings, tempNamespace, portals, mayHoldLocks } = this.#session
+    if (mayHoldLocks && !this.#hasToldLocks) sink?.parameterStatus(LEFTOVERS, 'on')
+    this.#hasToldLocks = mayHoldLocks
     const { changes } = settings
     const hasCursors = portals.named.size > 0
     if (this.#seen?.changes === changes && this.#seen.tempNamespace === tempNamespace && !hasCursors) return

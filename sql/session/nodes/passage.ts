@@ -4,7 +4,7 @@
  * A replica passes on to the primary what it cannot do itself: whatever writes, and transactions that may. Where a statement leaves
  * something behind in its session (a temporary table, a setting inside of a transaction), everything after it goes there too.
  *
- *     select …              here                   begin … commit     there, unless READ ONLY
+ *     select …              here                   begin … commit     there, unless READ ONLY (moving-block.ts)
  *     insert, create, call  there                  listen, prepare    there, and all that follows
  *
  * In a distributed cluster it passes on everything.
@@ -17,25 +17,27 @@ import type { Kv } from '../../../storage/kv/kv.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { sqlError } from '../../types/error.ts'
+import { quoteLiteral } from '../../types/text/quote.ts'
 import type { MaybePromise } from '../session.ts'
-import type { SessionSettings } from '../settings/settings.ts'
 import type { Strings } from '../strings.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
+import { type Block, canMove, statementsOf } from './moving-block.ts'
 import { ANYWHERE, mayLast, type Reach, reachOf } from './reach.ts'
 
 const KEPT_MAX = 1000
-/** Begins what the other node is told for the session's sake: it is no statement of the client's. */
-export const PREPARATION = '/* preparation */ '
 
-interface PassageHost {
+interface PassageHost extends Block {
   watchIdling(isIdle: boolean): void
-  readonly transaction: { rollback(): void }
+  beginBlock(): void
+  giveUpBlock(): void
+  fail(): void
+  readonly prepared: ReadonlyMap<string, { readonly fromSql: boolean }>
+  readonly sequences: { readonly discards: number }
   readonly pid: number
   readonly kv: Pick<Kv, 'now'>
   /** 0 as long as the session has made no temporary object. */
   readonly tempNamespace: Oid
   readonly catalog: Catalog
-  readonly settings: SessionSettings
   readonly strings: Strings
   readonly identity: {
     readonly options: Omit<Caller, 'pid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
@@ -51,6 +53,7 @@ export class Passage {
   readonly #known = new Map<string, { readonly reach: Reach; readonly version?: number }>()
   /** The session has seen, or written, what may not be here yet. */
   isBehind = false
+  #hasLeft = false
   /** Ends what runs on the primary for this session. */
   cancel: (() => void) | undefined
 
@@ -85,10 +88,36 @@ export class Passage {
     return this.passesWrites && this.#readsFrom !== 'primary'
   }
 
-  /** Outside of a transaction. `isForGood`: something of the session is there that is not here. */
-  leaves({ isForPrimary, isQuery }: Reach, isForGood: boolean): boolean {
-    if (this.isOfPrimary) return isQuery && this.#readsFrom === 'replica' && this.#host.tempNamespace === 0
-    return this.passesWrites && (isForPrimary || isForGood || this.#readsFrom === 'primary')
+  /** `isForGood`: something of the session is there that is not here. */
+  leaves(reach: Reach, isForGood: boolean): boolean {
+    const { transaction, tempNamespace } = this.#host
+    if (this.isOfPrimary)
+      return !transaction.inBlock && reach.isQuery && this.#readsFrom === 'replica' && tempNamespace === 0
+    if (!this.passesWrites || this.#keepsHere(reach, isForGood)) return false
+    // Only the primary knows which writers a serializable reader must not come between.
+    if (transaction.inBlock)
+      return (reach.movesBlock || transaction.isolation === 'serializable') && canMove(this.#host)
+    // What is here of a sequence is the end of the values that the primary has reserved.
+    return reach.isForPrimary || isForGood || this.#readsFrom === 'primary' || (reach.readsSequence && this.#hasLeft)
+  }
+
+  /** A block that could not move has left it. A statement must not run here once the session's role or settings may be others there. */
+  #keepsHere({ cursor, prepared }: Reach, isForGood: boolean): boolean {
+    if (cursor !== undefined) return this.#host.portals.has(cursor)
+    return prepared !== undefined && !isForGood && this.#host.prepared.get(prepared)?.fromSql === true
+  }
+
+  /** Before what would mean nothing to the sessions whose statements go to the primary. */
+  refuseHere(what: string): void {
+    if (this.passesWrites)
+      throw sqlError('25006', `cannot execute ${what} during recovery`, {
+        hint: 'On a replica, do this first in the transaction, or begin one without READ ONLY.',
+      })
+  }
+
+  /** How often the session has forgotten its sequences' values: the one there has to do so too. */
+  get discards(): number {
+    return this.#host.sequences.discards
   }
 
   /** `isDecided`: the statement goes to the primary whatever it is, and all that counts is what it leaves in the session. */
@@ -103,7 +132,7 @@ export class Passage {
 
   /** The catalog is asked only where the text leaves a doubt: a replica has to read it again after every DDL. */
   #reach(sql: string, isDecided: boolean): MaybePromise<Reach> {
-    const isEnough = (byText: Reach): boolean => isDecided || byText.isForPrimary
+    const isEnough = (byText: Reach): boolean => isDecided || (byText.isForPrimary && !this.#host.transaction.inBlock)
     const known = this.#known.get(sql)
     if (known !== undefined) {
       const { reach, version } = known
@@ -126,7 +155,7 @@ export class Passage {
   /** Statements that give another session the settings of this one. */
   get settings(): string {
     const calls = [...this.#host.settings.ofSession()].map(
-      ([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`,
+      ([name, value]) => `pg_catalog.set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`,
     )
     return `reset session authorization; reset role; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
   }
@@ -144,9 +173,23 @@ export class Passage {
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 
-  /** Another node takes the session's work over, and with it a transaction that has done nothing yet. */
-  leave(isBegun: boolean): void {
-    if (isBegun) this.#host.transaction.rollback()
+  /** Ends the block here, and gives the statements that make it there. `isBare`: nothing has followed its BEGIN. */
+  giveUpBlock(isBare: boolean): string {
+    const statements = isBare ? 'begin' : statementsOf(this.#host)
+    this.#host.giveUpBlock()
+    this.#host.watchIdling(false)
+    return statements
+  }
+
+  /** The block has not arrived there. */
+  failBlock(): void {
+    this.#host.beginBlock()
+    this.#host.fail()
+  }
+
+  /** Another node takes the session's work over. */
+  leave(): void {
+    this.#hasLeft = true
     this.#host.watchIdling(false)
   }
 
@@ -196,9 +239,4 @@ export class Passage {
       this.cancel = cancel
     }
   }
-}
-
-const literal = (text: string): string => {
-  const quoted = text.replaceAll("'", "''")
-  return quoted.includes('\\') ? `E'${quoted.replaceAll('\\', '\\\\')}'` : `'${quoted}'`
 }

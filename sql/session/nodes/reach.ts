@@ -8,6 +8,9 @@ import type { Catalog } from '../../catalog/catalog.ts'
 
 export interface Reach {
   readonly isForPrimary: boolean
+  /** It needs the primary even in a READ ONLY block, where nothing can write. */
+  readonly movesBlock: boolean
+  readonly readsSequence: boolean
   /** The session is another one afterwards. */
   readonly leavesState: boolean
   /** SET: its effect is wanted wherever the next statement runs. */
@@ -16,8 +19,18 @@ export interface Reach {
   readonly isQuery: boolean
   /** Prepared statements that are gone afterwards. */
   readonly deallocates?: 'all' | readonly string[] | undefined
+  /** What a single FETCH or CLOSE names, and an EXECUTE or DEALLOCATE. */
+  readonly cursor?: string | undefined
+  readonly prepared?: string | undefined
 }
-export const ANYWHERE: Reach = { isForPrimary: false, leavesState: false, sets: false, isQuery: false }
+export const ANYWHERE: Reach = {
+  isForPrimary: false,
+  movesBlock: false,
+  readsSequence: false,
+  leavesState: false,
+  sets: false,
+  isQuery: false,
+}
 
 /** Statements that a replica runs; of SELECT and the like it depends on what is in them. */
 const HERE: ReadonlySet<string> = new Set([
@@ -35,9 +48,14 @@ const WRITES: ReadonlySet<string> = new Set(['InsertStmt', 'UpdateStmt', 'Delete
 const SETS: ReadonlySet<string> = new Set(['VariableSetStmt', 'DiscardStmt'])
 const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 'UnlistenStmt'])
 
-/** PostgreSQL's own functions that a replica refuses, or that count for all nodes. */
+/** PostgreSQL's own functions that count for all nodes. */
+const SHARED_FUNCTIONS =
+  /^(?:nextval|setval|currval|lastval|pg_notify|txid_(?:current|current_snapshot|status)|pg_(?:current_xact_id|current_snapshot|xact_status)|pg_(?:try_)?advisory_\w+)$/
+/** Others that a replica may refuse. */
 const PRIMARY_FUNCTIONS =
-  /^(?:nextval|setval|currval|lastval|pg_notify|txid_current|txid_current_if_assigned|pg_current_xact_id|pg_(?:try_)?advisory_\w+|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_move|alopex_(?:un)?drain|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
+  /^(?:txid_current_if_assigned|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_move|alopex_(?:un)?drain|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
+/** In a function's body, whatever its language. */
+const CALLS = /\b(\w+)"?\s*\(/g
 const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
 /** They tell of this server or session, or change it: another node's would be the wrong ones. */
 const OWN_FUNCTIONS =
@@ -46,9 +64,12 @@ const OWN_RELATIONS =
   /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
 const FIRST_USER_OID = 16_384
 const WITH_HOLD = 0x20
+const ACCESS_SHARE = 1
 
 class Found {
   isForPrimary = false
+  movesBlock = false
+  readsSequence = false
   leavesState = false
   sets = false
   isOwn = false
@@ -70,10 +91,28 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     lookAt(node, catalog, found)
     writes ||= found.isForPrimary
   }
-  const { leavesState, sets, isOwn } = found
+  const { leavesState, sets, isOwn, readsSequence } = found
   const isForPrimary = writes || leavesState
-  const isQuery = !isForPrimary && !sets && !isOwn && nodes.length > 0 && nodes.every(reads)
-  return { isForPrimary, leavesState, sets, isQuery, deallocates: deallocatedBy(nodes) }
+  const movesBlock = leavesState || (writes && found.movesBlock)
+  const isQuery = !isForPrimary && !sets && !isOwn && !readsSequence && nodes.length > 0 && nodes.every(reads)
+  const named = nodes.length === 1 ? namedBy(nodes[0]!) : {}
+  return {
+    isForPrimary,
+    movesBlock,
+    readsSequence,
+    leavesState,
+    sets,
+    isQuery,
+    deallocates: deallocatedBy(nodes),
+    ...named,
+  }
+}
+
+function namedBy(node: Node): Pick<Reach, 'cursor' | 'prepared'> {
+  if ('FetchStmt' in node) return { cursor: node.FetchStmt.portalname }
+  if ('ClosePortalStmt' in node) return { cursor: node.ClosePortalStmt.portalname }
+  if ('ExecuteStmt' in node) return { prepared: node.ExecuteStmt.name }
+  return 'DeallocateStmt' in node ? { prepared: node.DeallocateStmt.name } : {}
 }
 
 function deallocatedBy(nodes: readonly Node[]): Reach['deallocates'] {
@@ -98,12 +137,19 @@ function search(value: unknown, catalog: Catalog | undefined, found: Found): voi
   for (const [key, inner] of Object.entries(value)) {
     if (WRITES.has(key) || (key === 'lockingClause' && (inner as unknown[]).length > 0)) found.isForPrimary = true
     if (key === 'relpersistence' && inner === 't') found.leavesState = true
-    if (key === 'relname' && OWN_RELATIONS.test(String(inner))) found.isOwn = true
-    if (key === 'relname' && catalog !== undefined && viewsForPrimary(catalog).has(String(inner)))
-      found.isForPrimary = true
+    if (key === 'relname') read(String(inner), catalog, found)
     if (key === 'FuncCall') called(inner as FuncCall, catalog, found)
     search(inner, catalog, found)
   }
+}
+
+function read(name: string, catalog: Catalog | undefined, found: Found): void {
+  if (OWN_RELATIONS.test(name)) found.isOwn = true
+  if (catalog === undefined) return
+  const { writing, shared, sequences } = relationsOf(catalog)
+  if (writing.has(name)) found.isForPrimary = true
+  if (shared.has(name)) found.movesBlock = true
+  if (sequences.has(name) || name === 'pg_sequences') found.readsSequence = true
 }
 
 function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undefined, found: Found): void {
@@ -114,22 +160,52 @@ function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undef
   if (name === 'set_config' && !isFalse(args[2])) found.isForPrimary = true
   if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
   if (OWN_FUNCTIONS.test(name)) found.isOwn = true
+  if (name === 'pg_sequence_last_value') found.readsSequence = true
   if (mayWrite(name, catalog)) found.isForPrimary = true
+  if (isShared(name, catalog)) found.movesBlock = true
 }
 
 const isFalse = (node: Node | undefined): boolean =>
   node !== undefined && 'A_Const' in node && node.A_Const.boolval !== undefined && node.A_Const.boolval.boolval !== true
 
+/** Also through users' functions, however they are declared. */
+function isShared(name: string, catalog: Catalog | undefined): boolean {
+  const names = new Set([name])
+  for (const each of names) {
+    if (SHARED_FUNCTIONS.test(each)) return true
+    for (const { oid, body = '' } of catalog?.functionsByName(each) ?? [])
+      if (oid >= FIRST_USER_OID)
+        for (const [, inner] of body.matchAll(CALLS)) names.add(inner!).add(inner!.toLowerCase())
+  }
+  return false
+}
+
 const mayWrite = (name: string, catalog: Catalog | undefined): boolean =>
   PRIMARY_FUNCTIONS.test(name) ||
-  (catalog?.functionsByName(name) ?? []).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
+  (catalog?.functionsByName(name) ?? []).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v') ||
+  isShared(name, catalog)
 
-const knownViews = new WeakMap<Catalog, { readonly version: number; readonly names: ReadonlySet<string> }>()
+interface Relations {
+  readonly version: number
+  readonly writing: ReadonlySet<string>
+  readonly shared: ReadonlySet<string>
+  readonly sequences: ReadonlySet<string>
+}
+const knownRelations = new WeakMap<Catalog, Relations>()
 
-/** The names of views that lock rows or call what may write, also through other views. */
-function viewsForPrimary(catalog: Catalog): ReadonlySet<string> {
-  const known = knownViews.get(catalog)
-  if (known?.version === catalog.version) return known.names
+function relationsOf(catalog: Catalog): Relations {
+  let known = knownRelations.get(catalog)
+  if (known?.version !== catalog.version) {
+    const writing = viewsCalling(catalog, mayWrite)
+    const shared = writing.size === 0 ? writing : viewsCalling(catalog, isShared)
+    const sequences = new Set([...catalog.relations()].filter(({ kind }) => kind === 'S').map(({ name }) => name))
+    knownRelations.set(catalog, (known = { version: catalog.version, writing, shared, sequences }))
+  }
+  return known
+}
+
+/** The names of views that lock rows or call such a function, also through other views. */
+function viewsCalling(catalog: Catalog, isSuch: typeof mayWrite): ReadonlySet<string> {
   const answers = new Map<Oid, boolean>()
   const isForPrimary = (relation: Oid): boolean => {
     if (!answers.has(relation)) {
@@ -142,13 +218,12 @@ function viewsForPrimary(catalog: Catalog): ReadonlySet<string> {
   const holdsWrite = (value: unknown): boolean => {
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
     const part = value as { kind?: string; function?: Oid; oid?: Oid; rowLocks?: readonly unknown[] }
-    if (part.kind === 'call' && mayWrite(catalog.function(part.function!)?.name ?? '', catalog)) return true
+    if (part.kind === 'call' && isSuch(catalog.function(part.function!)?.name ?? '', catalog)) return true
     if (part.kind === 'table' && isForPrimary(part.oid!)) return true
     return (part.rowLocks?.length ?? 0) > 0 || Object.values(value).some(holdsWrite)
   }
   const names = new Set<string>()
   for (const { oid, name } of catalog.relations()) if (oid >= FIRST_USER_OID && isForPrimary(oid)) names.add(name)
-  knownViews.set(catalog, { version: catalog.version, names })
   return names
 }
 
@@ -158,6 +233,7 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
   if ('VariableSetStmt' in node && node.VariableSetStmt.is_local === true) found.isForPrimary = true
   if (LEAVES_STATE.has(tag)) found.leavesState = true
   if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
+  if ('NotifyStmt' in node || ('LockStmt' in node && node.LockStmt.mode !== ACCESS_SHARE)) found.movesBlock = true
   search(body, catalog, found)
   if ('TransactionStmt' in node) {
     const { kind, options = [] } = node.TransactionStmt
@@ -167,7 +243,8 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
         option.DefElem.defname === 'transaction_read_only' &&
         JSON.stringify(option.DefElem.arg).includes('"ival":1'),
     )
-    if ((kind === 'TRANS_STMT_BEGIN' || kind === 'TRANS_STMT_START') && !isReadOnly) found.isForPrimary = true
+    const staysHere = isReadOnly && !JSON.stringify(options).includes('serializable')
+    if ((kind === 'TRANS_STMT_BEGIN' || kind === 'TRANS_STMT_START') && !staysHere) found.isForPrimary = true
     if (kind === 'TRANS_STMT_COMMIT_PREPARED' || kind === 'TRANS_STMT_ROLLBACK_PREPARED') found.isForPrimary = true
   } else if ('CopyStmt' in node) found.isForPrimary ||= node.CopyStmt.is_from === true
   else if ('ExplainStmt' in node) {

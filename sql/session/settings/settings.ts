@@ -82,6 +82,13 @@ interface Undo {
   readonly local: boolean
 }
 
+/** A SET, or without a value a RESET. */
+export interface SettingChange {
+  readonly name: string
+  readonly value: string | undefined
+  readonly local: boolean
+}
+
 /** The values of one session. */
 export class SessionSettings {
   /** Kept up to date for input and output functions; the object stays the same. */
@@ -293,6 +300,16 @@ export class SessionSettings {
 
   mark(): number {
     return this.#undo.length
+  }
+  /** What the transaction has set, in order: a mark is a place in this list. */
+  ofTransaction(): SettingChange[] {
+    const values = new Map<string, string | undefined>([...this.#values, ...this.#custom])
+    const changes: SettingChange[] = []
+    for (const { name, before, local } of this.#undo.toReversed()) {
+      changes.push({ name, value: values.get(name), local })
+      values.set(name, before)
+    }
+    return changes.reverse()
   }
   /** ROLLBACK TO: undoes what was set since. */
   undoTo(mark: number): void {

@@ -170,10 +170,7 @@ export function registerNotify(): void {
   })
   define('ListenStmt', (session, node) => {
     // The session's other channels are on the primary, and so would its UNLISTEN be.
-    if (session.passage?.passesWrites === true)
-      throw sqlError('25006', 'cannot execute LISTEN during recovery', {
-        hint: 'On a replica that passes on writes, listen outside of a read-only transaction.',
-      })
+    session.passage?.refuseHere('LISTEN')
     notificationsOf(session).add({ kind: 'listen', channel: node.conditionname! })
     return 'LISTEN'
   })

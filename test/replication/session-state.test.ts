@@ -1,0 +1,152 @@
+/** A replica's session has two halves, one on each node. Locks, cursors, settings and sequences behave as in one session of PostgreSQL. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type pg from 'pg'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { chance } from '../concurrency/random.ts'
+import { ask, connect, following, LIMIT_MS, waitForReplicas } from '../support/cluster.ts'
+import { startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+
+const SEEDS = Number(process.env.SEEDS ?? 60)
+const SCHEMA = `
+  create table t as select generate_series(1, 3) n; create sequence s; create role clerk; create schema "A b";
+  grant all on t, s to clerk;
+  create function takes() returns bool stable language sql as 'select pg_try_advisory_xact_lock(1)';
+  create function "Outer"() returns bool stable language plpgsql as 'begin return TAKES (); end';
+  create function hides() returns bool stable language plpgsql
+    as $$declare b bool; begin execute 'select ta' || 'kes()' into b; return b; end$$;
+  create function draws() returns bigint stable return nextval('s');
+  create function node() returns bool language sql as 'select pg_is_in_recovery()';
+  create view taking as select "Outer"()`
+
+let postgres: TestServer
+let primary: TestServer
+let replica: TestServer
+const folder = mkdtempSync(join(tmpdir(), 'alopex-halves-'))
+
+beforeAll(async () => {
+  postgres = await startPostgres()
+  primary = await startAlopex({ folder: join(folder, 'a'), args: ['--name', 'a', '--mode', 'primary'] })
+  for (const server of [postgres, primary]) await ask(server, SCHEMA)
+  replica = await startAlopex({
+    folder: join(folder, 'b'),
+    args: ['--name', 'b', '--mode', 'replica', ...following(primary)],
+  })
+  await waitForReplicas(primary, '1h')
+}, LIMIT_MS)
+afterAll(async () => {
+  for (const server of [replica, primary, postgres]) await server?.dispose()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const answer = (client: pg.Client, text: string, queryMode?: string): Promise<string> =>
+  client.query({ text, rowMode: 'array', queryMode } as pg.QueryConfig).then(
+    ({ command, rows }) => `${command} ${JSON.stringify(rows)}`,
+    ({ code }) => code,
+  )
+
+/** A statement that begins with a space is another session's. */
+async function play(server: TestServer, script: readonly string[], mode?: string): Promise<string[]> {
+  const [own, other] = [await connect(server), await connect(server)]
+  await other.query("select setval('s', 1, false)")
+  const lines: string[] = []
+  for (const text of script)
+    lines.push(`${text}: ${await (text.startsWith(' ') ? answer(other, text) : answer(own, text, mode))}`)
+  await own.query('rollback; select pg_advisory_unlock_all()')
+  await Promise.all([own.end(), other.end()])
+  return lines
+}
+
+const TRIES = ' select pg_try_advisory_xact_lock(1)'
+const WRITES = ' do $$begin lock t in row exclusive mode nowait; end$$'
+const SHOWS =
+  "select current_user, current_schemas(false), current_setting('timezone'), coalesce(current_setting('a.b', true), '')"
+const LOCKS = [
+  'select pg_advisory_xact_lock(1)',
+  'select pg_try_advisory_lock(1)',
+  'select public.takes()',
+  'table public.taking',
+  'lock public.t in share mode',
+]
+const HELD = 'declare c cursor with hold for table public.t'
+
+test.each(
+  [
+    ...LOCKS.map((lock) => ['begin read only', 'table t', lock, TRIES, WRITES, 'commit', TRIES, WRITES]),
+    [
+      'begin isolation level repeatable read read only',
+      'set local a.b = 1',
+      'lock t',
+      WRITES,
+      'show transaction_isolation',
+    ],
+    ['begin', 'set transaction read only', LOCKS[0]!, TRIES, 'delete from t'],
+    ['select pg_advisory_lock(1)', ' select takes()', ' table taking'],
+    ['begin read only', HELD, 'commit', 'fetch c', 'begin', 'fetch c', 'commit'],
+    ['begin isolation level repeatable read read only', 'table t', HELD, 'prepare p as select 7', 'commit'].concat([
+      'fetch c',
+      'execute p',
+      'deallocate p',
+      'execute p',
+      'create temp table x ()',
+      'fetch c',
+      'close c',
+      'fetch c',
+    ]),
+    ['select draws()', 'select last_value from s', "select setval('s', 5)", 'select last_value from pg_sequences'],
+    ['select draws()', 'begin read only', 'select lastval()', 'commit', 'discard sequences', 'select lastval()'],
+  ].map((script) => [script]),
+)('%j', async (script) => {
+  for (const mode of [undefined, 'extended'])
+    expect(await play(replica, script, mode)).toEqual(await play(postgres, script, mode))
+})
+
+test(
+  'a block takes its settings and savepoints along',
+  async () => {
+    const steps = [
+      ...['set', 'set local'].flatMap((set) => [
+        `${set} a.b = '${set}''s \\'`,
+        `${set} timezone = ${set.length}`,
+        `${set} search_path = "A b", "$user", public`,
+        `${set} search_path = ''`,
+        `${set} role clerk`,
+        `${set} session authorization clerk`,
+      ]),
+      ...['reset a.b', 'reset role', 'reset search_path', "select set_config('a.b', 'called', true)"],
+      ...['savepoint "A"', 'savepoint "A"', 'savepoint "A"', 'rollback to "A"'],
+    ]
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const seeded = chance(seed)
+      const some = (most: number) => Array.from({ length: seeded.pick([1, most]) }, () => seeded.pick(steps))
+      const script = ["set timezone = 'Asia/Tokyo'", 'begin read only', ...some(2), 'savepoint "A"', ...some(5)]
+      script.push(seeded.pick([...LOCKS, HELD]), SHOWS, TRIES, WRITES, seeded.pick(['rollback to "A"', 'release "A"']))
+      script.push(SHOWS, TRIES, WRITES, seeded.pick(['commit', 'rollback']), SHOWS, TRIES, 'fetch c')
+      const mode = seeded.pick([undefined, 'extended'])
+      expect(await play(replica, script, mode), `seed ${seed}`).toEqual(await play(postgres, script, mode))
+    }
+  },
+  LIMIT_MS,
+)
+
+test.each([
+  [['begin isolation level repeatable read read only', 'table t', LOCKS[0]!], '25006'],
+  [['begin read only', 'declare c cursor for table t', 'lock t'], '25006'],
+  [['select hides()'], '25006'],
+  [['begin read only', 'set local a.b = 1', 'lock t in access share mode', 'select node()'], '[[true]]'],
+  [['begin isolation level serializable read only', 'select node()'], '[[false]]'],
+  [['begin read only', 'set transaction isolation level serializable', 'select node()'], '[[false]]'],
+])('%j ends with %s', async (script, last) => {
+  expect((await play(replica, script)).at(-1)).toContain(last)
+})
+
+test('what a dump reads of a sequence follows the primary', async () => {
+  await ask(primary, 'create sequence dumped')
+  for (const value of [100, 2000]) {
+    await ask(primary, `select setval('dumped', ${value})`)
+    await expect
+      .poll(() => ask(replica, 'select last_value::int, pg_is_in_recovery() from dumped'))
+      .toEqual([[value, true]])
+  }
+})
