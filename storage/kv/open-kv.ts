@@ -10,7 +10,7 @@ import { invariant } from '../keys/invariant.ts'
 import { GARBAGE_MARK, VERSIONED_SPANS } from '../keys/map.ts'
 import { printKey } from '../keys/print.ts'
 import { Dependencies } from '../mvcc/dependencies.ts'
-import { TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
+import { STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { type LockEntry, LockOwner } from '../mvcc/locks.ts'
 import { Moves } from '../mvcc/moves.ts'
 import { Outcomes } from '../mvcc/outcomes.ts'
@@ -384,7 +384,11 @@ export class LocalKv implements Kv {
   }
 
   prepared(): readonly PreparedTxn[] {
-    const found = readRecords(this)
+    const found = readRecords(
+      this,
+      (txn, row, strength) =>
+        this.lockTables.rows.acquire((txn as KvTxn).owner, row, STRENGTH_NUMBER[strength], 'nowait') === 'granted',
+    )
     for (const { txn } of found) (txn as KvTxn).leaveSession()
     return found
   }

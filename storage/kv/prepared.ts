@@ -79,27 +79,46 @@ export function keepRemovalAlone(txn: Txn): void {
   for (const key of record) txn.remove(key)
 }
 
+/** Enters a row's lock with just that strength, however many the transaction has. False: it is taken. */
+type HoldRow = (txn: Txn, key: Key, strength: LockStrength) => boolean
+
 /** Before anybody else takes locks. */
-export function readRecords(kv: Kv): PreparedTxn[] {
+export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
+  const found = new Map<string, PreparedTxn & { readonly locked: ReadonlySet<Key> }>()
+  for (const [name, { about, rows, objects }] of readHeads(kv)) {
+    const txn = kv.begin(OPTIONS)
+    txn.beginStatement()
+    for (const [target, mode] of objects) take(txn.lockTarget(target, mode, 'nowait'))
+    for (const [key, strength] of rows) take(holdRow(txn, key, strength))
+    found.set(name, { name, about, txn, locked: new Set(rows.map(([key]) => key)) })
+  }
+  eachPart(kv, (name, key, part) => {
+    const { txn, locked } = found.get(name)!
+    if (key !== preparedKey(name, 0)) replay(txn, part, locked)
+    txn.remove(key)
+  })
+  return [...found.values()]
+}
+
+function readHeads(kv: Kv): ReadonlyMap<string, Head> {
+  const heads = new Map<string, Head>()
+  eachPart(kv, (name, _, part) => {
+    if (!heads.has(name)) heads.set(name, JSON.parse(part.toString()) as Head)
+  })
+  return heads
+}
+
+function eachPart(kv: Kv, visit: (name: string, key: Key, part: Buffer) => void): void {
   const reader = kv.begin(OPTIONS)
   reader.beginStatement()
-  const found = new Map<string, PreparedTxn>()
   const scanner = reader.scan(PREPARED)
   try {
-    for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS)) {
-      for (const { key, value } of rowsOf(page)) {
-        const name = key.slice(1, key.indexOf('\0', 1))
-        const prepared = found.get(name)
-        if (prepared === undefined) found.set(name, begun(kv, name, JSON.parse(value.toString()) as Head))
-        else replay(prepared.txn, value)
-        found.get(name)!.txn.remove(key)
-      }
-    }
+    for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS))
+      for (const { key, value } of rowsOf(page)) visit(key.slice(1, key.indexOf('\0', 1)), key, value)
   } finally {
     scanner.close()
     reader.rollback()
   }
-  return [...found.values()]
 }
 
 /** Nobody else can hold it. */
@@ -107,20 +126,13 @@ function take(answer: Promise<boolean> | boolean | undefined): void {
   invariant(answer === undefined || answer === true, 'a lock of a prepared transaction is taken')
 }
 
-function begun(kv: Kv, name: string, { about, rows, objects }: Head): PreparedTxn {
-  const txn = kv.begin(OPTIONS)
-  txn.beginStatement()
-  for (const [target, mode] of objects) take(txn.lockTarget(target, mode, 'nowait'))
-  for (const [key, strength] of rows) take(txn.lock(key, strength, 'nowait'))
-  return { name, about, txn }
-}
-
-function replay(txn: Txn, part: Buffer): void {
+function replay(txn: Txn, part: Buffer, locked: ReadonlySet<Key>): void {
   for (let at = 0; at < part.length; ) {
     const valueAt = at + 8 + part.readUInt32LE(at)
     const valueBytes = part.readUInt32LE(at + 4)
     const key = part.latin1Slice(at + 8, valueAt) as Key
-    take(txn.lock(key, 'update', 'nowait'))
+    // The write stood for its lock, or needed none: then another transaction may hold one.
+    if (!locked.has(key)) void txn.lock(key, 'update', 'skip')
     if (valueBytes === REMOVAL) {
       txn.remove(key)
       at = valueAt

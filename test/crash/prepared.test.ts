@@ -96,3 +96,17 @@ test('a prepared transaction outlives its session and the process, with its lock
   await after(last)
   await after(await restart())
 })
+
+test('locks come back no stronger than they were, so two transactions still share a row', async () => {
+  const first = await connect()
+  await first.query(`CREATE TABLE parent (id int PRIMARY KEY, n int); CREATE TABLE child (id int REFERENCES parent);
+    INSERT INTO parent SELECT generate_series(1, 5000), 0`)
+  await first.query(`BEGIN; INSERT INTO child VALUES (1), (4999); PREPARE TRANSACTION 'refers'`)
+  await first.query(`BEGIN; UPDATE parent SET n = 1; PREPARE TRANSACTION 'changes'`)
+  const client = await restart()
+  await client.query(`SET lock_timeout = '50ms'; INSERT INTO child VALUES (2)`)
+  for (const id of [3, 4998, 4999])
+    expect(await refused(client.query(`UPDATE parent SET n = 2 WHERE id = ${id}`))).toMatch(/^55P03/)
+  for (const name of ['refers', 'changes']) await client.query(`COMMIT PREPARED '${name}'`)
+  expect(await rows(client, 'SELECT sum(n)::int FROM parent JOIN child USING (id)')).toEqual([[3]])
+})
