@@ -37,7 +37,7 @@ import type {
   WaitPolicy,
 } from './kv.ts'
 import { Locks } from './lock-waits.ts'
-import { keepRemovalAlone, type PreparedTxn, readRecords, writeRecord } from './prepared.ts'
+import { type PreparedTxn, readRecords, removeRecord, writeRecord } from './prepared.ts'
 import { UnversionedState } from './state.ts'
 import { KvTxn } from './txn.ts'
 import { Vacuum } from './vacuum.ts'
@@ -379,8 +379,11 @@ export class LocalKv implements Kv {
   }
 
   async endPrepared(txn: Txn, isCommit: boolean): Promise<void> {
-    if (!isCommit) keepRemovalAlone(txn)
-    await txn.commit()
+    if (isCommit) await txn.commit()
+    else {
+      await removeRecord(this, txn)
+      txn.rollback()
+    }
   }
 
   prepared(): readonly PreparedTxn[] {

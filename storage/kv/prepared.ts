@@ -71,12 +71,15 @@ export async function writeRecord(kv: Kv, txn: Txn, name: string, about: string,
   for (const key of keys) txn.remove(key)
 }
 
-/** Of its writes: the record's own removal. */
-export function keepRemovalAlone(txn: Txn): void {
+/** In a commit of its own: if that fails, the transaction is still prepared. */
+export async function removeRecord(kv: Kv, txn: Txn): Promise<void> {
   const record: Key[] = []
   txn.eachWritten(PREPARED, (key) => record.push(key))
-  txn.undoWrites({ writes: 0 })
-  for (const key of record) txn.remove(key)
+  invariant(record.length > 0, 'a prepared transaction has a record')
+  const removal = kv.begin(OPTIONS)
+  removal.beginStatement()
+  for (const key of record) removal.remove(key)
+  await removal.commit()
 }
 
 /** Enters a row's lock with just that strength, however many the transaction has. False: it is taken. */

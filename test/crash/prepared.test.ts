@@ -97,6 +97,15 @@ test('a prepared transaction outlives its session and the process, with its lock
   await after(await restart())
 })
 
+test('a prepared transaction that is rolled back counts as aborted', async () => {
+  const client = await connect()
+  await client.query('BEGIN')
+  const [[id]] = (await rows(client, 'SELECT txid_current()')) as [[string]]
+  await client.query(`PREPARE TRANSACTION 'undone'`)
+  await client.query(`ROLLBACK PREPARED 'undone'`)
+  expect(await rows(client, `SELECT txid_status(${id})`)).toEqual([['aborted']])
+})
+
 test('locks come back no stronger than they were, so two transactions still share a row', async () => {
   const first = await connect()
   await first.query(`CREATE TABLE parent (id int PRIMARY KEY, n int); CREATE TABLE child (id int REFERENCES parent);
