@@ -5,7 +5,7 @@
  *     the store's clock …        all other storage: above any count
  *
  * A count is never stored and never taken up again: whoever has lost it goes on with the clock, which a store begins above every
- * timestamp that it gave out.
+ * timestamp that it gave out, and above `lastRowNumber`: while the wall clock is behind, numbers outrun timestamps.
  */
 import type { RelationRow } from '../catalog/catalog.ts'
 
@@ -39,6 +39,10 @@ export function nextClockNumber(snapshot: number): number {
   const least = lastClockNumber < snapshot ? snapshot : lastClockNumber + 1
   return (lastClockNumber = shared === undefined ? least : takeShared(shared, BigInt(least)))
 }
+
+/** Of any thread. */
+export const lastRowNumber = (): number =>
+  Math.max(lastClockNumber, shared === undefined ? 0 : Number(Atomics.load(shared, 0)))
 
 function takeShared(counter: BigInt64Array, least: bigint): number {
   for (;;) {

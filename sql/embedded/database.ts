@@ -14,6 +14,7 @@ import { CATALOG_PREFIXES, databaseSpan } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
+import { lastRowNumber } from '../access/row-numbers.ts'
 import { vectorSpecs } from '../access/vector-spec.ts'
 import { FIRST_USER_OID, NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import { readCommonObjects } from '../catalog/builtin/builtin.ts'
@@ -185,6 +186,7 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   // What is wrong in the settings is found now, not at the first connection.
   const settings = new SessionSettings(options.settings)
   const isReplica = options.cluster?.isReplica === true
+  kv.beginAbove(lastRowNumber)
   const catalogs = await openCatalogStore(kv, {
     osUser: options.osUser,
     readOnly: isReplica || options.readOnly === true,

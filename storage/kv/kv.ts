@@ -109,6 +109,8 @@ export interface LongWait {
 export interface Kv {
   /** A snapshot at which everything acknowledged so far is visible. */
   now(): Timestamp
+  /** For a counter that goes on from a snapshot: after a start or a failover, snapshots are above what it was at the last commit. */
+  beginAbove(lastNumber: () => number): void
   /** Newest committed version: the shortest path for a statement that reads one key. */
   get(key: Key): Found | undefined
   begin(options: BeginOptions): Txn

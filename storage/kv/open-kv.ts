@@ -121,6 +121,10 @@ export class LocalKv implements Kv {
     return this.range.visible
   }
 
+  beginAbove(lastNumber: () => number): void {
+    this.range.lastNumber = lastNumber
+  }
+
   get(key: Key): Found | undefined {
     return this.engine.get(key, this.range.visible)
   }

@@ -106,6 +106,8 @@ export const clockMark = (engine: Engine, id: RangeId): number =>
 export class Range {
   readonly id: RangeId
   readonly feed = new Feed()
+  /** See `Kv.beginAbove`. */
+  lastNumber = (): number => 0
   readonly #engine: Engine
   readonly #timestamps: Timestamps
   readonly #recent: RecentWrites
@@ -297,7 +299,8 @@ export class Range {
     const isLoad = writes !== undefined && isLarge(writes)
     // Some are written though one before them was refused, which may have had the clock's mark.
     const isApart = commit.makesRoom === true || isLoad
-    if (isApart || at >= this.#clockHigh || this.#nextId >= this.#idsHigh) this.#raiseClock(batch, at)
+    const isAtMark = Math.max(at, this.lastNumber()) >= this.#clockHigh || this.#nextId >= this.#idsHigh
+    if (isApart || isAtMark) this.#raiseClock(batch, at)
     if (this.#openLog().isReplicated) batch.putRaw('state', this.#commitKey, doubles(at))
     const entry = new InFlight(at, writes, done)
     const mark = commit.stamped && markOf(entry)
@@ -355,7 +358,7 @@ export class Range {
   }
 
   #raiseClock(batch: Batch, at: Timestamp): void {
-    this.#clockHigh = at + CLOCK_AHEAD
+    this.#clockHigh = Math.max(at, this.lastNumber()) + CLOCK_AHEAD
     this.#idsHigh = this.#nextId + IDS_AHEAD
     batch.putRaw('state', this.#clockKey, doubles(this.#clockHigh, this.#idsHigh))
   }
