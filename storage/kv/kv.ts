@@ -118,6 +118,8 @@ export interface Kv {
   enter(txn: Txn, draft: Draft): boolean
   /** The number of the transaction that began last. */
   readonly lastTxnId: number
+  /** A client is told a number: it is not to come again after a start, even if nothing commits. Nobody waits for that write. */
+  reserveTxnIds(): void
   /** Undefined when nothing is known any more: numbers from before the start, and very old ones. */
   outcomeOf(id: number): TxnOutcome | undefined
   /**

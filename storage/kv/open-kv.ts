@@ -159,6 +159,10 @@ export class LocalKv implements Kv {
     return this.range.lastTxnId
   }
 
+  reserveTxnIds(): void {
+    this.range.reserveTxnIds()
+  }
+
   outcomeOf(id: number): TxnOutcome | undefined {
     for (const txn of this.#active) if (txn.id === id) return 'in progress'
     const isCommitted = this.#outcomes.isCommitted(id)

@@ -206,6 +206,13 @@ export class Range {
     return ++this.#nextId
   }
 
+  /** Moves the mark before the ids reach it. Where that fails, the next call or commit tries again. */
+  reserveTxnIds(): void {
+    if (this.#isClosed || this.#nextId + IDS_AHEAD / 2 < this.#idsHigh || this.#openLog().role().kind !== 'leader')
+      return
+    void this.#written((batch) => this.#raiseClock(batch, this.#timestamps.last()))
+  }
+
   /** The last one that was given. */
   get lastTxnId(): number {
     return this.#nextId

@@ -16,3 +16,15 @@ test('rows without a key keep their places after the clock was set back', async 
   }
   expect(await ask(server, 'select count(*)::int from t')).toEqual([[901_000]])
 })
+
+test('numbers of transactions grow over starts between which nothing is written', async () => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  for (let starts = 0, last = 0; starts < 3; starts++) {
+    await server.stop()
+    await server.start()
+    const [[id]] = (await ask(server, 'select txid_current()::int')) as [[number]]
+    expect(id).toBeGreaterThan(last)
+    last = id
+  }
+})

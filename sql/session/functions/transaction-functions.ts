@@ -14,6 +14,7 @@ import { ofSession } from './session-function.ts'
 const numbered = new WeakSet<Txn>()
 function transactionId(session: Backend): Int64 {
   const txn = session.transaction.ensure()
+  if (!numbered.has(txn) && !session.server.isSnapshot) session.kv.reserveTxnIds()
   numbered.add(txn)
   return txn.id
 }
