@@ -66,8 +66,8 @@ interface Loaded {
   view: CatalogView
 }
 
-/** Descriptors by key, each with the bytes that it was decoded from. */
-type Decoded = Map<string, { readonly bytes: Buffer; readonly row: Descriptor }>
+/** Descriptors by key, each with its version. One that is put again unchanged has to be a new object: caches go by that. */
+type Decoded = Map<string, { readonly version: bigint; readonly row: Descriptor }>
 
 class LiveCatalogs implements CatalogStore {
   readonly #kv: Kv
@@ -132,9 +132,9 @@ class LiveCatalogs implements CatalogStore {
     const before = this.#decoded.get(database)
     const now: Decoded = new Map()
     this.#decoded.set(database, now)
-    const decode = (key: string, value: Buffer): Descriptor => {
+    const decode = (key: string, value: Buffer, version: bigint): Descriptor => {
       const known = before?.get(key)
-      const entry = known?.bytes.equals(value) ? known : { bytes: ownCopy(value), row: decodeDescriptor(value) }
+      const entry = known?.version === version ? known : { version, row: decodeDescriptor(value) }
       now.set(key, entry)
       return entry.row
     }
@@ -256,14 +256,13 @@ function writeAll(txn: Txn, database: Oid, objects: Objects): void {
   }
 }
 
-/** Not out of Buffer's pool, of which it would keep a whole block alive. */
-const ownCopy = (bytes: Buffer): Buffer => Buffer.from(new Uint8Array(bytes).buffer)
+type Visit<T> = (key: string, value: Buffer, version: bigint) => T
 
-function load(txn: Txn, database: Oid, decode: (key: string, value: Buffer) => Descriptor): Objects {
+function load(txn: Txn, database: Oid, decode: Visit<Descriptor>): Objects {
   const objects = new Objects()
   const put = <K extends DescriptorKind>(kind: K, row: Descriptor) => objects.set(kind, row.oid, row as RowOf[K])
-  eachEntry(txn, catalogSpan(database), (key, value) => put(kindOf(key), decode(key, value)))
-  eachEntry(txn, statisticsSpan(database), (key, value) => put('statistics', decode(key, value)))
+  eachEntry(txn, catalogSpan(database), (key, value, version) => put(kindOf(key), decode(key, value, version)))
+  eachEntry(txn, statisticsSpan(database), (key, value, version) => put('statistics', decode(key, value, version)))
   return objects
 }
 
@@ -276,7 +275,7 @@ function kindOf(key: string): DescriptorKind {
 }
 
 /** `value` is valid during the call. */
-function eachEntry(txn: Txn, span: Span, visit: (key: string, value: Buffer) => void): void {
+function eachEntry(txn: Txn, span: Span, visit: Visit<void>): void {
   const scanner = txn.scan(span)
   try {
     for (let page = scanner.next(1024); page !== undefined; page = scanner.next(1024)) {
@@ -284,7 +283,8 @@ function eachEntry(txn: Txn, span: Span, visit: (key: string, value: Buffer) => 
       for (let i = 0; i < page.count; i++) {
         const keyEnd = at + PAGE_HEADER_BYTES + page.buffer.readUInt32LE(at)
         const valueEnd = keyEnd + page.buffer.readUInt32LE(at + 4)
-        visit(page.buffer.toString('latin1', at + PAGE_HEADER_BYTES, keyEnd), page.buffer.subarray(keyEnd, valueEnd))
+        const key = page.buffer.toString('latin1', at + PAGE_HEADER_BYTES, keyEnd)
+        visit(key, page.buffer.subarray(keyEnd, valueEnd), page.buffer.readBigUInt64LE(at + 8))
         at = valueEnd
       }
     }

@@ -1,0 +1,25 @@
+/** What a node keeps in memory follows the store also where the change comes from another node. */
+import { expect, test } from 'vitest'
+import { ask, connect, following, nodeStarter } from '../support/cluster.ts'
+
+/** `run`: in one session of the replica, which sees what it has written. */
+async function startPair(...args: string[]) {
+  const start = nodeStarter()
+  const primary = await start('a', '--mode', 'primary', ...args)
+  const replica = await start('b', '--mode', 'replica', ...following(primary), ...args)
+  const session = await connect(replica)
+  const run = async (text: string) => (await session.query<unknown[]>({ text, rowMode: 'array' })).rows
+  return { primary, replica, session, run }
+}
+
+test('a replica searches with a dictionary as it was altered', async () => {
+  const { primary, run } = await startPair()
+  await run(`create text search dictionary d (template = simple);
+    create text search configuration c (copy = simple);
+    alter text search configuration c alter mapping for asciiword with d`)
+  const words = `select to_tsvector('c', 'the fox')`
+  expect(await run(words)).toEqual([[`'fox':2 'the':1`]])
+  await run('alter text search dictionary d (stopwords = english)')
+  expect(await ask(primary, words)).toEqual([[`'fox':2`]])
+  expect(await run(words)).toEqual([[`'fox':2`]])
+})
