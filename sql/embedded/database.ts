@@ -40,6 +40,7 @@ import { ClientSession } from '../session/client-session.ts'
 import { registerControl, setByName } from '../session/control.ts'
 import { activityOf, obey } from '../session/functions/activity-functions.ts'
 import { installSessionFunctions } from '../session/functions/functions.ts'
+import { giveIdentifier } from '../session/functions/store-functions.ts'
 import {
   type Activity,
   alone,
@@ -187,10 +188,9 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   const settings = new SessionSettings(options.settings)
   const isReplica = options.cluster?.isReplica === true
   kv.beginAbove(lastRowNumber)
-  const catalogs = await openCatalogStore(kv, {
-    osUser: options.osUser,
-    readOnly: isReplica || options.readOnly === true,
-  })
+  const readOnly = isReplica || options.readOnly === true
+  if (!readOnly) giveIdentifier(kv)
+  const catalogs = await openCatalogStore(kv, { osUser: options.osUser, readOnly })
   if (options.firstPassword !== undefined && !isReplica) await giveFirstPassword(kv, catalogs, options)
   if (options.spillFolder !== undefined) spillTo(options.spillFolder)
   const node = new Node(kv, catalogs, settings, options)

@@ -23,3 +23,9 @@ test('a replica searches with a dictionary as it was altered', async () => {
   expect(await ask(primary, words)).toEqual([[`'fox':2`]])
   expect(await run(words)).toEqual([[`'fox':2`]])
 })
+
+test('all nodes have one system identifier, whichever is asked first', async () => {
+  const { primary, run } = await startPair()
+  const identifier = 'select system_identifier from pg_control_system()'
+  expect(await run(identifier)).toEqual(await ask(primary, identifier))
+})

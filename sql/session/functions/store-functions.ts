@@ -11,15 +11,23 @@ import { rowOfSession } from './session-function.ts'
 
 const IDENTIFIER = systemKey('identifier')
 
-/** As PostgreSQL makes it: the second it was made in above, chance below. It stays with the store. */
+/** As PostgreSQL makes it: the second it was made in above, chance below. */
+const newIdentifier = (): bigint => (BigInt(Math.floor(Date.now() / 1000)) << 32n) | BigInt(randomInt(2 ** 32))
+
+/** When a store is opened for writing. It stays with the store, and with all copies of it. */
+export function giveIdentifier(kv: Kv): void {
+  if (kv.getState(IDENTIFIER) !== undefined) return
+  const bytes = Buffer.alloc(8)
+  bytes.writeBigInt64LE(newIdentifier())
+  kv.putState(IDENTIFIER, bytes)
+}
+
+/** For a store that has none and is only read. */
+let provisional: bigint | undefined
+
 function systemIdentifier(kv: Kv): Int64 {
   const stored = kv.getState(IDENTIFIER)
-  if (stored !== undefined) return Buffer.from(stored).readBigInt64LE()
-  const made = (BigInt(Math.floor(Date.now() / 1000)) << 32n) | BigInt(randomInt(2 ** 32))
-  const bytes = Buffer.alloc(8)
-  bytes.writeBigInt64LE(made)
-  kv.putState(IDENTIFIER, bytes)
-  return made
+  return stored === undefined ? (provisional ??= newIdentifier()) : Buffer.from(stored).readBigInt64LE()
 }
 
 /** Of version 15's pg_control and catalogs. */
