@@ -568,8 +568,13 @@ export abstract class Backend implements ContextHost {
     for (const portal of this.portals.values()) if (portal.cursor?.held !== true) this.extended.closePortalNow(portal)
   }
 
+  /** After a commit of this session's. */
+  reportToken(): void {
+    if (this.server.cluster !== undefined) this.#toReport.set(SESSION_TOKEN, '')
+  }
+
   #transactionEnded(committed: boolean, hasWritten: boolean): void {
-    if (committed && hasWritten && this.server.cluster !== undefined) this.#toReport.set(SESSION_TOKEN, '')
+    if (committed && hasWritten) this.reportToken()
     if (committed) this.counters.commits++
     else this.counters.rollbacks++
     this.functionCalls.transactionEnded()

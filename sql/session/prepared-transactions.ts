@@ -35,6 +35,7 @@ interface Preparing {
   readonly catalog: Catalog
   readonly settings: SessionSettings
   readonly transaction: Transaction
+  reportToken(): void
 }
 
 const NAME_BYTES = 200 // shorter than this
@@ -73,6 +74,7 @@ export class PreparedTransactions {
         const about: About = { owner: session.userOid, database: session.databaseOid, at: clockMicros() }
         await kv.prepare(txn, storedName(name), JSON.stringify(about))
         this.#byName.set(name, { ...about, txn, isEnding: false })
+        session.reportToken()
       } finally {
         this.#coming.delete(name)
       }
@@ -114,6 +116,7 @@ export class PreparedTransactions {
     try {
       await session.kv.endPrepared(prepared.txn, isCommit)
       this.#byName.delete(name)
+      session.reportToken()
     } catch (error) {
       throw toSqlError(error)
     } finally {

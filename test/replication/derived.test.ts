@@ -29,3 +29,14 @@ test('all nodes have one system identifier, whichever is asked first', async () 
   const identifier = 'select system_identifier from pg_control_system()'
   expect(await run(identifier)).toEqual(await ask(primary, identifier))
 })
+
+test('COMMIT PREPARED tells a token, by which other nodes show its rows', async () => {
+  const { primary, run } = await startPair('-c', 'max_prepared_transactions=1')
+  await run('create table t (n int)')
+  await run(`begin; insert into t values (1); prepare transaction 'p'`)
+  const client = await connect(primary)
+  const told: string[] = []
+  client.connection.on('parameterStatus', ({ parameterName }: { parameterName: string }) => told.push(parameterName))
+  await client.query(`commit prepared 'p'`)
+  expect(told).toEqual(['alopex.session_token'])
+})
