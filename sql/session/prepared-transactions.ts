@@ -14,6 +14,8 @@ import type { Transaction } from './transaction.ts'
 
 /** What the store keeps about it. */
 interface About {
+  /** The number that it was prepared under. Earlier releases kept none. */
+  readonly id?: number
   readonly owner: Oid
   readonly database: Oid
   /** Microseconds since 2000-01-01 UTC. */
@@ -40,16 +42,20 @@ interface Preparing {
 
 const NAME_BYTES = 200 // shorter than this
 const storedName = (name: string): string => Buffer.from(name).toString('latin1')
+const shownName = (stored: string): string => Buffer.from(stored, 'latin1').toString()
 
 export class PreparedTransactions {
   readonly #byName = new Map<string, Prepared>()
   /** Names of those that are being written. */
   readonly #coming = new Set<string>()
+  /** A replica has only their records. */
+  readonly #copy: Kv | undefined
 
   /** Takes up those of before the start, where there are writes. */
   constructor(kv: Kv, isReplica: boolean) {
+    this.#copy = isReplica ? kv : undefined
     for (const { name, about, txn } of isReplica ? [] : kv.prepared())
-      this.#byName.set(Buffer.from(name, 'latin1').toString(), {
+      this.#byName.set(shownName(name), {
         ...(JSON.parse(about) as About),
         txn,
         isEnding: false,
@@ -63,6 +69,10 @@ export class PreparedTransactions {
   /** Of pg_prepared_xact(). */
   *rows(): Iterable<readonly Value[]> {
     for (const [name, { txn, owner, database, at }] of this.#byName) yield [txn.id % 2 ** 32, name, at, owner, database]
+    for (const [name, { about }] of this.#copy?.preparedRecords() ?? []) {
+      const { id = 0, owner, database, at } = JSON.parse(about) as About
+      yield [id % 2 ** 32, shownName(name), at, owner, database]
+    }
   }
 
   async prepare(session: Preparing, name: string): Promise<void> {
@@ -71,7 +81,7 @@ export class PreparedTransactions {
       this.#check(session, name)
       this.#coming.add(name)
       try {
-        const about: About = { owner: session.userOid, database: session.databaseOid, at: clockMicros() }
+        const about: About = { id: txn.id, owner: session.userOid, database: session.databaseOid, at: clockMicros() }
         await kv.prepare(txn, storedName(name), JSON.stringify(about))
         this.#byName.set(name, { ...about, txn, isEnding: false })
         session.reportToken()

@@ -190,6 +190,8 @@ export interface Kv {
   endPrepared(txn: Txn, isCommit: boolean): Promise<void>
   /** After a start, before anything else is done: the transactions that were prepared and have not ended. */
   prepared(): readonly PreparedTxn[]
+  /** What the store has of them now, by name, without taking them up. */
+  preparedRecords(): ReadonlyMap<string, Pick<PreparedTxn, 'about'>>
   /** Runs one round of garbage collection over everything (VACUUM); returns removed versions. `told`: how far it is. */
   collectGarbage(span?: Span, told?: (reached: Key, removed: number) => void): Promise<number>
   approximateBytes(span: Span): number

@@ -37,7 +37,7 @@ import type {
   WaitPolicy,
 } from './kv.ts'
 import { Locks } from './lock-waits.ts'
-import { type PreparedTxn, readRecords, removeRecord, writeRecord } from './prepared.ts'
+import { type PreparedTxn, readHeads, readRecords, removeRecord, writeRecord } from './prepared.ts'
 import { UnversionedState } from './state.ts'
 import { KvTxn } from './txn.ts'
 import { Vacuum } from './vacuum.ts'
@@ -402,6 +402,10 @@ export class LocalKv implements Kv {
     )
     for (const { txn } of found) (txn as KvTxn).leaveSession()
     return found
+  }
+
+  preparedRecords(): ReadonlyMap<string, Pick<PreparedTxn, 'about'>> {
+    return readHeads(this)
   }
 
   follow(prefix: Key, follower: Follower): () => void {

@@ -103,7 +103,7 @@ export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
   return [...found.values()]
 }
 
-function readHeads(kv: Kv): ReadonlyMap<string, Head> {
+export function readHeads(kv: Kv): ReadonlyMap<string, Head> {
   const heads = new Map<string, Head>()
   eachPart(kv, (name, _, part) => {
     if (!heads.has(name)) heads.set(name, JSON.parse(part.toString()) as Head)

@@ -40,3 +40,14 @@ test('COMMIT PREPARED tells a token, by which other nodes show its rows', async 
   await client.query(`commit prepared 'p'`)
   expect(told).toEqual(['alopex.session_token'])
 })
+
+test('a replica lists the prepared transactions', async () => {
+  const { primary, run } = await startPair('-c', 'max_prepared_transactions=1')
+  await run('create table t (n int)')
+  await run(`begin; insert into t values (1); prepare transaction 'é'`)
+  const listed = await ask(primary, 'table pg_prepared_xacts')
+  expect(listed).toHaveLength(1)
+  expect(await run('table pg_prepared_xacts')).toEqual(listed)
+  await run(`rollback prepared 'é'`)
+  expect(await run('table pg_prepared_xacts')).toEqual([])
+})
