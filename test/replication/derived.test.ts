@@ -51,3 +51,16 @@ test('a replica lists the prepared transactions', async () => {
   await run(`rollback prepared 'é'`)
   expect(await run('table pg_prepared_xacts')).toEqual([])
 })
+
+test('nodes do not part while a transaction is prepared', async () => {
+  const { primary, run } = await startPair('-c', 'max_prepared_transactions=1')
+  await run('create table keyless (n int)')
+  await run(`begin; insert into keyless values (1); prepare transaction 'p'`)
+  const part = `select alopex_set_consistency('ap')`
+  await expect(ask(primary, part)).rejects.toMatchObject({
+    code: '55000',
+    message: expect.stringMatching(/"p" is prepared/),
+  })
+  await run(`commit prepared 'p'`)
+  await ask(primary, part)
+})

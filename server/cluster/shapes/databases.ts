@@ -142,6 +142,17 @@ export class OwnDatabase {
     await sql.execute('CREATE TABLE IF NOT EXISTS alopex_sync.apart (name text PRIMARY KEY, step bigint, last bigint)')
   }
 
+  /** Each peer would end its own copy of one, and what it writes to tables that do not sync would be lost. Throws 55000. */
+  async refusePrepared(): Promise<void> {
+    const text = 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()'
+    const [first] = await this.#run((sql) => sql.query<{ gid: string }>(text))
+    if (first !== undefined)
+      throw sqlError(
+        '55000',
+        `the database "${this.name}" cannot be written apart: transaction "${first.gid}" is prepared`,
+      )
+  }
+
   /** Waits for the transactions that have written, and records what they did. */
   async drain(): Promise<void> {
     await this.#run((sql) => sql.execute('LOCK TABLE alopex_sync.outbox IN EXCLUSIVE MODE'))

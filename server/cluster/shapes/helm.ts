@@ -410,6 +410,7 @@ export class Helm {
       unsynced = []
       await this.#inEach(declare)
       await Promise.all([node.flush(), ...members.slice(1).map((each) => askOnce(each, secret, { kind: 'catch up' }))])
+      await this.#inEach((database) => database.refusePrepared())
       if (node.members().length !== members.length) throw changingShape()
     } catch (error) {
       this.#steering.writes = 'all'
