@@ -91,3 +91,9 @@ export function* vectorSpecs(catalogs: CatalogStore): Iterable<VectorIndexSpec> 
     }
   }
 }
+
+/** Whether the index is there, with its entries in the same place. */
+export function hasIndex(catalog: Catalog, { index, prefix }: VectorIndexSpec): boolean {
+  const row = catalog.relation(index)
+  return row !== undefined && entryPrefix(catalog.databaseOid, row) === prefix
+}

@@ -15,7 +15,7 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { lastRowNumber } from '../access/row-numbers.ts'
-import { vectorSpecs } from '../access/vector-spec.ts'
+import { hasIndex, vectorSpecs } from '../access/vector-spec.ts'
 import { FIRST_USER_OID, NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import { readCommonObjects } from '../catalog/builtin/builtin.ts'
 import type { DatabaseRow, RoleRow } from '../catalog/catalog.ts'
@@ -198,6 +198,7 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   const reload = (): void => {
     for (const { transaction, running } of node.backends.values()) transaction.keepCatalog(running)
     catalogs.reload()
+    node.sweepGraphsSoon()
   }
   if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, reload)
   if (node.isSnapshot || passesAll(options.cluster)) return node
@@ -258,6 +259,7 @@ class Node implements EmbeddedDatabase, Server {
   #nextPid = FIRST_PID
   #closing = false
   #catalogAt = 0
+  #sweeping: NodeJS.Timeout | undefined
   #extents: { readonly version: number; readonly replicas: number; readonly all: readonly TableExtent[] } | undefined
 
   constructor(kv: Kv, catalogs: CatalogStore, settings: SessionSettings, options: DatabaseOptions) {
@@ -362,6 +364,22 @@ class Node implements EmbeddedDatabase, Server {
     if (this.#closing || this.#catalogAt === this.kv.now()) return
     this.#catalogAt = this.kv.now()
     this.catalogs.reload()
+  }
+
+  /** On a replica no statement drops the graphs of indexes that are gone. They stay while a transaction's older catalog has them. */
+  sweepGraphsSoon(): void {
+    this.#sweeping ??= setTimeout(() => {
+      this.#sweeping = undefined
+      if (this.#closing) return
+      const kept = [...this.backends.values()].flatMap(({ transaction }) => transaction.kept ?? [])
+      if (kept.length > 0) this.sweepGraphsSoon()
+      const open = this.vectors.list()
+      if (open.length === 0) return
+      const present = new Set(Array.from(vectorSpecs(this.catalogs), ({ prefix }) => prefix))
+      for (const { spec } of open)
+        if (!present.has(spec.prefix) && !kept.some((catalog) => hasIndex(catalog, spec)))
+          this.vectors.drop(spec.prefix)
+    }, SWEEP_MS).unref()
   }
 
   role(name: string): Role | undefined {
@@ -622,6 +640,7 @@ class Node implements EmbeddedDatabase, Server {
 
 /** For statements to notice that their sessions end. */
 const ENDING_MS = 100
+const SWEEP_MS = 1000
 
 /** Throws 57P03. A superuser gets in by setting the parameter when connecting. */
 function refuseMoved({ name, settings = [] }: DatabaseRow, { parameters }: ConnectOptions): void {

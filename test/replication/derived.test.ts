@@ -1,4 +1,6 @@
 /** What a node keeps in memory follows the store also where the change comes from another node. */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ask, connect, following, nodeStarter } from '../support/cluster.ts'
 
@@ -63,4 +65,20 @@ test('nodes do not part while a transaction is prepared', async () => {
   })
   await run(`commit prepared 'p'`)
   await ask(primary, part)
+})
+
+test('a replica gives up the graph of a dropped index once nobody can search it', async () => {
+  const { replica, run } = await startPair()
+  for (const table of ['gone', 'stays'])
+    await run(`create table ${table} as select n, array[n, 1]::vector(2) v from generate_series(1, 2000) n;
+      create index on ${table} using hnsw (v vector_l2_ops)`)
+  await run('table alopex_vector_indexes')
+  const graphs = () => readdirSync(join(replica.folder, 'vector')).filter((name) => name.endsWith('.graph'))
+  await expect.poll(graphs).toHaveLength(2)
+  const reader = await connect(replica)
+  await reader.query('begin isolation level repeatable read read only; select from stays')
+  await run('drop table gone')
+  expect((await reader.query(`select n from gone order by v <-> '[7,1]' limit 1`)).rows).toEqual([{ n: 7 }])
+  await reader.query('commit')
+  await expect.poll(graphs).toHaveLength(1)
 })
