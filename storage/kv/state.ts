@@ -66,9 +66,9 @@ export class UnversionedState {
     for (const [key, change] of this.#recent) if (change.number <= changes) this.#recent.delete(key)
   }
 
-  /** The batch was not written: its changes wait for the next one. */
+  /** The batch was not written: its changes wait for the next one. They count as new, or a later batch that is on its way would pass for having them. */
   failed(changes: number): void {
     if (changes === 0) return
-    for (const [key, change] of this.#recent) if (change.number <= changes) this.#waiting.add(key)
+    for (const [key, change] of this.#recent) if (change.number <= changes) this.set(key, change.value)
   }
 }
