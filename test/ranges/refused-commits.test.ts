@@ -29,3 +29,15 @@ test('a sequence that went with it is written after those of later commits', { t
   await other.query('select pg_sleep(0.5); commit')
   expect(await ask(a, "update t set n = nextval('first') where id = 1 returning n")).toEqual([[2]])
 })
+
+test.fails('a transaction stays prepared, with its locks', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await startNodes('-c', 'max_prepared_transactions=1')
+  await ask(a, "begin; update t set n = n + 1; prepare transaction 'p'")
+  await b.kill()
+  await expect(ask(a, "commit prepared 'p'")).rejects.toMatchObject({ code: '57P03' })
+  await expect(ask(a, 'select from t where id = 1 for update nowait')).rejects.toMatchObject({ code: '55P03' })
+  await b.start()
+  await untilAnswer(a, 'insert into t values (101, 1) returning id', [[101]])
+  await ask(a, "commit prepared 'p'")
+  expect(await ask(a, 'select n from t')).toEqual([[1], [1], [1]])
+})
