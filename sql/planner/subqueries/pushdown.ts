@@ -70,9 +70,17 @@ export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefi
 
 /** With NULL for the columns that are not among `used` (from 1), and that the subquery itself does not sort or group by. */
 export function withoutUnused(level: Level, query: Query, used: ReadonlySet<number>): Query {
-  if (query.command !== 'select' || query.setOperation !== undefined || query.distinct.kind === 'all') return query
+  if (query.command !== 'select' || query.distinct.kind === 'all') return query
   if (used.has(0) || query.rowLocks.length > 0 || !level.shared.applies('drop-unused-columns')) return query
   const keys = new Set([...query.groupBy, ...query.orderBy].map((key) => key.target))
+  if (query.setOperation !== undefined) {
+    const read = new Set([...used, ...Array.from(keys, (key) => key + 1)])
+    const branches = new Set(appendedLeaves(query.setOperation))
+    const relations = query.relations.map((each, at) =>
+      each.kind === 'subquery' && branches.has(at) ? { ...each, query: withoutUnused(level, each.query, read) } : each,
+    )
+    return { ...query, relations }
+  }
   for (const target of query.distinct.kind === 'on' ? query.distinct.targets : []) keys.add(target)
   const targets = query.targets.map((target, at) => {
     const { expression: e } = target
@@ -81,6 +89,12 @@ export function withoutUnused(level: Level, query: Query, used: ReadonlySet<numb
     return { ...target, expression: { kind: 'const', value: null, type: e.type, typmod: e.typmod } as const }
   })
   return { ...query, targets }
+}
+
+/** Those below UNION ALL alone: the other operations compare whole rows. */
+function appendedLeaves(tree: SetOperation): number[] {
+  if (tree.kind === 'leaf') return [tree.relation]
+  return tree.kind === 'union' && tree.all ? [...appendedLeaves(tree.left), ...appendedLeaves(tree.right)] : []
 }
 
 /** `e` already counts levels as inside the subquery: its columns are vars of level 1, relation `at`. */

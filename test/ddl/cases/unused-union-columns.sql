@@ -1,0 +1,24 @@
+create table c (id int primary key, name text);
+insert into c values (1, 'b'), (2, 'a');
+select id from (select id, name::int from c union all select 1, 1) s where id = 1;
+create view v as select id, name::int n from c union all select 3, 3 union all select id, (select id from c) from c;
+select count(*) from v;
+select id from v order by id limit 3;
+select c.name from c join v using (id) order by 1;
+select id from (select * from v union all select * from v) s where id = 3;
+select id from c where id in (select id from v) order by 1;
+select n from v;
+-- What is sorted, compared or asked stays.
+select id from (select id, name from c union all select 3, 'c' order by 2 limit 1) s;
+select id from ((select id, name from c order by 2 limit 1) union all select 3, 'c') s;
+select id from (select id, name from c union all select 3, 'c' offset 0) s where name = 'a';
+select count(*) from (select 1, name from c union select 1, 'c' union all select distinct 1, name from c) s;
+select count(*) from (select 1, name from c except all select 1, 'c') s;
+select count(*) from (select 1, max(id) from c union all select 1, generate_series(1, 3)) s;
+select s from (select id, name from c union all select 3, 'c') s;
+select (select s.name) from (select id, name from c union all select 3, 'c') s;
+create domain present as int not null;
+select id from (select id, id::present p from c union all select 3.5, 3::present) s;
+create sequence q;
+select id from (select id, nextval('q') from c union all select 3, 3) s;
+select currval('q');
