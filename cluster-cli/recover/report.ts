@@ -6,6 +6,7 @@
 import { Config } from '../../server/library/config.ts'
 import { Database } from '../../server/library/database.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
 import { tableSpan } from '../../storage/keys/map.ts'
@@ -53,7 +54,8 @@ export async function mendAndReport(store: string, ranges: readonly Recovered[])
 }
 
 async function within<T>(store: string, name: string, work: (database: Database) => Promise<T>): Promise<T> {
-  const database = await Database.open(Config.default().path(store).database(name).user('postgres').sessions(1))
+  const config = Config.default().path(store).database(name).user('postgres').sessions(1)
+  const database = await Database.open(config.set(MOVED_TO, ''))
   return await work(database).finally(() => database.close())
 }
 

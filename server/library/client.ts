@@ -1,6 +1,7 @@
 /** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
 import pg from 'pg'
 import { HOLDS } from '../../sql/session/session.ts'
+import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
@@ -29,9 +30,11 @@ export class Client extends pg.Client implements Target {
   /** The last queued statement, until it ends. One may have to ask for its parameters' types first, and none may overtake it. */
   #last: Promise<Outcome> | undefined
 
-  constructor(place: Pick<Place, 'find'>, { user, database, vectors }: DatabaseOptions) {
+  constructor(place: Pick<Place, 'find'>, { user, database, vectors, settings }: DatabaseOptions) {
+    // A database that has moved lets in only who says this when connecting.
+    const options = settings.get(MOVED_TO) === '' ? `-c ${MOVED_TO}=` : ''
     // What the environment says of servers is not about this one.
-    const server = { host: 'localhost', port: DOOR_PORT, ssl: false, password: '', options: '' }
+    const server = { host: 'localhost', port: DOOR_PORT, ssl: false, password: '', options }
     super({ ...server, user, database, types: parsersFor(vectors) })
     this.#place = place
     // The error itself reaches the program through its running or next query.

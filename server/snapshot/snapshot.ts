@@ -5,6 +5,7 @@
 
 import { open } from 'node:fs/promises'
 import { crc32, deflateRawSync } from 'node:zlib'
+import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { nextRow, rowKey, rowValue } from '../../storage/engine/page.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
@@ -58,7 +59,7 @@ const UNHINDERED = `set default_transaction_read_only = off; set statement_timeo
 
 /** Other databases, and passwords. The session is in `home`, which cannot be dropped. */
 async function dropOthers(folder: string, home: string, database: string): Promise<void> {
-  const others = await Database.open(Config.default().path(folder).database(home).sessions(1))
+  const others = await Database.open(Config.default().path(folder).database(home).sessions(1).set(MOVED_TO, ''))
   try {
     await others.execute(UNHINDERED)
     const all = await others.query<{ datname: string }>('select datname from pg_database where not datistemplate')

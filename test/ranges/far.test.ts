@@ -180,6 +180,7 @@ test('the folders that are left are recovered, and none passes for the whole', S
   const recover = (name: string, ...folders: string[]) =>
     run('alopex-cluster', 'recover', ...folders, '--single', '--data', name)
   expect(await recover('never', 'node1')).toContain('the node in node1 is running')
+  await sql("alter database alopex set alopex.moved_to = 'elsewhere'")
   await Promise.all(nodes.filter(({ running }) => running).map((node) => node.kill()))
 
   expect(await recover('all', 'node1', 'node3', 'node4')).toContain('no commit that was answered is missing')
