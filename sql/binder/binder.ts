@@ -11,7 +11,7 @@ import type { Query } from '../plan/query.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
 import { provideContainers } from './containers.ts'
-import type { BindContext } from './context.ts'
+import { type BindContext, wantApart } from './context.ts'
 import { bindCall, bindMethod } from './expression/call.ts'
 import { coerceToBoolean, settleUnknown } from './expression/coerce.ts'
 import { checkCollations, checkQueryCollations } from './expression/collations.ts'
@@ -52,7 +52,8 @@ export const isQuery = (node: Node): boolean => BINDABLE.some((tag) => tag in no
 
 /** Binds SELECT, VALUES, INSERT, UPDATE, DELETE or MERGE. */
 export function bind(b: BindContext, node: Node): Query {
-  return bindQuery(b, undefined, node)
+  const query = bindQuery(b, undefined, node)
+  return b.routine?.isKept === true ? wantApart(b, query) : query
 }
 
 const assignDefault: Assign = (b, scope, column, value) =>

@@ -54,6 +54,8 @@ export interface BindContext {
     readonly parameters: readonly (string | undefined)[]
     /** The body is RETURN or BEGIN ATOMIC, as the catalog keeps it. */
     readonly isKept?: boolean
+    /** The owner, of such a body. */
+    readonly author?: Oid | undefined
   }
   /** PL/pgSQL's variables, where the statement stands among some. */
   readonly variables?: Variables
@@ -116,6 +118,8 @@ export interface Variables {
 export interface ViewAccess {
   /** Who must have it: the view's owner; undefined: whoever runs the statement. */
   readonly role: Oid | undefined
+  /** The owner of the definition that names the relation: their USAGE on its schema does for the role's. */
+  readonly author?: Oid | undefined
   readonly relation: Oid
   readonly letters: string
   /** Where the relation is named: its columns are asked for where the table as a whole is not granted. */
@@ -288,6 +292,14 @@ export const pathRank = (b: BindContext, namespace: Oid): number => {
 export function wantAccess(b: BindContext, relation: Oid, letter: 'r' | 'a' | 'w' | 'd'): void {
   const known = b.accesses.get(relation) ?? ''
   if (!known.includes(letter)) b.accesses.set(relation, known + letter)
+}
+
+/** Has the privileges that `b` has noted asked of this query's columns, whatever statement stands around it. */
+export function wantApart(b: BindContext, query: Query): Query {
+  for (const [relation, letters] of b.accesses)
+    b.viewAccesses.push({ role: b.owner, author: b.routine?.author, relation, letters, query })
+  b.accesses.clear()
+  return query
 }
 
 /** What a table's entry in a query says of whose policies hold. */

@@ -48,4 +48,5 @@ export const namesIn = (row: FunctionRow): NonNullable<BindContext['routine']> =
   name: row.name,
   parameters: parameterNames(row),
   isKept: isStandard(row),
+  author: isStandard(row) ? row.owner : undefined,
 })

@@ -43,7 +43,7 @@ export function checkAccess(catalog: Catalog, role: Oid, { accesses, viewAccesse
   for (const wanted of viewAccesses) {
     const of = wanted.role ?? role
     if (isSuperuser(catalog, of)) continue
-    checkSchema(catalog, of, catalog.relation(wanted.relation)?.namespace)
+    checkSchema(catalog, of, catalog.relation(wanted.relation)?.namespace, wanted.author)
     checkRelation(catalog, of, wanted)
   }
 }
@@ -157,7 +157,7 @@ function useOf(query: Query, relation: number, catalog: Catalog): TableUse {
   }
 }
 
-function checkSchema(catalog: Catalog, role: Oid, namespace: Oid | undefined): void {
-  if (namespace !== undefined && !mayUseSchema(catalog, role, namespace))
+function checkSchema(catalog: Catalog, role: Oid, namespace: Oid | undefined, author = role): void {
+  if (namespace !== undefined && !mayUseSchema(catalog, role, namespace) && !mayUseSchema(catalog, author, namespace))
     throw sqlError('42501', schemaDenied(catalog, namespace))
 }

@@ -103,7 +103,8 @@ class Security {
     if (place.inside.includes(table.oid))
       throw sqlError('42P17', `infinite recursion detected in policy for relation "${table.name}"`)
     const present = presentExpression(this.#b.catalog, e)
-    wantReads(this.#b, place.role === this.#reader.role ? undefined : place.role, { ...EMPTY_QUERY, where: present })
+    const role = place.role === this.#reader.role ? undefined : place.role
+    wantReads(this.#b, role, table.owner, { ...EMPTY_QUERY, where: present })
     const own = this.visit(present, { role: place.role, inside: [...place.inside, table.oid] })
     return replaceVars(own, (relation, _, original) => (relation === 0 ? { ...original, relation: at } : undefined))
   }

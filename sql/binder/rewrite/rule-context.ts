@@ -10,7 +10,7 @@ import { isSuperuser } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { PG_CATALOG } from '../../types/oids.ts'
-import type { BindContext } from '../context.ts'
+import { type BindContext, wantApart } from '../context.ts'
 import type { Scope } from '../scope.ts'
 
 /** An expression that is bound by a function of its own. */
@@ -51,9 +51,7 @@ export const unchecked = (b: BindContext): BindContext =>
 /** Binds a query whose privileges are asked of its own columns, not of those of the statement around it. */
 export function checkedApart(b: BindContext, bind: (b: BindContext) => Query): Query {
   const own = derived(b, {})
-  const query = bind(own)
-  for (const [relation, letters] of own.accesses) b.viewAccesses.push({ role: b.owner, relation, letters, query })
-  return query
+  return wantApart(own, bind(own))
 }
 
 /** For a rule's actions: no variable or WITH query of the caller's is seen there, nor a function or operator in a schema of theirs. */

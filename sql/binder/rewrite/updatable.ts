@@ -129,7 +129,7 @@ export function throughViews(b: BindContext, query: Query): Query {
   const letters = (named.kind === 'subquery' && b.accesses.get(named.viewOid!)) || ''
   if (named.kind === 'subquery') {
     b.accesses.delete(named.viewOid!)
-    b.viewAccesses.push({ role: b.owner, relation: named.viewOid!, letters, query })
+    b.viewAccesses.push({ role: b.owner, author: b.routine?.author, relation: named.viewOid!, letters, query })
   }
   for (;;) {
     const modify = current.modify!
@@ -158,9 +158,9 @@ export function throughViews(b: BindContext, query: Query): Query {
 function wantBelow(b: BindContext, view: RelationRow, source: Query, letters: string, moved: Query): void {
   const { relation: base } = baseOf(source)!
   const relation = relationOf(base)!
-  const role = viewRole(view)
-  b.viewAccesses.push({ role, relation, letters: letters.replace('r', ''), query: moved })
-  if (letters.includes('r')) b.viewAccesses.push({ role, relation, letters: 'r', query: source })
+  const wanted = { role: viewRole(view), author: view.owner, relation }
+  b.viewAccesses.push({ ...wanted, letters: letters.replace('r', ''), query: moved })
+  if (letters.includes('r')) b.viewAccesses.push({ ...wanted, letters: 'r', query: source })
   wantInside(b, view, source, base)
 }
 

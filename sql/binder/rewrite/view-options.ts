@@ -54,10 +54,10 @@ const FIRST_USER_OID = 16384
  * relation of the query that is asked for elsewhere.
  */
 export const wantInside = (b: BindContext, view: RelationRow, query: Query, besides?: Relation): void =>
-  wantReads(b, viewRole(view), query, besides)
+  wantReads(b, viewRole(view), view.owner, query, besides)
 
 /** The same of any query, for a role (undefined: whoever runs the statement). */
-export function wantReads(b: BindContext, role: Oid | undefined, query: Query, besides?: Relation): void {
+export function wantReads(b: BindContext, role: Oid | undefined, author: Oid, query: Query, besides?: Relation): void {
   const nested: (readonly [RelationRow, Query])[] = []
   const wanted = new Set<Oid>()
   const visit = (tree: unknown): void => {
@@ -78,7 +78,7 @@ export function wantReads(b: BindContext, role: Oid | undefined, query: Query, b
     for (const value of Object.values(tree)) visit(value)
   }
   visit(query)
-  for (const relation of wanted) b.viewAccesses.push({ role, relation, letters: 'r', query })
+  for (const relation of wanted) b.viewAccesses.push({ role, author, relation, letters: 'r', query })
   for (const [below, inner] of nested) wantInside(b, below, inner)
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Node, SelectStmt } from '@pgsql/types'
-import type { Oid } from '../../../storage/keys/brand.ts'
+import type { RelationRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
 import type { Query, Relation, RowLock } from '../../plan/query.ts'
 import type { SqlError } from '../../types/error.ts'
@@ -127,7 +127,7 @@ function lockRelation(
   at: number,
   lock: Lock,
   locks: RowLock[],
-  role?: Oid,
+  view?: RelationRow,
 ): void {
   const source = relations[at]!
   if (source.kind === 'table') {
@@ -141,26 +141,27 @@ function lockRelation(
     if (row !== undefined && lock.implied !== true) wantAccess(b, row.oid, 'w')
   } else if (source.kind === 'subquery') {
     if (source.viewOid !== undefined && lock.implied !== true) wantAccess(b, source.viewOid, 'w')
-    const inside = source.viewOid === undefined ? role : viewRole(b.catalog.relation(source.viewOid))
+    const inside = source.viewOid === undefined ? view : b.catalog.relation(source.viewOid)
     relations[at] = { ...source, query: lockInside(b, source.query, lock, inside) }
   }
 }
 
 /**
  * The subquery with the lock on everything it reads: implied, so that it may still be merged with the query around.
- * `role`: whose view it is the query of.
+ * `view`: the one that it stands in.
  */
-function lockInside(b: BindContext, query: Query, lock: Lock, role: Oid | undefined): Query {
+function lockInside(b: BindContext, query: Query, lock: Lock, view: RelationRow | undefined): Query {
   if (query.command !== 'select') return query
   const what = refusal(query)
   if (what !== undefined) throw cannot(b, lock, what)
   const relations = [...query.relations]
   const locks: RowLock[] = []
-  relations.forEach((_, i) => lockRelation(b, relations, i, { ...lock, implied: true }, locks, role))
+  relations.forEach((_, i) => lockRelation(b, relations, i, { ...lock, implied: true }, locks, view))
   const locked = { ...query, relations, rowLocks: [...query.rowLocks, ...locks] }
+  const [role, author] = [viewRole(view), view?.owner ?? b.routine?.author]
   for (const each of relations) {
     const relation = relationOf(each)
-    if (relation !== undefined) b.viewAccesses.push({ role, relation, letters: 'w', query: locked })
+    if (relation !== undefined) b.viewAccesses.push({ role, author, relation, letters: 'w', query: locked })
   }
   return locked
 }
