@@ -12,7 +12,8 @@ import {
   expressionOf,
   mayBeWrittenOut,
   queryOf,
-  type WrittenOut,
+  unlessMistaken,
+  withArguments,
 } from '../binder/rewrite/written-out.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
@@ -20,17 +21,14 @@ import { aclAllows } from '../catalog/privileges/acl.ts'
 import { collationOf, collationOfColumn } from '../plan/collation.ts'
 import type { Call, Expression } from '../plan/expression.ts'
 import type { Query, Relation } from '../plan/query.ts'
-import { mapTree, nodesOf, raiseExpression, some, type TreeNode } from '../plan/walk.ts'
+import { mapTree, nodesOf, some, type TreeNode } from '../plan/walk.ts'
 import { wholeRowsUsed } from '../planner/subqueries/pull-up.ts'
-import { SqlError } from '../types/error.ts'
 
 /** Of functions in one another. */
 const DEPTH_MAX = 6
 /** Of an argument that is computed several times, and of a body. */
 const REPEATED_NODES_MAX = 10
 const NODES_MAX = 2000
-/** Of errors that binding a body can raise: data, schemas, names and types, features. */
-const MISTAKES = /^(22|3F|42|0A)/
 const NONE: ReadonlySet<Oid> = new Set()
 
 /** The same object where no call goes. What the bodies name, and the privileges that they want, are noted in `b`. */
@@ -166,7 +164,7 @@ class Inlining<T> {
     for (const relation of inner.relationsUsed) b.relationsUsed.add(relation)
     for (const [relation, letters] of inner.accesses) {
       if (letters === 'U') b.accesses.set(relation, letters)
-      else if (query !== undefined) b.viewAccesses.push({ role: undefined, relation, letters, query })
+      else if (query !== undefined) b.viewAccesses.push({ role: undefined, author: inner.routine?.author, relation, letters, query })
     }
     b.viewAccesses.push(...inner.viewAccesses)
   }
@@ -186,17 +184,6 @@ function functionsToKeep(catalog: Catalog, tree: unknown): Oid[] {
   ])
   const grouped = nodes.filter((node) => 'command' in node && node.groupingSets !== undefined)
   return nodesOf([keys, grouped]).flatMap((node) => (node.kind === 'call' ? node.function : []))
-}
-
-/** A body with a mistake stays a call, which raises the error if it is ever made. So does one that says 'now'. */
-function unlessMistaken<T>(bind: () => WrittenOut<T> | undefined): WrittenOut<T> | undefined {
-  try {
-    const found = bind()
-    return found?.b.dependsOnClock === true ? undefined : found
-  } catch (error) {
-    if (error instanceof SqlError && MISTAKES.test(error.code)) return undefined
-    throw error
-  }
 }
 
 /** `is_open(o)` has become `(o).status = …`: in a condition that is the table's column, which an index may have. */
@@ -220,6 +207,3 @@ function givesColumnsOf(query: Query, { columns }: Relation): boolean {
     type === columns[i]!.type && collation === columns[i]!.collation
   return given.length === columns.length && given.every(isAlike)
 }
-
-const withArguments = <T>(body: T, args: readonly Expression[]): T =>
-  mapTree(body, (node, depth) => (node.kind === 'param' ? raiseExpression(args[node.index - 1]!, depth) : node))

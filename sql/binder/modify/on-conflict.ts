@@ -12,6 +12,7 @@ import { bindExpression, findCollation } from '../expression/expression.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { namesOf } from '../expression/typename.ts'
 import { overBase } from '../rewrite/updatable.ts'
+import { spelledOut } from '../rewrite/written-out.ts'
 import { itemOf, type Scope, within } from '../scope.ts'
 import { columnsOf } from '../select/from.ts'
 import { bindAssignments } from './assignment.ts'
@@ -80,15 +81,17 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
   const view = scope.relations[0]!
   const given = condition === undefined ? named : [...named, condition]
   const over = view.kind === 'subquery' ? overBase(b, row, view.query, given) : { row, list: given }
-  const elements = over.list.slice(0, named.length)
-  const where = over.list[named.length]
+  const list = over.list.map((e) => spelledOut(b, e))
+  const elements = list.slice(0, named.length)
+  const where = list[named.length]
   const found = over.row.indexes.filter((each) => {
     const index = b.catalog.relation(each)?.index
     if (index === undefined || !index.unique || !index.valid) return false
-    if (index.predicate !== undefined && (where === undefined || !implies(where, index.predicate))) return false
+    if (index.predicate !== undefined && (where === undefined || !implies(where, spelledOut(b, index.predicate))))
+      return false
     const keys = index.keys.map(
       (key): Expression =>
-        key.expression ?? {
+        (key.expression && spelledOut(b, key.expression)) ?? {
           kind: 'var',
           level: 0,
           relation: 0,

@@ -13,12 +13,13 @@ import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { type ColumnInfo, EMPTY_QUERY, type Query } from '../../plan/query.ts'
-import { replaceVars, sameExpression, some } from '../../plan/walk.ts'
+import { mapTree, raiseExpression, replaceVars, sameExpression, some } from '../../plan/walk.ts'
+import { SqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { bind } from '../binder.ts'
 import type { BindContext } from '../context.ts'
 import { bindRoutineResult } from '../routine.ts'
 import { type BodyReader, namesIn, statementsOf } from '../routine-body.ts'
+import { bindQuery } from '../select/select.ts'
 
 /** Who reads bodies. */
 export interface BodyBinder {
@@ -67,6 +68,49 @@ export function queryOf(
   return bound && { b: bound.b, body: bound.query }
 }
 
+/** With the calls that stand for expressions written out, to be compared with another such. `within`: the functions around it. */
+export function spelledOut(b: BindContext, e: Expression, within: readonly Oid[] = []): Expression {
+  const { catalog, searchPath, typeContext } = b
+  const contextFor: BodyBinder['contextFor'] = (source, parameters) => ({
+    catalog,
+    searchPath,
+    typeContext,
+    source,
+    parameters: [...parameters],
+    parametersFixed: true,
+    dependsOnSettings: false,
+    dependsOnClock: false,
+    relationsUsed: new Set(),
+    accesses: new Map(),
+    viewAccesses: [],
+    notice() {},
+  })
+  const binder: BodyBinder = { catalog, contextFor, strings: { ofBody: (row) => row.body! } }
+  return mapTree(e, (node) => {
+    if (node.kind !== 'call' || within.includes(node.function)) return node
+    const row = catalog.function(node.function)!
+    const found = mayBeWrittenOut(row) && unlessMistaken(() => expressionOf(binder, row, node))
+    return found ? withArguments(spelledOut(b, found.body, [...within, row.oid]), node.args) : node
+  })
+}
+
+/** Of errors that binding a body can raise: data, schemas, names and types, features. */
+const MISTAKES = /^(22|3F|42|0A)/
+
+/** A body with a mistake stays a call, which raises the error if it is ever made. So does one that says 'now'. */
+export function unlessMistaken<T>(bind: () => WrittenOut<T> | undefined): WrittenOut<T> | undefined {
+  try {
+    const found = bind()
+    return found?.b.dependsOnClock === true ? undefined : found
+  } catch (error) {
+    if (error instanceof SqlError && MISTAKES.test(error.code)) return undefined
+    throw error
+  }
+}
+
+export const withArguments = <T>(body: T, args: readonly Expression[]): T =>
+  mapTree(body, (node, depth) => (node.kind === 'param' ? raiseExpression(args[node.index - 1]!, depth) : node))
+
 function boundBody(binder: BodyBinder, row: FunctionRow, call: Call, listed?: readonly ColumnInfo[]) {
   const { catalog } = binder
   const { nodes, source } = statementsOf(binder.strings, catalog, row)
@@ -76,7 +120,7 @@ function boundBody(binder: BodyBinder, row: FunctionRow, call: Call, listed?: re
   const b = { ...binder.contextFor(source, types), routine: namesIn(row) }
   // By standard_conforming_strings.
   b.dependsOnSettings = row.body!.includes('\\')
-  const written = bind(b, nodes[0])
+  const written = bindQuery(b, undefined, nodes[0])
   const { query = written, result } = bindRoutineResult(b, row, types, call.type, written, listed)
   return { b, written, query, result }
 }

@@ -1,0 +1,17 @@
+create function folded(text) returns text immutable language sql as 'select lower($1)';
+create function outer_folded(s text) returns text immutable return folded(s);
+create function is_live(n int) returns boolean immutable return n > 0;
+create function apart(s text) returns text immutable security definer return lower(s);
+create table a (s varchar(9), n int);
+create unique index on a (lower(s));
+insert into a values ('a', 1);
+insert into a values ('A', 2) on conflict (folded(s)) do update set n = excluded.n returning *;
+insert into a values ('A', 3) on conflict (outer_folded(s)) do nothing;
+insert into a values ('A', 3) on conflict (apart(s)) do nothing;
+insert into a values ('A', 3) on conflict (folded(s || 'x')) do nothing;
+create table b (s text, n int);
+create unique index on b (folded(s)) where is_live(n);
+insert into b values ('a', 1);
+insert into b values ('A', 2) on conflict (lower(s)) where n > 0 do update set n = excluded.n returning *;
+insert into b values ('A', 3) on conflict (folded(s)) where is_live(n) do nothing;
+insert into b values ('A', 3) on conflict (lower(s)) where n > -1 do nothing;
