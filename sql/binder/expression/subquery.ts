@@ -15,6 +15,9 @@ import { BOOL } from './constant.ts'
 import { bindBinary, type OperatorName } from './resolve.ts'
 import { isRow, operatorName } from './syntax.ts'
 
+/** The column's name of each scalar subquery that has been bound: the text does not tell that of `*` or VALUES. */
+export const boundNames = new WeakMap<SubLink, string>()
+
 export function bindSubLink(b: BindContext, scope: Scope, node: SubLink): Expression {
   refuseSubquery(b, scope.clause, node.location)
   const query = containers().subquery(b, scope, node.subselect!)
@@ -24,7 +27,8 @@ export function bindSubLink(b: BindContext, scope: Scope, node: SubLink): Expres
       return { kind: 'subquery', link: { kind: 'exists' }, query, ...BOOL }
     case 'EXPR_SUBLINK': {
       if (targets.length !== 1) throw errorAt(b, '42601', 'subquery must return only one column', node.location)
-      const e = targets[0]!.expression
+      const { name, expression: e } = targets[0]!
+      if (name !== '?column?') boundNames.set(node, name)
       return { kind: 'subquery', link: { kind: 'scalar' }, query, type: e.type, typmod: e.typmod }
     }
     case 'ARRAY_SUBLINK': {

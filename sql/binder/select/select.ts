@@ -39,6 +39,7 @@ import {
 import { checkQueryCollations, disputeOf } from '../expression/collations.ts'
 import { bindExpression } from '../expression/expression.ts'
 import { bindWithStars, expandStar, starOf } from '../expression/star.ts'
+import { boundNames } from '../expression/subquery.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { namesOf, stringOf } from '../expression/typename.ts'
 import { type CteScope, createScope, itemOf, type Scope, within } from '../scope.ts'
@@ -183,7 +184,8 @@ export class TargetList {
         this.push(column.name, located({ ...column.expression }, star.location))
       return
     }
-    this.push(name ?? columnName(val!), bindExpression(this.#b, this.#scope, val!))
+    const expression = bindExpression(this.#b, this.#scope, val!)
+    this.push(name ?? columnName(val!), expression)
   }
 
   push(name: string, expression: Expression, junk = false): number {
@@ -278,6 +280,8 @@ function figureName(node: Node): Figured | undefined {
       case 'ARRAY_SUBLINK':
         return strong('array')
       case 'EXPR_SUBLINK': {
+        const bound = boundNames.get(node.SubLink)
+        if (bound !== undefined) return strong(bound)
         const inner = node.SubLink.subselect
         const target =
           inner !== undefined && 'SelectStmt' in inner ? leftmost(inner.SelectStmt).targetList?.[0] : undefined
