@@ -4,7 +4,7 @@
  */
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Expression } from '../../plan/expression.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
 import { OID } from '../../types/oids.ts'
 import { arrayTypeOf, type BindContext, elementType, errorAt, typeName } from '../context.ts'
 import { coerceType, settleUnknown } from './coerce.ts'
@@ -108,15 +108,8 @@ export function compareRows(
   if (calls.length === 1) return calls[0]!
   if (op.name === '=') return { kind: 'and', args: calls, ...BOOL }
   if (op.name === '<>') return { kind: 'or', args: calls, ...BOOL }
-  const order = ROW_ORDERS[op.name]
-  if (order === undefined) {
-    throw errorAt(b, '0A000', `could not determine interpretation of row comparison operator ${op.name}`, location, {
-      hint: 'Row comparison operators must be associated with btree operator families.',
-    })
-  }
-  const equals = calls.map(
-    (call) => findBinaryOperator(b, { schema: undefined, name: '=' }, call.args[0]!.type, call.args[1]!.type)!.function,
-  )
+  const order = rowOrder(b, op, calls, location)
+  const equals = calls.map((call) => equalityBeside(b, call)!.function)
   return {
     kind: 'row-compare',
     op: order,
@@ -128,6 +121,20 @@ export function compareRows(
     ...BOOL,
   }
 }
+
+/** What these comparisons of the columns order rows by. Throws 0A000 where they are no order. */
+export function rowOrder(b: BindContext, op: OperatorName, calls: readonly Call[], location?: number) {
+  const order = ROW_ORDERS[op.name]
+  if (order === undefined || !calls.every((call) => equalityBeside(b, call))) {
+    throw errorAt(b, '0A000', `could not determine interpretation of row comparison operator ${op.name}`, location, {
+      hint: 'Row comparison operators must be associated with btree operator families.',
+    })
+  }
+  return order
+}
+
+const equalityBeside = (b: BindContext, { args }: Call) =>
+  findBinaryOperator(b, { schema: undefined, name: '=' }, args[0]!.type, args[1]!.type)
 
 export function bindAnyArray(
   b: BindContext,

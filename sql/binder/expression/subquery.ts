@@ -10,7 +10,7 @@ import { containers } from '../containers.ts'
 import { arrayTypeOf, type BindContext, elementType, errorAt, typeName } from '../context.ts'
 import type { Scope } from '../scope.ts'
 import { refuseSubquery } from '../select/placement.ts'
-import { compareRows } from './comparison.ts'
+import { compareRows, rowOrder } from './comparison.ts'
 import { BOOL } from './constant.ts'
 import { bindBinary, type OperatorName } from './resolve.ts'
 import { isRow, operatorName } from './syntax.ts'
@@ -94,8 +94,7 @@ export function bindSubLink(b: BindContext, scope: Scope, node: SubLink): Expres
           )
         return call
       })
-      if (calls.length > 1 && op.name !== '=' && op.name !== '<>')
-        throw notSupported(`row comparison ${op.name} ${node.subLinkType === 'ANY_SUBLINK' ? 'ANY' : 'ALL'} (subquery)`)
+      if (calls.length > 1 && op.name !== '=' && op.name !== '<>') rowOrder(b, op, calls, node.location)
       return {
         kind: 'subquery',
         link: {

@@ -488,6 +488,8 @@ function toJoin(
   e: Expression & { kind: 'subquery' },
   anti: boolean,
 ): { readonly query: Query; readonly join: SemiJoin } | undefined {
+  // Only the equality of rows is that of each of their columns.
+  if (e.link.kind === 'any' && e.link.left.length > 1 && e.link.opName !== '=') return undefined
   const inner = pullUpSubqueries(level, e.query)
   const exists = e.link.kind === 'exists'
   const plain: Query = exists

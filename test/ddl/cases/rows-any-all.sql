@@ -1,0 +1,12 @@
+create table l as select a, b from unnest('{1,2,3,null}'::int[]) a, unnest('{a,b,c,null}'::text[]) b;
+create table r (a bigint, b varchar);
+insert into r values (2, 'b'), (3, null);
+select *, (a, b) < all (table r), (a, b) <= any (table r), (a, b) > any (table r), (a, b) >= all (table r) from l order by 1, 2;
+select * from l where (a, b) < any (table r) order by 1, 2;
+select * from l where (a, b) <> any (select * from r where a = 2) order by 1, 2;
+select * from l where not (a, b) >= all (select * from r where r.a = l.a) order by 1, 2;
+select (1, 2) < all (select 1, 1 where false), (1, 2) < any (select 1, 1 where false), (1, 2, 3) < all (select 1.0, 2, 4);
+select (array[1], date '2024-01-01', 1) < all (select array[1], timestamp '2024-01-01', 2), ('a', 'b') ~<~ any (select 'a', 'c');
+select ('a', 'b') ~~ any (select 'a', 'b');
+create view v as select a from l where (a, a) < all (select a, 1 from r);
+select pg_get_viewdef('v');
