@@ -444,11 +444,13 @@ function equality(ddl: Ddl, name: string, theirs: ColumnRow, own: ColumnRow): Oi
   const family = ddl.editor.btree(theirs.type)
   if (family !== undefined) {
     const direct = findBinaryOperator(b, { schema: 'pg_catalog', name: '=' }, theirs.type, own.type)
-    if (direct !== undefined) {
+    const converts = canCoerce(b, [own.type], [theirs.type], 'implicit')
+    // A value that has to be converted becomes one of the key's type: an integer beside a real is no double precision.
+    if (direct !== undefined && (!converts || direct.right === ddl.editor.baseType(own.type))) {
       const strategy = ddl.editor.btreeStrategy(direct.oid)
       if (strategy?.strategy === 3 && strategy.family === family.family) return direct.function
     }
-    if (canCoerce(b, [own.type], [theirs.type], 'implicit')) return ddl.editor.operator(family.eq)!.function
+    if (converts) return ddl.editor.operator(family.eq)!.function
   }
   throw sqlError('42804', `foreign key constraint "${name}" cannot be implemented`, {
     detail: `Key columns "${own.name}" and "${theirs.name}" are of incompatible types: ${typeName(b, own.type)} and ${typeName(b, theirs.type)}.`,

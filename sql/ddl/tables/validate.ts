@@ -63,7 +63,9 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
   const on = own
     .map((column, i) => {
       const other = theirs[i]!
-      return `pk.${quoted(other.name)} ${keyEquality(ddl, other.type)} fk.${quoted(column.name)}${collate(i)}`
+      // Left to itself, a query would compare a real with other numbers as double precision.
+      const cast = ddl.editor.function(key.operators[i]!)?.argTypes[1] === OID.float4 ? '::real' : ''
+      return `pk.${quoted(other.name)} ${keyEquality(ddl, other.type)} fk.${quoted(column.name)}${cast}${collate(i)}`
     })
     .join(' AND ')
   const given = own

@@ -1,0 +1,11 @@
+create table p (i real primary key);
+insert into p values (16777216), (0.1);
+create table c (i int references p on delete cascade, n numeric references p, d float8 references p);
+insert into c (i) values (16777217);
+insert into c (i) values (16777218);
+insert into c (n) values (0.1);
+insert into c (d) values (0.1);
+alter table c add foreign key (n) references p;
+delete from p where i < 1;
+delete from p where i > 1;
+table c;
