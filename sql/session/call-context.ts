@@ -51,7 +51,7 @@ export interface ContextHost {
   userOid: Oid
   isDefiner: boolean
   readonly isRestricted: boolean
-  readonly settings: { readonly live: Settings; get(name: string): string }
+  readonly settings: { readonly live: Settings; readonly changes?: number; get(name: string): string }
   readonly transactionStart: number
   readonly statementStart: number
   notice(notice: Notice): void
@@ -93,6 +93,9 @@ export class SessionContext implements SessionCallContext {
 
   get settings(): Settings {
     return this.host.settings.live
+  }
+  get settingChanges(): number | undefined {
+    return this.host.settings.changes
   }
   get shownWith(): Settings {
     return this.settings

@@ -19,6 +19,8 @@ export interface CallContext extends TypeContext {
   readonly statementTimestamp: number
   /** The clock now, microseconds since 2000-01-01 UTC (clock_timestamp). */
   clockTimestamp(): number
+  /** Another number whenever a setting may have changed. Absent where none can. */
+  readonly settingChanges?: number | undefined
   random(): number
   setSeed(seed: number): void
   notice(severity: 'NOTICE' | 'WARNING' | 'INFO', code: string, message: string): void

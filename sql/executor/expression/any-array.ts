@@ -8,7 +8,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { forEachChild } from '../../plan/walk.ts'
+import { forEachChild, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { Type } from '../../types/type.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
@@ -32,6 +32,8 @@ export interface ArraySite {
   readonly hashKey: HashKey | undefined
   /** The array is the same for all rows of an execution: it needs to be computed once. */
   readonly steady: boolean
+  /** It calls a stable function, and so is steady only while the settings are. */
+  readonly isStable: boolean
   /** The set of a constant array, which all executions share. */
   readonly constant: { readonly array: ArrayValue; set: ArraySet | undefined } | undefined
 }
@@ -49,6 +51,7 @@ export function arraySite(catalog: Catalog, e: AnyArray): ArraySite {
     all: e.all,
     hashKey: hashKeyFor(catalog, e),
     steady: right.kind !== 'const' && right.kind !== 'param' && isSteady(catalog, right),
+    isStable: some(right, (node) => node.kind === 'call' && catalog.function(node.function)?.volatility === 's'),
     constant:
       right.kind === 'const' && right.value !== null ? { array: asArray(right.value), set: undefined } : undefined,
   }
@@ -126,6 +129,7 @@ export class ArrayTest {
   #last: ArrayValue | undefined
   #set: ArraySet | undefined
   #steady: Value | undefined
+  #settingChanges: number | undefined
   constructor(site: ArraySite, x: Execution) {
     this.#site = site
     this.#x = x
@@ -136,6 +140,10 @@ export class ArrayTest {
 
   /** The array of a site that is `steady`: `make` computes it at the first row. */
   array(make: () => Value): Value {
+    if (this.#site.isStable && this.#settingChanges !== this.#x.context.settingChanges) {
+      this.#settingChanges = this.#x.context.settingChanges
+      this.#steady = undefined
+    }
     return (this.#steady ??= make())
   }
 

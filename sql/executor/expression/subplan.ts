@@ -219,7 +219,12 @@ const UNASKED_MAX = 10_000
  */
 function remembered(site: SubplanSite, x: Execution, make: () => Value): () => Value {
   const { slots, isChanging } = site.watched
-  const empty = () => ({ answers: new Map<Value, unknown>(), room: x.workMemBytes, unasked: 0 })
+  const empty = () => ({
+    answers: new Map<Value, unknown>(),
+    room: x.workMemBytes,
+    unasked: 0,
+    settingChanges: x.context.settingChanges,
+  })
   const memoryNow = keepWhile(site, x, empty, { ...site.watched, slots: [] })
   const isPlain = (slot: number): boolean => {
     const value = x.outer[slot] ?? null
@@ -230,6 +235,10 @@ function remembered(site: SubplanSite, x: Execution, make: () => Value): () => V
     const memory = memoryNow()
     const { answers } = memory
     if (memory.unasked > UNASKED_MAX) return make()
+    if (memory.settingChanges !== x.context.settingChanges) {
+      answers.clear()
+      memory.room = x.workMemBytes
+    }
     const values = slots.map((slot) => x.outer[slot] ?? null)
     let known: unknown = answers
     for (const value of values) known = (known as typeof answers | undefined)?.get(value)
@@ -238,6 +247,8 @@ function remembered(site: SubplanSite, x: Execution, make: () => Value): () => V
       return known as Value
     }
     const answer = make()
+    // Its own functions with SET have put back what they changed.
+    memory.settingChanges = x.context.settingChanges
     memory.unasked++
     memory.room -= ANSWER_BYTES * values.length + rowBytes([...values, answer])
     if (memory.room < 0) return answer

@@ -40,7 +40,7 @@ import {
   toLocal,
   wrapTime,
 } from './convert.ts'
-import { offsetOfFields, sessionZone } from './decode.ts'
+import { followedZone, offsetOfFields } from './decode.ts'
 import { currentDate } from './now.ts'
 import { bitsOfInstant } from './types.ts'
 import type { Zone } from './zones.ts'
@@ -318,8 +318,8 @@ function inRange(value: Int64, base: Int64, offset: Interval, isSub: boolean, is
 
 const timestampPlus = scalar(timestampPlusInterval)
 const timestamptzPlus = bound(({ context }) => {
-  const zone = sessionZone(context.settings)
-  return (instant: Int64, value: Interval) => timestamptzPlusInterval(instant, value, zone)
+  const zone = followedZone(context)
+  return (instant: Int64, value: Interval) => timestamptzPlusInterval(instant, value, zone())
 })
 
 export const ARITHMETIC_FUNCTIONS: FunctionTable = {
@@ -341,12 +341,12 @@ export const ARITHMETIC_FUNCTIONS: FunctionTable = {
   ),
   timestamptz_pl_interval: timestamptzPlus,
   timestamptz_mi_interval: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    return (instant: Int64, value: Interval) => timestamptzPlusInterval(instant, negate(value), zone)
+    const zone = followedZone(context)
+    return (instant: Int64, value: Interval) => timestamptzPlusInterval(instant, negate(value), zone())
   }),
   'interval_pl_timestamptz(interval,timestamptz)': bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    return (value: Interval, instant: Int64) => timestamptzPlusInterval(instant, value, zone)
+    const zone = followedZone(context)
+    return (value: Interval, instant: Int64) => timestamptzPlusInterval(instant, value, zone())
   }),
   timestamp_mi: scalar(subtractTimestamps),
   time_pl_interval: scalar((time: number, value: Interval) => wrapSum(time, value.micros)),
@@ -367,17 +367,17 @@ export const ARITHMETIC_FUNCTIONS: FunctionTable = {
   interval_justify_interval: scalar(justifyInterval),
   timestamp_age: scalar(timestampAge),
   timestamptz_age: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    return (a: Int64, b: Int64) => timestamptzAge(a, b, zone)
+    const zone = followedZone(context)
+    return (a: Int64, b: Int64) => timestamptzAge(a, b, zone())
   }),
-  'age(timestamp)': bound(({ context }) => {
-    const today = instantOf(currentDate(context), 0)
-    return (instant: Int64) => timestampAge(today, instant)
-  }),
+  'age(timestamp)': bound(
+    ({ context }) =>
+      (instant: Int64) =>
+        timestampAge(instantOf(currentDate(context), 0), instant),
+  ),
   'age(timestamptz)': bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    const today = timestamptzOfDate(currentDate(context), zone)
-    return (instant: Int64) => timestamptzAge(today, instant, zone)
+    const zone = followedZone(context)
+    return (instant: Int64) => timestamptzAge(timestamptzOfDate(currentDate(context), zone()), instant, zone())
   }),
 
   in_range_date_interval: scalar((value: number, base: number, offset: Interval, isSub: boolean, isLess: boolean) =>
@@ -387,9 +387,9 @@ export const ARITHMETIC_FUNCTIONS: FunctionTable = {
     inRange(value, base, offset, isSub, isLess),
   ),
   in_range_timestamptz_interval: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
+    const zone = followedZone(context)
     return (value: Int64, base: Int64, offset: Interval, isSub: boolean, isLess: boolean) =>
-      inRange(value, base, offset, isSub, isLess, zone)
+      inRange(value, base, offset, isSub, isLess, zone())
   }),
   in_range_interval_interval: scalar(
     (value: Interval, base: Interval, offset: Interval, isSub: boolean, isLess: boolean) => {

@@ -24,7 +24,7 @@ import {
   TIMESTAMP_END_DAY,
   timeOfDay,
 } from './calendar.ts'
-import { sessionZone } from './decode.ts'
+import { followedZone, sessionZone } from './decode.ts'
 import { unixSecond } from './encode.ts'
 import { intervalText } from './encode-interval.ts'
 import { unknownZone } from './failure.ts'
@@ -191,35 +191,33 @@ function offsetOfInterval(value: Interval, settings: Settings): number {
   return Math.trunc(Number(value.micros) / MICROS_PER_SECOND) + 0
 }
 
-const zoned = (call: CallInfo): Zone => sessionZone(call.context.settings)
-
 export const CONVERT_FUNCTIONS: FunctionTable = {
   date_timestamp: scalar(timestampOfDate),
   date_timestamptz: bound((call) => {
-    const zone = zoned(call)
-    return (day: number) => timestamptzOfDate(day, zone)
+    const zone = followedZone(call.context)
+    return (day: number) => timestamptzOfDate(day, zone())
   }),
   timestamp_date: scalar(dateOfTimestamp),
   timestamptz_date: bound((call) => {
-    const zone = zoned(call)
-    return (instant: Int64) => dateOfTimestamp(toLocal(instant, zone))
+    const zone = followedZone(call.context)
+    return (instant: Int64) => dateOfTimestamp(toLocal(instant, zone()))
   }),
   timestamp_timestamptz: bound((call) => {
-    const zone = zoned(call)
-    return (local: Int64) => timestamptzOfTimestamp(local, zone)
+    const zone = followedZone(call.context)
+    return (local: Int64) => timestamptzOfTimestamp(local, zone())
   }),
   timestamptz_timestamp: bound((call) => {
-    const zone = zoned(call)
-    return (instant: Int64) => timestampOfTimestamptz(instant, zone)
+    const zone = followedZone(call.context)
+    return (instant: Int64) => timestampOfTimestamptz(instant, zone())
   }),
   timestamp_time: scalar(timeOfTimestamp),
   timestamptz_time: bound((call) => {
-    const zone = zoned(call)
-    return (instant: Int64) => timeOfTimestamp(toLocal(instant, zone))
+    const zone = followedZone(call.context)
+    return (instant: Int64) => timeOfTimestamp(toLocal(instant, zone()))
   }),
   timestamptz_timetz: bound((call) => {
-    const zone = zoned(call)
-    return (instant: Int64) => timetzOfTimestamptz(instant, zone)
+    const zone = followedZone(call.context)
+    return (instant: Int64) => timetzOfTimestamptz(instant, zone())
   }),
   timetz_time: scalar((time: TimeTz) => time.micros),
   time_timetz: bound((call) => (micros: number) => timetzOfTime(micros, call)),
@@ -228,8 +226,8 @@ export const CONVERT_FUNCTIONS: FunctionTable = {
   datetime_timestamp: scalar(dateAndTime),
   datetimetz_timestamptz: scalar(dateAndTimeTz),
   'timestamptz(date,time)': bound((call) => {
-    const zone = zoned(call)
-    return (day: number, micros: number) => timestamptzOfTimestamp(dateAndTime(day, micros), zone)
+    const zone = followedZone(call.context)
+    return (day: number, micros: number) => timestamptzOfTimestamp(dateAndTime(day, micros), zone())
   }),
   'timedate_pl(time,date)': scalar((micros: number, day: number) => dateAndTime(day, micros)),
   'timetzdate_pl(timetz,date)': scalar((time: TimeTz, day: number) => dateAndTimeTz(day, time)),

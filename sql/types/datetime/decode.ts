@@ -73,6 +73,19 @@ export function sessionZone(settings: Settings): Zone {
   return zone
 }
 
+/** The same for a function that is called often: `set_config` may change the zone between two rows. */
+export function followedZone({ settings }: { readonly settings: Settings }): () => Zone {
+  let name = settings.timeZone
+  let zone = sessionZone(settings)
+  return () => {
+    if (name !== settings.timeZone) {
+      zone = sessionZone(settings)
+      name = settings.timeZone
+    }
+    return zone
+  }
+}
+
 /** Fields as the Unix second they would be in UTC; undefined beyond Julian days. */
 function unixSecondOfFields(fields: Fields): number | undefined {
   if (!isJulianDate(fields.year, fields.month)) return undefined

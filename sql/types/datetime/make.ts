@@ -23,7 +23,7 @@ import {
 } from './calendar.ts'
 import { compareTimeTz, spanOf } from './compare.ts'
 import { checkTimestamp, fromLocal, offsetOfLocal, outOfRange, shortNumber, wrapTime, zoneMeaning } from './convert.ts'
-import { decodeOffset, sessionZone } from './decode.ts'
+import { decodeOffset, followedZone } from './decode.ts'
 import { two } from './encode.ts'
 import { DecodeFailure, unknownZone } from './failure.ts'
 
@@ -183,8 +183,8 @@ function zonedOverlapForms(): [string, FunctionBody][] {
   return overlapForms('timestamptz', timestampPlusInterval).map(([signature], form): [string, FunctionBody] => [
     signature,
     bound(({ context }) => {
-      const zone = sessionZone(context.settings)
-      const forms = overlapForms('timestamptz', (at, length) => timestamptzPlusInterval(at, length, zone))
+      const zone = followedZone(context)
+      const forms = overlapForms('timestamptz', (at, length) => timestamptzPlusInterval(at, length, zone()))
       const body = forms[form]?.[1]
       if (body?.kind !== 'scalar') throw new TypeError('overlaps has three forms')
       return body.run as (...args: Value[]) => Value
@@ -197,9 +197,9 @@ export const MAKE_FUNCTIONS: FunctionTable = {
   make_time: scalar(makeTime),
   make_timestamp: scalar(makeTimestamp),
   make_timestamptz: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
+    const zone = followedZone(context)
     return (year: number, month: number, day: number, hour: number, minute: number, second: number) =>
-      checkTimestamp(fromLocal(makeTimestamp(year, month, day, hour, minute, second), zone))
+      checkTimestamp(fromLocal(makeTimestamp(year, month, day, hour, minute, second), zone()))
   }),
   make_timestamptz_at_timezone: scalar(
     (year: number, month: number, day: number, hour: number, minute: number, second: number, zone: string) => {
@@ -223,13 +223,13 @@ export const MAKE_FUNCTIONS: FunctionTable = {
         ),
   ),
   generate_series_timestamptz: set(({ context }) => {
-    const zone = sessionZone(context.settings)
+    const zone = followedZone(context)
     return (start: Int64, stop: Int64, step: Interval) =>
       series(
         start,
         stop,
         step,
-        (at) => timestamptzPlusInterval(at, step, zone),
+        (at) => timestamptzPlusInterval(at, step, zone()),
         () => context.checkInterrupts(),
       )
   }),

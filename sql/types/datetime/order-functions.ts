@@ -7,7 +7,7 @@ import { bound, scalar } from '../function.ts'
 import type { Int64, Interval, TimeTz, Value } from '../value.ts'
 import { compareIntervals, compareTimeTz } from './compare.ts'
 import { fromLocal } from './convert.ts'
-import { sessionZone } from './decode.ts'
+import { followedZone } from './decode.ts'
 import { midnight } from './types.ts'
 import type { Zone } from './zones.ts'
 
@@ -52,12 +52,12 @@ function across(
   ]
   for (const [suffix, result] of operators) {
     table[`${left}_${suffix}_${right}`] = bound(({ context }) => {
-      const zone = sessionZone(context.settings)
-      return (a: Int64, b: Int64) => result(numbers(convert.left(a, zone), convert.right(b, zone)))
+      const zone = followedZone(context)
+      return (a: Int64, b: Int64) => result(numbers(convert.left(a, zone()), convert.right(b, zone())))
     })
     table[`${right}_${suffix}_${left}`] = bound(({ context }) => {
-      const zone = sessionZone(context.settings)
-      return (a: Int64, b: Int64) => result(numbers(convert.right(a, zone), convert.left(b, zone)))
+      const zone = followedZone(context)
+      return (a: Int64, b: Int64) => result(numbers(convert.right(a, zone()), convert.left(b, zone())))
     })
   }
   return table

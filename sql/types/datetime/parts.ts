@@ -30,7 +30,7 @@ import {
   timeOfFields,
 } from './calendar.ts'
 import { checkTimestamp, localFields, outOfRange, timestampOfDate, zoneMeaning } from './convert.ts'
-import { offsetOfFields, sessionZone } from './decode.ts'
+import { followedZone, offsetOfFields } from './decode.ts'
 import type { IntervalParts } from './encode-interval.ts'
 import { intervalParts } from './encode-interval.ts'
 import type { Unit } from './words.ts'
@@ -508,19 +508,19 @@ export const PART_FUNCTIONS: FunctionTable = {
   extract_timestamp: scalar((word: string, instant: Int64) => numeric(instantPart(word, instant, 'timestamp'))),
   timestamp_part: scalar((word: string, instant: Int64) => float(instantPart(word, instant, 'timestamp'))),
   extract_timestamptz: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    return (word: string, instant: Int64) => numeric(instantPart(word, instant, 'timestamptz', zone))
+    const zone = followedZone(context)
+    return (word: string, instant: Int64) => numeric(instantPart(word, instant, 'timestamptz', zone()))
   }),
   timestamptz_part: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    return (word: string, instant: Int64) => float(instantPart(word, instant, 'timestamptz', zone))
+    const zone = followedZone(context)
+    return (word: string, instant: Int64) => float(instantPart(word, instant, 'timestamptz', zone()))
   }),
   extract_interval: scalar((word: string, value: Interval) => numeric(intervalPart(word, value))),
   interval_part: scalar((word: string, value: Interval) => float(intervalPart(word, value))),
   timestamp_trunc: scalar(truncateTimestamp),
   timestamptz_trunc: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
-    return (word: string, instant: Int64) => truncateTimestamptz(word, instant, zone)
+    const zone = followedZone(context)
+    return (word: string, instant: Int64) => truncateTimestamptz(word, instant, zone())
   }),
   timestamptz_trunc_zone: scalar(truncateInZone),
   interval_trunc: scalar(truncateInterval),

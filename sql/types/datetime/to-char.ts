@@ -6,7 +6,7 @@ import type { Int64, Interval } from '../value.ts'
 import type { Fields } from './calendar.ts'
 import { dayOfWeek, isFinite64, isoWeek, isoWeekMonday, julianDay, newFields, setFromInstant } from './calendar.ts'
 import { localFields } from './convert.ts'
-import { sessionZone } from './decode.ts'
+import { followedZone } from './decode.ts'
 import { two, unixSecond } from './encode.ts'
 import { intervalParts } from './encode-interval.ts'
 import type { Node, Pattern } from './template.ts'
@@ -262,11 +262,11 @@ function intervalToChar(value: Interval, template: string): string | null {
 export const TO_CHAR_FUNCTIONS: FunctionTable = {
   timestamp_to_char: scalar(timestampToChar),
   timestamptz_to_char: bound(({ context }) => {
-    const zone = sessionZone(context.settings)
+    const zone = followedZone(context)
     return (instant: Int64, template: string) => {
       if (template === '' || !isFinite64(instant)) return null
-      const { fields, offset } = localFields(instant, zone)
-      const zoneName = zone.nameAt(unixSecond(instant)).text
+      const { fields, offset } = localFields(instant, zone())
+      const zoneName = zone().nameAt(unixSecond(instant)).text
       return write(sourceOf(fields, offset, zoneName), template)
     }
   }),

@@ -77,8 +77,13 @@ function scalarText(type: Oid, kind: Kind, context: TypeContext): (value: Value)
   const found = context.type(type)
   if (kind === 'boolean') return (value) => (value ? 'true' : 'false')
   if (kind === 'date' || kind === 'timestamp') {
-    const iso = isoContext(context)
-    return kind === 'date' ? (value) => found.output(value, iso) : (value) => xsd(found.output(value, iso))
+    let iso = isoContext(context)
+    if (kind === 'date') return (value) => found.output(value, iso)
+    const { settings = iso.settings } = context
+    return (value) => {
+      if (iso.settings.timeZone !== settings.timeZone) iso = isoContext(context)
+      return xsd(found.output(value, iso))
+    }
   }
   return (value) => found.output(value, context)
 }
