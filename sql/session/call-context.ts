@@ -19,6 +19,7 @@ import type { Transitions, TriggerEvent } from '../types/trigger.ts'
 import type { NameLookup, Type } from '../types/type.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
 
+import { seededRandom } from './seeded-random.ts'
 import { EXTENSION_PATH } from './settings/own-parameter.ts'
 
 const EPOCH_MS = Date.UTC(2000, 0, 1)
@@ -83,7 +84,7 @@ export class SessionContext implements SessionCallContext {
   retry: Retry | undefined
   mustAnswer = false
   transitions: Transitions | undefined
-  #seed: number | undefined
+  #seeded: (() => number) | undefined
   #domains: DomainChecks = { catalog: undefined, version: -1, checks: new Map() }
 
   constructor(host: ContextHost) {
@@ -135,21 +136,14 @@ export class SessionContext implements SessionCallContext {
     return clockMicros()
   }
 
-  /** Deterministic after setseed (xorshift64*-like over 53 bits), the process's randomness before. */
   random(): number {
-    if (this.#seed === undefined) return Math.random()
-    let s = this.#seed
-    s ^= s << 13
-    s ^= s >>> 17
-    s ^= s << 5
-    this.#seed = s >>> 0 || 1
-    return this.#seed / 4294967296
+    return this.#seeded === undefined ? Math.random() : this.#seeded()
   }
   get isSeeded(): boolean {
-    return this.#seed !== undefined
+    return this.#seeded !== undefined
   }
   setSeed(seed: number): void {
-    this.#seed = (Math.floor((seed + 1) * 1073741823) ^ 0x9e3779b9) >>> 0 || 1
+    this.#seeded = seededRandom(seed)
   }
 
   notice(severity: 'NOTICE' | 'WARNING' | 'INFO', code: string, message: string): void {
