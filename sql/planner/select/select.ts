@@ -6,6 +6,7 @@
  * Set operations have trees of queries in the place of all that (set-operation).
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
+import { passSlots } from '../outer.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
@@ -20,7 +21,7 @@ import { splitByPartition } from '../join/partition-wise.ts'
 import { partsOf } from '../join/semijoin.ts'
 import { withoutUnusedJoins } from '../join/unused-joins.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
-import type { Level, OutputKey, QueryPlanner } from '../level.ts'
+import type { Level, OuterParam, OutputKey, QueryPlanner } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
 import { partnersOf, planRecheck } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
@@ -52,11 +53,21 @@ import { windowPath } from './window.ts'
 import { rowsForWindows, withRankAsLimit } from './window-limit.ts'
 import { planCtes, withCtes } from './with.ts'
 
-export function planSelect(level: Level, query: Query, planQuery: QueryPlanner): Plan {
-  const ctes = planCtes(level, query, planQuery)
+export function planSelect(level: Level, given: Query, planQuery: QueryPlanner): Plan {
+  const ctes = planCtes(level, given, planQuery)
+  // Sorts, windows and vector scans ask for the limits too: volatile ones are computed first, once for all of them.
+  const counts: OuterParam[] = []
+  const once = (e: Expression | undefined): Expression | undefined => {
+    if (e === undefined || !callsVolatile(level, e)) return e
+    const slot = level.newSlot()
+    counts.push({ slot, expression: level.lower(level.shared.fold(e), layoutOf([])) })
+    return { kind: 'outer', slot, type: e.type, typmod: e.typmod }
+  }
+  const [offset, limit] = [once(given.offset), once(given.limit)]
+  const query = counts.length === 0 ? given : { ...given, offset, limit }
   const body =
     query.setOperation !== undefined ? planSetQuery(level, query, planQuery) : planPlain(level, query, planQuery)
-  return withCtes(ctes, body)
+  return withCtes(ctes, counts.length === 0 ? body : passSlots(body, counts))
 }
 
 /** Relations that are inlined CTEs become subqueries. */

@@ -11,7 +11,6 @@ import { isVolatile } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { type Order, satisfies } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { callsVolatile } from '../subqueries/pull-up.ts'
 import { ordersOf } from './order.ts'
 import { callsOf, RANKS, type WindowExpression } from './window.ts'
 
@@ -26,8 +25,7 @@ export function rowsForWindows(level: Level, query: Query): FirstRows | undefine
   const { windows } = query
   if (windows.length === 0 || query.withTies || !level.shared.applies('limit-below-windows')) return undefined
   if (query.distinct.kind !== 'none' || query.hasSetReturning || query.rowLocks.length > 0) return undefined
-  // It is computed here, and once more above the windows.
-  const limit = callsVolatile(level, query.limit) ? undefined : withOffset(level, query)
+  const limit = withOffset(level, query)
   const orders = [ordersOf(query), ...windows.map((window) => window.orderBy)]
   const order = orders.reduce((longest, each) => (each.length > longest.length ? each : longest))
   if (limit === undefined || windows.some(({ partitionBy }) => partitionBy.length > 0)) return undefined
