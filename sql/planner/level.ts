@@ -43,6 +43,8 @@ export interface Shared {
   readonly writes: Set<Oid>
   /** Those of them whose rows are only locked. */
   readonly rowLocks: Set<Oid>
+  /** How the partitions and children of `writes` are locked, if the plan reads them. */
+  readonly memberLocks: Map<Oid, 'row-share' | 'row-exclusive'>
   /** Values of parameters that are known already. */
   readonly peek: Peek
   /** Constant folding with the session's context. */

@@ -30,9 +30,13 @@ export function planModify(level: Level, query: Query, planQuery: QueryPlanner):
   const ctes = planCtes(level, query, planQuery)
   level.shared.writes.add(row.oid)
   level.shared.rowLocks.delete(row.oid)
-  // Nobody may empty or change a partition while rows are on their way to it.
-  if (row.partitioning !== undefined)
-    for (const { table } of membersOf(level.shared.catalog, row)) level.shared.writes.add(table.oid)
+  const changesChildren = relation.kind === 'table' && !relation.only && query.command !== 'insert'
+  if (row.partitioning !== undefined || changesChildren)
+    for (const { table } of membersOf(level.shared.catalog, row)) {
+      level.shared.memberLocks.set(table.oid, 'row-exclusive')
+      // Nobody may empty or change a partition while rows are on their way to it.
+      if (row.partitioning !== undefined) level.shared.writes.add(table.oid)
+    }
   switch (query.command) {
     case 'insert':
       return withCtes(ctes, planInsert(level, query, modify, row, planQuery))

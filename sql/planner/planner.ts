@@ -46,6 +46,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     reads: new Set<Oid>(),
     writes: new Set<Oid>(),
     rowLocks: new Set<Oid>(),
+    memberLocks: new Map(),
     fold: options.fold,
     tester: options.tester,
     context: options.context,
@@ -66,12 +67,14 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
   }
 }
 
-function tableLocks({ reads, writes, rowLocks }: Shared): TableLock[] {
+function tableLocks({ reads, writes, rowLocks, memberLocks }: Shared): TableLock[] {
   const lock = (table: Oid, mode: TableLockMode): TableLock => ({ target: `relation ${table}`, mode })
   return [
-    ...Array.from(writes, (table) => lock(table, rowLocks.has(table) ? 'row-share' : 'row-exclusive')),
+    ...Array.from(writes, (table) =>
+      lock(table, rowLocks.has(table) ? (memberLocks.get(table) ?? 'row-share') : 'row-exclusive'),
+    ),
     ...Array.from(reads, (table) =>
-      writes.has(table) || table < FIRST_USER_OID ? [] : [lock(table, 'access-share')],
+      writes.has(table) || table < FIRST_USER_OID ? [] : [lock(table, memberLocks.get(table) ?? 'access-share')],
     ).flat(),
   ]
 }

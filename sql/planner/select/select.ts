@@ -6,7 +6,7 @@
  * Set operations have trees of queries in the place of all that (set-operation).
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
-import { passSlots } from '../outer.ts'
+import { membersOf } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
@@ -22,6 +22,7 @@ import { partsOf } from '../join/semijoin.ts'
 import { withoutUnusedJoins } from '../join/unused-joins.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level, OuterParam, OutputKey, QueryPlanner } from '../level.ts'
+import { passSlots } from '../outer.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
 import { partnersOf, planRecheck } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
@@ -329,8 +330,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     const locks = query.rowLocks.map((lock, i) => {
       const relation = query.relations[lock.relation]!
       invariant(relation.kind === 'table', 'locks are on tables')
-      if (!level.shared.writes.has(relation.oid)) level.shared.rowLocks.add(relation.oid)
-      level.shared.writes.add(relation.oid)
+      noteRowLock(level, relation)
       return { table: relation.oid, key: path.layout.find(keys[i]!), strength: lock.strength, policy: lock.policy }
     })
     const tables = locks.map(({ table }) => level.shared.catalog.relation(table)!)
@@ -358,6 +358,14 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   // A locked row may be another by now.
   if (query.rowLocks.length === 0) level.outputOrder = outputOrder(path, visible)
   return named(path.plan, visible)
+}
+
+function noteRowLock({ shared }: Level, { oid, only }: Relation & { kind: 'table' }): void {
+  const { catalog, writes, rowLocks, memberLocks } = shared
+  if (!writes.has(oid)) rowLocks.add(oid)
+  writes.add(oid)
+  for (const { table } of only ? [] : membersOf(catalog, catalog.relation(oid)!))
+    if (!memberLocks.has(table.oid)) memberLocks.set(table.oid, 'row-share')
 }
 
 /** Of more rows than are wanted. Where a lock or a volatile function could tell, they come as they would without a limit. */
