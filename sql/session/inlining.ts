@@ -23,6 +23,7 @@ import type { Call, Expression } from '../plan/expression.ts'
 import type { Query, Relation } from '../plan/query.ts'
 import { mapTree, nodesOf, some, type TreeNode } from '../plan/walk.ts'
 import { wholeRowsUsed } from '../planner/subqueries/pull-up.ts'
+import { OID } from '../types/oids.ts'
 
 /** Of functions in one another. */
 const DEPTH_MAX = 6
@@ -83,7 +84,22 @@ class Inlining<T> {
     const nodes = nodesOf(body)
     const isRepeated = (i: number) => nodes.filter((node) => node.kind === 'param' && node.index === i + 1).length > 1
     if (call.args.some((arg, i) => isRepeated(i) && !this.#isCheap(arg))) return undefined
-    return withArguments(body, call.args)
+    const written = withArguments(body, call.args)
+    return row.strict && this.#needsNullTest(body, call.args) ? unlessNull(call.args, written) : written
+  }
+
+  /**
+   * `1 / $1 + $2` may fail before it meets the NULL. PostgreSQL knows parameters when it plans, and computes nothing then.
+   * Beside a column the test would keep indexes away; an enclosing body's parameters may become columns.
+   */
+  #needsNullTest(body: Expression, args: readonly Expression[]): boolean {
+    const kinds = nodesOf(args).map(({ kind }) => kind)
+    if (this.#within.length > 0 || !kinds.includes('param') || kinds.includes('var')) return false
+    const readsOnlySome = (e: Expression): boolean => {
+      const { size } = new Set(nodesOf(e).flatMap((node) => (node.kind === 'param' ? node.index : [])))
+      return e.kind !== 'param' && size > 0 && size < args.length
+    }
+    return args.every((arg) => this.#isCheap(arg)) && some(body, readsOnlySome)
   }
 
   #body(row: FunctionRow, call: Call): Expression | undefined {
@@ -164,7 +180,8 @@ class Inlining<T> {
     for (const relation of inner.relationsUsed) b.relationsUsed.add(relation)
     for (const [relation, letters] of inner.accesses) {
       if (letters === 'U') b.accesses.set(relation, letters)
-      else if (query !== undefined) b.viewAccesses.push({ role: undefined, author: inner.routine?.author, relation, letters, query })
+      else if (query !== undefined)
+        b.viewAccesses.push({ role: undefined, author: inner.routine?.author, relation, letters, query })
     }
     b.viewAccesses.push(...inner.viewAccesses)
   }
@@ -184,6 +201,14 @@ function functionsToKeep(catalog: Catalog, tree: unknown): Oid[] {
   ])
   const grouped = nodes.filter((node) => 'command' in node && node.groupingSets !== undefined)
   return nodesOf([keys, grouped]).flatMap((node) => (node.kind === 'call' ? node.function : []))
+}
+
+function unlessNull(args: readonly Expression[], otherwise: Expression): Expression {
+  const { type, typmod } = otherwise
+  const then: Expression = { kind: 'const', value: null, type, typmod }
+  const test = { kind: 'is-null', negated: false, argIsRow: false, type: OID.bool, typmod: -1 } as const
+  const whens = args.map((arg) => ({ when: { ...test, arg }, then }))
+  return { kind: 'case', arg: undefined, whens, otherwise, type, typmod }
 }
 
 /** `is_open(o)` has become `(o).status = …`: in a condition that is the table's column, which an index may have. */
