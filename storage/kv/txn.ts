@@ -89,6 +89,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #bulk: BulkLocks | undefined
   /** So many changes of unversioned state have to be durable before anyone hears that it committed. */
   #stateChanges = 0
+  #isPrepared = false
   #many: MergedPage | undefined
   /** Open scans at the present snapshot, and at those of earlier statements. */
   #scans: Scans | undefined
@@ -766,7 +767,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
           store.moves.add(at, this.#moves.whole(), store.watermark())
         }
       }
-      this.#end()
+      // A prepared one has promised to commit: it keeps its writes and locks for the next try.
+      if (this.#isPrepared && error !== undefined && !isInDoubt(error)) this.#state = 'active'
+      else this.#end()
       done(error, at)
     }
     store.range.commit({ writes, check, addTo, makesRoom: hasRemovals, stamped: this.options.onCommitting }, finish)
@@ -787,6 +790,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   leaveSession(): void {
     this.#checkActive()
     this.owner.pid = 0
+    this.#isPrepared = true
     this.#store.snapshots.release(this)
   }
 
@@ -824,6 +828,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return writes === '' ? head : `${head}\n${writes.replace(/^/gm, '  ')}`
   }
 }
+
+const isInDoubt = (error: Error): boolean => error instanceof KvError && error.reason.kind === 'commit-unknown'
 
 /** The open scans of one snapshot, and what keeps it once the transaction has moved on. */
 class Scans {

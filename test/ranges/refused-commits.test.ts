@@ -30,7 +30,7 @@ test('a sequence that went with it is written after those of later commits', { t
   expect(await ask(a, "update t set n = nextval('first') where id = 1 returning n")).toEqual([[2]])
 })
 
-test.fails('a transaction stays prepared, with its locks', { timeout: LIMIT_MS }, async () => {
+test('a transaction stays prepared, with its locks', { timeout: LIMIT_MS }, async () => {
   const { a, b } = await startNodes('-c', 'max_prepared_transactions=1')
   await ask(a, "begin; update t set n = n + 1; prepare transaction 'p'")
   await b.kill()
