@@ -312,7 +312,7 @@ test(
     await there.query("select pg_notify('news', lpad(n::text, 7000)) from generate_series(1, 200) n")
     await expect.poll(() => heard[0]!.slice(2).map(Number)).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
     const reading = await connect(replica)
-    await reading.query('begin read only')
+    await reading.query('begin isolation level repeatable read read only; select 1')
     await expect(reading.query('listen news')).rejects.toMatchObject({ code: '25006' })
     expect(await rowsOf(there, "select role, votes from alopex_nodes where name = 'c'")).toEqual([
       ['read-replica', false],

@@ -82,6 +82,7 @@ test.each(
       'show transaction_isolation',
     ],
     ['begin', 'set transaction read only', LOCKS[0]!, TRIES, 'delete from t'],
+    ['begin read only', 'listen news', 'commit', 'select pg_listening_channels()'],
     ['select pg_advisory_lock(1)', ' select takes()', ' table taking'],
     ['begin read only', HELD, 'commit', 'fetch c', 'begin', 'fetch c', 'commit'],
     ['begin isolation level repeatable read read only', 'table t', HELD, 'prepare p as select 7', 'commit'].concat([
@@ -149,4 +150,12 @@ test('what a dump reads of a sequence follows the primary', async () => {
       .poll(() => ask(replica, 'select last_value::int, pg_is_in_recovery() from dumped'))
       .toEqual([[value, true]])
   }
+})
+
+test('transactions have the primary’s numbers', async () => {
+  const writer = await connect(primary)
+  await writer.query('begin')
+  const { id } = (await writer.query('select txid_current() as id')).rows[0]
+  expect(await ask(replica, `select txid_status(${id})`)).toEqual([['in progress']])
+  expect(await ask(replica, `select txid_visible_in_snapshot(${id}, txid_current_snapshot())`)).toEqual([[false]])
 })

@@ -52,5 +52,6 @@ test('a number that a client has been given is not given again, though no row wa
   await server.kill()
   await loading
   await server.start()
-  expect(Number((await psql(server, ['-qAtc', "select nextval('tickets')"])).out)).toBeGreaterThan(last)
+  const { rows } = await (await connect(server)).query("select nextval('tickets')::int as n")
+  expect(rows[0].n).toBeGreaterThan(last)
 })
