@@ -21,6 +21,8 @@ export class UnversionedState {
   readonly #waiting = new Set<Key>()
   #changes = 0
   #durable = 0
+  /** Up to here changes stand for earlier ones whose batch failed. */
+  #repeated = 0
 
   constructor(engine: Engine) {
     this.#engine = engine
@@ -42,7 +44,7 @@ export class UnversionedState {
   }
 
   isDurable(changes: number): boolean {
-    return changes <= this.#durable
+    return changes === 0 || Math.max(changes, this.#repeated) <= this.#durable
   }
 
   get hasWaiting(): boolean {
@@ -70,5 +72,6 @@ export class UnversionedState {
   failed(changes: number): void {
     if (changes === 0) return
     for (const [key, change] of this.#recent) if (change.number <= changes) this.set(key, change.value)
+    this.#repeated = this.#changes
   }
 }

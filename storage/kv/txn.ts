@@ -748,16 +748,20 @@ export class KvTxn extends SnapshotHolder implements Txn {
           }
     const spans = hasRemovals ? removals.map(({ span }) => span) : []
     const removed = hasRemovals ? store.vacuum.recordRemovals(writes!, spans, this.id) : undefined
-    const addTo = store.state.hasWaiting
-      ? (batch: Batch) => {
-          stateWritten = store.state.addTo(batch)
-        }
-      : undefined
-    const finish = (error: Error | undefined, at: Timestamp) => {
+    const addState = (batch: Batch): void => {
+      stateWritten = store.state.addTo(batch)
+    }
+    const addTo = store.state.hasWaiting ? addState : undefined
+    const finish = (error: Error | undefined, at: Timestamp): void => {
       if (error !== undefined) {
         store.state.failed(stateWritten)
       } else {
         if (stateWritten > 0) store.state.written(stateWritten)
+        // It stood behind the commit that had its state, and that one was refused.
+        if (!isWriter && this.awaitsState) {
+          store.range.commit({ writes: undefined, addTo: addState }, finish)
+          return
+        }
         if (removed !== undefined) store.vacuum.removalsCommitted(removed, at)
         if (this.#supersedes && writes !== undefined) store.vacuum.committed(writes, at, this.#replaced)
         store.committed(this.id, at)

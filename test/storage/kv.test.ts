@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory.ts'
 import { rowsOf } from '../../storage/engine/page.ts'
@@ -664,4 +664,22 @@ test('a session and its transaction are on one side', async () => {
   expect(other.lockTarget('advisory 1', 'exclusive', 'skip')).toBe(undefined)
   other.rollback()
   expect(kv.locks()).toEqual([])
+})
+
+test('state that went with a refused commit is written before another one that relies on it is answered', async () => {
+  const engine = openMemoryEngine()
+  const kv = await open(engine)
+  const [refused, relying] = [begin(kv), begin(kv, { pid: 2 })]
+  kv.putState(sequenceKey(5, 1), Uint8Array.of(32))
+  relying.relyOnState()
+  write(refused, 1, 'refused')
+  vi.spyOn(engine, 'writeThen').mockImplementationOnce((_batch, _durability, done) =>
+    queueMicrotask(() => done(new Error('refused'))),
+  )
+  const outcome = reasonOf(refused.commit())
+  kv.putState(sequenceKey(5, 2), Uint8Array.of(1))
+  await relying.commit()
+  expect(engine.getRaw('state', sequenceKey(5, 1))).toEqual(Buffer.of(32))
+  expect(await outcome).not.toBe('none')
+  await kv.close()
 })
