@@ -81,7 +81,7 @@ interface Prepared {
   isThere: boolean
   /** What had the name when the client sent this: it stays if this fails. */
   replaces: Prepared | undefined
-  deallocates?: Reach['deallocates']
+  reach?: Reach
 }
 
 /** An answer that the client has not asked for, in its batch of messages up to a Sync. */
@@ -286,9 +286,14 @@ export class Relay {
     return [QUERY, PARSE, BIND, FUNCTION_CALL].includes(type) || (type === DESCRIBE && bytes[HEADER] === char('S'))
   }
 
+  /** Of a message that runs a statement. */
+  #reachOf({ type }: Frame, known: Prepared | undefined): Reach | undefined {
+    return type === QUERY ? this.#reach : type === BIND ? known?.reach : undefined
+  }
+
   /** Forgets the statements that a message deallocates, and gives them. The other node drops its own before its next statement. */
   #takeDeallocated(frame: Frame, known: Prepared | undefined): readonly (readonly [string, Prepared])[] {
-    const names = frame.type === QUERY ? this.#deallocates : frame.type === BIND ? known?.deallocates : undefined
+    const names = this.#reachOf(frame, known)?.deallocates
     if (names === undefined) return []
     const gone = [...this.#prepared].filter(([name]) => name !== '' && (names === 'all' || names.includes(name)))
     for (const [name, { isThere }] of gone) {
@@ -312,13 +317,10 @@ export class Relay {
     const sql = body.string()
     const prepared = type === PARSE ? this.#keep(name!, bytes, sql) : undefined
     const noted = (found: Reach): Reach => {
-      const { leavesState, sets, deallocates } = found
-      if (prepared === undefined) this.#deallocates = deallocates
-      else prepared.deallocates = deallocates
-      const isThere = this.#isPassing || this.#passage.passesAll
-      const lasts = isThere ? leavesState || sets : leavesState && this.#passage.leaves(found, this.#isForGood)
-      if (lasts && !this.#passage.isOfPrimary) this.#isForGood = true
-      this.#hasStateThere ||= this.#isForGood && leavesState
+      if (prepared === undefined) this.#reach = found
+      else prepared.reach = found
+      if (found.sets && !this.#passage.isOfPrimary && (this.#isPassing || this.#passage.passesAll))
+        this.#isForGood = true
       return found
     }
     const isDecided = !this.#passage.isOfPrimary && (this.#isPassing || this.#passage.passesAll)
@@ -386,7 +388,7 @@ export class Relay {
   /** Closed by the client, and known on the primary still. */
   readonly #toClose = new Set<string>()
   /** Of the last simple query. */
-  #deallocates: Reach['deallocates']
+  #reach: Reach | undefined
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
@@ -419,6 +421,8 @@ export class Relay {
   /** The block that was begun here goes on there, or has failed. */
   async #moveBlock(isBare: boolean): Promise<void> {
     try {
+      // Where no primary takes its settings, it keeps its savepoints here.
+      if (!isBare) await this.#call(() => this.#passage.connect())
       if (!(await this.#begin(this.#passage.giveUpBlock(isBare)))) throw sqlError('57P03', 'no primary answers')
     } catch (error) {
       this.#passage.failBlock()
@@ -494,6 +498,9 @@ export class Relay {
     const trunk = this.#trunk!
     const name = this.#statementOf(frame)
     const known = name === undefined ? undefined : this.#prepared.get(name)
+    const reach = this.#reachOf(frame, known)
+    if (reach?.leavesState === true) this.#isForGood = this.#hasStateThere = true
+    if (reach !== undefined) this.#passage.forgetHere(reach)
     if (this.#toClose.size > 0 && this.#chooses(frame))
       for (const closed of [...this.#toClose]) this.#closeThere(closed)
     if (type === CLOSE) this.#expect(CLOSE_COMPLETE, true)

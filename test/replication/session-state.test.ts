@@ -6,7 +6,7 @@ import type pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { chance } from '../concurrency/random.ts'
 import { ask, connect, following, LIMIT_MS, waitForReplicas } from '../support/cluster.ts'
-import { startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 
 const SEEDS = Number(process.env.SEEDS ?? 60)
 const SCHEMA = `
@@ -17,7 +17,8 @@ const SCHEMA = `
   create function hides() returns bool stable language plpgsql
     as $$declare b bool; begin execute 'select ta' || 'kes()' into b; return b; end$$;
   create function draws() returns bigint stable return nextval('s');
-  create function node() returns bool language sql as 'select pg_is_in_recovery()';
+  create function node() returns bool language sql as 'select pg_is_in_recovery() -- no nextval()';
+  create procedure locks() language plpgsql as 'begin lock public.t in share mode; end';
   create view taking as select "Outer"()`
 
 let postgres: TestServer
@@ -26,7 +27,8 @@ let replica: TestServer
 const folder = mkdtempSync(join(tmpdir(), 'alopex-halves-'))
 
 beforeAll(async () => {
-  postgres = await startPostgres()
+  // Where PostgreSQL is not installed, a single server stands for it.
+  postgres = await (postgresBin() === undefined ? startAlopex() : startPostgres())
   primary = await startAlopex({ folder: join(folder, 'a'), args: ['--name', 'a', '--mode', 'primary'] })
   for (const server of [postgres, primary]) await ask(server, SCHEMA)
   replica = await startAlopex({
@@ -68,7 +70,11 @@ const LOCKS = [
   'select public.takes()',
   'table public.taking',
   'lock public.t in share mode',
+  'call public.locks()',
+  'do $$begin perform public.takes(); end$$',
 ]
+const LONG = `${'a'.repeat(40)}.${'b'.repeat(40)}`
+const STAYS = ['begin isolation level repeatable read read only', 'table t']
 const HELD = 'declare c cursor with hold for table public.t'
 
 test.each(
@@ -83,9 +89,24 @@ test.each(
     ],
     ['begin', 'set transaction read only', LOCKS[0]!, TRIES, 'delete from t'],
     ['begin read only', 'listen news', 'commit', 'select pg_listening_channels()'],
+    ...['discard all', 'close all'].map((end) => [...STAYS, HELD, 'commit', 'listen news', end, 'fetch c']),
+    [
+      'set client_encoding = latin1',
+      'begin read only',
+      `select from set_config('${LONG}', chr(233), true)`,
+      LOCKS[0]!,
+      `select length(current_setting('${LONG}'))`,
+    ],
+    [
+      'begin read only',
+      "select set_config('search_path', ' ', true)",
+      'savepoint "é""🦊"',
+      LOCKS[0]!,
+      'release "é""🦊"',
+    ],
     ['select pg_advisory_lock(1)', ' select takes()', ' table taking'],
     ['begin read only', HELD, 'commit', 'fetch c', 'begin', 'fetch c', 'commit'],
-    ['begin isolation level repeatable read read only', 'table t', HELD, 'prepare p as select 7', 'commit'].concat([
+    [...STAYS, HELD, 'prepare p as select 7', 'commit'].concat([
       'fetch c',
       'execute p',
       'deallocate p',
@@ -132,7 +153,7 @@ test(
 )
 
 test.each([
-  [['begin isolation level repeatable read read only', 'table t', LOCKS[0]!], '25006'],
+  [[...STAYS, LOCKS[0]!], '25006'],
   [['begin read only', 'declare c cursor for table t', 'lock t'], '25006'],
   [['select hides()'], '25006'],
   [['begin read only', 'set local a.b = 1', 'lock t in access share mode', 'select node()'], '[[true]]'],
@@ -158,4 +179,23 @@ test('transactions have the primary’s numbers', async () => {
   const { id } = (await writer.query('select txid_current() as id')).rows[0]
   expect(await ask(replica, `select txid_status(${id})`)).toEqual([['in progress']])
   expect(await ask(replica, `select txid_visible_in_snapshot(${id}, txid_current_snapshot())`)).toEqual([[false]])
+})
+
+test('a statement that was prepared in a block that stayed keeps the session on the primary once it runs', async () => {
+  const client = await connect(replica)
+  const listen = { name: 'listen', text: 'listen news' }
+  await client.query(STAYS.join(';'))
+  await expect(client.query(listen)).rejects.toMatchObject({ code: '25006' })
+  await client.query('rollback')
+  await client.query(listen)
+  expect(await answer(client, 'select pg_listening_channels()')).toBe('SELECT [["news"]]')
+})
+
+test('without a primary, a block keeps its savepoints', async () => {
+  const client = await connect(replica)
+  await client.query('begin read only; savepoint a')
+  await primary.kill()
+  expect(await answer(client, LOCKS[0]!)).toBe('57P03')
+  await client.query('rollback to a')
+  expect(await answer(client, 'table t')).toBe('SELECT [[1],[2],[3]]')
 })

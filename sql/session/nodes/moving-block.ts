@@ -6,11 +6,12 @@
  *
  * A snapshot or an open cursor cannot be taken along.
  */
-import { quoteIdent, quoteLiteral } from '../../types/text/quote.ts'
+
 import type { Portals } from '../portal.ts'
 import { splitIdentifiers } from '../search-path.ts'
 import type { SessionSettings, SettingChange } from '../settings/settings.ts'
 import type { Transaction } from '../transaction.ts'
+import { identifier, literal } from './ascii.ts'
 
 export interface Block {
   readonly transaction: Transaction
@@ -30,14 +31,14 @@ export const canMove = ({ transaction, portals }: Block): boolean =>
 export function statementsOf({ transaction, settings }: Block): string {
   const steps = settings.ofTransaction().map(setting)
   for (const level of transaction.savepoints.toReversed())
-    steps.splice(level.settings, 0, `savepoint ${quoteIdent(level.name)}`)
+    steps.splice(level.settings, 0, `savepoint ${identifier(level.name)}`)
   const { isolationName, deferrable } = transaction
   return [`begin isolation level ${isolationName} read only ${deferrable ? '' : 'not '}deferrable`, ...steps].join('; ')
 }
 
 function setting({ name, value, local }: SettingChange): string {
-  const set = `set ${local ? 'local ' : ''}${quoteIdent(name)} to`
+  const set = `set ${local ? 'local ' : ''}${name.split('.').map(identifier).join('.')} to`
   if (value === undefined) return `${set} default`
-  const values = LISTS_OF_NAMES.has(name) && value !== '' ? splitIdentifiers(value) : [value]
-  return `${set} ${values.map(quoteLiteral).join(', ')}`
+  const values = LISTS_OF_NAMES.has(name) ? splitIdentifiers(value) : [value]
+  return `${set} ${values.map(literal).join(', ') || literal('')}`
 }

@@ -17,9 +17,10 @@ import type { Kv } from '../../../storage/kv/kv.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { sqlError } from '../../types/error.ts'
-import { quoteLiteral } from '../../types/text/quote.ts'
+import type { Portal } from '../portal.ts'
 import type { MaybePromise } from '../session.ts'
 import type { Strings } from '../strings.ts'
+import { literal } from './ascii.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
 import { type Block, canMove, statementsOf } from './moving-block.ts'
 import { ANYWHERE, mayLast, type Reach, reachOf } from './reach.ts'
@@ -31,7 +32,8 @@ interface PassageHost extends Block {
   beginBlock(): void
   giveUpBlock(): void
   fail(): void
-  readonly prepared: ReadonlyMap<string, { readonly fromSql: boolean }>
+  readonly extended: { closePortalNow(portal: Portal): void }
+  readonly prepared: Map<string, { readonly fromSql: boolean }>
   readonly sequences: { readonly discards: number }
   readonly pid: number
   readonly kv: Pick<Kv, 'now'>
@@ -107,11 +109,22 @@ export class Passage {
     return prepared !== undefined && !isForGood && this.#host.prepared.get(prepared)?.fromSql === true
   }
 
+  /** A statement that runs there ends what such a block has left here. */
+  forgetHere({ closes, deallocates }: Reach): void {
+    const { portals, prepared, extended } = this.#host
+    if (closes !== undefined)
+      for (const portal of portals.values())
+        if (closes === 'all' || closes.includes(portal.name)) extended.closePortalNow(portal)
+    if (deallocates !== undefined)
+      for (const [name, { fromSql }] of prepared)
+        if (fromSql && (deallocates === 'all' || deallocates.includes(name))) prepared.delete(name)
+  }
+
   /** Before what would mean nothing to the sessions whose statements go to the primary. */
   refuseHere(what: string): void {
     if (this.passesWrites)
       throw sqlError('25006', `cannot execute ${what} during recovery`, {
-        hint: 'On a replica, do this first in the transaction, or begin one without READ ONLY.',
+        hint: 'On a replica, do this after a BEGIN without READ ONLY.',
       })
   }
 
@@ -155,7 +168,7 @@ export class Passage {
   /** Statements that give another session the settings of this one. */
   get settings(): string {
     const calls = [...this.#host.settings.ofSession()].map(
-      ([name, value]) => `pg_catalog.set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`,
+      ([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`,
     )
     return `reset session authorization; reset role; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
   }

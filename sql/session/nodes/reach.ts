@@ -19,6 +19,8 @@ export interface Reach {
   readonly isQuery: boolean
   /** Prepared statements that are gone afterwards. */
   readonly deallocates?: 'all' | readonly string[] | undefined
+  /** Cursors that are gone afterwards, or whose names are those of new ones. */
+  readonly closes?: Reach['deallocates']
   /** What a single FETCH or CLOSE names, and an EXECUTE or DEALLOCATE. */
   readonly cursor?: string | undefined
   readonly prepared?: string | undefined
@@ -56,6 +58,8 @@ const PRIMARY_FUNCTIONS =
   /^(?:txid_current_if_assigned|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_move|alopex_(?:un)?drain|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
 /** In a function's body, whatever its language. */
 const CALLS = /\b(\w+)"?\s*\(/g
+const SHARED_STATEMENTS = /(?:^|;|\b(?:begin|then|else|loop))\s*(?:lock|notify|listen)\s+[\w"]/i
+const STRINGS_AND_COMMENTS = /('[^']*')|--.*|\/\*[\s\S]*?(?:\*\/|$)/g
 const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
 /** They tell of this server or session, or change it: another node's would be the wrong ones. */
 const OWN_FUNCTIONS =
@@ -103,7 +107,8 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     leavesState,
     sets,
     isQuery,
-    deallocates: deallocatedBy(nodes),
+    deallocates: endedBy(nodes, statementOf),
+    closes: endedBy(nodes, cursorOf),
     ...named,
   }
 }
@@ -115,12 +120,21 @@ function namedBy(node: Node): Pick<Reach, 'cursor' | 'prepared'> {
   return 'DeallocateStmt' in node ? { prepared: node.DeallocateStmt.name } : {}
 }
 
-function deallocatedBy(nodes: readonly Node[]): Reach['deallocates'] {
+const statementOf = (node: Node): string | undefined =>
+  'DeallocateStmt' in node ? (node.DeallocateStmt.name ?? '') : undefined
+
+function cursorOf(node: Node): string | undefined {
+  if ('DeclareCursorStmt' in node) return node.DeclareCursorStmt.portalname
+  return 'ClosePortalStmt' in node ? (node.ClosePortalStmt.portalname ?? '') : undefined
+}
+
+/** An empty name stands for ALL. */
+function endedBy(nodes: readonly Node[], nameOf: (node: Node) => string | undefined): Reach['deallocates'] {
   const names: string[] = []
   for (const node of nodes) {
     if ('DiscardStmt' in node && node.DiscardStmt.target === 'DISCARD_ALL') return 'all'
-    if (!('DeallocateStmt' in node)) continue
-    const { name = '' } = node.DeallocateStmt
+    const name = nameOf(node)
+    if (name === undefined) continue
     if (name === '') return 'all'
     names.push(name)
   }
@@ -138,7 +152,7 @@ function search(value: unknown, catalog: Catalog | undefined, found: Found): voi
     if (WRITES.has(key) || (key === 'lockingClause' && (inner as unknown[]).length > 0)) found.isForPrimary = true
     if (key === 'relpersistence' && inner === 't') found.leavesState = true
     if (key === 'relname') read(String(inner), catalog, found)
-    if (key === 'FuncCall') called(inner as FuncCall, catalog, found)
+    if (key === 'FuncCall' || key === 'funccall') called(inner as FuncCall, catalog, found)
     search(inner, catalog, found)
   }
 }
@@ -168,17 +182,28 @@ function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undef
 const isFalse = (node: Node | undefined): boolean =>
   node !== undefined && 'A_Const' in node && node.A_Const.boolval !== undefined && node.A_Const.boolval.boolval !== true
 
-/** Also through users' functions, however they are declared. */
-function isShared(name: string, catalog: Catalog | undefined): boolean {
-  const names = new Set([name])
-  for (const each of names) {
-    if (SHARED_FUNCTIONS.test(each)) return true
-    for (const { oid, body = '' } of catalog?.functionsByName(each) ?? [])
-      if (oid >= FIRST_USER_OID)
-        for (const [, inner] of body.matchAll(CALLS)) names.add(inner!).add(inner!.toLowerCase())
+const isShared = (name: string, catalog: Catalog | undefined): boolean =>
+  SHARED_FUNCTIONS.test(name) || holdsShared(bodiesOf(name, catalog), catalog)
+
+const bodiesOf = (name: string, catalog: Catalog | undefined): string[] =>
+  (catalog?.functionsByName(name) ?? []).flatMap(({ oid, body }) => (oid >= FIRST_USER_OID ? (body ?? []) : []))
+
+/** Also through the functions that they call, however those are declared. */
+function holdsShared(first: readonly string[], catalog: Catalog | undefined): boolean {
+  const bodies = new Set(first)
+  for (const body of bodies) {
+    const code = body.replace(STRINGS_AND_COMMENTS, ' $1')
+    if (SHARED_STATEMENTS.test(code)) return true
+    for (const name of [...code.matchAll(CALLS)].flatMap(([, name]) => [name!, name!.toLowerCase()])) {
+      if (SHARED_FUNCTIONS.test(name)) return true
+      for (const inner of bodiesOf(name, catalog)) bodies.add(inner)
+    }
   }
   return false
 }
+
+const textOf = (node: Node | undefined): string =>
+  node === undefined ? '' : 'DefElem' in node ? textOf(node.DefElem.arg) : ('String' in node && node.String.sval) || ''
 
 const mayWrite = (name: string, catalog: Catalog | undefined): boolean =>
   PRIMARY_FUNCTIONS.test(name) ||
@@ -234,6 +259,7 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
   if (LEAVES_STATE.has(tag)) found.leavesState = true
   if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
   if ('NotifyStmt' in node || ('LockStmt' in node && node.LockStmt.mode !== ACCESS_SHARE)) found.movesBlock = true
+  if ('DoStmt' in node && holdsShared((node.DoStmt.args ?? []).map(textOf), catalog)) found.movesBlock = true
   search(body, catalog, found)
   if ('TransactionStmt' in node) {
     const { kind, options = [] } = node.TransactionStmt
