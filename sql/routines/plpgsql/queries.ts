@@ -86,7 +86,6 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
   let runs = 0
   const make = (frame: Frame): Ready => {
     renew(frame)
-    if (generation !== frame.generation) runs = 0
     if (
       ready !== undefined &&
       generation === frame.generation &&
