@@ -13,6 +13,7 @@ import type pg from 'pg'
 import { ConfigError } from '../config/config.ts'
 import { copyOut } from './copy-streams.ts'
 import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
+import { holdTables, readStorage } from './hold-tables.ts'
 import { columnsChangedByJson } from './json-columns.ts'
 import type { Progress } from './progress.ts'
 import { type Found, partitionedTablesOf, schemaOf, schemasApart, type Table, tablesOf } from './schema.ts'
@@ -46,10 +47,12 @@ export async function exportTables(
   const to = resolve(options.to)
   const format = options.format ?? formatOf(to) ?? 'parquet'
   await client.query(PLAIN_STYLES)
+  const storage = await readStorage(client)
   const all = await tablesOf(client)
   const partitioned = options.tables === undefined ? [] : await partitionedTablesOf(client)
   const chosen = options.tables?.map((name) => named([...all, ...partitioned], name)) ?? all
   if (chosen.length === 0) throw new ConfigError('there are no tables in this database')
+  await holdTables(client, chosen, storage)
   const tables: Found[] = []
   // A lone file of JSON lines has no schema in which to list its text columns.
   for (const table of chosen) tables.push(await examined(client, table, format === 'jsonl' && chosen.length > 1))
