@@ -1,6 +1,7 @@
 /** CREATE SUBSCRIPTION, with PostgreSQL as the publisher. */
 import { execFileSync } from 'node:child_process'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ask, LIMIT_MS, until, untilAnswer } from '../support/cluster.ts'
 import { psql } from '../support/psql.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -133,5 +134,27 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await ask(here, 'drop subscription feed')
     expect(await ask(publisher, SLOTS)).toEqual([])
     expect(await ask(here, "select to_regnamespace('alopex_subscription')")).toEqual([[null]])
+  })
+
+  test('copies a table that is rewritten before its turn', async () => {
+    const tables = 'create table early (n int); create table late (n int)'
+    await ask(publisher, `${tables}; insert into late values (1); create publication two for table early, late`)
+    await ask(here, tables)
+    await ask(here, `${create} two with (enabled = false)`)
+    onTestFinished(async () => void (await ask(here, 'drop subscription feed')))
+    const holder = new pg.Client({ host: '127.0.0.1', port: here.port, user: 'postgres', database: 'postgres' })
+    await holder.connect()
+    onTestFinished(() => holder.end())
+    await holder.query('begin; lock early in share mode')
+    await ask(here, 'alter subscription feed enable')
+    await untilAnswer(here, 'select count(*)::int from pg_locks where not granted', [[1]])
+    const rewriting = ask(publisher, 'alter table late alter n type bigint')
+    const hasBegun = `select exists (select from pg_locks where not granted) or atttypid = 'int8'::regtype
+      from pg_attribute where attrelid = 'late'::regclass and attname = 'n'`
+    await untilAnswer(publisher, hasBegun, [[true]])
+    await holder.query('commit')
+    await rewriting
+    await untilAnswer(here, 'select position is null from alopex_subscription.subscriptions', [[false]])
+    expect(await ask(here, 'table late')).toEqual([[1]])
   })
 })

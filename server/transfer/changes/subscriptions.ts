@@ -19,6 +19,7 @@ import { Config } from '../../library/config.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Topology } from '../../serve.ts'
 import { literal, nameOf, quoted } from '../formats.ts'
+import { holdTables, readStorage } from '../hold-tables.ts'
 import { emptying, isOneRow } from './applier.ts'
 import { type Change, type Position, SETTINGS } from './change.ts'
 import { Decoder, positionText, type Relation, readPosition, startCommand } from './pgoutput.ts'
@@ -237,9 +238,11 @@ class Subscriber {
     await reader.query(
       `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(rows[0]!.snapshot_name)}`,
     )
+    const storage = await readStorage(reader)
+    const tables = (await readTables(reader)).filter((there) => tableOf(there) !== undefined)
+    await holdTables(reader, tables, storage)
     await here.query('BEGIN')
-    for (const table of (await readTables(reader)).flatMap((there) => tableOf(there) ?? []))
-      await copyTable(reader, here, table)
+    for (const there of tables) await copyTable(reader, here, tableOf(there)!)
     const position = readPosition(rows[0]!.consistent_point)
     const isCommitted = await this.#commit(here, undefined, position)
     await Promise.all([replication.end(), reader.end()])
