@@ -13,7 +13,7 @@ import type pg from 'pg'
 import { Applier } from '../../server/transfer/changes/applier.ts'
 import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
 import { copyTable, type Sum, sumOf } from '../../server/transfer/changes/rows.ts'
-import { OWN_SCHEMA, type Table } from '../../server/transfer/changes/tables.ts'
+import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
@@ -126,7 +126,10 @@ export class Migration {
       await this.#note({ phase: 'following', position })
       return
     }
+    const tables = await readTables(this.#from)
     await this.#from.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')
+    // Before a query takes the snapshot: no changes follow that would make up for it.
+    await this.#lock(tables)
     await this.#copy(false)
     await this.#to.query('BEGIN')
     await finish(this.#from, this.#to, this.#progress!.definitions)
@@ -136,12 +139,17 @@ export class Migration {
     this.#progress = undefined
   }
 
+  /** What empties or rewrites a table does not heed snapshots. */
+  async #lock(tables: readonly Table[]): Promise<void> {
+    const names = tables.map((table) => `ONLY ${nameOf(table)}`)
+    if (names.length > 0) await this.#from.query(`LOCK TABLE ${names.join(', ')} IN ACCESS SHARE MODE`)
+  }
+
   async #copy(isLive: boolean): Promise<void> {
     const { say } = this.#route
     const definitions = await readDefinitions(this.#from)
     const names = definitions.tables.map((table) => `ONLY ${nameOf(table)}`)
-    // What empties or rewrites a table does not heed snapshots.
-    if (names.length > 0) await this.#from.query(`LOCK TABLE ${names.join(', ')} IN ACCESS SHARE MODE`)
+    await this.#lock(definitions.tables)
     if (this.phase === 'new') {
       await this.#to.query("BEGIN; SET LOCAL search_path = ''")
       await runAll(

@@ -65,6 +65,15 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await run(source, 'postgres', `create database ${database}`)
     await run(source, database, input)
   }
+  async function session(server: TestServer, database: string): Promise<pg.Client> {
+    const client = new pg.Client({ host: '127.0.0.1', port: server.port, user: 'postgres', database })
+    client.on('error', () => {}) // a switch may end it
+    await client.connect()
+    onTestFinished(() => client.end())
+    return client
+  }
+  const untilWaiting = (server: TestServer) =>
+    until(async () => (await run(server, 'postgres', 'select 1 from pg_locks where not granted')) !== '')
   const leftAtSource = (database: string): Promise<string> =>
     run(source, database, 'select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)')
 
@@ -140,6 +149,17 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
       expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" differs') })
     },
   )
+
+  test('a copy has the rows of a table that was being refilled', { timeout: LIMIT_MS }, async () => {
+    await make('refilled', 'create table t (n int); insert into t values (1)')
+    const client = await session(source, 'refilled')
+    await client.query('begin; truncate t; insert into t values (2)')
+    const copying = migrate('refilled')
+    await untilWaiting(source)
+    await client.query('commit')
+    expect((await copying.ended).code).toBe(0)
+    expect(await run(target, 'refilled', 'table t')).toBe('2\n')
+  })
 
   test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
     const off = 'alter database nulls set array_nulls = off'
