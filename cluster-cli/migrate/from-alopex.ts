@@ -86,9 +86,10 @@ export class AlopexSource implements Source {
     await this.#client.query('COMMIT')
   }
 
-  /** A table that is written anew is among its changes. */
+  /** A table that is written anew is among its changes; a column that is dropped and added again is not. */
   async storedAs(): Promise<ReadonlyMap<number, string>> {
-    return new Map()
+    const text = "SELECT oid, relnatts::text FROM pg_class WHERE relkind = 'r'"
+    return new Map((await this.#client.query<[number, string]>({ text, rowMode: 'array' })).rows)
   }
 
   async now(): Promise<Position> {

@@ -161,6 +161,22 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'refilled', 'table t')).toBe('2\n')
   })
 
+  test('a column that is replaced after the comparison stops the switch', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'replaced',
+      `create table t (id int primary key, note text); insert into t values (1, 'old');
+      create materialized view m as select 1`,
+    )
+    await migrate('replaced', '--live').isCurrent()
+    const client = await session(target, 'replaced')
+    await client.query('begin; refresh materialized view m')
+    const switching = migrate('replaced', '--switch')
+    await switching.hasSaid('counts and checksums are equal')
+    await run(source, 'replaced', 'alter table t drop note, add note text')
+    await client.query('commit')
+    expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" differs') })
+  })
+
   test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
     const off = 'alter database nulls set array_nulls = off'
     await make('nulls', `create table t (a text[]); insert into t values ('{NULL,"NULL"}'); ${off}`)
