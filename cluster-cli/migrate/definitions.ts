@@ -115,8 +115,13 @@ export const tableNames = (client: pg.ClientBase): Promise<string[]> =>
 export const schemaNames = (client: pg.ClientBase): Promise<string[]> =>
   column(client, `SELECT quote_ident(nspname) FROM pg_namespace WHERE ${USERS}`)
 
+/** In the target's open transaction. Days begin where they do for the source's clients, if the target knows that zone. */
 export async function refreshViews(source: pg.ClientBase, target: pg.ClientBase): Promise<void> {
   const text = `SELECT format('REFRESH MATERIALIZED VIEW %s', ${NAME}) FROM ${RELATIONS} AND relkind = 'm' AND relispopulated ORDER BY c.oid`
+  const [zone] = await column(source, "SELECT reset_val FROM pg_settings WHERE name = 'TimeZone'")
+  await runAll(target, [`SET LOCAL TimeZone = ${literal(zone!)}`]).catch((error: unknown) => {
+    if ((error as pg.DatabaseError).code !== '22023') throw error
+  })
   await runAll(target, await column(source, text))
 }
 

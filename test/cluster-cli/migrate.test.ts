@@ -177,6 +177,16 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" differs') })
   })
 
+  test("materialized views are filled in the source's time zone", { timeout: LIMIT_MS }, async () => {
+    await make(
+      'zoned',
+      `alter database zoned set timezone = 'Asia/Tokyo'; set timezone = 'Asia/Tokyo';
+      create table t as select timestamptz '2024-01-02 03:00' as at; create materialized view days as select at::date from t`,
+    )
+    expect((await migrate('zoned', '--switch').ended).code).toBe(0)
+    expect(await run(target, 'zoned', 'table days')).toBe('2024-01-02\n')
+  })
+
   test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
     const off = 'alter database nulls set array_nulls = off'
     await make('nulls', `create table t (a text[]); insert into t values ('{NULL,"NULL"}'); ${off}`)
