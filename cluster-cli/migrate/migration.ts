@@ -244,9 +244,14 @@ export class Migration {
     while (this.#progress!.position < at) await this.#applyNext(HASTE_MS, at)
     await this.#compareDefinitions()
     const stored = await this.source.storedAs()
+    const [hasViews] = await column<boolean>(this.#from, 'SELECT EXISTS (SELECT FROM pg_matviews WHERE ispopulated)')
     let rows = 0
     for (const table of this.#progress!.definitions.tables) {
-      if (this.source.gapIn(table) !== undefined) continue
+      if (this.source.gapIn(table) !== undefined) {
+        // They are filled before writes stop, and would keep rows that are long gone.
+        if (hasViews && !isDeepStrictEqual(...(await this.#sumsOf(table)))) await this.#copyAgain(table)
+        continue
+      }
       const [there, here] = await this.#sumsOf(table)
       // That need not be a fault: TRUNCATE does not heed snapshots.
       if (!isDeepStrictEqual(there, here)) continue

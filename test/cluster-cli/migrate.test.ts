@@ -187,6 +187,14 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'zoned', 'table days')).toBe('2024-01-02\n')
   })
 
+  test('materialized views lack rows whose deletion did not arrive', { timeout: LIMIT_MS }, async () => {
+    await make('gaps', 'create table t (n int); insert into t values (1); create materialized view m as table t')
+    await migrate('gaps', '--live').isCurrent()
+    await run(source, 'gaps', 'delete from t; insert into t values (2); refresh materialized view m')
+    expect((await migrate('gaps', '--switch').ended).code).toBe(0)
+    expect(await run(target, 'gaps', 'table t; table m')).toBe('2\n2\n')
+  })
+
   test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
     const off = 'alter database nulls set array_nulls = off'
     await make('nulls', `create table t (a text[]); insert into t values ('{NULL,"NULL"}'); ${off}`)
