@@ -157,4 +157,18 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await untilAnswer(here, 'select position is null from alopex_subscription.subscriptions', [[false]])
     expect(await ask(here, 'table late')).toEqual([[1]])
   })
+
+  test('does not delete by the part of a key that is not generated', async () => {
+    const table =
+      'create table mails (team int, mail text, low text generated always as (lower(mail)) stored, primary key (team, low))'
+    await ask(publisher, `${table}; create publication mails for table mails`)
+    await ask(here, table)
+    await ask(here, `${create} mails with (copy_data = false)`)
+    await ask(publisher, "insert into mails values (1, 'A'), (1, 'B')")
+    await untilAnswer(here, 'select count(*)::int from mails', [[2]])
+    await ask(publisher, "delete from mails where mail = 'A'")
+    const state = 'select (select count(*)::int from mails), last_error from alopex_subscription.subscriptions'
+    await until(async () => `${await ask(here, state)}` !== '2,')
+    expect(await ask(here, state)).toEqual([[2, expect.stringContaining('generated column')]])
+  })
 })

@@ -37,6 +37,10 @@ const IDENTITIES = `SELECT attrelid AS oid, array_agg(attname::text) FILTER (WHE
   FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped AND attgenerated = '' GROUP BY 1 HAVING bool_or(attidentity = 'a')`
 /** Tables whose checks can wait. Foreign keys are not checked at all. */
 const DEFERRING = "SELECT conrelid AS oid FROM pg_constraint WHERE condeferrable AND contype <> 'f'"
+/** The publisher's tables with a generated column in their key. It sends the other columns as if they were all of it. */
+const HALF_KEYED = `SELECT c.oid FROM pg_class c, pg_index, generate_series(0, indnkeyatts - 1) place, pg_attribute
+  WHERE indrelid = c.oid AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
+    AND attrelid = c.oid AND attnum = indkey[place] AND attgenerated <> ''`
 
 /** Of a table here that has identity columns GENERATED ALWAYS. */
 interface Identities {
@@ -205,7 +209,12 @@ class Subscriber {
     const confirmed = `SELECT FROM pg_replication_slots WHERE slot_name = ${literal(slot)} AND confirmed_flush_lsn > '${positionText(position)}'`
     if ((await publisher.query(confirmed)).rowCount === 1)
       throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
-    const stream = new WalStream(publisher, startCommand(slot, publications, position), new Decoder(tableOf), position)
+    const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
+    const decoder = new Decoder((there) => {
+      const table = tableOf(there)
+      return table && { ...table, isHalfKeyed: there.identity !== 'f' && halfKeyed.has(there.oid) }
+    })
+    const stream = new WalStream(publisher, startCommand(slot, publications, position), decoder, position)
     const readIdentities = async () =>
       new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
     let identities = await readIdentities()
@@ -327,6 +336,10 @@ function statementOf(change: Change, identities: Identities | undefined, isDefer
     return table.columns.length === 0
       ? `INSERT INTO ${name} DEFAULT VALUES`
       : `INSERT INTO ${name} (${table.columns.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${row!.map(value).join(', ')})`
+  if (table.isHalfKeyed === true)
+    throw new Error(
+      `the key of ${name} has a generated column, which is not sent: subscribe anew after REPLICA IDENTITY FULL there`,
+    )
   const where = isOneRow(table, old)
   if (row === undefined) return `DELETE FROM ONLY ${name} WHERE ${where}`
   const isSame = (column: string, place: number): boolean =>

@@ -12,6 +12,8 @@ export interface Table {
   readonly types: readonly string[]
   /** The columns that tell its rows apart; none: all together do. */
   readonly key: readonly string[]
+  /** In a subscription: `key` lacks a column, and may fit other rows too. */
+  readonly isHalfKeyed?: boolean
   /** As pg_class.relreplident. */
   readonly identity: 'd' | 'n' | 'f' | 'i'
   readonly isLogged: boolean
