@@ -162,11 +162,24 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
     database,
     all.filter((table) => wanted.some(({ matches }) => matches(table))),
   )
+  const columns = await columnsOf(database, kept)
   for (const { schema, name, kind } of all.filter(({ oid }) => !kept.has(oid))) {
     const what = kind === 'm' ? 'materialized view' : 'table'
     await database.execute(`drop ${what} if exists ${identifier(schema)}.${identifier(name)} cascade`)
   }
+  const left = new Set(await columnsOf(database, kept))
+  const lost = columns.find((column) => !left.has(column))
+  if (lost !== undefined) throw new Error(`${lost} depends on a table that was not chosen: choose that one too`)
   return kept.size
+}
+
+async function columnsOf(database: Database, tables: ReadonlySet<number>): Promise<readonly string[]> {
+  const columns = await database.query<{ name: string }>(
+    `select format('%s.%I.%I', relnamespace::regnamespace, relname, attname) as name from pg_attribute join pg_class c on c.oid = attrelid
+     where attrelid = any ($1::oid[]) and attnum > 0 and not attisdropped order by attrelid, attnum`,
+    [[...tables]],
+  )
+  return columns.map(({ name }) => name)
 }
 
 /** A table's rows include its partitions' and heirs', which stay with it. One that stays without its parent is cut loose. */

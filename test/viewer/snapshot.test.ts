@@ -84,6 +84,20 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
   expect(stored.filter((text) => /xyzzy|SCRAM-SHA/.test(text))).toEqual([])
 }, 60_000)
 
+test.each([
+  ['create materialized view chosen as table base', 'chosen.n'],
+  ['create table chosen as select 1 as id, base as old from base', 'chosen.old'],
+])('what is chosen does not vanish with a table that is not: %s', { timeout: 60_000 }, async (definition, lost) => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const data = join(folder, 'data')
+  const db = await Database.open(Config.default().path(data))
+  await db.execute(`create table base as select 1 as n; ${definition}`)
+  await db.close()
+  const writing = writeSnapshot(data, join(folder, 'snapshot'), { database: 'alopex', tables: ['chosen'] })
+  await expect(writing).rejects.toThrow(`${lost} depends on a table that was not chosen`)
+})
+
 test('rows are counted and near vectors found by small parts of the file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
