@@ -5,6 +5,7 @@
 
 import { open } from 'node:fs/promises'
 import { crc32, deflateRawSync } from 'node:zlib'
+import { SUBSCRIPTIONS } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { nextRow, rowKey, rowValue } from '../../storage/engine/page.ts'
@@ -120,12 +121,14 @@ async function rewriteRows(database: Database, table: string): Promise<void> {
   }
 }
 
-/** User mappings hold passwords, and servers addresses. The servers stay: materialized views may depend on them. */
+/** User mappings and subscriptions hold passwords, and servers addresses. The servers stay: materialized views may depend on them. */
 async function forgetConnections(database: Database): Promise<void> {
   const statements = await database.query<{ text: string }>(
     `select format('drop user mapping for %I server %I', usename, srvname) as text from pg_user_mappings
      union all select format('alter server %I options (drop %I)', srvname, option_name)
-     from pg_foreign_server, pg_options_to_table(srvoptions)`,
+     from pg_foreign_server, pg_options_to_table(srvoptions)
+     union all select $$update ${SUBSCRIPTIONS} set connection = '', last_error = null$$ from pg_class c
+     join pg_roles r on r.oid = relowner where c.oid = to_regclass('${SUBSCRIPTIONS}') and rolsuper`,
   )
   for (const { text } of statements) await database.execute(text)
 }

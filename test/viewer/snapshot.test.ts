@@ -6,6 +6,7 @@ import { crc32, inflateRawSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { writeSnapshot } from '../../server/snapshot/snapshot.ts'
+import { SUBSCRIPTION_DEFINITIONS, SUBSCRIPTIONS } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { openSnapshotEngine } from '../../storage/engine/snapshot.ts'
 import { key } from '../../storage/keys/brand.ts'
 import { SnapshotReader } from '../../viewer/reader.ts'
@@ -97,6 +98,22 @@ test.each([
   const writing = writeSnapshot(data, join(folder, 'snapshot'), { database: 'alopex', tables: ['chosen'] })
   await expect(writing).rejects.toThrow(`${lost} depends on a table that was not chosen`)
 })
+
+test("a subscription's password stays behind", async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [data, file] = [join(folder, 'data'), join(folder, 'snapshot')]
+  const db = await Database.open(Config.default().path(data))
+  await db.execute(`${SUBSCRIPTION_DEFINITIONS}; insert into ${SUBSCRIPTIONS} (name, connection, publications, tables, enabled)
+    values ('feed', 'password=xyzzy', '{}', '[]', false)`)
+  await db.close()
+  await writeSnapshot(data, file, { database: 'alopex', tables: [] })
+  const bytes = readFileSync(file)
+  const source = { size: bytes.length, read: async (from: number, to: number) => bytes.subarray(from, to) }
+  const reader = await SnapshotReader.open(source, codec)
+  expect((await reader.query(`select name, connection from ${SUBSCRIPTIONS}`)).rows).toEqual([['feed', '']])
+  await reader.close()
+}, 60_000)
 
 test('rows are counted and near vectors found by small parts of the file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
