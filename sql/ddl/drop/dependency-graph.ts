@@ -6,6 +6,7 @@
  *     catalog as this transaction sees it   ─ compare ─►   descriptors that are new or gone   ─►   their edges
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Descriptor } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
 import { membersOf as extensionMembers } from '../../catalog/extensions/extension-home.ts'
@@ -32,6 +33,8 @@ export interface Graph {
   readonly defaults: ReadonlyMap<Oid, ObjectAddress>
   /** A constraint's table. */
   readonly constraints: ReadonlyMap<Oid, Oid>
+  /** How many descriptors have a column or an expression of a user's type. Not every such use is a dependency. */
+  readonly typeUses: ReadonlyMap<Oid, number>
 }
 
 export const whole = (a: ObjectAddress): string => `${a.classOid} ${a.object}`
@@ -69,6 +72,7 @@ interface Known {
   /** Another descriptor that its edges follow from. */
   readonly beside: Descriptor | undefined
   readonly edges: readonly Dependency[]
+  readonly types: readonly Oid[]
 }
 
 class LiveGraph implements Graph {
@@ -77,6 +81,7 @@ class LiveGraph implements Graph {
   readonly shares = new Map<string, ObjectAddress[]>()
   readonly defaults = new Map<Oid, ObjectAddress>()
   readonly constraints = new Map<Oid, Oid>()
+  readonly typeUses = new Map<Oid, number>()
   readonly #known = new Map(DEPENDENT_KINDS.map((kind) => [kind, new Map<Oid, Known>()]))
   readonly #states = new Map<DependentKind, MapState<Oid>>()
 
@@ -100,9 +105,9 @@ class LiveGraph implements Graph {
       }
     }
     for (const { kind, row, beside } of changed) {
-      const edges = edgesOf(view, kind, row)
-      this.#known.get(kind)!.set(row.oid, { row, beside, edges })
-      this.#learn(row, edges)
+      const known = { row, beside, edges: edgesOf(view, kind, row), types: [...typesUsedBy(row, new Set())] }
+      this.#known.get(kind)!.set(row.oid, known)
+      this.#learn(known)
     }
   }
 
@@ -125,7 +130,8 @@ class LiveGraph implements Graph {
     return suspects
   }
 
-  #learn(row: Descriptor, edges: readonly Dependency[]): void {
+  #learn({ row, edges, types }: Known): void {
+    for (const type of types) count(this.typeUses, type, 1)
     for (const edge of edges) {
       const { from, to, type } = edge
       if (from.classOid === CLASS.attrdef && !this.defaults.has(from.object)) this.defaults.set(from.object, to)
@@ -137,7 +143,8 @@ class LiveGraph implements Graph {
       for (const { oid: constraint } of row.constraints) this.constraints.set(constraint, row.oid)
   }
 
-  #forget({ row, edges }: Known): void {
+  #forget({ row, edges, types }: Known): void {
+    for (const type of types) count(this.typeUses, type, -1)
     for (const edge of edges) {
       const { from, to, type } = edge
       if (from.classOid === CLASS.attrdef) this.defaults.delete(from.object)
@@ -161,6 +168,20 @@ function take<T>(lists: Map<string, T[]>, key: string, item: T): void {
   // The newest go first more often than the oldest.
   list.splice(list.lastIndexOf(item), 1)
   if (list.length === 0) lists.delete(key)
+}
+
+function count(counts: Map<Oid, number>, key: Oid, step: 1 | -1): void {
+  const next = (counts.get(key) ?? 0) + step
+  if (next === 0) counts.delete(key)
+  else counts.set(key, next)
+}
+
+function typesUsedBy(tree: object, types: Set<Oid>): Set<Oid> {
+  const { type } = tree as { type?: unknown }
+  if (typeof type === 'number' && type >= FIRST_USER_OID) types.add(type as Oid)
+  for (const each of Object.values(tree))
+    if (typeof each === 'object' && each !== null && !ArrayBuffer.isView(each)) typesUsedBy(each, types)
+  return types
 }
 
 /** An index's edges follow from its table's constraints too, those of a row type from what it is the type of. */

@@ -6,7 +6,6 @@
  *     (zip, street, city)   DROP ATTRIBUTE zip      '(1,Main,Rome)' → '(Main,Rome)'      (a).city: third → second
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnInfo } from '../../catalog/descriptors/stored-query.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -15,10 +14,11 @@ import { replaceVars } from '../../plan/walk.ts'
 import { recordOf } from '../../types/record/composite.ts'
 import type { RecordValue } from '../../types/value.ts'
 import { CLASS, current, type Ddl, lockRelation } from '../context.ts'
+import { dependencyGraph } from '../drop/dependency-graph.ts'
 import { hasOwnLock, lockToDrop } from '../drop/dependency-locks.ts'
 import { requireNotInUse } from '../tables/in-use.ts'
 import { refillIndexes } from '../tables/storage.ts'
-import { HOLDERS, type Remaking, type RowNode, remakeAll, typesIn } from './kept-values.ts'
+import { type Remaking, type RowNode, remakeAll, typesIn } from './kept-values.ts'
 
 /** A row type's columns without the dropped ones. */
 interface Reshaping {
@@ -74,26 +74,9 @@ function reshapedSince(ddl: Ddl, mark: number): Map<Oid, Reshaping> {
 }
 
 /** Few tables' row types are, and every ADD COLUMN asks. */
-function isAnyUsed({ editor }: Ddl, shapes: ReadonlyMap<Oid, Reshaping>): boolean {
-  const used = new Set<Oid>()
-  for (const kind of HOLDERS) for (const row of editor.ownAll(kind)) for (const type of typesUsedBy(row)) used.add(type)
-  return [...used].some((type) => typesIn(editor, type).some(({ oid }) => shapes.has(oid)))
-}
-
-const usedTypes = new WeakMap<object, readonly Oid[]>()
-
-function typesUsedBy(descriptor: object): readonly Oid[] {
-  let types = usedTypes.get(descriptor)
-  if (types === undefined) usedTypes.set(descriptor, (types = [...collected(descriptor, new Set())]))
-  return types
-}
-
-function collected(tree: unknown, types: Set<Oid>): Set<Oid> {
-  if (typeof tree !== 'object' || tree === null || ArrayBuffer.isView(tree)) return types
-  const { type } = tree as { type?: unknown }
-  if (typeof type === 'number' && type >= FIRST_USER_OID) types.add(type as Oid)
-  for (const each of Object.values(tree)) collected(each, types)
-  return types
+function isAnyUsed(ddl: Ddl, shapes: ReadonlyMap<Oid, Reshaping>): boolean {
+  const used = [...dependencyGraph(ddl).typeUses.keys()]
+  return used.some((type) => typesIn(ddl.editor, type).some(({ oid }) => shapes.has(oid)))
 }
 
 function remakingFor(ddl: Ddl, shapes: ReadonlyMap<Oid, Reshaping>): Remaking {
