@@ -21,6 +21,8 @@ import type { State } from './helm.ts'
 const TICK_MS = 500
 const LOOK_MS = 1000
 const GONE_MS = SILENCE_MS + LOOK_MS
+/** A peer that is only slow must not be taken for gone: what it alone has would be left behind. */
+const LAST_CALL_MS = 20_000
 /** For peers to exchange what they have, when they become one again. */
 const LEVEL_MS = 600_000
 
@@ -166,10 +168,15 @@ export class Peers {
   }
 
   /** False only when it has had the time to answer: a node that has just begun has heard nobody yet. */
-  async isThere({ id }: Member): Promise<boolean> {
+  async isThere(member: Member): Promise<boolean> {
+    const { id } = member
     if (id === this.#identity().id) return true
     while (!this.#heard.has(id) && Date.now() - this.#openedAt < 2 * GONE_MS) await sleep(TICK_MS)
-    return Date.now() - (this.#heard.get(id)?.at ?? 0) < GONE_MS
+    if (Date.now() - (this.#heard.get(id)?.at ?? 0) < GONE_MS) return true
+    const call = new Call(member, this.#identity().secret, LAST_CALL_MS)
+    const state = await call.ask({ kind: 'state' }).catch(() => undefined)
+    call.close()
+    return state !== undefined
   }
 
   /** It takes writes, as far as this node has heard. */
