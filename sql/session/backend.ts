@@ -33,7 +33,7 @@ import type { Backups } from './backups.ts'
 import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-context.ts'
 import type { DdlEvent } from './ddl-event.ts'
 import type { Cluster, Steering } from './nodes/cluster.ts'
-import { checkCommit, checkSetval } from './nodes/commit-gate.ts'
+import { checkCommit, checkSequenceChange, type SequenceChange } from './nodes/commit-gate.ts'
 import { Leftovers } from './nodes/leftovers.ts'
 import { Passage } from './nodes/passage.ts'
 import { Portals } from './portal.ts'
@@ -281,6 +281,12 @@ export abstract class Backend implements ContextHost {
       // Outside of a block, what writes is passed on.
       get: () => (this.transaction.readOnly && !this.#passesWrites ? 'on' : 'off'),
       set: (value) => this.setReadOnly(value === 'on'),
+    })
+    settings.computed.set('seed', {
+      get: () => 'unavailable',
+      set: (value, isReset) => {
+        if (!isReset) this.context.setSeed(Number(value))
+      },
     })
     settings.computed.set('transaction_deferrable', {
       get: () => (this.transaction.deferrable ? 'on' : 'off'),
@@ -547,10 +553,10 @@ export abstract class Backend implements ContextHost {
   }
 
   /** Of a sequence that is not temporary. */
-  requireSettable(): void {
-    this.requireWritable('setval()')
+  requireSequenceWritable(change: SequenceChange): void {
+    this.requireWritable(change)
     const { steering } = this.server
-    if (steering !== undefined && !this.#isServers) checkSetval(steering)
+    if (steering !== undefined && !this.#isServers) checkSequenceChange(steering, change)
   }
 
   /** Runs the deferred constraint checks that are due. */

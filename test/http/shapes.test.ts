@@ -197,6 +197,13 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   // Once more, and without a node that is gone for good.
   await expect.poll(async () => (await choose(a, 'ap')).status).toBe(200)
   expect((await http(b, 'DELETE /v1/cluster/nodes/c')).status).toBe(409)
+  // One that has been silent for a moment is not.
+  process.kill(c.pid, 'SIGSTOP')
+  await expect.poll(async () => (await status(b)).nodes[2].reachable).toBe(false)
+  const removal = http(b, 'DELETE /v1/cluster/nodes/c')
+  await new Promise((resolve) => setTimeout(resolve, 1000))
+  process.kill(c.pid, 'SIGCONT')
+  expect((await removal).status).toBe(409)
   await a.kill()
   await sql(c, `update notes set title = 'last' where id = 1`)
   await expect.poll(async () => (await http(b, 'DELETE /v1/cluster/nodes/a')).status).toBe(200)
@@ -205,4 +212,6 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   expect(await sql(b, 'select title from notes where id <= 3')).toEqual([['last']])
   await a.start()
   await expect.poll(async () => (await http(a, 'PUT /kv?key=late', '1')).status).toBe(503)
+  // The others give out these numbers now.
+  await expect(ticket(a)).rejects.toMatchObject({ code: '57P03' })
 })

@@ -66,7 +66,7 @@ function lasting(session: Backend, row: RelationRow, value: Int64): Int64 {
 
 function setval(session: Backend, relation: number, value: Int64, called: boolean): Int64 {
   const row = used(session, relation, 'w')
-  if (row.persistence !== 't') session.requireSettable()
+  if (row.persistence !== 't') session.requireSequenceWritable('setval()')
   return lasting(session, row, session.sequences.setval(row, value, called))
 }
 
@@ -74,7 +74,7 @@ export const SEQUENCE_FUNCTIONS: FunctionTable = {
   // An identity column's default says so: it needs no privilege of its own.
   nextval_oid: ofSession((session, relation: number, identity: boolean) => {
     const row = used(session, relation, identity === true ? '' : 'Uw')
-    if (row.persistence !== 't') session.requireWritable('nextval()')
+    if (row.persistence !== 't') session.requireSequenceWritable('nextval()')
     return lasting(session, row, session.sequences.nextval(row))
   }),
   currval_oid: ofSession((session, relation: number) => session.sequences.currval(sequence(session, relation, 'Ur'))),

@@ -30,10 +30,12 @@ export function checkCommit({ writes }: Steering, transaction: Transaction): voi
     )
 }
 
+export type SequenceChange = 'nextval()' | 'setval()'
+
 /** No commit covers a sequence, so this is asked beforehand. Throws 57P03, 55000. */
-export function checkSetval({ writes }: Steering): void {
+export function checkSequenceChange({ writes }: Steering, change: SequenceChange): void {
   if (writes === 'none') throw changingShape()
-  if (writes !== 'all')
+  if (writes !== 'all' && change === 'setval()')
     throw refused(
       'sequences cannot be set',
       'Each node has values of its own; this one would give out those of another.',

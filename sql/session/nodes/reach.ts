@@ -256,7 +256,8 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
   const [tag, body] = Object.entries(node)[0]!
   if (SETS.has(tag)) found.sets = true
   if ('VariableSetStmt' in node && node.VariableSetStmt.is_local === true) found.isForPrimary = true
-  if (LEAVES_STATE.has(tag)) found.leavesState = true
+  if (LEAVES_STATE.has(tag) || ('VariableSetStmt' in node && node.VariableSetStmt.name === 'seed'))
+    found.leavesState = true
   if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
   if ('NotifyStmt' in node || ('LockStmt' in node && node.LockStmt.mode !== ACCESS_SHARE)) found.movesBlock = true
   if ('DoStmt' in node && holdsShared((node.DoStmt.args ?? []).map(textOf), catalog)) found.movesBlock = true

@@ -91,6 +91,7 @@ const HIDDEN: ReadonlySet<string> = new Set([
   'is_superuser',
   'session_authorization',
   'role',
+  'seed',
   'default_with_oids',
   'ssl_renegotiation_limit',
 ])
@@ -104,6 +105,7 @@ export const CONFIDENTIAL: ReadonlySet<string> = new Set(
 )
 
 const OWN: readonly SettingDefinition[] = [
+  { ...hidden('seed', 'real', '0'), min: -1, max: 1 },
   // Old dumps and clients set these two to what is the case anyway.
   hidden('default_with_oids', 'bool', 'off'),
   hidden('ssl_renegotiation_limit', 'integer', '0'),

@@ -128,7 +128,10 @@ export class SessionSettings {
   #undo: Undo[] = []
   #onReport: (name: string, before: string) => void = () => {}
   /** Values that are not kept here but asked for (transaction_isolation …). */
-  readonly computed = new Map<string, { readonly get: () => string; readonly set: (value: string) => void }>()
+  readonly computed = new Map<
+    string,
+    { readonly get: () => string; readonly set: (value: string, isReset: boolean) => void }
+  >()
 
   /** `layers`: weakest first; these are what RESET goes back to. */
   constructor(layers: Iterable<Layer>) {
@@ -263,7 +266,7 @@ export class SessionSettings {
     checkContext(definition, superuser)
     const computed = this.computed.get(definition.name)
     if (computed !== undefined) {
-      computed.set(value === undefined ? definition.boot : canonical(definition, value, this.live))
+      computed.set(value === undefined ? definition.boot : canonical(definition, value, this.live), value === undefined)
       return
     }
     let text = value === undefined ? undefined : canonical(definition, value, this.live)
