@@ -18,9 +18,11 @@ import { LRUCache } from 'lru-cache'
 import type { Places, Taken } from '../executor/exchange/loans.ts'
 import { catalogEditOf } from '../parser/catalog-edit.ts'
 import { tagOf } from '../parser/parser.ts'
+import { nodesOf } from '../plan/walk.ts'
+import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 import { fixedText, literalAt, type Shape, TEXT_MAX, valuesAt } from './shape.ts'
-import type { Statement } from './statement.ts'
+import type { PreparedQuery, Statement } from './statement.ts'
 
 /** What is known of a shape: which literals stay, and the statement for each combination of those. */
 interface Known extends Places {
@@ -46,6 +48,11 @@ export function decline({ places }: Lifted, catalogVersion: number): void {
   places.declinedAt = catalogVersion
   places.statements.clear()
 }
+
+/** '5' is five hours for a column of the type INTERVAL HOUR. As a parameter it would be five seconds, cut off to nothing. */
+export const readsLiteralByColumn = ({ parameterTypes, query }: PreparedQuery): boolean =>
+  parameterTypes.includes(OID.interval) &&
+  nodesOf(query).some((node) => node.kind === 'call' && node.type === OID.interval && node.typmod >= 0)
 
 /** The statements that are kept by shape. */
 export class ShapeCache {
@@ -200,7 +207,7 @@ function placeOf(name: string, node: Record<string, unknown>, place: Place): Pla
     case 'lexpr':
     case 'rexpr':
       if (place === 'fixed') return place
-      if (isArithmetic(node) && isConstant(node['lexpr']) && isConstant(node['rexpr'])) return 'fixed'
+      if (isDecided(node) || (name === 'lexpr' && isReadSeveralTimes(node))) return 'fixed'
       if (place === 'value') return place
       if (isComparison(node)) return 'operand'
       return place === 'operand' && isArithmetic(node) ? 'operand' : 'condition'
@@ -219,7 +226,16 @@ function placeOf(name: string, node: Record<string, unknown>, place: Place): Pla
 
 const COMPARISONS = new Set(['=', '<>', '<', '<=', '>', '>='])
 
-/** Of constants alone: 1 / 0 has to fail before the statement runs. */
+/** Of constants alone: 1 / 0 has to fail before the statement runs, and what stands beside `OR 1 = 1` must not. */
+const isDecided = (node: Record<string, unknown>): boolean =>
+  (isArithmetic(node) || isComparison(node)) && isConstant(node['lexpr']) && isConstant(node['rexpr'])
+
+/** In '2020-01-01 12:00' BETWEEN day AND moment the string is once a date and once a timestamp; a parameter has one type. */
+function isReadSeveralTimes({ lexpr, rexpr }: { readonly lexpr?: Node; readonly rexpr?: Node }): boolean {
+  const isString = lexpr !== undefined && 'A_Const' in lexpr && lexpr.A_Const.sval !== undefined
+  return isString && rexpr !== undefined && 'List' in rexpr
+}
+
 function isConstant(tree: unknown): boolean {
   const node = tree as Record<string, Record<string, unknown> | undefined> | undefined
   if (node?.['A_Const'] !== undefined) return true

@@ -94,5 +94,6 @@ export interface NamedQueries {
   /** A prepared query, bound to the catalog as it is now. Throws 26000, and 0A000 when its rows are others than the client was told. */
   preparedQuery(name: string): PreparedQuery
   preparedStatement(name: string): Statement
+  closePortal(name: string): void
   closePortalNow(portal: Portal): void
 }

@@ -9,7 +9,7 @@ import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import { hasPartialIndex, isLong } from './fitted-plans.ts'
-import { decline, type Lifted } from './lift.ts'
+import { decline, type Lifted, readsLiteralByColumn } from './lift.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
 import { shapeOf } from './shape.ts'
@@ -42,6 +42,7 @@ export class SimpleQuery {
     this.#session.begin(written, sink)
     return this.#session.guard(() => {
       this.#session.prepared.delete('')
+      this.#session.extended.closePortal('')
       const sql = this.#session.strings.ofClient(written)
       this.#session.tellOfLongNames(sql)
       const { cache } = this.#session.path()
@@ -108,6 +109,8 @@ export class SimpleQuery {
       if (lifted.places.isSearch) {
         if (this.#isExactSearch(prepared)) parameters = this.#literalValues(prepared, lifted.values)
         else decline(lifted, this.#session.catalog.version)
+      } else if (readsLiteralByColumn(prepared)) {
+        decline(lifted, this.#session.catalog.version)
       } else if (!hasPartialIndex(this.#session.catalog, prepared.relationsUsed)) {
         parameters = this.#literalValues(prepared, lifted.values)
         statement = variantFor(this.#session, statement, prepared, parameters)

@@ -29,6 +29,8 @@ beforeAll(async () => {
     `create index on part (a) where s = 'x'`,
     `insert into part select g, case when g % 3 = 0 then 'x' else 'y' end from generate_series(1, 50) g`,
     'create table none (a int, s text)',
+    'create table spans (h interval hour, m interval minute to second, many interval year[], plain interval)',
+    'insert into spans default values',
   ]) {
     const answer = await embedded.ask(sql)
     if (answer.includes('ERROR')) throw new Error(`${sql}: ${answer}`)
@@ -368,3 +370,14 @@ describe('searches by distance', () => {
     expect(await scans()).toBe(before + 2)
   })
 })
+
+test.each([
+  "insert into spans (h, m) values ('5', '1:02') returning *",
+  "insert into spans (h, plain) values ('5', '5'), ('6', '6') returning *",
+  "update spans set many[1] = '5' returning *",
+  "with made as (insert into spans (h) values ('5') returning h) table made",
+  "select a from t where '2020-01-01 05:30Z' between d - 100 and ts order by a",
+  "select a from t where '2020-01-01 05:00Z' not in (d, ts) order by a",
+  "select a from t where 's1 ' in (c, s) order by a",
+  "select a from t where s::int = 1 or 'all' = 'all' order by a",
+])('a literal is no parameter in %s', same)

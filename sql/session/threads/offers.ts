@@ -7,6 +7,7 @@ import { isPortable } from '../../planner/exchange/portable.ts'
 import { SqlError } from '../../types/error.ts'
 import { checkAccess } from '../access.ts'
 import type { Backend } from '../backend.ts'
+import { readsLiteralByColumn } from '../lift.ts'
 import type { Named } from '../runs.ts'
 import type { Field } from '../session.ts'
 import { shapeOf } from '../shape.ts'
@@ -72,6 +73,7 @@ export class Offers {
     if (named !== undefined && !(sameFields(fields, named.fields) && hasTypes(prepared, named.types))) return 'never'
     if (wanted.by === 'query' && (places === undefined ? parameterTypes.length > 0 : !suitsAllValues(prepared)))
       return 'never'
+    if (places !== undefined && readsLiteralByColumn(prepared)) return 'never'
     // Its commit is part of a Query's duration.
     if (wanted.by === 'query' && planned.writes.length > 0 && session.settings.quick.logMinDurationMs >= 0)
       return 'never'
