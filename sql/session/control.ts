@@ -1,7 +1,8 @@
 /** Transaction control and settings: BEGIN … ROLLBACK TO, SET, SHOW, RESET, SET CONSTRAINTS, DISCARD. */
 
-import type { A_Const, Node, RangeVar, VariableSetStmt } from '@pgsql/types'
+import type { A_Const, Node, RangeVar, TypeCast, VariableSetStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { resolveTypeName } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { namespaceNamed } from '../catalog/names.ts'
 import { ownedBy, refuseRestricted } from '../catalog/privileges/privileges.ts'
@@ -12,7 +13,7 @@ import type { Field, MaybePromise } from './session.ts'
 import { allSettings, CONFIDENTIAL, type SettingDefinition, settingDefinition } from './settings/definitions.ts'
 import { shown } from './settings/values.ts'
 import { importSnapshot } from './shared-snapshots.ts'
-import { fieldOf } from './statement.ts'
+import { bindContext, fieldOf } from './statement.ts'
 import { define, type UtilityCall } from './utility.ts'
 
 const warn = (session: Backend, code: string, message: string): void =>
@@ -146,16 +147,14 @@ export function registerControl(): void {
       const fields = showFields(session, name)
       if (call.simple) call.sink.fields(fields, [])
       if (name === 'all') {
-        let count = 0
         for (const definition of settingsShown(session)) {
           call.sink.row([
             definition.name,
             shown(definition, session.settings.get(definition.name)),
             definition.description,
           ])
-          count++
         }
-        return count > 0 ? 'SHOW' : 'SHOW'
+        return 'SHOW'
       }
       call.sink.row([showByName(session, name)])
       return 'SHOW'
@@ -275,7 +274,7 @@ function setVariable(session: Backend, node: VariableSetStmt, call: UtilityCall)
     case 'VAR_SET_VALUE': {
       const args = node.args ?? []
       if (name === 'timezone' && args[0] !== undefined && 'TypeCast' in args[0]) {
-        session.settings.set(name, `INTERVAL '${constantText(args[0])}'`, local, superuser)
+        session.settings.set(name, `INTERVAL '${intervalText(session, args[0].TypeCast)}'`, local, superuser)
         return
       }
       setOne(session, name, listText(name, args), local, superuser)
@@ -317,6 +316,14 @@ function setVariable(session: Backend, node: VariableSetStmt, call: UtilityCall)
       return
   }
 }
+/** INTERVAL '5' HOUR is five hours. */
+function intervalText(session: Backend, { arg, typeName }: TypeCast): string {
+  if (typeName?.typmods === undefined) return constantText(arg)
+  const { typmod } = resolveTypeName(bindContext(session, '', [], true), typeName)
+  const type = session.catalog.type(OID.interval)
+  return type.output(type.input(constantText(arg), typmod, session.context), session.context)
+}
+
 const normal = (name: string, text: string): string =>
   name === 'transaction_isolation' ? text : truth(text) ? 'on' : 'off'
 

@@ -145,7 +145,11 @@ export function splitIdentifiers(text: string): string[] {
   const names: string[] = []
   const pattern = /\s*(?:"((?:[^"]|"")*)"|([^",\s]+))\s*(?:,|$)/gy
   for (let match = pattern.exec(text); match !== null && match[0] !== ''; match = pattern.exec(text)) {
-    names.push(match[1] !== undefined ? match[1].replaceAll('""', '"') : match[2]!.toLowerCase())
+    names.push(
+      match[1] !== undefined
+        ? match[1].replaceAll('""', '"')
+        : match[2]!.replaceAll(/[A-Z]+/g, (capitals) => capitals.toLowerCase()),
+    )
   }
   return names
 }

@@ -119,6 +119,16 @@ export function canCoerce(
   return !polymorphic || resolvePolymorphic(b, inputs, targets, undefined) !== undefined
 }
 
+/** Dates, times and XML, and the arrays, ranges and rows that hold some. */
+function isReadBySettings(b: BindContext, type: Oid): boolean {
+  if (DATETIME.has(type) || type === OID.xml) return true
+  const row = b.catalog.typeRow(type)
+  if (row === undefined || (row.kind === 'b' && !row.isArray)) return false
+  const fields = row.kind === 'c' ? (b.catalog.relation(row.relation)?.columns ?? []) : []
+  const parts = [row.baseType, row.element, row.range?.subtype, row.rangeType, ...fields.map((each) => each.type)]
+  return parts.some((part) => part !== undefined && isReadBySettings(b, part))
+}
+
 /** Reads a literal of unknown type as `target`. */
 export function readLiteral(
   b: BindContext,
@@ -128,12 +138,12 @@ export function readLiteral(
   location?: number,
 ): Expression {
   const base = baseType(b, target)
-  if (DATETIME.has(base) && text !== null) {
+  if (text !== null && isReadBySettings(b, base)) {
     b.dependsOnSettings = true
     if (CLOCK_WORD.test(text)) b.dependsOnClock = true
   }
   const row = b.catalog.typeRow(base)
-  if (text !== null && row?.category === 'A' && /null/i.test(text)) b.dependsOnSettings = true
+  if (text !== null && (row?.category === 'A' || row?.kind === 'c') && /null/i.test(text)) b.dependsOnSettings = true
   if (
     row?.kind === 'p' &&
     base !== OID.record &&
