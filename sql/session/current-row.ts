@@ -125,10 +125,5 @@ function rowAt(cursor: CursorState): Row | undefined {
   const { position, count, rows, dropped } = cursor
   if (position < 1 || position > count) return undefined
   if (position === count && cursor.last !== undefined) return cursor.last
-  let at = dropped
-  for (const batch of rows?.batches() ?? []) {
-    if (at + batch.length >= position) return batch[position - at - 1]
-    at += batch.length
-  }
-  return undefined
+  return position > dropped ? rows?.at(position - dropped - 1) : undefined
 }

@@ -58,7 +58,7 @@ export class ExtendedQuery implements NamedQueries {
           this.#session.ensureTransaction()
           fields = prepareQuery(this.#session, statement, true).fields
         }
-        this.keepPrepared(name, statement, fields, false, written)
+        this.keepPrepared(name, statement.isQuery ? statement : this.#withInnerTypes(statement), fields, false, written)
       }
       const known = cache.extended(sql, parameterTypes)
       if (known !== undefined) return keep(known)
@@ -69,7 +69,7 @@ export class ExtendedQuery implements NamedQueries {
           this.keepPrepared(name, makeStatement({ List: {} }, '', '', []), undefined, false, written)
           return
         }
-        const statement = this.#withInnerTypes(makeStatement(node, sql, sql, parameterTypes))
+        const statement = makeStatement(node, sql, sql, parameterTypes)
         cache.keepExtended(sql, parameterTypes, statement)
         keep(statement)
       }
@@ -178,6 +178,7 @@ export class ExtendedQuery implements NamedQueries {
           '08P01',
           `bind message has ${resultFormats.length} result formats but query has ${columns} columns`,
         )
+      this.closePortal(portal)
       this.#session.portals.set(portal, newPortal(portal, statement, parameters, resultFormats, prepared))
     })
   }

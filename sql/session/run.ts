@@ -11,6 +11,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { refuseRestricted } from '../catalog/privileges/privileges.ts'
+import { hasEffects } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
 import { RowStore } from '../executor/memory/row-store.ts'
 import {
@@ -98,6 +99,18 @@ function* keptRows(store: RowStore, failure: { readonly error: unknown } | undef
 /** Statements whose rows must be held back until they are complete. */
 const mayRestart = ({ prepared, cursor }: Portal, session: Backend): boolean =>
   prepared!.suspends && (cursor === undefined || session.mustAnswer || !waitsInPlace(prepared!, session.catalog))
+
+/** Statements that change nothing of what a portal reads. */
+const LEAVE_PORTALS: ReadonlySet<string> = new Set([
+  'TransactionStmt',
+  'VariableSetStmt',
+  'VariableShowStmt',
+  'FetchStmt',
+  'ClosePortalStmt',
+  'DeallocateStmt',
+])
+
+const mayWrite = ({ planned, suspends }: PreparedQuery): boolean => planned.writes.length > 0 || suspends
 
 export class Runner implements Runs {
   readonly #session: Backend
@@ -241,9 +254,10 @@ export class Runner implements Runs {
     if (unrestricted !== undefined) refuseRestricted(this.#session, `execute ${unrestricted}`)
     const call = { parameters, sink, simple, several: this.#session.severalStatements && simple, nested }
     const writes = RESTARTABLE[statement.tag]
-    return writes === undefined
-      ? utility.run(this.#session, statement, call)
-      : this.restartable(() => utility.run(this.#session, statement, call), writes)
+    const run = () => utility.run(this.#session, statement, call)
+    const start = writes === undefined ? run : () => this.restartable(run, writes)
+    const waiting = nested || LEAVE_PORTALS.has(statement.tag) ? undefined : this.#keepSuspended(undefined)
+    return waiting === undefined ? start() : waiting.then(start)
   }
 
   #runGiven(
@@ -328,15 +342,26 @@ export class Runner implements Runs {
   }
 
   openPortal(portal: Portal): MaybePromise<ReadView> {
-    return this.#whenLocked(portal, false, () => {
-      const txn = this.#session.transaction.ensure()
-      txn.beginStatement()
-      portal.execution = this.newExecution(txn, portal.prepared!.planned.outerSlots, portal.parameters)
-      portal.steps = runPlan(portal.prepared!.operator, portal.execution)
+    const open = (): ReadView => {
+      const txn = this.#open(portal)
       const view = txn.switchView()
       view.hiddenFrom = txn.written
       return view
-    })
+    }
+    return this.#whenLocked(
+      portal,
+      false,
+      () => (this.#keepSuspended(portal) ?? this.#safeSnapshot())?.then(open) ?? open(),
+    )
+  }
+
+  /** It has its snapshot, and has read nothing yet. */
+  #open(portal: Portal): Txn {
+    const txn = this.#session.transaction.ensure()
+    txn.beginStatement()
+    portal.execution = this.newExecution(txn, portal.prepared!.planned.outerSlots, portal.parameters)
+    portal.steps = runPlan(portal.prepared!.operator, portal.execution)
+    return txn
   }
 
   /** Locks its tables, then starts it; planned again when others have changed something. */
@@ -375,15 +400,24 @@ export class Runner implements Runs {
 
   /**
    * A suspended portal goes on with what it would have read when it was begun: the rest of its rows is read before another
-   * statement takes a snapshot, or writes. Cursors of DECLARE see to that themselves.
+   * statement takes a snapshot, or writes. One that is only bound is read before a write. Cursors of DECLARE see to that themselves.
+   * `next`: undefined for a utility.
    */
-  #keepSuspended(next: Portal): Promise<void> | undefined {
+  #keepSuspended(next: Portal | undefined): Promise<void> | undefined {
     // The one that calls the function is not suspended: it runs.
     if (this.#inside > 0) return undefined
     for (const portal of this.#session.portals.values()) {
-      const { steps, done, kept, cursor } = portal
-      if (portal !== next && steps !== undefined && !done && kept === undefined && cursor === undefined)
-        return this.#keepRest(portal, steps).then(() => this.#keepSuspended(next))
+      const { steps, done, kept, cursor, prepared } = portal
+      if (portal === next || done || kept !== undefined || cursor !== undefined || prepared === undefined) continue
+      if (steps !== undefined) return this.#keepRest(portal, steps).then(() => this.#keepSuspended(next))
+      const onlyReads =
+        !mayWrite(prepared) &&
+        prepared.unpopulated === undefined &&
+        !hasEffects(prepared.planned.plan, this.#session.catalog)
+      if (onlyReads && (next === undefined || mayWrite(next.prepared!)))
+        return Promise.resolve(this.#whenLocked(portal, false, () => this.#open(portal))).then(() =>
+          this.#keepSuspended(next),
+        )
     }
     return undefined
   }

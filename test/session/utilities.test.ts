@@ -222,6 +222,42 @@ describe('cursors over tables', () => {
     await session.sync(sink)
     await e.ask('ROLLBACK')
   })
+
+  test.each(['UPDATE t SET a = 2', 'DO $$BEGIN UPDATE t SET a = 2; END$$'])(
+    'begun or only bound, it does not see %s',
+    async (change) => {
+      const e = await embedded()
+      const [session, sink] = [await e.session(), collect()]
+      await e.ask('BEGIN; CREATE TABLE t AS SELECT 1 AS a')
+      await session.parse('late', 'SELECT 0 UNION ALL SELECT a FROM t', [])
+      for (const name of ['begun', 'bound']) await session.bind(name, 'late', [], [], [])
+      await session.execute('begun', 1, sink)
+      await e.ask(change)
+      for (const name of ['begun', 'bound']) await session.execute(name, 0, sink)
+      expect(sink.rows.flat()).toEqual([0, 1, 0, 1])
+    },
+  )
+
+  test('the one without a name ends with a Query', async () => {
+    const e = await embedded()
+    const session = await e.session()
+    await e.ask('BEGIN; CREATE TABLE t AS SELECT generate_series(1, 3)')
+    await session.parse('', 'TABLE t', [])
+    await session.bind('', '', [], [], [])
+    await session.execute('', 1, collect())
+    expect(await e.ask('TRUNCATE t')).toBe('TRUNCATE TABLE')
+  })
+})
+
+test("EXPLAIN's parameters have the types that the columns have now", async () => {
+  const e = await embedded()
+  const session = await e.session()
+  for (const type of ['int4', 'text'] as const) {
+    await e.ask(`DROP TABLE IF EXISTS t; CREATE TABLE t (a ${type})`)
+    await session.parse('', 'EXPLAIN SELECT FROM t WHERE a = $1', [])
+    expect((await session.describeStatement('')).parameters).toEqual([OID[type]])
+    await session.sync(collect())
+  }
 })
 
 describe('COPY', () => {

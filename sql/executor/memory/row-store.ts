@@ -4,9 +4,13 @@
  * recursive query ends.
  */
 
+import type { Row } from '../../types/value.ts'
 import { type Execution, Pause, type RowBatch, type Steps } from '../operator.ts'
 import { batchBytes } from './memory.ts'
 import { type BatchReader, SpillFile } from './spill.ts'
+
+/** Of a file, the place of one in so many rows is known. */
+const PAGE_ROWS = 256
 
 export class RowStore {
   count = 0
@@ -14,6 +18,11 @@ export class RowStore {
   readonly #batches: RowBatch[] = []
   #bytes = 0
   #file: SpillFile | undefined
+  /** Where the file's pages begin. */
+  readonly #pages: number[] = []
+  /** What `at` has found last, in memory and in the file; `first` counts rows. */
+  readonly #near = { batch: 0, first: 0 }
+  #page: { readonly first: number; readonly rows: RowBatch } | undefined
   constructor(x: Execution) {
     this.#x = x
   }
@@ -26,7 +35,25 @@ export class RowStore {
       return
     }
     this.#file ??= new SpillFile(this.#x, this)
-    for (const row of batch) this.#file.write(row)
+    for (const row of batch) {
+      if (this.#file.rows % PAGE_ROWS === 0) this.#pages.push(this.#file.bytes)
+      this.#file.write(row)
+    }
+  }
+  /** A row by its place, from 0 to below `count`; not to be changed. Quickest near the one before. */
+  at(place: number): Row {
+    const inMemory = this.count - (this.#file?.rows ?? 0)
+    if (place >= inMemory) return this.#inFile(place - inMemory)
+    const near = this.#near
+    while (place < near.first) near.first -= this.#batches[--near.batch]!.length
+    while (place >= near.first + this.#batches[near.batch]!.length) near.first += this.#batches[near.batch++]!.length
+    return this.#batches[near.batch]![place - near.first]!
+  }
+  #inFile(place: number): Row {
+    const first = place - (place % PAGE_ROWS)
+    if (this.#page?.first !== first || place - first >= this.#page.rows.length)
+      this.#page = { first, rows: this.#file!.reader(PAGE_ROWS, this.#pages[first / PAGE_ROWS]).next()! }
+    return this.#page.rows[place - first]!
   }
   /** All batches, not to be changed: the array itself while everything is in memory. */
   batches(): Iterable<RowBatch> {

@@ -466,9 +466,9 @@ export class SpillFile {
   get bytes(): number {
     return this.#written + this.#encoder.length
   }
-  /** A reader of its own; it sees what is written after it was made, too. */
-  reader(batchRows: number = BATCH_ROWS): BatchReader {
-    return new FileReader(this, batchRows)
+  /** A reader of its own; it sees what is written after it was made, too. `from`: what `bytes` was before some row. */
+  reader(batchRows: number = BATCH_ROWS, from = 0): BatchReader {
+    return new FileReader(this, batchRows, from)
   }
   *read(): Generator<RowBatch, void, undefined> {
     const reader = this.reader()
@@ -498,8 +498,9 @@ class FileReader implements BatchReader {
   /** Unread bytes are [at, filled) of the buffer; the file has been read up to `position`. */
   #at = 0
   #filled = 0
-  #position = 0
-  constructor(file: SpillFile, batchRows: number) {
+  #position: number
+  constructor(file: SpillFile, batchRows: number, position: number) {
+    this.#position = position
     this.#file = file
     this.#batchRows = batchRows
     this.#buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, file.bytes + 64))

@@ -4,6 +4,7 @@
  *
  *   one scan of rows, streamed   the scan is opened by DECLARE and keeps its snapshot; FETCH reads on
  *   FOR UPDATE and its kin       DECLARE keeps the snapshot; FETCH goes back to it, reads, and locks what it gives
+ *   what looks late              the same: a STABLE function, a scan in a later branch of a UNION ALL
  *   more than that               run whole by DECLARE, its rows kept (in memory up to work_mem, then in a file): also what
  *                                gets rows as an index names them, and what scans in a loop
  *   what writes                  only by PL/pgSQL's OPEN: run whole by the first FETCH
@@ -237,13 +238,20 @@ function scans(plan: Plan, catalog: Catalog): number {
 /** Whether rows that are read later could differ from what they were when the plan began. */
 export const readsAgain = (plan: Plan, catalog: Catalog): boolean => scans(plan, catalog) > 1
 
-/** Whether a query has side effects that can wait until its rows are fetched: it never has to start over or run to its end. */
-export const runsOnDemand = ({ planned: { plan }, suspends, unpopulated }: PreparedQuery, catalog: Catalog): boolean =>
-  !suspends &&
-  unpopulated === undefined &&
-  hasEffects(plan, catalog) &&
-  !modifies(plan) &&
-  !hasEffectsInSubquery(plan, catalog)
+/** Its one scan may be opened behind the first rows, or a function may read for any row. */
+function looksLate({ planned: { plan }, callsRoutine }: PreparedQuery, catalog: Catalog): boolean {
+  const hasParts = (node: Plan): boolean =>
+    node.kind === 'append' || node.kind === 'with' || inputsOf(node).some(hasParts)
+  const count = scans(plan, catalog)
+  return count <= 1 && (callsRoutine || (count === 1 && hasParts(plan)))
+}
+
+/** Whether each FETCH goes back to the snapshot. Side effects wait until then, so it must never have to start over or run to its end. */
+export function runsOnDemand(prepared: PreparedQuery, catalog: Catalog): boolean {
+  const { plan } = prepared.planned
+  if (prepared.suspends || prepared.unpopulated !== undefined || modifies(plan)) return false
+  return hasEffects(plan, catalog) ? !hasEffectsInSubquery(plan, catalog) : looksLate(prepared, catalog)
+}
 
 const holdsRows = (index: Oid, catalog: Catalog): boolean => catalog.relation(index)?.index?.clustered === true
 
@@ -345,20 +353,8 @@ async function holdRows(session: Backend, portal: Portal, sink: Sink): Promise<v
 }
 
 /** Rows from..to (from 1, both inclusive) out of the store. */
-function* stored(cursor: CursorState, from: number, to: number): Generator<Row, void, undefined> {
-  let at = cursor.dropped
-  if (cursor.rows === undefined) return
-  for (const batch of cursor.rows.batches()) {
-    if (at + batch.length < from) {
-      at += batch.length
-      continue
-    }
-    for (const row of batch) {
-      at++
-      if (at > to) return
-      if (at >= from) yield row
-    }
-  }
+function* stored({ rows, dropped }: CursorState, from: number, to: number): Generator<Row, void, undefined> {
+  for (let at = from; at <= to; at++) yield rows!.at(at - dropped - 1)
 }
 
 // ── FETCH ────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -469,7 +465,7 @@ class Reader {
     // What was read before, if it is kept.
     if (cursor.position < cursor.count && left > 0) {
       const to = Math.min(cursor.count, cursor.position + left)
-      const sent = await this.#emit(stored(cursor, cursor.position + 1, to), silent)
+      const sent = silent ? to - cursor.position : await this.#emit(stored(cursor, cursor.position + 1, to), false)
       cursor.position += sent
       passed += sent
       left -= sent
@@ -497,10 +493,9 @@ class Reader {
     const from = Math.max(1, cursor.position - asked)
     cursor.position = Math.max(0, cursor.position - asked)
     if (this.#silent) return Math.max(0, to - from + 1)
-    // From the end of the range to its beginning, in pieces: each is read from the start of the store.
     let passed = 0
-    for (let last = to; last >= from; last -= 64 * PIECE) {
-      const rows = [...stored(cursor, Math.max(from, last - 64 * PIECE + 1), last)].reverse()
+    for (let last = to; last >= from; last -= PIECE) {
+      const rows = [...stored(cursor, Math.max(from, last - PIECE + 1), last)].reverse()
       passed += await this.#emit(rows, false)
     }
     return passed
