@@ -187,10 +187,7 @@ export class Transaction {
     this.isolationName = name
     const isolation =
       name === 'serializable' ? 'serializable' : name === 'repeatable read' ? 'repeatable-read' : 'read-committed'
-    if (isolation !== this.isolation && this.txn !== undefined) {
-      this.txn.rollback()
-      this.txn = undefined
-    }
+    if (isolation !== this.isolation) this.txn?.changeIsolation(isolation)
     this.isolation = isolation
   }
 

@@ -245,6 +245,8 @@ export type Reader = Pick<
 export interface Txn {
   readonly id: TxnId
   readonly isolation: Isolation
+  /** Before its first statement; its locks stay. */
+  changeIsolation(isolation: Isolation): void
   /** The snapshot reads use now. */
   readonly snapshot: Timestamp
   /** True once something was written or locked: the transaction has to commit through the log. */

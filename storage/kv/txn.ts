@@ -66,7 +66,7 @@ interface ScheduledRemoval {
 
 export class KvTxn extends SnapshotHolder implements Txn {
   readonly id: TxnId
-  readonly isolation: Isolation
+  isolation: Isolation
   readonly options: BeginOptions
   readonly owner: LockOwner
   readonly #store: LocalKv
@@ -123,6 +123,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   get hasBegun(): boolean {
     return this.#hasBegunStatement
+  }
+
+  changeIsolation(isolation: Isolation): void {
+    invariant(!this.#hasBegunStatement, 'a transaction that has begun keeps its isolation')
+    this.isolation = isolation
   }
 
   beginStatement(): void {
