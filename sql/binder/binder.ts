@@ -41,7 +41,7 @@ export { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './expres
 export { findCollation } from './expression/expression.ts'
 export { findBinaryOperator, findFunction, type OperatorName, operatorMissing } from './expression/resolve.ts'
 export { findType, namesOf, resolveTypeName } from './expression/typename.ts'
-export { bindProcedureCall, bindRoutineResult, parameterTypesOf, type RoutineResult } from './routine.ts'
+export { bindProcedureCall, bindRoutineResult, overSubquery, parameterTypesOf, type RoutineResult } from './routine.ts'
 export { outputColumns, requireRelation } from './select/from.ts'
 export { columnName } from './select/select.ts'
 export { bindPart }

@@ -154,16 +154,19 @@ function converted(
     )
     return { ...query, targets }
   }
-  const targets = columns.map((column, i): Target => {
-    const e: Expression = {
-      kind: 'var',
-      level: 0,
-      relation: 0,
-      column: i + 1,
-      type: column.type,
-      typmod: column.typmod,
-    }
-    return { name: column.name, expression: convert(e, i), junk: false, tableOid: 0 as Oid, columnNumber: 0 }
+  const outer = overSubquery(query)
+  return {
+    ...outer,
+    targets: outer.targets.map((target, i) => ({ ...target, expression: convert(target.expression, i) })),
+  }
+}
+
+/** SELECT * FROM (query): its columns can be converted without changing what it sorts or groups by. */
+export function overSubquery(query: Query): Query {
+  const columns = outputColumns(query)
+  const targets = columns.map(({ name, type, typmod }, i): Target => {
+    const expression: Expression = { kind: 'var', level: 0, relation: 0, column: i + 1, type, typmod }
+    return { name, expression, junk: false, tableOid: 0 as Oid, columnNumber: 0 }
   })
   return {
     ...EMPTY_QUERY,

@@ -16,6 +16,7 @@ import {
   bindPart,
   canCoerce,
   coerceTo,
+  overSubquery,
   typeName,
 } from '../../binder/binder.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
@@ -178,15 +179,17 @@ function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fra
     const query = bind(b, node)
     const columns = query.targets.filter((target) => !target.junk)
     if (columns.length !== 1) throw sqlError('42601', `query "${fragment.text}" returned ${columns.length} columns`)
-    const e = finish(b, columns[0]!.expression)
-    const targets = query.targets.map((target) => (target.junk ? target : { ...target, expression: e }))
+    // PostgreSQL's assignment does convert first.
+    const whole = fragment.kind !== 'assignment' && comparesRows(query) ? overSubquery(query) : query
+    const e = finish(b, whole.targets[0]!.expression)
+    const targets = whole.targets.map((target) => (target.junk ? target : { ...target, expression: e }))
     const { type, typmod } = e
     return {
       generation,
       watched: variables.watched,
       type,
       typmod,
-      ...asQuery(frame, b, { ...query, targets }, fragment, again),
+      ...asQuery(frame, b, { ...whole, targets }, fragment, again),
       runs: 0,
     }
   } catch (error) {
@@ -221,6 +224,10 @@ const selecting = (e: Expression): Query => ({
   ...EMPTY_QUERY,
   targets: [{ name: '?column?', expression: e, junk: false, tableOid: oid(0), columnNumber: 0 }],
 })
+
+/** It has to do that before its column gets the variable's type: as texts, 10 comes before 9. */
+const comparesRows = ({ orderBy, groupBy, distinct }: Query): boolean =>
+  distinct.kind !== 'none' || [...orderBy, ...groupBy].some(({ target }) => target === 0)
 
 /** The tree of SELECT and the expression. Throws 42601 for what is more than that. */
 function parseExpression(fragment: Fragment): Node {
@@ -330,7 +337,8 @@ function* oneValue(frame: Frame, planned: Planned) {
       continue
     }
     for (const row of step) {
-      if (found !== undefined) throw sqlError('21000', `query "${planned.fragment.text}" returned more than one row`)
+      if (found !== undefined)
+        throw sqlError('21000', 'query returned more than one row', { context: `query: ${planned.fragment.text}` })
       found = row
     }
   }

@@ -1,0 +1,10 @@
+create table t (a int, n numeric);
+insert into t values (9, 1.2),(10, 1.4);
+create function f1() returns text language plpgsql as $$ declare x text; begin x := a from t order by a limit 1; return x; end $$;
+select f1();
+create function f2() returns text language plpgsql as $$ begin return a from t order by 1 desc limit 1; end $$;
+select f2();
+create function f3() returns int language plpgsql as $$ begin return distinct n from t; end $$;
+select f3();
+create function f4() returns int language plpgsql as $$ begin return n from t group by n having count(*) = 2; end $$;
+select f4();
