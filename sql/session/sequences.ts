@@ -146,17 +146,15 @@ export class SequenceCache {
       cached.next += increment
       cached.left--
     } else {
-      const cache = BigInt(sequence.cache)
       value = BigInt(this.#advance(row, sequence))
-      if (cache > 1n) {
-        let taken = 1n
-        let last = value
-        while (taken < cache && inRange(sequence, last + increment)) {
-          last = BigInt(this.#advance(row, sequence))
-          taken++
-        }
-        this.#cached.set(row.oid, { next: value + increment, left: taken - 1n, storage: row.storageId })
+      const room = (BigInt(increment > 0n ? sequence.max : sequence.min) - value) / increment
+      const left = room < BigInt(sequence.cache) ? room : BigInt(sequence.cache) - 1n
+      if (left > 0n) {
+        // Only the last of them is taken in the usual way, which tells the store.
+        Object.assign(this.#state(row), { value: int64(value + (left - 1n) * increment), left: 0 })
+        this.#advance(row, sequence)
       }
+      this.#cached.set(row.oid, { next: value + increment, left, storage: row.storageId })
     }
     return int64(value)
   }
