@@ -117,7 +117,8 @@ export class Remote implements Marked {
       this.#options = wanted
     }
     this.#savepoints = []
-    hooks.beforeCommit.push(() => this.#commit())
+    // It goes to the end of the line: a held cursor may still read here, or fail.
+    hooks.beforeCommit.push(() => void hooks.beforeCommit.push(() => this.#commit()))
     return `START TRANSACTION ISOLATION LEVEL ${transaction.isolation === 'serializable' ? 'SERIALIZABLE' : 'REPEATABLE READ'}; ${SETTINGS}`
   }
 

@@ -118,6 +118,13 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
       'merge into items using (select) s on true when matched then delete',
     ])('refuses %s', (text) => fails(text, '0A000'))
 
+  test('commits there after all that may still fail here', async () => {
+    await here.query(`begin; insert into items values (-7);
+      declare held cursor with hold for select 1 / g from generate_series(0, 1) g`)
+    await fails('commit', '22012')
+    expect(await rows(there, 'select from items where id = -7')).toEqual([])
+  })
+
   test('only superusers connect without being asked for a password', async () => {
     await here.query(`create role ${kind}; grant select on items to ${kind}; grant usage on foreign server far to ${kind};
       set role ${kind}; create user mapping for current_user server far options (user 'postgres')`)
