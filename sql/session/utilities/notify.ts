@@ -71,9 +71,18 @@ class Notifications implements Marked {
       this.#sent.clear()
       this.#hooked = false
       if (!committed) return
-      for (const each of changes) this.#apply(each)
+      // What a session hears goes by the channels that it has in the end.
+      const before = changes.some(({ kind }) => kind !== 'notify') ? new Set(this.channels) : undefined
+      for (const each of changes) if (each.kind !== 'notify') this.#apply(each)
+      if (before !== undefined) this.#dropWaiting((channel) => before.has(channel) && !this.channels.has(channel))
+      for (const each of changes) if (each.kind === 'notify') this.#apply(each)
       this.#tellElsewhere(changes)
     })
+  }
+
+  #dropWaiting(isLeft: (channel: string) => boolean): void {
+    const kept = waiting.get(this.#session)?.filter(({ channel }) => !isLeft(channel))
+    if (kept !== undefined) waiting.set(this.#session, kept)
   }
 
   #tellElsewhere(changes: readonly Change[]): void {
