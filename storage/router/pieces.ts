@@ -6,7 +6,7 @@ import { type KeySpan, overlap } from '../keys/map.ts'
 import { commitKeyOf } from '../range/range.ts'
 import { type Directory, placeOf, type RangeEntry, rangesIn, SYSTEM_RANGE } from './directory.ts'
 
-/** A range's share is one piece up to so many bytes: no entry of a log grows with its commit. */
+/** A range's share is one piece up to about so many bytes: no entry of a log grows with its commit. */
 export const PIECE_BYTES = 1 << 20
 
 const COMMIT_MARK = commitKeyOf(SYSTEM_RANGE)
@@ -34,17 +34,26 @@ export interface Sorted {
 }
 
 export function sortByRange(batch: WriteBatch, directory: Directory): Sorted {
-  const shares = new Map<RangeEntry, WriteBatch>()
+  const shares = new Map<RangeEntry, WriteBatch[]>()
   const state = new WriteBatch()
   const mark = new WriteBatch()
   let puts = false
-  const share = (range: RangeEntry): WriteBatch => shares.get(range) ?? shares.set(range, new WriteBatch()).get(range)!
-  const shareOf = (key: Key): WriteBatch => share(directory.ranges[placeOf(directory, key)]!)
+  let lastKey: Key | undefined
+  const share = (range: RangeEntry): WriteBatch[] =>
+    shares.get(range) ?? shares.set(range, [new WriteBatch()]).get(range)!
+  // Pieces are applied one by one. A deletion mark that went before the versions under it would bring their row back meanwhile.
+  const shareOf = (key: Key, valueBytes = 0): WriteBatch => {
+    const batches = share(directory.ranges[placeOf(directory, key)]!)
+    const { count, bytes } = batches.at(-1)!
+    if (count > 0 && bytes + key.length + valueBytes > PIECE_BYTES && key !== lastKey) batches.push(new WriteBatch())
+    lastKey = key
+    return batches.at(-1)!
+  }
   forEachOperation(batch.serialize(), (operation) => {
     if (operation.kind === 'deleteRange') {
       for (const range of rangesIn(directory, spanOf(operation))) {
         const { from, to } = overlap(range, spanOf(operation))
-        share(range).purgeRange(from, to)
+        share(range).at(-1)!.purgeRange(from, to)
       }
     } else if (operation.family !== 0) {
       const family = COLUMN_FAMILIES[operation.family]!
@@ -55,15 +64,13 @@ export function sortByRange(batch: WriteBatch, directory: Directory): Sorted {
       const { user, timestamp } = splitStored(operation.key)
       if (operation.kind === 'delete') shareOf(user).purge(user, timestamp)
       else if (operation.value.length === 0) shareOf(user).remove(user, timestamp)
-      else shareOf(user).put(user, timestamp, operation.value)
+      else shareOf(user, operation.value.length).put(user, timestamp, operation.value)
       puts ||= operation.kind === 'put'
     }
   })
   const pieces = [...shares]
     .sort(([a], [b]) => (a.from < b.from ? -1 : 1))
-    .flatMap(([range, all]) =>
-      (all.bytes > PIECE_BYTES ? all.split(PIECE_BYTES) : [all]).map((batch) => ({ range, batch, bytes: batch.bytes })),
-    )
+    .flatMap(([range, batches]) => batches.map((batch) => ({ range, batch, bytes: batch.bytes })))
   const isSmall = pieces.length === shares.size && !batch.deletesRanges
   return { pieces, state, mark, isSmall, puts, purges: batch.purges }
 }

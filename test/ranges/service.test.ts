@@ -2,15 +2,16 @@
 import { expect, test } from 'vitest'
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
-import { logIndex, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { key, logIndex, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { int32Key } from '../../storage/keys/encode.ts'
 import { rowKeyPrefix, tableSpan } from '../../storage/keys/map.ts'
 import { printKey, printSpan } from '../../storage/keys/print.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
+import { openKv } from '../../storage/kv/open-kv.ts'
 import { rangeAway } from '../../storage/range/errors.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
-import type { RangeLog } from '../../storage/range/log.ts'
+import type { OpenLog, RangeLog } from '../../storage/range/log.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { Absences } from '../../storage/router/absences.ts'
 import { type Directory, merge, readDirectory, split, unite, writeChange } from '../../storage/router/directory.ts'
@@ -185,4 +186,30 @@ test('a version that was called off is hidden from readers until its range is ba
   isBack = true
   await absences.until(awaited, 60_000)
   expect(shown.at(-1)).toEqual([undefined, false])
+})
+
+test.each([1000, 1001])('no deleted row shows while garbage goes in pieces (keys of %i bytes)', async (bytes) => {
+  const engine = openMemoryEngine()
+  const keys = Array.from({ length: 600 }, (_, row) => key(keyOf(row).padEnd(bytes, 'x')))
+  const batch = engine.createBatch()
+  for (const each of keys) {
+    batch.put(each, timestamp(1), Buffer.from('x'))
+    batch.remove(each, timestamp(2))
+  }
+  await engine.write(batch, 'synced')
+  let shown = 0
+  const openLog: OpenLog = async (id, machine) => {
+    const log = await openLocalLog(engine)(id, machine)
+    const append = log.append.bind(log)
+    log.append = (written, done) => {
+      shown += engine.getMany(keys, timestamp(3)).count
+      append(written, done)
+    }
+    return log
+  }
+  const kv = await openKv(engine, { clock: systemClock, openLog })
+  await kv.cuts.split(keyOf(keys.length))
+  expect(await kv.collectGarbage()).toBe(2 * keys.length)
+  await kv.close()
+  expect(shown).toBe(0)
 })
