@@ -372,7 +372,7 @@ export class LocalKv implements Kv {
   }
 
   readersBefore(at: Timestamp): readonly number[] {
-    return [...this.#active].filter((txn) => txn.isListed && txn.snapshot < at).map((txn) => txn.options.pid)
+    return [...this.#active].filter((txn) => txn.readsBefore(at)).map((txn) => txn.options.pid)
   }
 
   scheduleRemoval(txn: Txn, span: Span): void {

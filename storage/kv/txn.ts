@@ -96,6 +96,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #earlierScans: Set<Scans> | undefined
   /** What statements read that others run inside of. */
   readonly #views = new Set<View>()
+  /** Snapshots that it has given to others. */
+  #shared: Set<SnapshotHolder> | undefined
 
   constructor(store: LocalKv, options: BeginOptions) {
     super()
@@ -276,7 +278,12 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const { snapshots } = this.#store
     const kept = new SnapshotHolder()
     snapshots.share(kept, this)
-    return Object.assign(kept, { release: () => snapshots.release(kept) })
+    const shared = (this.#shared ??= new Set()).add(kept)
+    const release = (): void => {
+      shared.delete(kept)
+      snapshots.release(kept)
+    }
+    return Object.assign(kept, { release })
   }
   adoptSnapshot(shared: SharedSnapshot): boolean {
     if (this.#hasBegunStatement) return false
@@ -285,6 +292,13 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#hasBegunStatement = true
     if (this.isolation === 'serializable') this.#watch()
     return true
+  }
+
+  /** At READ COMMITTED, cursors and what it has shared are older than its last statement. */
+  readsBefore(at: Timestamp): boolean {
+    const scans = [...(this.#earlierScans ?? [])].flatMap(({ holder }) => holder ?? [])
+    const holders: SnapshotHolder[] = [this, ...this.#views, ...scans, ...(this.#shared ?? [])]
+    return holders.some(({ isListed, snapshot }) => isListed && snapshot < at)
   }
 
   #takeSnapshot(): void {

@@ -147,3 +147,22 @@ test(
   },
   LIMIT_MS,
 )
+
+test('a snapshot that a READ COMMITTED block has left behind counts as read', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary', '-c', 'alopex.max_replica_read=1s')
+  await waitForReplicas(first, '1h')
+  await ask(first, 'create table kept as select generate_series(1, 1000) as n')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  const [fetcher, exporter] = [await connect(second), await connect(second)]
+  await fetcher.query('begin read only; declare rows cursor for select count(*) from kept')
+  await exporter.query('begin read only; select pg_export_snapshot()')
+  const ended = new Set<unknown>()
+  await ask(first, 'delete from kept')
+  const goOn = async (): Promise<number> => {
+    await ask(first, 'insert into kept values (0)')
+    for (const client of [fetcher, exporter]) await client.query('table kept').catch(() => ended.add(client))
+    return ended.size
+  }
+  await expect.poll(goOn, { timeout: 30_000 }).toBe(2)
+})
