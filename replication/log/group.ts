@@ -251,7 +251,12 @@ export class Group {
       const index = this.#store.applied
       if (!this.#isClosed) then({ ...this.snapshot, index, term: this.#store.termAt(index)! })
     }
-    if (this.#isApplying) this.#afterApplying.push(run)
+    this.afterApplying(run)
+  }
+
+  /** When what is being applied is in the store, and before more is begun; or when the group closes. */
+  afterApplying(run: () => void): void {
+    if (this.#isApplying && !this.#isClosed) this.#afterApplying.push(run)
     else run()
   }
 
@@ -670,8 +675,7 @@ export class Group {
         resolve(this.#rangeLog())
       }
       // The range would never hear of what the machine before its own is applying.
-      if (this.#isApplying && !this.#isClosed) this.#afterApplying.push(open)
-      else open()
+      this.afterApplying(open)
     })
 
   #rangeLog(): RangeLog {

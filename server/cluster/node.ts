@@ -588,6 +588,9 @@ export class Node implements Cluster {
     await this.#group.readBarrier()
     this.caughtUpAt = Math.max(this.caughtUpAt, asked)
   }
+  untilReadable(): Promise<void> | undefined {
+    return this.#serving.purging.over
+  }
   caughtUpAt = Number.NEGATIVE_INFINITY
   toldAt = Number.NEGATIVE_INFINITY
   get applied(): number {

@@ -20,7 +20,7 @@ import { writeIdentity } from './members/identity.ts'
 import { LOOK_MS } from './members/membership.ts'
 import type { Roster } from './members/roster.ts'
 import type { NodeOptions, NodeState } from './options.ts'
-import { type ReplicaReaders, untilUnread } from './sessions/readers.ts'
+import { Purging, type ReplicaReaders } from './sessions/readers.ts'
 import { foundRangesOf, syncStore } from './store/stored-log.ts'
 
 /** Who has asked for what ends the sessions is answered before. */
@@ -182,11 +182,15 @@ export class Serving {
   readersGone(batches: readonly Batch[]): Promise<void> | undefined {
     if (this.role !== 'replica') return undefined
     if (this.#lastReads !== undefined) return this.#lastReads
-    return untilUnread(batches, {
-      before: (at) => this.kv?.readersBefore(at) ?? [],
-      end: (pid) => this.database?.endReader(pid),
-    })
+    return this.purging.untilUnread(batches)
   }
+
+  readonly purging: Purging = new Purging({
+    now: () => this.kv?.now(),
+    before: (at) => this.kv?.readersBefore(at) ?? [],
+    end: (pid) => this.database?.endReader(pid),
+    afterApplying: (run) => this.#roster.group.afterApplying(run),
+  })
 
   // ── Its log: the group's, or that of a server on its own ───────────────────────────────────────────────────────
 

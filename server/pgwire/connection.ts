@@ -205,15 +205,15 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#busy = true
     let budget = MESSAGES_PER_TURN
     while (this.#state === 'open') {
-      let waiting: Promise<void> | undefined
-      const confirm = this.#session!.confirm
+      const { confirm, passage } = this.#session!
+      let waiting: Promise<void> | undefined = this.#reader.backlog > 0 ? passage?.untilReadable() : undefined
       if (confirm !== undefined && this.#reader.backlog > 0 && this.#confirmedBytes <= 0) {
         waiting = confirm()
         this.#confirmedBytes = this.#reader.backlog
-        if (waiting !== undefined) {
-          this.#wait(waiting)
-          return
-        }
+      }
+      if (waiting !== undefined) {
+        this.#wait(waiting)
+        return
       }
       try {
         const { backlog } = this.#reader

@@ -166,3 +166,32 @@ test('a snapshot that a READ COMMITTED block has left behind counts as read', { 
   }
   await expect.poll(goOn, { timeout: 30_000 }).toBe(2)
 })
+
+test('a query that begins while its replica catches up misses no rows', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  await waitForReplicas(first, '1s')
+  await ask(first, 'create table t (id int primary key, n int); insert into t select generate_series(1, 2000), 0')
+  const second = await start('second', '--mode', 'read-replica', ...following(first))
+  const counts = new Set<number>()
+  for (let round = 1; round <= 3; round++) {
+    const readers = await Promise.all([1, 2, 3, 4].map(() => connect(second)))
+    process.kill(second.pid, 'SIGSTOP')
+    try {
+      await ask(first, 'select pg_sleep(2.5)')
+      for (let i = 0; i < 5; i++) await ask(first, `update t set n = ${round}`)
+      await ask(first, 'vacuum t')
+    } finally {
+      process.kill(second.pid, 'SIGCONT')
+    }
+    const read = async (reader: (typeof readers)[number]): Promise<void> => {
+      for (let n = 0; n !== round; ) {
+        const [row] = (await reader.query('select count(*)::int, max(n) from t')).rows
+        counts.add(row.count)
+        n = row.max
+      }
+    }
+    await Promise.all(readers.map((reader) => read(reader).catch(({ code }) => expect(code).toBe('40001'))))
+  }
+  expect([...counts]).toEqual([2000])
+})

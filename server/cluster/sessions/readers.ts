@@ -4,7 +4,7 @@
  * of touch), the replica waits a little for its readers, then ends them.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { forEachOperation, WriteBatch } from '../../../storage/engine/batch.ts'
+import { asWriteBatch, forEachOperation } from '../../../storage/engine/batch.ts'
 import type { Batch } from '../../../storage/engine/engine.ts'
 import { type NodeId, type Timestamp, timestamp } from '../../../storage/keys/brand.ts'
 import { GARBAGE_MARK } from '../../../storage/keys/map.ts'
@@ -64,27 +64,68 @@ export class ReplicaReaders {
 }
 
 export interface LocalReaders {
+  /** The snapshot that a reader gets now; undefined while no database is open. */
+  now(): Timestamp | undefined
   /** Process ids of the sessions whose snapshots are older. */
   before(at: Timestamp): readonly number[]
   end(pid: number): void
+  afterApplying(run: () => void): void
 }
 
-/** A replica's side: resolves when nobody reads what the batches take away. */
-export function untilUnread(batches: readonly Batch[], readers: LocalReaders): Promise<void> | undefined {
-  // The mark may be in another part of a large batch than what goes.
-  if (!batches.some((batch) => batch instanceof WriteBatch && batch.purges)) return undefined
-  if (readers.before(timestamp(Number.MAX_SAFE_INTEGER)).length === 0) return undefined
+/**
+ * A replica's side. One that catches up applies commits in one write with the removal of what they have replaced. Until that write is
+ * over it has no snapshot to give: the old one is losing its rows, and the new one is not there yet.
+ */
+export class Purging {
+  /** What new statements wait for. */
+  over: Promise<void> | undefined
+  readonly #readers: LocalReaders
+
+  constructor(readers: LocalReaders) {
+    this.#readers = readers
+  }
+
+  /** Resolves when nobody reads what the batches take away. */
+  untilUnread(batches: readonly Batch[]): Promise<void> | undefined {
+    const mark = garbageMarkIn(batches)
+    if (mark === 0) return undefined
+    if (this.#readers.before(mark).length > 0) return this.#outlast(mark)
+    this.#begin(mark)
+    return undefined
+  }
+
+  async #outlast(mark: Timestamp): Promise<void> {
+    for (const end = performance.now() + GRACE_MS; this.#readers.before(mark).length > 0; await sleep(10))
+      if (performance.now() > end) this.#endBefore(mark)
+    this.#begin(mark)
+  }
+
+  #begin(mark: Timestamp): void {
+    const readers = this.#readers
+    if ((readers.now() ?? mark) >= mark) return
+    let resolve!: () => void
+    this.over = new Promise<void>((done) => (resolve = done))
+    readers.afterApplying(() => {
+      // A session that was in the midst of a message may have taken the old snapshot.
+      this.#endBefore(timestamp(Math.min(mark, readers.now() ?? 0)))
+      this.over = undefined
+      resolve()
+    })
+  }
+
+  #endBefore(at: Timestamp): void {
+    for (const pid of this.#readers.before(at)) this.#readers.end(pid)
+  }
+}
+
+/** Older snapshots lose something by these batches. 0: none does. */
+function garbageMarkIn(batches: readonly Batch[]): Timestamp {
   let mark = 0
-  for (const batch of batches) {
+  for (const batch of batches.filter((each) => asWriteBatch(each).purges)) {
     forEachOperation(batch.serialize(), (operation) => {
       if (operation.kind === 'put' && operation.key === GARBAGE_MARK)
         mark = Math.max(mark, Buffer.from(operation.value).readDoubleLE(0))
     })
   }
-  const inTheWay = (): readonly number[] => readers.before(timestamp(mark))
-  if (inTheWay().length === 0) return undefined
-  return (async () => {
-    for (const end = performance.now() + GRACE_MS; inTheWay().length > 0; await sleep(10))
-      if (performance.now() > end) for (const pid of inTheWay()) readers.end(pid)
-  })()
+  return timestamp(mark)
 }

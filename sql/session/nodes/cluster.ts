@@ -213,6 +213,8 @@ export interface Cluster {
   callReplica(caller: Caller): Promise<Line | undefined>
   /** Resolves when everything that was answered anywhere before can be seen here. */
   catchUp(): Promise<void>
+  /** On a replica: a promise during the one write that replaces the rows of its newest snapshot and removes them. */
+  untilReadable(): Promise<void> | undefined
   /** By performance.now(): everything that was answered anywhere before can be seen here. */
   readonly caughtUpAt: number
   /** By performance.now(): a client of this node was last told of a commit that may not be here yet. */

@@ -213,6 +213,11 @@ export class Passage {
     this.#cluster.toldAt = performance.now()
   }
 
+  /** Before each message. */
+  untilReadable(): Promise<void> | undefined {
+    return this.#cluster.distribution === undefined ? this.#cluster.untilReadable() : undefined
+  }
+
   /** Before what is here is shown: a promise when it is older than this session may see. */
   refresh(): Promise<void> | undefined {
     if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
