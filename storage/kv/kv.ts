@@ -123,8 +123,8 @@ export interface Kv {
   /** Undefined when nothing is known any more: numbers from before the start, and very old ones. */
   outcomeOf(id: number): TxnOutcome | undefined
   /**
-   * Whether a commit that ended without an answer is there. Undefined when what it wrote may have been replaced and collected. In a
-   * cluster its primary knows.
+   * Whether a commit that ended without an answer is there. Undefined when what it wrote may have been replaced and collected, or may
+   * still arrive. In a cluster its primary knows.
    */
   isCommitted(commit: CommitMark): boolean | undefined
   /** Transactions that a snapshot does not see: those that run, and those that committed after it. Ascending. */

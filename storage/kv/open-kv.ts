@@ -180,7 +180,7 @@ export class LocalKv implements Kv {
       scanner.close()
     }
     const collected = this.engine.getRaw('state', GARBAGE_MARK)?.readDoubleLE(0) ?? 0
-    return at > collected ? false : undefined
+    return at > collected && !this.range.mayArrive(at) ? false : undefined
   }
 
   unseenBy(snapshot: Timestamp): readonly TxnId[] {

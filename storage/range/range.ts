@@ -201,6 +201,12 @@ export class Range {
     return this.#visible
   }
 
+  /** A commit of that timestamp may be on its way here. */
+  mayArrive(at: Timestamp): boolean {
+    if (at <= this.#visible) return false
+    return this.#isBusy || this.#oldestInFlight !== undefined || this.#openLog().role().kind !== 'leader'
+  }
+
   /** Transaction ids grow, also over restarts. */
   nextTxnId(): number {
     return ++this.#nextId

@@ -12,6 +12,7 @@ import { systemClock } from '../../storage/keys/clock.ts'
 import { rowKeyPrefix } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
+import type { CommitMark } from '../../storage/range/errors.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 
 /** Sees each message before it is sent; false: it is lost. */
@@ -349,4 +350,31 @@ test('a node that meets an entry of a later release stops, and applies nothing o
   expect(await stopped).toMatch(/^entry \d+ was written by a later release: upgrade this node$/)
   expect(older.group.applied - before).toBeLessThan(2)
   expect(read(await kvOf(older), 'a')).toBeUndefined()
+})
+
+test('a commit that may still arrive is not said to be aborted', async () => {
+  await three()
+  const first = await leader()
+  const other = nodes.find((node) => node !== first)!
+  const both = [await kvOf(first), await kvOf(other)] as const
+  let mark!: CommitMark
+  const onCommitting = (given: CommitMark): void => void (mark = given)
+  const txn = both[0].begin({
+    isolation: 'read-committed',
+    readOnly: false,
+    pid: 1,
+    lockTimeoutMs: () => 0,
+    onCommitting,
+  })
+  txn.beginStatement()
+  txn.put(rowKey('a'), Buffer.from('one'))
+  const committed = txn.commit()
+  const meanwhile = both.map((kv) => kv.isCommitted(mark))
+  await committed
+  await shows(other, 'a', 'one')
+  expect(meanwhile).toEqual([undefined, undefined])
+  for (const node of [first, other]) {
+    const kv = await kvOf(node)
+    expect([kv.isCommitted(mark), kv.isCommitted({ ...mark, key: rowKey('b') })]).toEqual([true, false])
+  }
 })
