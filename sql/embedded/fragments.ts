@@ -191,5 +191,7 @@ function eventOf(error: unknown, { deadline }: Job): PieceEvent {
   if (isTimeout(error) && performance.now() < deadline)
     return { kind: 'refused', trouble: 'it went on without a pause' }
   const { code, message, fields } = error
+  // What no plan shows, such as a domain's check, may call a function that only sessions have.
+  if (code === '0A000') return { kind: 'refused', trouble: undefined }
   return code === '53200' ? { kind: 'refused', trouble: message } : { kind: 'failed', code, message, fields }
 }

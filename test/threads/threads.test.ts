@@ -144,6 +144,12 @@ describe('answers', () => {
     expect(await planOf(many!, query)).toContain('Gather')
     expect(await rows(many!, query)).toEqual(await rows(one!, query))
   })
+  test('so is a check of a domain that asks the session', async () => {
+    await one!.query("create domain allowed as int check (value < 50 or has_table_privilege('orders', 'select'))")
+    const client = await connect('-c force_parallel_mode=on -c parallel_leader_participation=off')
+    const query = 'select count(customer::allowed) from orders'
+    expect(await rows(client, query)).toEqual(await rows(one!, query))
+  })
 })
 
 describe('plans', () => {
