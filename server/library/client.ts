@@ -6,7 +6,7 @@ import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
 import { LocalConnection, TRANSACTION } from './local-connection.ts'
-import { withVectors } from './parameters.ts'
+import { forgetTypes, withVectors } from './parameters.ts'
 import type { Place } from './place.ts'
 import type { Outcome, Target, Values } from './runner.ts'
 import { parsersFor } from './values.ts'
@@ -21,6 +21,8 @@ export class Client extends pg.Client implements Target {
   hasEnded = false
   /** What has ended with it, in words for a person. */
   loss: string | undefined
+  /** The first thing that the pool has seen it hold. Looking for temporary tables takes longer than a query. */
+  hasHeld: string | undefined
   /** Who has it goes on in another session when this one ends. */
   isReplaceable = false
   readonly #place: Pick<Place, 'find'>
@@ -69,9 +71,22 @@ export class Client extends pg.Client implements Target {
     const status = this.#local?.session?.transactionStatus ?? this.getTransactionStatus()
     return status === 'T' || status === 'E'
   }
-  /** As `Session.holds`, of an idle session in this process. */
+  /** As `Session.holds`, of an idle session. */
   get holds(): string | undefined {
-    return this.#local?.isIdle === true && !this.isInTransaction ? this.#local.session?.holds?.() : undefined
+    if (this.#local === undefined) return this.#held
+    return this.#local.isIdle && !this.isInTransaction ? this.#local.session?.holds?.() : undefined
+  }
+
+  /** A statement that has failed may be out of date: it is prepared anew. */
+  async forget(name: string): Promise<void> {
+    forgetTypes(this)
+    const { parsedStatements } = this.connection as unknown as Pick<LocalConnection, 'parsedStatements'>
+    if (parsedStatements[name] === undefined) return
+    delete parsedStatements[name]
+    // Unlike DEALLOCATE, it is no error where the statement is gone already.
+    this.connection.close({ type: 'S', name }, false)
+    this.connection.flush()
+    await this.query('')
   }
 
   run(name: string, text: string, values: Values): Promise<Outcome> {

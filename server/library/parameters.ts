@@ -28,6 +28,8 @@ export async function withVectors(on: Queryable, text: string, values: Values): 
 export const forType = (numbers: Numbers, type = 0): unknown =>
   DENSE.includes(type) ? `[${numbers.join(',')}]` : Array.from(numbers)
 
+export const forgetTypes = (on: Queryable): void => void known.delete(on)
+
 async function typesOf(on: Queryable, text: string): Promise<readonly number[]> {
   let types = known.get(on)
   if (types === undefined || types.size >= KEPT_MAX) known.set(on, (types = new Map()))

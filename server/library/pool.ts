@@ -14,6 +14,7 @@ import { sqlError } from '../../sql/types/error.ts'
 import type { Refusal } from '../listening/visitors.ts'
 import { Client } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
+import { TRANSACTION } from './local-connection.ts'
 import type { Place } from './place.ts'
 import { reported } from './reported.ts'
 import type { Outcome, Target, Values } from './runner.ts'
@@ -27,6 +28,7 @@ const PAUSE_MS_MAX = 6000
 /** Until they have, there is no other for so long. */
 const UNPAUSED_MS = 15_000
 const LOOK_AGAIN_MS = 2
+const ROLLBACK = /^\s*(?:rollback|abort)(?:\s+(?:work|transaction))?[\s;]*$/i
 const LEFT_OPEN =
   'a transaction was left open in a session of the pool: what later calls write there is lost unless COMMIT reaches that session. Use db.transaction(), or end a transaction before release()'
 const ROLLED_BACK = 'the pool has ended with a transaction still open: all that was written in it is rolled back'
@@ -60,9 +62,11 @@ export class Pool extends pg.Pool implements Target {
   }
 
   async run(name: string, text: string, values: Values): Promise<Outcome> {
+    if (this.#loss === TRANSACTION && ROLLBACK.test(text)) this.#loss = undefined
     let client = this.#atHand
     if (client === undefined || client.hasEnded || this.#loss !== undefined) client = await this.connect()
     else this.#atHand = undefined
+    const had = client.isInTransaction ? TRANSACTION : (client.hasHeld ??= client.holds)
     try {
       const outcome = await client.run(name, text, values)
       this.#warnIfOpen(client)
@@ -72,9 +76,27 @@ export class Pool extends pg.Pool implements Target {
       else this.#release(client)
       return outcome
     } catch (error) {
-      // It may be left in a failed transaction.
-      client.release(true)
+      // It may be left in a failed transaction, or with a lock that the rest of the text would have given back.
+      if (had === undefined) client.release(true)
+      else await this.#recover(client, had, name)
       throw error
+    }
+  }
+
+  /** After a failed statement, in a session that `had` something of earlier calls. */
+  async #recover(client: Client, had: string, name: string): Promise<void> {
+    try {
+      // An error comes before the word of where the transaction stands.
+      await client.query('')
+      if (client.isInTransaction) {
+        if (had === TRANSACTION) this.#loss ??= had
+        await client.query('ROLLBACK')
+      }
+      await client.forget(name)
+      client.release(client.holds === undefined)
+    } catch {
+      this.#loss ??= client.loss
+      client.release(true)
     }
   }
 
@@ -183,7 +205,8 @@ const refuse = (error: Error, callback: Connected | undefined): unknown =>
 
 function lostWithSession(loss: string): Error {
   const error = sqlError('08003', `a session of this program has ended while it had ${loss}`, {
-    detail: 'It was terminated, or the process that had the store has ended or left it to a server.',
+    detail:
+      'It was terminated, a statement of its transaction has failed, or the process that had the store has ended or left it to a server.',
     hint: 'This call has done nothing. The next one gets a new session.',
   })
   return reported(error, 'ERROR')

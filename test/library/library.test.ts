@@ -558,3 +558,34 @@ test('a transaction that is left open in the pool is warned of, and so is its lo
   expect(await warningsOf((db) => db.transaction((transaction) => transaction.execute('TABLE t')))).toEqual([])
   expect(await warningsOf((db) => db.execute('BEGIN; TABLE t; COMMIT'))).toEqual([])
 })
+
+test.each(['host', 'guest'])('a failed statement takes nothing along unnoticed: %s', async (who) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const folder = temporaryFolder()
+  if (who === 'guest') await open(folder)
+  const db = await open(folder)
+  const fails = (code: string, text: string, values?: unknown[]) =>
+    expect(db.query(text, values)).rejects.toMatchObject({ code })
+  const locks = () => db.query("SELECT FROM pg_locks WHERE locktype = 'advisory'")
+  await fails('22012', 'SELECT pg_advisory_lock(2); SELECT 1 / 0')
+  await expect.poll(locks).toHaveLength(0)
+
+  await db.execute('CREATE SCHEMA own; SET search_path = own; CREATE TABLE t (v real[]); SELECT pg_advisory_lock(1)')
+  await fails('22012', 'SELECT 1 / $1', [0])
+  await fails('22012', 'BEGIN; SELECT 1 / 0; COMMIT')
+  expect(await locks()).toHaveLength(1)
+  for (const end of [() => db.execute('ROLLBACK'), () => fails('08003', 'COMMIT')]) {
+    await db.execute('BEGIN; INSERT INTO t DEFAULT VALUES')
+    await fails('22012', 'SELECT 1 / 0')
+    await end()
+    expect(await db.query('TABLE t')).toEqual([])
+  }
+
+  // What the session knows of a statement that is out of date does not stay with it.
+  const insert = db.prepare('INSERT INTO t VALUES ($1) RETURNING *')
+  await insert.query([[1]])
+  await db.execute('DROP TABLE t; CREATE TABLE t (v vector(1))')
+  await Promise.allSettled([insert.query([[2]])])
+  expect(await insert.query([[3]])).toEqual([{ v: [3] }])
+})
