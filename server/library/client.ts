@@ -93,7 +93,7 @@ export class Client extends pg.Client implements Target {
     const local = this.#local
     const mayBeSeveral = name === '' && values.length === 0
     if (mayBeSeveral || this.#last !== undefined || local?.isIdle !== true || !this.readyForQuery)
-      return this.#queued(name, text, [...values])
+      return this.#queued(name, text, values)
     return local.call(new DirectCall(this, local, name, text, values))
   }
 

@@ -9,18 +9,14 @@ import { type Notice, sqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
 import type { Row as Stored } from '../../sql/types/value.ts'
 import { after, type LocalConnection } from './local-connection.ts'
-import { forType, isNumbers, type Numbers } from './parameters.ts'
+import { forType, type Numbers, type Taken } from './parameters.ts'
 import type { Outcome, Row, Values } from './runner.ts'
 
-/** A list of numbers waits until its parameter's type is known. */
-type Taken = Buffer | string | null | Numbers
 type Parser = (text: string) => unknown
 
 const { prepareValue } = utilities
 const ALL_TEXT: readonly Format[] = []
 const isList = (value: Taken): value is Numbers => value instanceof Float32Array || Array.isArray(value)
-/** Copies, since the program may change its values before the statement runs. */
-const take = (value: unknown): Taken => (isNumbers(value) ? value.slice() : prepareValue(value))
 
 export class DirectCall implements Sink, Outcome {
   readonly rows: Row[] = []
@@ -40,7 +36,7 @@ export class DirectCall implements Sink, Outcome {
     this.#connection = connection
     this.#name = name
     this.#text = text
-    this.#values = values.map(take)
+    this.#values = values as readonly Taken[]
   }
 
   get rowCount(): number {

@@ -3,23 +3,32 @@
  * asked, once for each text.
  */
 import type pg from 'pg'
+import utilities from 'pg/lib/utils.js'
 import { halfvecType } from '../../sql/types/vector/halfvec-type.ts'
 import { vectorType } from '../../sql/types/vector/vector-type.ts'
-import type { Values } from './runner.ts'
 
 type Queryable = Pick<pg.ClientBase, 'query'>
 export type Numbers = readonly number[] | Float32Array
+/** A list of numbers waits until its parameter's type is known. */
+export type Taken = Buffer | string | null | Numbers
 
 const DENSE: readonly number[] = [vectorType.oid, halfvecType.oid]
 const KEPT_MAX = 1000
 const known = new WeakMap<Queryable, Map<string, readonly number[]>>()
 
-export const isNumbers = (value: unknown): value is Numbers =>
+const isNumbers = (value: unknown): value is Numbers =>
   value instanceof Float32Array ||
   (Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'number'))
 
+/** Copies, since the program may change its values before the statement runs. */
+export function take(value: unknown): Taken {
+  if (isNumbers(value)) return value.slice()
+  const prepared = utilities.prepareValue(value)
+  return Buffer.isBuffer(prepared) ? Buffer.from(prepared) : prepared
+}
+
 /** The values as node-postgres takes them. */
-export async function withVectors(on: Queryable, text: string, values: Values): Promise<unknown[]> {
+export async function withVectors(on: Queryable, text: string, values: readonly unknown[]): Promise<unknown[]> {
   if (!values.some(isNumbers)) return [...values]
   const types = await typesOf(on, text)
   return values.map((value, i) => (isNumbers(value) ? forType(value, types[i]) : value))

@@ -1,4 +1,5 @@
 /** What a database and a transaction have in common: SQL in, rows or a count out. */
+import { take } from './parameters.ts'
 
 export type Row = Record<string, unknown>
 export type Values = readonly unknown[]
@@ -10,7 +11,7 @@ export interface Outcome {
   readonly command?: string
 }
 
-/** The pool, or one of its sessions. A statement with a name is planned once. */
+/** The pool, or one of its sessions. A statement with a name is planned once. The values have been through `take`. */
 export interface Target {
   run(name: string, text: string, values: Values): Promise<Outcome>
 }
@@ -22,11 +23,11 @@ export class Runner {
   }
   /** The rows of the last statement. */
   async query<R = Row>(text: string, values: Values = []): Promise<R[]> {
-    return (await this.on.run('', text, values)).rows as R[]
+    return (await this.on.run('', text, values.map(take))).rows as R[]
   }
   /** How many rows the last statement has changed. */
   async execute(text: string, values: Values = []): Promise<number> {
-    return (await this.on.run('', text, values)).rowCount ?? 0
+    return (await this.on.run('', text, values.map(take))).rowCount ?? 0
   }
   /** To be run many times: it is planned once. */
   prepare<R = Row>(text: string): Statement<R> {
@@ -45,13 +46,13 @@ export class Statement<R = Row> {
     this.text = text
   }
   async query(values: Values = []): Promise<R[]> {
-    return (await this.#on.run(this.#name, this.text, values)).rows as R[]
+    return (await this.#on.run(this.#name, this.text, values.map(take))).rows as R[]
   }
   /** The first row, or undefined. */
   async first(values: Values = []): Promise<R | undefined> {
-    return (await this.#on.run(this.#name, this.text, values)).rows[0] as R | undefined
+    return (await this.#on.run(this.#name, this.text, values.map(take))).rows[0] as R | undefined
   }
   async execute(values: Values = []): Promise<number> {
-    return (await this.#on.run(this.#name, this.text, values)).rowCount ?? 0
+    return (await this.#on.run(this.#name, this.text, values.map(take))).rowCount ?? 0
   }
 }

@@ -589,3 +589,15 @@ test.each(['host', 'guest'])('a failed statement takes nothing along unnoticed: 
   await Promise.allSettled([insert.query([[2]])])
   expect(await insert.query([[3]])).toEqual([{ v: [3] }])
 })
+
+test('values are taken at the call, however long the statement waits', async () => {
+  const db = await open()
+  const text = 'SELECT $1::vector AS v, $2::bytea AS b, $3::jsonb AS j'
+  const three = (run: (values: unknown[]) => Promise<unknown>) => {
+    const [v, b, j] = [new Float32Array(1), Buffer.alloc(1), { n: 0 }]
+    return Promise.all([1, 2, 3].map((n) => run([v.fill(n), b.fill(n), Object.assign(j, { n })])))
+  }
+  const expected = [1, 2, 3].map((n) => [{ v: [n], b: Buffer.of(n), j: { n } }])
+  expect(await three((values) => db.query(text, values))).toEqual(expected)
+  expect(await db.transaction((tx) => three((values) => tx.prepare(text).query(values)))).toEqual(expected)
+})
