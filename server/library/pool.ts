@@ -56,6 +56,7 @@ export class Pool extends pg.Pool implements Target {
     this.on('acquire', (client) => this.#taken.add(client as Client))
     this.on('release', (isBroken, client) => {
       this.#taken.delete(client as Client)
+      if ((client as Client).isReplaceable) this.options.max--
       if (!isBroken) this.#warnIfOpen(client as Client)
       if (this.#inVain !== undefined) this.#cameBack(client as Client)
     })
@@ -109,10 +110,16 @@ export class Pool extends pg.Pool implements Target {
     return loss === undefined ? this.#connect(callback) : refuse(lostWithSession(loss), callback)
   }
 
-  /** For the library's own work, which goes on in another session when this one ends. */
+  /** For the library's own work, which goes on in another session when this one ends. It keeps it for long, so there is one more meanwhile. */
   async connectReplaceable(): Promise<Client> {
     this.#putBack()
-    return Object.assign((await this.#connect(undefined)) as Client, { isReplaceable: true })
+    this.options.max++
+    try {
+      return Object.assign((await this.#connect(undefined)) as Client, { isReplaceable: true })
+    } catch (error) {
+      this.options.max--
+      throw error
+    }
   }
 
   #connect(callback: Connected | undefined): unknown {

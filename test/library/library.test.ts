@@ -601,3 +601,17 @@ test('values are taken at the call, however long the statement waits', async () 
   expect(await three((values) => db.query(text, values))).toEqual(expected)
   expect(await db.transaction((tx) => three((values) => tx.prepare(text).query(values)))).toEqual(expected)
 })
+
+test('live queries leave the sessions to other work', async () => {
+  const db = await open(Config.default().path(':memory:').sessions(1))
+  await db.execute('CREATE TABLE t ()')
+  const lives = [1, 2, 3].map(() => db.live('SELECT count(*)::int FROM t'))
+  for (const live of lives) await live.next()
+  await db.execute('INSERT INTO t DEFAULT VALUES')
+  for (const live of lives) {
+    expect((await live.next()).value).toEqual([{ count: 1 }])
+    await live.return()
+  }
+  await Promise.all(lives.map(() => db.query('TABLE t')))
+  expect(db.pool.totalCount).toBe(1)
+})
