@@ -8,7 +8,7 @@ import { StoreLockedError } from '../config/config.ts'
 import { decline, type Refusal, visit } from '../listening/visitors.ts'
 import type { Topology } from '../serve.ts'
 import type { DatabaseOptions } from './config.ts'
-import { openStore } from './store.ts'
+import { MEMORY, openStore } from './store.ts'
 
 /** How long another process may take to open the store, or to let it go. */
 const PATIENCE_MS = 30_000
@@ -34,7 +34,8 @@ export class Place {
   readonly #whenIdle: WhenIdle
 
   constructor(options: DatabaseOptions, whenIdle: WhenIdle) {
-    this.#options = options
+    // The program may change its directory.
+    this.#options = options.path === MEMORY ? options : { ...options, path: resolve(options.path) }
     this.#whenIdle = whenIdle
   }
 
@@ -50,7 +51,7 @@ export class Place {
   async #look(): Promise<Way> {
     if (this.#hasLeft) {
       this.#hasLeft = false
-      const socket = await visit(resolve(this.#options.path), LEFT_MS)
+      const socket = await visit(this.#options.path, LEFT_MS)
       if (socket !== undefined) return { socket }
     }
     for (const end = Date.now() + PATIENCE_MS; ; ) {
@@ -60,7 +61,7 @@ export class Place {
         return { store: this.#store }
       } catch (error) {
         if (!(error instanceof StoreLockedError)) throw error
-        const socket = await visit(resolve(this.#options.path), VISIT_MS)
+        const socket = await visit(this.#options.path, VISIT_MS)
         if (socket !== undefined) return { socket }
         if (Date.now() > end) throw error
       }
@@ -76,7 +77,7 @@ export class Place {
       this.#hasLeft = true
     })
       .then((refusal) => {
-        if (refusal !== undefined) decline(resolve(this.#options.path), refusal)
+        if (refusal !== undefined) decline(this.#options.path, refusal)
       })
       .catch((error: Error) => process.emitWarning(`the store could not be left to a server: ${error.message}`))
       .finally(() => {

@@ -19,7 +19,7 @@ import type { Topology } from '../serve.ts'
 import { openTopology } from '../topology.ts'
 import type { DatabaseOptions } from './config.ts'
 
-const MEMORY = ':memory:'
+export const MEMORY = ':memory:'
 /** A program's own output is its own: only what an operator has to know is written to stderr. */
 const LOG_LEVEL = 'error'
 

@@ -615,3 +615,13 @@ test('live queries leave the sessions to other work', async () => {
   await Promise.all(lives.map(() => db.query('TABLE t')))
   expect(db.pool.totalCount).toBe(1)
 })
+
+test('a relative path means the same folder after the program has changed its directory', async () => {
+  const [before, folder, other] = [process.cwd(), temporaryFolder(), temporaryFolder()]
+  await (await open(join(folder, 'data'))).execute('CREATE TABLE t ()')
+  onTestFinished(() => process.chdir(before))
+  process.chdir(folder)
+  const guest = await open('data')
+  process.chdir(other)
+  expect(await guest.query('TABLE t')).toEqual([])
+})
