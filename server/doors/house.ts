@@ -22,6 +22,7 @@ export class House {
     this.sagas = new Sagas(
       (caller, work) => this.inFeature('saga', caller, work),
       () => this.nodeName,
+      () => Number(options.database.setting('max_connections')),
       options.log,
     )
   }

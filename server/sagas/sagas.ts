@@ -44,28 +44,38 @@ type InSession = <T>(caller: Caller, work: (link: Link) => Promise<T>) => Promis
 export class Sagas {
   readonly #inSession: InSession
   readonly #nodeName: () => string
+  readonly #sessionsMax: () => number
   readonly #log: Log
   /** Database and id. */
   readonly #background = new Set<string>()
   readonly #waiting = new Map<string, { readonly caller: Caller; readonly id: string }>()
   /** By database: the number at which the last full page ended. */
   readonly #lastSeen = new Map<string, string>()
+  /** How many are running that a client waits for. */
+  #awaited = 0
   #isLooking = false
   #lastTrouble = ''
 
-  constructor(inSession: InSession, nodeName: () => string, log: Log) {
+  constructor(inSession: InSession, nodeName: () => string, sessionsMax: () => number, log: Log) {
     this.#inSession = inSession
     this.#nodeName = nodeName
+    this.#sessionsMax = sessionsMax
     this.#log = log
   }
 
   /** The saga as JSON, when it has ended. */
   async finish(caller: Caller, id: string): Promise<string> {
-    for (;;) {
-      const ended = await this.#runIfFree(caller, id)
+    for (; ; await sleep(LOOK_AGAIN_MS)) {
+      if (this.#awaited >= this.#share) continue
+      this.#awaited++
+      const ended = await this.#runIfFree(caller, id).finally(() => this.#awaited--)
       if (ended !== undefined) return ended
-      await sleep(LOOK_AGAIN_MS)
     }
+  }
+
+  /** Of those that are waited for, and of the others. Each keeps a session, and its step may need another one of this server. */
+  get #share(): number {
+    return Math.max(1, Math.floor(this.#sessionsMax() / 4))
   }
 
   /** In its turn. What the queue has no room for, `resume` finds. */
@@ -78,7 +88,7 @@ export class Sagas {
 
   #runWaiting(): void {
     for (const [key, { caller, id }] of this.#waiting) {
-      if (this.#background.size >= BACKGROUND_MAX) return
+      if (this.#background.size >= Math.min(BACKGROUND_MAX, this.#share)) return
       this.#waiting.delete(key)
       this.#background.add(key)
       void this.#runIfFree(caller, id)

@@ -5,6 +5,7 @@ import { type AddressInfo, connect } from 'node:net'
 import { json as readJson } from 'node:stream/consumers'
 import { decode, ExtData, encode } from '@msgpack/msgpack'
 import fc from 'fast-check'
+import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { payloadOf } from '../../server/sagas/payload.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
@@ -324,4 +325,26 @@ test('the ledger: a key once, nothing after its tombstone, and every change is f
     err: expect.stringContaining('record 2 does not fit'),
   })
   expect(await sql(second, 'select broken_at::int from alopex.ledger_verify()')).toEqual([[2]])
+})
+
+test('many sagas at once leave sessions for their own steps', async () => {
+  const server = await startAlopex({ args: ['--max-connections', '9'] })
+  onTestFinished(() => server.dispose())
+  const watcher = new pg.Client({ host: server.host, port: server.port, user: 'alopex' })
+  await watcher.connect()
+  await watcher.query(`select alopex_enable('sagas'), alopex_enable('ledger')`)
+  let goOn = (_: boolean): void => {}
+  const allBegun = new Promise<boolean>((resolve) => (goOn = resolve))
+  const steps = [step(await relay(() => allBegun)), step(urlOf(server))]
+  const states: Promise<string>[] = []
+  const stateOfOne = async (): Promise<string> => {
+    const { status, json } = await http(server, 'POST /v1/saga', { steps })
+    return status === 503 ? stateOfOne() : (json.steps?.[1].error ?? json.state)
+  }
+  while (states.length < 8) {
+    states.push(stateOfOne())
+    await expect.poll(async () => (await watcher.query('table alopex.sagas')).rowCount).toBe(states.length)
+  }
+  goOn(true)
+  expect(await Promise.all(states).finally(() => watcher.end())).toEqual(states.map(() => 'committed'))
 })
