@@ -26,6 +26,8 @@ const PAGE = 1000
 const IMPATIENT = { lock_timeout: '1s', statement_timeout: '60s' }
 /** The server runs them as a superuser, so without the triggers that others may have made. */
 const OF_WORKER = { ...IMPATIENT, session_replication_role: 'replica' }
+/** A session is idle while a target answers. */
+const OF_RUN = { idle_session_timeout: '0' }
 const LOOK_AGAIN_MS = 50
 const TOMBSTONE = 2
 
@@ -129,7 +131,7 @@ export class Sagas {
   }
 
   #runIfFree(caller: Caller, id: string): Promise<string | undefined> {
-    return this.#inSession(caller, async (link) => {
+    return this.#inSession(withSettings(caller, OF_RUN), async (link) => {
       if ((await link.value(`select pg_catalog.pg_try_advisory_lock(${LOCK})`, [id])) !== 't') return undefined
       const [[state, run] = []] = await link.rows('select state, run from alopex.sagas where id = $1', [id])
       if (state !== undefined) await new Run(link, id, run!).from(state!, this.#nodeName())

@@ -348,3 +348,10 @@ test('many sagas at once leave sessions for their own steps', async () => {
   goOn(true)
   expect(await Promise.all(states).finally(() => watcher.end())).toEqual(states.map(() => 'committed'))
 })
+
+test('a target may take longer than a session may be idle', async () => {
+  await sql(first, 'create database hasty')
+  await sql(first, `alter database hasty set idle_session_timeout = '500ms'`)
+  const steps = [step(await relay(() => new Promise((resolve) => setTimeout(resolve, 1500, true))))]
+  expect((await http(first, 'POST /v1/saga?database=hasty', { steps })).json.state).toBe('committed')
+})
