@@ -37,6 +37,12 @@ function checked(key: string): string {
 const found = (row: TextRow | undefined): string =>
   row === undefined ? NOT_FOUND : `{"found":true,"value":${row[0]},"ts":${row[1]}}`
 
+/** Throws AX001. */
+function foundFor({ key, if_ts }: Operation, row: TextRow | undefined): string {
+  if (if_ts === undefined || if_ts === Number(row?.[1] ?? 0)) return found(row)
+  throw sqlError('AX001', `key "${key}" does not have the ts ${if_ts}`)
+}
+
 async function put(
   link: Link,
   key: string,
@@ -103,9 +109,12 @@ async function withQuorum(
 async function batch(link: Link, operations: readonly Operation[]): Promise<string> {
   const allowance = new Allowance()
   const results: string[] = []
-  for (const { op, key, value, ttl, if_ts } of operations) {
+  // A key that writes depend on stays as it is until they are committed.
+  const guarding = operations.every(({ op }) => op === 'get') ? GET : `${GET} for share`
+  for (const operation of operations) {
+    const { op, key, value, ttl, if_ts } = operation
     if ((op === 'put') !== (value !== undefined)) throw sqlError('22023', 'every put has a value, and nothing else has')
-    if (op === 'get') results.push(found((await link.rows(GET, [checked(key)]))[0]))
+    if (op === 'get') results.push(foundFor(operation, (await link.rows(if_ts ? guarding : GET, [checked(key)]))[0]))
     else results.push(await (op === 'put' ? put(link, key, printJson(value), ttl, if_ts) : remove(link, key, if_ts)))
     allowance.take(results.at(-1)!.length)
   }
@@ -230,12 +239,15 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
         { op: 'get', key: 'a' },
       ],
     },
-    answer: inFeature('kv', (link, call) => {
+    answer: inFeature('kv', async (link, call) => {
       const { operations } = call.body as { readonly operations: readonly Operation[] }
       const written = operations.flatMap(({ op, key }) => (op === 'get' ? [] : key))
       if (written.length > 0) return withQuorum(link, call, written, () => batch(link, operations))
       const reading = link.transaction(() => batch(link, operations), 'isolation level repeatable read read only')
-      return orEmpty(reading, `{"results":[${operations.map(() => NOT_FOUND).join(',')}]}`)
+      return (
+        (await orEmpty(reading, undefined)) ??
+        `{"results":[${operations.map((each) => foundFor(each, undefined)).join(',')}]}`
+      )
     }),
   },
   {

@@ -357,3 +357,18 @@ test.skipIf(clientProgram('pg_dump') === undefined)('all of it survives a crash,
     }),
   ).toEqual([['public', 1, null]])
 })
+
+test('the condition of a get holds for its whole batch', async () => {
+  const { ts } = (await put('lease', 'mine')).json
+  const guarded = async (key: string, if_ts: number) =>
+    (await batch({ op: 'put', key: 'guarded', value: if_ts }, { op: 'get', key, if_ts })).status
+  expect([await guarded('no lease', 0), await guarded('lease', ts)]).toEqual([200, 200])
+  expect([await guarded('lease', ts - 1), await guarded('lease', 0), await guarded('no lease', 1)]).toEqual([
+    412, 412, 412,
+  ])
+  expect((await get('guarded')).value).toBe(ts)
+  expect((await batch({ op: 'get', key: 'lease', if_ts: ts })).status).toBe(200)
+  const operations = [{ op: 'get', key: 'lease', if_ts: 1 }]
+  for (const database of ['alopex', 'postgres'])
+    expect((await http(server, `POST /kv/batch?database=${database}`, { operations })).status).toBe(412)
+})
