@@ -155,6 +155,12 @@ export class Front extends Duplex implements Pumped {
     this.end(() => this.destroy())
   }
 
+  resetAndDestroy(): void {
+    this.#unpump()
+    if (!this.#socket.destroyed) this.#socket.resetAndDestroy()
+    this.destroy()
+  }
+
   override _read(): void {
     if (this.#state !== 'repeat') this.#reading.resume()
   }

@@ -3,6 +3,7 @@
  * lines of JSON or CSV, as fast as the client takes them. Values are written as to_json writes them, and vectors as arrays.
  */
 import type { ServerResponse } from 'node:http'
+import { TLSSocket } from 'node:tls'
 import { sqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
 import { type Column, type Outcome, type Reader, type TextRow, type TypeName, textsOf } from '../doors/link.ts'
@@ -196,8 +197,10 @@ export class StreamedRows implements Reader {
   /** Too late for a status: the answer breaks off, which every client notices. JSON says why in a last line. */
   breakOff(error: string): void {
     const { socket } = this.#response.req
+    // Without chunks (HTTP/1.0), an orderly close says that this was all. TLS tells by the farewell that is missing.
+    const cut = (): unknown => (socket instanceof TLSSocket ? socket.destroy() : socket.resetAndDestroy())
     this.#response.write(this.#type === 'text/csv' ? this.#chunk : `${this.#chunk}${error}\n`, () =>
-      socket.destroySoon(),
+      this.#response.chunkedEncoding ? socket.destroySoon() : cut(),
     )
     socket.setTimeout(STALL_MS, () => socket.destroy())
   }

@@ -1,8 +1,9 @@
 /** SQL and tables over HTTP, as a program sees them. */
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { http, sql, urlOf } from '../support/doors.ts'
+import { http, program, sql, urlOf } from '../support/doors.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
 
 let server: TestServer
@@ -327,4 +328,20 @@ test('health, figures and the description', async () => {
   expect((await http(server, 'GET /metrics')).text).toContain('alopex_commits_total{database="alopex"}')
   const { paths } = (await http(server, 'GET /openapi.json')).json
   expect(Object.keys(paths['/v1/tables/{table}'])).toEqual(['get', 'post', 'patch', 'delete'])
+})
+
+test.skipIf(!existsSync('/usr/bin/curl'))('a stream without chunks does not end in order when it fails', async () => {
+  const body = JSON.stringify({ sql: 'select 1 / (100000 - i) from generate_series(1, 100000) i' })
+  const headers = ['Content-Type: application/json', 'Accept: text/csv'].flatMap((header) => ['-H', header])
+  const { code } = await program('curl', [
+    '-s',
+    '--noproxy',
+    '*',
+    '--http1.0',
+    ...headers,
+    '-d',
+    body,
+    `${urlOf(server)}/v1/query`,
+  ])
+  expect(code).toBe(56)
 })
