@@ -150,6 +150,13 @@ describe('answers', () => {
     const query = 'select count(customer::allowed) from orders'
     expect(await rows(client, query)).toEqual(await rows(one!, query))
   })
+  test('a bound that no row gets to does not fail', async () => {
+    const client = await connect('-c force_parallel_mode=on -c enable_seqscan=off -c shop.part=0')
+    const part = "current_setting('shop.part')::int"
+    const query = `select count(*) from orders where id > 1000 / ${part}`
+    expect(await rows(client, `${query} and ${part} <> 0`)).toEqual(['0'])
+    await expect(rows(client, query)).rejects.toMatchObject({ code: '22012' })
+  })
 })
 
 describe('plans', () => {

@@ -11,6 +11,7 @@
 import type { Span } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, rangeSpan, relationSpan, rowSpan } from '../../access/keys.ts'
 import type { Plan, Split } from '../../plan/plan.ts'
+import { SqlError } from '../../types/error.ts'
 import type { CompileEnv } from '../env.ts'
 import type { Execution, Operator, Steps } from '../operator.ts'
 import { compileMerging } from '../scan/merge-append.ts'
@@ -120,7 +121,14 @@ function compileCutting(
     if (!isForThreads && nodes === undefined) return undefined
     const most = split.order === undefined && threads > 0 ? PIECES_A_THREAD : 1
     const count = sharing * Math.max(1, Math.min(most, Math.floor(split.piecesMax / Math.max(1, sharing))))
-    const spans = spansOf.flatMap((of) => of(x))
+    let spans: readonly Span[]
+    try {
+      spans = spansOf.flatMap((of) => of(x))
+    } catch (error) {
+      // In `$1 <> 0 AND a > 10 / $1` the scan never begins. If it does, it fails as this has.
+      if (error instanceof SqlError && error.code.startsWith('2')) return undefined
+      throw error
+    }
     const placed =
       nodes &&
       common &&
