@@ -121,7 +121,8 @@ export class Purging {
 /** Older snapshots lose something by these batches. 0: none does. */
 function garbageMarkIn(batches: readonly Batch[]): Timestamp {
   let mark = 0
-  for (const batch of batches.filter((each) => asWriteBatch(each).purges)) {
+  // The mark may be in another part of a large batch than what goes.
+  for (const batch of batches.some((each) => asWriteBatch(each).purges) ? batches : []) {
     forEachOperation(batch.serialize(), (operation) => {
       if (operation.kind === 'put' && operation.key === GARBAGE_MARK)
         mark = Math.max(mark, Buffer.from(operation.value).readDoubleLE(0))
