@@ -279,7 +279,15 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   }
   if (query.windows.length > 0) {
     if (query.hasSetReturning) path = expandSets(level, path, windowInputs(query))
-    path = windowPath(context, path, query)
+    path = windowPath(
+      context,
+      withKeys(
+        level,
+        path,
+        windowKeys(query).filter((e) => callsVolatile(level, e)),
+      ),
+      query,
+    )
   }
 
   const ties = query.withTies
@@ -299,6 +307,15 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
     return named(targetPath(level, path, visible, false).plan, visible)
   }
+  const sortedBy = order.map((key) => key.expression)
+  // Side effects come in the rows' order, and not for those that LIMIT leaves out.
+  if (
+    query.hasSetReturning &&
+    query.distinct.kind === 'none' &&
+    !sortedBy.some(containsSet) &&
+    callsVolatile(level, visible)
+  )
+    path = sortPath(level, withKeys(level, path, sortedBy), order, undefined, undefined)
   if (query.hasSetReturning || query.distinct.kind !== 'none') {
     // Sets and DISTINCT work on the targets' values; what is sorted by is among them. A key of GROUP BY that is not
     // selected must not tell rows apart.
@@ -313,11 +330,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     level.outputOrder = outputOrder(path, visible)
     return named(path.plan, visible)
   }
-  // What is sorted by is computed once, before sorting, not again after it.
-  const computed =
-    query.rowLocks.length === 0 &&
-    order.some((key) => path.layout.find(key.expression) < 0 && isCostly(level, key.expression))
-  if (computed) path = targetPath(level, path, query.targets, false)
+  if (query.rowLocks.length === 0) path = withKeys(level, path, sortedBy)
   path = sortPath(
     level,
     path,
@@ -455,8 +468,13 @@ const isGrouped = (query: Query): boolean =>
 const isPlainRows = (query: Query): boolean =>
   query.windows.length === 0 && query.distinct.kind === 'none' && !query.hasSetReturning
 
-/** Volatile, or a subquery: not to be evaluated twice. */
-const isCostly = (level: Level, e: Expression): boolean => isVolatile(level, e)
+/** Keys that are volatile or subqueries join the row, so that each has one value for sorting, comparing and showing. */
+function withKeys(level: Level, path: Path, keys: readonly Expression[]): Path {
+  const added: Expression[] = []
+  for (const key of keys) if (path.layout.find(key) < 0 && isVolatile(level, key)) addOnce(added, key)
+  const targets = [...path.layout.entries, ...added].map((expression) => ({ expression }))
+  return added.length === 0 ? path : targetPath(level, path, targets, false)
+}
 
 const named = (plan: Plan, targets: readonly Target[]): Plan => ({
   ...plan,
@@ -529,11 +547,11 @@ export function expandSets(level: Level, input: Path, expressions: readonly Expr
   }
 }
 
+const windowKeys = ({ windows }: Query): Expression[] =>
+  windows.flatMap((window) => [...window.partitionBy, ...window.orderBy.map((key) => key.expression)])
+
 function windowInputs(query: Query): Expression[] {
-  const inputs = query.windows.flatMap((window) => [
-    ...window.partitionBy,
-    ...window.orderBy.map((key) => key.expression),
-  ])
+  const inputs = windowKeys(query)
   const visit = (e: Expression): void => {
     if (e.kind === 'window') inputs.push(...e.args)
     else forEachChild(e, visit)
@@ -543,7 +561,7 @@ function windowInputs(query: Query): Expression[] {
 }
 
 /** Computes the targets; afterwards they, as expressions, are the row. */
-function targetPath(level: Level, given: Path, targets: readonly Target[], sets: boolean): Path {
+function targetPath(level: Level, given: Path, targets: readonly Pick<Target, 'expression'>[], sets: boolean): Path {
   const entries = targets.map((target) => target.expression)
   // A set at the top of a target is ProjectSet's own work when no other is inside or beside it in an expression.
   const plain = sets && entries.every((e) => !containsSet(e) || (isSet(e) && !childrenOf(e).some(containsSet)))

@@ -1,0 +1,11 @@
+create table a (x int primary key);
+insert into a values (1), (2), (3);
+create sequence s;
+select nextval('s') from a order by random() limit 1;
+select x, nextval('s') from a order by (select -a.x);
+select (select nextval('s')), (select nextval('s')) from a order by (select a.x);
+select nextval('s'), rank() over (order by nextval('s') desc) from a;
+select count(*) from (select row_number() over (partition by nextval('s') % 2) n from generate_series(1, 20)) z where n = 1;
+create function numbered() returns setof bigint language plpgsql as $$begin return next nextval('s'); end$$;
+select x, numbered() from a order by -x limit 2;
+select currval('s');
