@@ -19,6 +19,7 @@ import {
   raiseOuter,
   replaceVars,
   rewrite,
+  sameExpression,
   some,
   withoutTextLabel,
 } from '../../plan/walk.ts'
@@ -103,6 +104,10 @@ export function pullUpSubqueries(level: Level, query: Query): Query {
     // On the nullable side of an outer join a computed column would not become NULL.
     const plain = ({ expression }: Target): boolean => expression.kind === 'var' && expression.level === 0
     if (nullable.has(at) && !inner.targets.every(plain)) continue
+    // Under grouping sets, what became equal to a key would be NULL with it.
+    const isOnce = ({ expression }: Target, i: number): boolean =>
+      inner.targets.findIndex((other) => sameExpression(other.expression, expression)) === i
+    if (query.groupingSets !== undefined && !(inner.targets.every(plain) && inner.targets.every(isOnce))) continue
     pulled.set(at, inner)
   }
   return pulled.size === 0 ? query : pullUp(query, pulled)
