@@ -294,7 +294,13 @@ class PgListener implements Listener {
       this.#serveBundle(client, user)
       return
     }
-    const where = { clientAddress: client.address, clientPort: socket.remotePort, ...encryptionOf(socket) }
+    const serverAddress = socket.localAddress && plainAddress(socket.localAddress)
+    const where = {
+      clientAddress: client.address,
+      clientPort: socket.remotePort,
+      serverAddress,
+      ...encryptionOf(socket),
+    }
     const { connection, session } = await this.#connect(
       handshake,
       { user, database, parameters, ...where },

@@ -1,6 +1,6 @@
 /** What functions may ask while a statement of this session runs. One object a session; its answers follow the session. */
 import type { Oid } from '../../storage/keys/brand.ts'
-import { type KeySpan, tableSpan } from '../../storage/keys/map.ts'
+import { databaseSpan, type KeySpan, tableSpan } from '../../storage/keys/map.ts'
 import type { Kv, Scanner } from '../../storage/kv/kv.ts'
 import { isOutOfReach } from '../../storage/range/errors.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
@@ -202,7 +202,7 @@ export class SessionContext implements SessionCallContext {
     return this.host.kv.approximateBytes(span) || readBytes(this.host.kv, span)
   }
   databaseBytes(database: Oid): number {
-    if (database !== this.catalog.databaseOid) return 0
+    if (database !== this.catalog.databaseOid) return this.host.kv.approximateBytes(databaseSpan(database))
     let total = 0
     for (const row of this.catalog.relations())
       if (row.storageId !== 0) total += this.host.kv.approximateBytes(tableSpan(database, row.storageId))

@@ -189,6 +189,8 @@ export interface ConnectOptions {
   /** For pg_stat_activity: undefined for an embedded session. */
   readonly clientAddress: string | undefined
   readonly clientPort: number | undefined
+  /** The one that the client has connected to, where that is known. */
+  readonly serverAddress?: string | undefined
   /** For pg_stat_ssl, when the connection is encrypted. */
   readonly encryption?: { readonly version: string; readonly cipher: string; readonly bits: number }
   /** Another node's session stands between this one and its client, and has decided what is answered where. */

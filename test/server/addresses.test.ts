@@ -2,12 +2,14 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { defaultRules } from '../../server/auth/hba.ts'
 import { type Config, readConfig } from '../../server/config/config.ts'
 import { listenAll } from '../../server/listening/addresses.ts'
 import { createListener, type ListenAddress, type Listener } from '../../server/listening/listener.ts'
 import { createLog } from '../../server/monitoring/log.ts'
+import { sql } from '../support/doors.ts'
+import { startAlopex } from '../support/server.ts'
 import { FakeDatabase } from './fake-session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'alopex-addresses-'))
@@ -64,4 +66,10 @@ test('a path that the kernel would cut off', async () => {
   await expect(listenAll(machine(4), long, new FakeDatabase())).rejects.toThrow(
     /^Unix-domain socket path .* is too long/,
   )
+})
+
+test('inet_server_addr is the address that the client has reached, also under a name', async () => {
+  const server = await startAlopex({ args: ['--host', 'localhost'] })
+  onTestFinished(() => server.dispose())
+  expect(await sql(server, 'select host(inet_server_addr())')).toEqual([['127.0.0.1']])
 })

@@ -348,3 +348,19 @@ test("a cursor's first row does not wait for the later ones", async () => {
   expect(await e.ask('SELECT 7')).toBe('7\nSELECT 1')
   expect(await e.ask('FETCH 2 FROM c')).toBe('2|\n3|\nFETCH 2')
 })
+
+test('another database has a size', async () => {
+  const e = await embedded()
+  await e.ask('CREATE TABLE t AS SELECT generate_series(1, 20000)')
+  const [name] = (await e.ask('SELECT current_database()')).split('\n')
+  const other = await e.database.connect({
+    user: 'postgres',
+    database: 'template1',
+    parameters: new Map(),
+    onTerminate: () => {},
+  })
+  const sink = collect()
+  await other.query(`SELECT pg_database_size('${name}') > 0`, sink)
+  await other.close()
+  expect(sink.rows).toEqual([[true]])
+})

@@ -62,6 +62,12 @@ function clientAddress(session: Backend): Value {
   return address === undefined || address.startsWith('/') ? null : address
 }
 
+/** For a session that came by another way than a connection of its own, the first that the server listens on, unless that is a name. */
+function serverAddress({ identity, settings }: Backend): Value {
+  const first = settings.get('listen_addresses').split(',')[0]!.trim()
+  return identity.options.serverAddress ?? (/^[\d.]+$|:/.test(first) ? first : null)
+}
+
 export const SERVER_FUNCTIONS: FunctionTable = {
   pgsql_version: ofSession(versionText),
   current_database: ofSession((session) => session.catalog.databaseName),
@@ -91,9 +97,7 @@ export const SERVER_FUNCTIONS: FunctionTable = {
   inet_client_port: ofSession((session) =>
     clientAddress(session) === null ? null : (session.identity.options.clientPort ?? null),
   ),
-  inet_server_addr: ofSession((session) =>
-    clientAddress(session) === null ? null : session.settings.get('listen_addresses').split(',')[0]!.trim(),
-  ),
+  inet_server_addr: ofSession((session) => (clientAddress(session) === null ? null : serverAddress(session))),
   inet_server_port: ofSession((session) => (clientAddress(session) === null ? null : session.settings.number('port'))),
 
   pg_sleep: ofSession((session, seconds: number) => sleep(session, seconds)),
