@@ -117,8 +117,7 @@ export class Remote implements Marked {
       this.#options = wanted
     }
     this.#savepoints = []
-    // It goes to the end of the line: a held cursor may still read here, or fail.
-    hooks.beforeCommit.push(() => void hooks.beforeCommit.push(() => this.#commit()))
+    hooks.beforeCommit.push(() => this.#commit())
     return `START TRANSACTION ISOLATION LEVEL ${transaction.isolation === 'serializable' ? 'SERIALIZABLE' : 'REPEATABLE READ'}; ${SETTINGS}`
   }
 

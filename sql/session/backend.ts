@@ -535,6 +535,8 @@ export abstract class Backend implements ContextHost {
     }
     return (async () => {
       if (checks !== undefined) await checks
+      // No cursor is to keep a table from its ON COMMIT DROP.
+      this.#closePortals('hold')
       for (const hook of this.hooks.beforeCommit) await hook()
       last()
     })()
@@ -570,8 +572,9 @@ export abstract class Backend implements ContextHost {
     return done instanceof Promise ? done : undefined
   }
 
-  #closePortals(): void {
-    for (const portal of this.portals.values()) if (portal.cursor?.held !== true) this.extended.closePortalNow(portal)
+  #closePortals(unless: 'hold' | 'held' = 'held'): void {
+    for (const portal of this.portals.values())
+      if (portal.cursor?.[unless] !== true) this.extended.closePortalNow(portal)
   }
 
   /** After a commit of this session's. */
@@ -608,13 +611,7 @@ export abstract class Backend implements ContextHost {
       clearTimeout(this.#idleTimer)
       this.#idleTimer = undefined
     }
-    if (this.#statementTimer !== undefined) {
-      clearTimeout(this.#statementTimer)
-      this.#statementTimer = undefined
-    }
-    this.deadline = Number.POSITIVE_INFINITY
     this.startTimeout()
-    this.takeTurn()
   }
 
   /** The commit of statements without BEGIN, which have ended, takes its time: the session runs again, and nobody rolls back under it. */
@@ -630,13 +627,13 @@ export abstract class Backend implements ContextHost {
     quoteAs(this.settings.quick)
   }
 
-  /** One timer for a whole query string; a statement of it that sets statement_timeout sets it for those after it. */
+  /** Each statement of a query string has the whole time. */
   startTimeout(): void {
+    if (this.#statementTimer !== undefined) clearTimeout(this.#statementTimer)
     const timeout = this.settings.quick.statementTimeoutMs
-    if (timeout <= 0 || this.#statementTimer !== undefined) return
-    this.deadline = performance.now() + timeout
-    setDeadline(this.deadline, this.#checkInterrupts)
-    this.#statementTimer = setTimeout(() => this.#interruptWith(timedOut()), timeout)
+    this.deadline = timeout > 0 ? performance.now() + timeout : Number.POSITIVE_INFINITY
+    this.#statementTimer = timeout > 0 ? setTimeout(() => this.#interruptWith(timedOut()), timeout) : undefined
+    this.takeTurn()
   }
 
   /** A function has caught this error. A timeout strikes once, whether its timer or a long loop noticed it first. */

@@ -79,6 +79,7 @@ export class SimpleQuery {
       for (let i = at; i < parsed.length; i++) {
         const { node, text } = parsed[i]!
         const isLast = i === parsed.length - 1
+        if (i > 0) this.#session.startTimeout()
         const waiting = this.#runSimple(makeStatement(node, text, sql, []), sink, isLast)
         if (waiting instanceof Promise) return isLast ? waiting : waiting.then(() => goOn(i + 1, began))
         if (!isLast && stretchOver(began)) return this.#session.waits.turn().then(() => run(i + 1))
@@ -164,7 +165,6 @@ export class SimpleQuery {
     return this.#runSimpleWith(statement, [], sink, last)
   }
   #runSimpleWith(statement: Statement, parameters: readonly Value[], sink: Sink, last: boolean): MaybePromise<void> {
-    this.#session.startTimeout()
     this.#session.log.runs(statement)
     const began = performance.now()
     const finish = (tag: string): MaybePromise<void> => {

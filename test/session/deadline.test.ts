@@ -49,3 +49,8 @@ test('COPY, while it waits for its data', async () => {
   await session.query('copy long from stdin', sink)
   expect(sink.tags).toEqual(['COPY 1'])
 })
+
+test('each statement of a query string has the timeout that holds when it begins', async () => {
+  const text = 'set statement_timeout = 1000; set statement_timeout = 0; select pg_sleep(1.1)'
+  expect(await db.ask(text, 'migrating')).toMatch(/SELECT 1$/)
+})

@@ -145,7 +145,8 @@ function declare(
   const portal: Portal = { ...newPortal(name, statement, parameters, formats, prepared), cursor }
   session.portals.set(name, portal)
   if (hold) {
-    session.hooks.beforeCommit.push(() =>
+    // First: it may read what is dropped, or committed elsewhere, afterwards.
+    session.hooks.beforeCommit.unshift(() =>
       session.portals.get(name) === portal ? holdRows(session, portal, call.sink) : undefined,
     )
   }
