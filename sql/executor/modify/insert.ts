@@ -452,7 +452,7 @@ class Conflicts {
       throw sqlError('40001', 'could not serialize access due to concurrent update')
   }
 
-  /** undefined: WHERE left it alone. */
+  /** undefined: WHERE left it alone. 'gone': the indexes have to be asked again. */
   *#update(key: Key, proposed: MutableRow): Generator<Pause, MutableRow | 'gone' | undefined, undefined> {
     const { txn } = this.#x
     // Whether by this row's like, by WITH or by a function.
@@ -470,7 +470,8 @@ class Conflicts {
       txn.unlock(key)
       return 'gone'
     }
-    isChanged(txn, key)
+    // Whoever was waited for may have taken the conflicting value from it.
+    if (isChanged(txn, key) && promise instanceof Promise) return 'gone'
     const old = this.#run.writer.read(found.buffer, found.start)
     const place = this.#place
     const both: Value[] =
