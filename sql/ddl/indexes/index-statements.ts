@@ -16,6 +16,7 @@ import {
   KIND_WORDS,
   lockName,
   lockObject,
+  lockPartitions,
   lockRelation,
   lookUpRelation,
   notice,
@@ -257,6 +258,7 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
   if (node.relation!.inh === true)
     for (const { oid } of partitions) {
       await lockRelation(ddl, oid, 'share')
+      await lockPartitions(ddl, oid, 'share')
       await shareIndex(ddl, index.oid, oid)
     }
   else if (partitions.length > 0) update(ddl, { ...index, index: { ...index.index!, valid: false } })
