@@ -14,6 +14,7 @@ import { copyIndex } from '../indexes/index-copy.ts'
 import { chooseConstraintName, nameAddition } from '../names.ts'
 import { type ColumnDraft, draftColumn } from './columns.ts'
 import { referToPartition, removeParts } from './foreign-parts.ts'
+import { requireNotWritten } from './in-use.ts'
 import { inChild } from './inherit.ts'
 import { boundOf } from './partition-bounds.ts'
 import { checkDefault } from './partition-rows.ts'
@@ -77,6 +78,7 @@ export async function shareIndex(ddl: Ddl, parentIndex: Oid, tableOid: Oid, fres
   attachIndex(ddl, part.oid, parentIndex)
   if (whole.index!.primary) await requirePresent(ddl, tableOid, part.index!.keys, fresh)
   if (own === undefined && !fresh) {
+    requireNotWritten(ddl, tableOid, 'CREATE INDEX', table)
     if (part.index!.clustered) await reorderTable(ddl, table, current(ddl, tableOid))
     else await fillIndex(ddl, current(ddl, tableOid), current(ddl, part.oid))
   }
