@@ -31,7 +31,7 @@ import { addExclusion } from './exclusion.ts'
 import { addReferencedParts } from './foreign-parts.ts'
 import { replaceConstraint } from './inherit.ts'
 import { optionList } from './options.ts'
-import { fillIndex, reorderTable } from './storage.ts'
+import { fillIndex, refillIndex, reorderTable } from './storage.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
 export const addConstraint = (
@@ -279,6 +279,8 @@ async function useIndex(ddl: Ddl, table: RelationRow, node: Constraint, primary:
     validated: true,
   }
   update(ddl, { ...changed, constraints: [...changed.constraints, row] })
+  // A deferrable index has other entries: each with its row's key, so that equal values can lie side by side.
+  if (row.deferrable) await refillIndex(ddl, current(ddl, index.oid))
   return row
 }
 
