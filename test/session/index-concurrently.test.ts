@@ -14,6 +14,10 @@ beforeEach(async () => {
 })
 afterEach(() => db.close())
 
+const WAITING = 'select from pg_stat_activity where cardinality(pg_blocking_pids(pid)) > 0'
+const untilWaiting = (sessions: number) =>
+  expect.poll(() => db.ask(WAITING, 'observer'), { timeout: 60_000 }).toContain(`SELECT ${sessions}`)
+
 const VALID = `select indexrelid::regclass, indisvalid from pg_index where indrelid = 't'::regclass order by 1`
 
 test('writers go on and the index has what the table has', async () => {
@@ -173,4 +177,17 @@ test('whoever waits for the table that an index is made of concurrently, and mus
   expect(await making).toContain('ERROR 40P01: deadlock detected')
   expect(await altering).toBe('ALTER TABLE')
   expect(await db.ask('commit', 'w')).toBe('COMMIT')
+})
+
+test('a statement from before the index leaves no entry behind that a later one has written', async () => {
+  await db.ask('insert into t values (1, 1)')
+  await db.ask('begin; select from t for update', 'aware')
+  const unaware = db.ask('update t set v = v + 10', 'unaware')
+  await untilWaiting(1)
+  const building = db.ask('create unique index concurrently t_v on t (v)')
+  await untilWaiting(2)
+  await db.ask('update t set v = 5; commit', 'aware')
+  expect(await Promise.all([unaware, building])).toEqual(['UPDATE 1', 'CREATE INDEX'])
+  expect(await db.ask('insert into t values (2, 5)')).toBe('INSERT 0 1')
+  expect(await db.ask('insert into t values (3, 15)')).toContain('23505')
 })

@@ -4,7 +4,7 @@
  *
  *     1  the index is in the catalog, not valid: statements from now on maintain it, none reads it
  *        … until transactions that may be writing without knowing of it have ended
- *     2  the rows that are there, batch by batch (executor/modify/index-catch-up.ts)
+ *     2  the entries so far are removed; then the rows that are there, batch by batch (executor/modify/index-catch-up.ts)
  *        … until snapshots older than the last batch are gone: the index does not have what only they see
  *     3  the index is valid
  *
@@ -14,9 +14,10 @@
  */
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import type { Txn } from '../../../storage/kv/kv.ts'
+import { holdsTerms } from '../../access/methods/methods.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { compileEnv } from '../../executor/executor.ts'
-import { addMissing, catchUp } from '../../executor/modify/index-catch-up.ts'
+import { addMissing, catchUp, clearEntries } from '../../executor/modify/index-catch-up.ts'
 import type { Pause } from '../../executor/operator.ts'
 import { asOwner } from '../../routines/rights.ts'
 import type { Backend } from '../../session/backend.ts'
@@ -117,6 +118,7 @@ function putTwin(ddl: Ddl, tableOid: Oid, indexOid: Oid): Oid {
 /** Step 2. `check` is called after each batch. */
 async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => void): Promise<void> {
   await until(ddl.session, writing)
+  await clearEarlyEntries(ddl, indexOid)
   const held: Key[] = []
   for (let from: Key | undefined, first = true; first || from !== undefined; first = false) {
     const now = beginDdl(ddl.session, ddl.call, ddl.statement)
@@ -137,6 +139,19 @@ async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => v
     await batch(now, table, () => addMissing(execution(now), env, table, index, [key], true))
     await nextTransaction(now)
   }
+}
+
+/** An index of terms keeps them: its searches check each row, and packs count on the loose entries of rows that are being changed. */
+async function clearEarlyEntries(ddl: Ddl, indexOid: Oid): Promise<void> {
+  const index = current(ddl, indexOid)
+  if (holdsTerms(index.index!.method)) return
+  let from: Key | undefined
+  do {
+    const now = beginDdl(ddl.session, ddl.call, ddl.statement)
+    from = clearEntries(execution(now), index, from)
+    await nextTransaction(now)
+    now.session.checkInterrupts()
+  } while (from !== undefined)
 }
 
 /** The statement has committed: where a function in the index meets a lock, only the batch begins anew. */

@@ -12,7 +12,7 @@
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
-import { rowSpan } from '../../access/keys.ts'
+import { relationSpan, rowSpan } from '../../access/keys.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, Pause, SLICE_OVER } from '../operator.ts'
@@ -28,6 +28,17 @@ export interface CaughtUp {
   readonly next: Key | undefined
   /** Rows of this batch that others hold. */
   readonly held: readonly Key[]
+}
+
+/**
+ * Comes first: removes a batch of the entries that are there, and answers where the next begins. A statement that did not know of the
+ * index may have changed their rows since. Those that are right come back with their rows, so this needs no locks.
+ */
+export function clearEntries(x: Execution, index: RelationRow, from: Key | undefined): Key | undefined {
+  const span = relationSpan(x.catalog.databaseOid, index)
+  const keys = keysOf(x, { from: from ?? span.from, to: span.to })
+  for (const key of keys) x.txn.remove(key)
+  return nextAfter(keys)
 }
 
 /** Adds what is missing for the rows from `from` on; undefined: from the first. Throws 23505 when a unique index cannot be. */
@@ -47,9 +58,12 @@ export function* catchUp(
   const span = rowSpan(x.catalog.databaseOid, table)
   const keys = keysOf(x, from === undefined ? span : { from, to: span.to })
   const held = yield* addMissing(x, env, table, index, keys, false)
-  // The least key above the last one.
-  return { next: keys.length < BATCH ? undefined : (`${keys.at(-1)!}\0` as Key), held }
+  return { next: nextAfter(keys), held }
 }
+
+/** The least key above a full batch. */
+const nextAfter = (keys: readonly Key[]): Key | undefined =>
+  keys.length < BATCH ? undefined : (`${keys.at(-1)!}\0` as Key)
 
 function keysOf(x: Execution, span: Span): Key[] {
   const keys: Key[] = []
