@@ -191,3 +191,15 @@ test('a statement from before the index leaves no entry behind that a later one 
   expect(await db.ask('insert into t values (2, 5)')).toBe('INSERT 0 1')
   expect(await db.ask('insert into t values (3, 15)')).toContain('23505')
 })
+
+test('it waits for a prepared transaction that has written to the table', async () => {
+  await db.close()
+  db = await openEmbedded(new Map([['max_prepared_transactions', '1']]))
+  await db.ask('create table t (v int)')
+  await db.ask(`begin; insert into t values (7); prepare transaction 'x'`)
+  const building = db.ask('create unique index concurrently on t (v)', 'builder')
+  await turn(200)
+  expect(await db.ask(`commit prepared 'x'`)).toBe('COMMIT PREPARED')
+  expect(await building).toBe('CREATE INDEX')
+  expect(await db.ask('insert into t values (7)')).toContain('23505')
+})

@@ -13,7 +13,7 @@
  * An error after 1 leaves an index that is not valid: it costs writers and helps nobody until DROP INDEX or REINDEX.
  */
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
-import type { Txn } from '../../../storage/kv/kv.ts'
+import type { LockRow, Txn } from '../../../storage/kv/kv.ts'
 import { holdsTerms } from '../../access/methods/methods.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { compileEnv } from '../../executor/executor.ts'
@@ -117,7 +117,7 @@ function putTwin(ddl: Ddl, tableOid: Oid, indexOid: Oid): Oid {
 
 /** Step 2. `check` is called after each batch. */
 async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => void): Promise<void> {
-  await until(ddl.session, writing)
+  await untilWritten(ddl.session, tableOid)
   await clearEarlyEntries(ddl, indexOid)
   const held: Key[] = []
   for (let from: Key | undefined, first = true; first || from !== undefined; first = false) {
@@ -194,12 +194,29 @@ const using =
 
 export const untilUnused = (session: Backend, table: Oid): Promise<void> => until(session, using(table))
 
+/** The process that holds the locks of prepared transactions. */
+const PREPARED = 0
+
+/** Until those who may be writing have ended. One that is prepared, also meanwhile, has left its session but not ended. */
+async function untilWritten(session: Backend, table: Oid): Promise<void> {
+  await until(session, writing)
+  if (!session.kv.holdersOf(`relation ${table}`).includes(PREPARED)) return
+  const prepared = () => writersOf(session, table).flatMap(({ pid, txn }) => (pid === PREPARED ? [txn] : []))
+  const awaited = new Set(prepared())
+  while (prepared().some((txn) => awaited.has(txn))) await nextLook(session)
+}
+
+const writersOf = ({ kv }: Backend, table: Oid): LockRow[] =>
+  kv
+    .locks()
+    .filter(({ target, mode, granted }) => granted && mode === 'row-exclusive' && target === `relation ${table}`)
+
 /** Until the snapshots that are in use now are given up. */
 export const untilUnseen = (session: Backend): Promise<void> => until(session, reading)
 
 /** Until nobody is left who knows the table's indexes as they were. */
 export async function untilLetGo(session: Backend, table: Oid): Promise<void> {
-  await until(session, writing)
+  await untilWritten(session, table)
   await until(session, using(table))
   // And those who began to while these were waited for.
   await until(session, using(table))
@@ -244,11 +261,15 @@ async function until(session: Backend, concern: Concern): Promise<void> {
     try {
       while (lasts() && !standsAside(session, other)) {
         session.awaitedEnd = other.pid
-        await session.waits.interruptible(new Promise((resolve) => setTimeout(resolve, LOOK_MS)), 'Lock')
-        session.checkInterrupts()
+        await nextLook(session)
       }
     } finally {
       session.awaitedEnd = undefined
     }
   }
+}
+
+async function nextLook(session: Backend): Promise<void> {
+  await session.waits.interruptible(new Promise((resolve) => setTimeout(resolve, LOOK_MS)), 'Lock')
+  session.checkInterrupts()
 }
