@@ -203,3 +203,15 @@ test('it waits for a prepared transaction that has written to the table', async 
   expect(await building).toBe('CREATE INDEX')
   expect(await db.ask('insert into t values (7)')).toContain('23505')
 })
+
+test('a statement that is about to write, and waits for the building session, is a deadlock', async () => {
+  await db.ask('select pg_advisory_lock(1)')
+  const writing = db.ask('insert into t select 1, 7 from pg_advisory_xact_lock(1)', 'writer')
+  await untilWaiting(1)
+  const built = await db.ask('create index concurrently on t (v)')
+  await db.ask('select pg_advisory_unlock(1)')
+  expect(await writing).toBe('INSERT 0 1')
+  await db.ask('set enable_seqscan = off')
+  expect(await db.ask('select id from t where v = 7')).toBe('1\nSELECT 1')
+  expect(built).toContain('40P01')
+})

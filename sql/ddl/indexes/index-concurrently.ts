@@ -199,7 +199,7 @@ const PREPARED = 0
 
 /** Until those who may be writing have ended. One that is prepared, also meanwhile, has left its session but not ended. */
 async function untilWritten(session: Backend, table: Oid): Promise<void> {
-  await until(session, writing)
+  await until(session, writing, table)
   if (!session.kv.holdersOf(`relation ${table}`).includes(PREPARED)) return
   const prepared = () => writersOf(session, table).flatMap(({ pid, txn }) => (pid === PREPARED ? [txn] : []))
   const awaited = new Set(prepared())
@@ -241,16 +241,18 @@ function waitingFor(session: Backend): ReadonlySet<number> {
 }
 
 /** Throws 40P01 when the other waits for this session, and has what it would have to end first. */
-function standsAside(session: Backend, other: Backend): boolean {
+function standsAside(session: Backend, other: Backend, table: Oid | undefined): boolean {
   if (!waitingFor(session).has(other.pid)) return false
   const { txn } = other.transaction
-  if (txn === undefined || (!txn.hasWrites && txn.isolation === 'read-committed')) return true
+  const mayWrite = table !== undefined && writersOf(session, table).some(({ pid }) => pid === other.pid)
+  if (txn === undefined || (!mayWrite && !txn.hasWrites && txn.isolation === 'read-committed')) return true
   throw sqlError('40P01', 'deadlock detected', {
     detail: `Process ${session.pid} waits for the transaction of process ${other.pid}; blocked by process ${other.pid}.\nProcess ${other.pid} waits for a lock of process ${session.pid}; blocked by process ${session.pid}.`,
   })
 }
 
-async function until(session: Backend, concern: Concern): Promise<void> {
+/** `table`: whoever has locked it for writing may have a plan for it already, and is never passed over. */
+async function until(session: Backend, concern: Concern, table?: Oid): Promise<void> {
   const awaited = [...session.server.backends.values()].flatMap((other) => {
     const { txn } = other.transaction
     if (other === session || txn === undefined || other.databaseOid !== session.databaseOid) return []
@@ -259,7 +261,7 @@ async function until(session: Backend, concern: Concern): Promise<void> {
   })
   for (const { other, lasts } of awaited) {
     try {
-      while (lasts() && !standsAside(session, other)) {
+      while (lasts() && !standsAside(session, other, table)) {
         session.awaitedEnd = other.pid
         await nextLook(session)
       }
