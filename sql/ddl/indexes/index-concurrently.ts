@@ -55,11 +55,11 @@ export async function buildConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid):
   await seen(last, tableOid)
 }
 
-async function fillConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid): Promise<void> {
+async function fillConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid, mayPack = true): Promise<void> {
   const [table, index] = [current(ddl, tableOid), current(ddl, indexOid)]
   await nextTransaction(ddl)
   await followingGraph(ddl, table, index, async (check, linked) => {
-    await fillBeside(ddl, tableOid, indexOid, check)
+    await fillBeside(ddl, tableOid, indexOid, mayPack, check)
     await linked()
     await until(ddl.session, reading)
   })
@@ -80,7 +80,9 @@ async function seen(ddl: Ddl, tableOid: Oid): Promise<void> {
  */
 export async function reindexConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid): Promise<void> {
   const other = putTwin(ddl, tableOid, indexOid)
-  await fillConcurrently(ddl, tableOid, other)
+  // An exclusion constraint reads loose entries only.
+  const excludes = current(ddl, tableOid).constraints.some(({ type, index }) => type === 'x' && index === indexOid)
+  await fillConcurrently(ddl, tableOid, other, !excludes)
   const swapping = beginDdl(ddl.session, ddl.call, ddl.statement)
   const [before, filled] = [current(swapping, indexOid), current(swapping, other)]
   update(swapping, { ...before, storageId: filled.storageId, index: { ...before.index!, valid: true } })
@@ -116,7 +118,7 @@ function putTwin(ddl: Ddl, tableOid: Oid, indexOid: Oid): Oid {
 }
 
 /** Step 2. `check` is called after each batch. */
-async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => void): Promise<void> {
+async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, mayPack: boolean, check: () => void): Promise<void> {
   await untilWritten(ddl.session, tableOid)
   await clearEarlyEntries(ddl, indexOid)
   const held: Key[] = []
@@ -125,7 +127,7 @@ async function fillBeside(ddl: Ddl, tableOid: Oid, indexOid: Oid, check: () => v
     const env = compileEnv(now.editor, 'often')
     const [table, index] = [current(now, tableOid), current(now, indexOid)]
     const { next, held: left } = await batch(now, table, () =>
-      catchUp(execution(now), env, table, index, from, isUpgraded(now)),
+      catchUp(execution(now), env, table, index, from, mayPack && isUpgraded(now)),
     )
     held.push(...left)
     from = next
