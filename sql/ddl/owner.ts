@@ -574,7 +574,7 @@ async function renameRelation(ddl: Ddl, row: RelationRow, name: string): Promise
   await lockName(ddl, 'relation', { name, namespace: row.namespace })
   if (ddl.editor.relationByName(row.namespace, name) !== undefined)
     throw sqlError('42P07', `relation "${name}" already exists`)
-  update(ddl, { ...row, name })
+  update(ddl, { ...current(ddl, row.oid), name })
   if (row.rowType !== 0) changeType(ddl, row.rowType, { name })
   renameInside(ddl, row.oid, row.name, name, 0)
   if (row.index === undefined) return

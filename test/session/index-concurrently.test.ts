@@ -215,3 +215,14 @@ test('a statement that is about to write, and waits for the building session, is
   expect(await db.ask('select id from t where v = 7')).toBe('1\nSELECT 1')
   expect(built).toContain('40P01')
 })
+
+test('an index that is rebuilt while it waits for its new name keeps its entries', async () => {
+  await db.ask('create unique index t_v on t (v)')
+  await db.ask('begin; create table taken ()', 'other')
+  const renaming = db.ask('alter index t_v rename to taken', 'renamer')
+  await untilWaiting(1)
+  await db.ask('reindex table t; insert into t values (1, 7)')
+  await db.ask('rollback', 'other')
+  expect(await renaming).toBe('ALTER INDEX')
+  expect(await db.ask('insert into t values (2, 7)')).toContain('23505')
+})

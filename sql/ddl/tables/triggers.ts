@@ -92,7 +92,7 @@ async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
     ...(node.isconstraint === true ? { constraint: constraintOf(ddl, node, from) } : {}),
   }
   const others = (table.triggers ?? []).filter((each) => each !== existing)
-  const changed: RelationRow = { ...table, triggers: [...others, trigger] }
+  const changed: RelationRow = { ...current(ddl, table.oid), triggers: [...others, trigger] }
   ddl.editor.put('relation', changed)
   if (table.partitioning !== undefined)
     for (const child of ddl.editor.children(table.oid)) copyTriggers(ddl, changed, child.oid, trigger.oid, node.replace)

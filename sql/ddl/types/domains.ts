@@ -38,6 +38,7 @@ import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
 import { bindDefault } from '../tables/columns.ts'
+import { requireUnchanged } from './enum-labels.ts'
 import { requireType } from './type-statements.ts'
 import { refuseUses } from './type-uses.ts'
 import { freeTypeName, putDomainType } from './types.ts'
@@ -254,6 +255,7 @@ async function setNotNull(ddl: Ddl, domain: TypeRow): Promise<void> {
         place(ddl, table, column),
       )
   }
+  requireUnchanged(ddl, domain)
   ddl.editor.put('type', { ...domain, notNull: true })
 }
 
@@ -287,6 +289,7 @@ async function validateConstraint(ddl: Ddl, domain: TypeRow, name: string): Prom
   if (check === undefined) throw sqlError('42704', `constraint "${name}" of domain "${domain.name}" does not exist`)
   if (check.validated) return
   await validate(ddl, domain, check)
+  requireUnchanged(ddl, domain)
   replaceCheck(ddl, domain, { ...check, validated: true })
 }
 

@@ -34,7 +34,7 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
   if (labels.some((each) => each.label === to)) throw sqlError('42710', `enum label "${to}" already exists`)
   await lockLabel(ddl, label.oid, 'exclusive')
   ddl.editor.rebase()
-  if (ddl.editor.typeRow(type.oid) !== type) throw changedMeanwhile()
+  requireUnchanged(ddl, type)
   const renaming = ofLabels(ddl, (of, text) => (of === type.oid && text === from ? to : text))
   const change = (): void => {
     ddl.editor.put('type', {
@@ -90,6 +90,11 @@ async function lockLabel({ session }: Ddl, label: Oid, mode: 'exclusive' | 'row-
   const lock = (policy: WaitPolicy) =>
     session.transaction.ensure().lockTarget(`object ${session.databaseOid}:${PG_ENUM}:${label}:0`, mode, policy)
   if ((await lock('skip')) === false) throw new Busy('55P03', 'could not obtain lock on an enum label', lock)
+}
+
+/** After a wait, before the type is written back. Throws Busy, so that the statement begins anew. */
+export function requireUnchanged(ddl: Ddl, type: TypeRow): void {
+  if (ddl.editor.typeRow(type.oid) !== type) throw changedMeanwhile()
 }
 
 const changedMeanwhile = (): Busy =>

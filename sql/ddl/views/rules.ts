@@ -14,7 +14,16 @@ import { parse } from '../../parser/parser.ts'
 import { tokensOf } from '../../parser/tokens.js'
 import type { Query } from '../../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
-import { binder, bindLocked, type Ddl, defineDdl, requireOpen, requireRelationOwner, update } from '../context.ts'
+import {
+  binder,
+  bindLocked,
+  current,
+  type Ddl,
+  defineDdl,
+  requireOpen,
+  requireRelationOwner,
+  update,
+} from '../context.ts'
 import { actionWithSchemas, usesOfActions } from '../kept-texts.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
@@ -66,12 +75,12 @@ async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): P
   const others = (table.rules ?? []).filter((each) => each.oid !== rule.oid)
   // Bound once for a statement that it would follow: what is wrong with it is said now, and what it names is known.
   const path = binder(ddl).searchPath.map((object) => ({ classOid: CLASS.namespace, object, sub: 0 }))
-  update(ddl, { ...table, rules: [{ ...rule, uses: path }] })
+  update(ddl, { ...current(ddl, table.oid), rules: [{ ...rule, uses: path }] })
   const query = await bindSample(ddl, sample(table, event, node))
   const bound = references(ddl.editor, query, undefined).filter((each) => each.object !== table.oid)
   const uses = usesOfActions(ddl, table, actions, bound)
   const rules = [...others, { ...rule, uses }].sort((a, b) => (a.name < b.name ? -1 : 1))
-  update(ddl, { ...table, rules })
+  update(ddl, { ...current(ddl, table.oid), rules })
 }
 
 /** undefined: the rule leads to itself, which is the error of whoever meets it. */

@@ -17,8 +17,8 @@ import {
   defineDdl,
   KIND_WORDS,
   lockName,
-  lockRelation,
   notice,
+  openRelation,
   relationNamespace,
   requireOwner,
   roleOf,
@@ -63,12 +63,17 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
   }
   const { namespace, temporary } = relationNamespace(ddl, name)
   if (temporary) await prepareTemporary(ddl)
+  const open = async () =>
+    node.replace === true
+      ? openRelation(ddl, { schemaname: namespace.name, relname: name.relname! }, 'access-exclusive')
+      : ddl.editor.relationByName(namespace.oid, name.relname!)
+  // The view before its name: whoever uses it needs the name to change it.
+  await open()
   await lockName(ddl, 'relation', { name: name.relname!, namespace: namespace.oid })
   const options = viewOptions(ddl, node, query)
-  const existing = ddl.editor.relationByName(namespace.oid, name.relname!)
+  const existing = await open()
   if (existing !== undefined) {
     if (node.replace !== true) throw sqlError('42P07', `relation "${existing.name}" already exists`)
-    await lockRelation(ddl, existing.oid, 'access-exclusive')
     if (existing.kind !== 'v') throw sqlError('42809', `"${existing.name}" is not a view`)
     requireOwner(ddl, existing.owner, KIND_WORDS.v, existing.name)
     checkReplacement(ddl, existing, columns)
