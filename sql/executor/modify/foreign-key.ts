@@ -39,6 +39,7 @@ interface IndexPath {
 export class ForeignKey {
   readonly constraint: ConstraintRow
   readonly childTable: RelationRow
+  readonly child: TableWriter
   readonly parentTable: RelationRow
   readonly childPositions: readonly number[]
   readonly parentPositions: readonly number[]
@@ -72,18 +73,14 @@ export class ForeignKey {
     this.match = foreignKey.match
     this.onUpdate = foreignKey.onUpdate
     this.onDelete = foreignKey.onDelete
-    const child = tableWriter(childTable, env)
+    this.child = tableWriter(childTable, env)
     const parent = tableWriter(parentTable, env)
-    this.childPositions = constraint.columns.map((column) => child.position[column]!)
+    this.childPositions = constraint.columns.map((column) => this.child.position[column]!)
     this.parentPositions = foreignKey.columns.map((column) => parent.position[column]!)
     this.childTypes = constraint.columns.map((column) => baseType(catalog, childTable.columns[column - 1]!.type))
     this.parentTypes = foreignKey.columns.map((column) => baseType(catalog, parentTable.columns[column - 1]!.type))
     this.#collations = referencedCollations(catalog, constraint)
     this.sameTypes = this.childTypes.every((type, i) => alike(type, this.parentTypes[i]!))
-  }
-
-  get child(): TableWriter {
-    return tableWriter(this.childTable, this.env)
   }
 
   /** The foreign key as the tables have it that hold the children: itself, or each partition's own. */
