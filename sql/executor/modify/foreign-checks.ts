@@ -217,7 +217,7 @@ function* afterLocking(
 export function* lockParentTables(x: Execution, given: ForeignKey, values: Row): Waits<ForeignKey | undefined> {
   const fk = yield* afterLocking(x, given, [given.parentTable], 'row-share')
   if (fk?.parentTable.partitioning === undefined) return fk
-  const place = parentPlace(x, fk, values)
+  const place = parentPlace(x, fk, fk.relabelled(given, values))
   return place === undefined ? fk : yield* afterLocking(x, fk, [place.writer.table], 'row-share')
 }
 
@@ -246,13 +246,13 @@ export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: R
   )
   if (!same) return
   const current = yield* lockParentTables(x, fk, values)
-  if (current !== undefined) yield* childCheck(x, current, values, undefined)
+  if (current !== undefined) yield* childCheck(x, current, current.relabelled(fk, values), undefined)
 }
 
 export function* deferredParent(x: Execution, fk: ForeignKey, key: Row): Waits<void> {
   if (isDropped(x, fk)) return
   const current = yield* lockChildTables(x, fk, 'row-share')
-  if (current !== undefined) yield* noAction(x, current, key, true)
+  if (current !== undefined) yield* noAction(x, current, current.relabelled(fk, key), true)
 }
 
 /** The constraint may have gone with its other table while the check waited. */

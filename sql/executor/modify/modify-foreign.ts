@@ -275,9 +275,9 @@ export class ForeignQueue {
     const x = this.#x
     switch (event.kind) {
       case 'child': {
-        const { values } = event
-        const fk = yield* lockParentTables(x, event.fk, values)
+        const fk = yield* lockParentTables(x, event.fk, event.values)
         if (fk === undefined) return
+        const values = fk.relabelled(event.fk, event.values)
         this.#verified ??= new Map()
         let verified = this.#verified.get(fk)
         if (verified === undefined || verified.size >= VERIFIED_MAX) this.#verified.set(fk, (verified = new Set()))
@@ -300,7 +300,7 @@ export class ForeignQueue {
         this.#verified = undefined
         if (fk === undefined) return
         if (fk.version !== this.#env.catalog.version) this.#env = { ...this.#env, catalog: fk.env.catalog }
-        const acting = this.#act(fk, old, now)
+        const acting = this.#act(fk, fk.relabelled(event.fk, old), now && fk.relabelled(event.fk, now))
         yield* isChange ? asOwnerOf(x, fk.childTable, acting) : acting
         return
       }
