@@ -104,12 +104,18 @@ function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Ke
  * REPEATABLE READ and above: whether the parent was there at the snapshot. One that has gone since, or has given its key to
  * another row, or has another key of any kind, ends the transaction: run again, it will see so.
  */
-function isSeen({ txn }: Execution, { env }: ForeignKey, { path, writer }: ParentPlace, key: Key): boolean {
+function isSeen(x: Execution, { env }: ForeignKey, { path, writer }: ParentPlace, key: Key): boolean {
+  const { txn } = x
   if (txn.isolation === 'read-committed') return true
   const rowOf = (found: Found | undefined): Key | undefined =>
     found === undefined || path.clustered ? found && key : (found.buffer.latin1Slice(found.start, found.end) as Key)
-  const seen = rowOf(txn.getSeen(key))
-  if (seen === undefined) return false
+  // An index that was filled since has no entries at the snapshot: the row itself has to tell.
+  const isYoung = path.relation.index!.unread === true
+  const seen = rowOf(isYoung ? txn.getNewest(key) : txn.getSeen(key))
+  if (seen === undefined || (isYoung && txn.getSeen(seen) === undefined)) {
+    x.refuseMoved?.(env.catalog, writer.table.oid)
+    return false
+  }
   // One that others have deleted comes before the transaction's own with that key.
   if (txn.allAt([key]).length > 1) throw changedMeanwhile()
   if (seen !== rowOf(txn.getNewest(key)) || (txn.isChanged(seen) && !keepsKey(txn, seen, writer.table, env)))
