@@ -50,3 +50,20 @@ test('a definition without the label does not wait', async () => {
   expect(await ask(`create table u (e en default 'y')`, 'c2')).toBe('CREATE TABLE')
   await close()
 })
+
+test.each(['update t set n = 1', 'delete from t'])(
+  '%s does not spoil an index with a label that was added while it waited',
+  async (change) => {
+    const { ask, close } = await openEmbedded()
+    await ask(`create type e as enum ('a'); create table t (v e, n int, unique (v, n)); insert into t values ('a', 0)`)
+    await ask('begin; select from t for update', 'holder')
+    const changing = ask(change, 'waiter')
+    const waiting = `select from pg_stat_activity where wait_event_type = 'Lock'`
+    await expect.poll(() => ask(waiting), { timeout: 60_000 }).toContain('SELECT 1')
+    await ask(`alter type e add value 'b'`)
+    await ask(`update t set v = 'b'; commit`, 'holder')
+    if ((await changing).includes('40001')) await ask(change)
+    expect(await ask(`insert into t values ('b', 0)`)).toBe('INSERT 0 1')
+    await close()
+  },
+)

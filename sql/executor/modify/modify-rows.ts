@@ -23,6 +23,7 @@ import type { Term } from '../../access/methods/terms.ts'
 import { nextRowNumber, type RowCount } from '../../access/row-numbers.ts'
 import { VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { VectorEntry } from '../../vector/entry.ts'
@@ -247,6 +248,13 @@ export class IndexRun {
 const ERRORS_OF_VALUES = /^(?:22|23|P0)/
 const NO_ENTRIES: ReadonlySet<Key> = new Set()
 const LENGTHS: readonly Buffer[] = Array.from({ length: 256 }, (_, i) => Buffer.from([i]))
+
+const UNKNOWN_LABELS = /\?[1-9]\d{4,}/g
+
+function isLabel({ context }: Execution, label: number): boolean {
+  const types = [...(context as CatalogCallContext).newestCatalog().types()]
+  return types.some(({ enumLabels }) => enumLabels?.some(({ oid }) => oid === label))
+}
 
 /** A value is never empty. */
 const LEFT_OUT_VALUE = Buffer.from([0])
@@ -563,6 +571,7 @@ export class TableRun {
       if (waiting !== undefined) return waiting
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
       if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
+      if (isNewest) this.#refuseNewLabels(old, row)
       this.#isOwn = this.writer.foreignKeys.length > 0 && this.#txn.hasWritten(key)
       const newKey = primary !== undefined && this.#changes(primary.attributes, old, row) ? this.#primaryKey!(row) : key
       if (newKey !== key) {
@@ -592,6 +601,27 @@ export class TableRun {
       this.triggers.versions = { old: this.triggers.versions?.old, new: this.versionAt(newKey) }
     if (this.#watched) this.#queue.updated(this.writer, key, old, newKey, row, this.#isOwn)
     return undefined
+  }
+
+  /**
+   * A row's newest version may hold a label that was added after the statement began. It is written back as it was (types/record/enum.ts),
+   * but no key can be made of it: 40001 where the change needs one. `row` undefined: it is deleted.
+   */
+  #refuseNewLabels(old: Row, row: Row | undefined): void {
+    const { ofUsersTypes, primary, indexes, position, layout } = this.writer
+    for (const attribute of ofUsersTypes) {
+      const value = old[position[attribute]!]!
+      if (value === null) continue
+      const isWhole = row === undefined || (primary !== undefined && this.#changes(primary.attributes, old, row))
+      const needsIt = ({ attributes }: Pick<IndexWriter, 'attributes'>): boolean =>
+        attributes.has(attribute) && (isWhole || this.#changes(attributes, old, row!))
+      if (!indexes.some(needsIt) && (row === undefined || primary === undefined || !needsIt(primary))) continue
+      const text = layout.slots[attribute - 1]!.type!.output(value, this.#x.context)
+      if (text.match(UNKNOWN_LABELS)?.some((each) => isLabel(this.#x, Number(each.slice(1)))) === true)
+        throw sqlError('40001', 'could not serialize access due to concurrent update', {
+          detail: 'The row has an enum label that was added after the statement began.',
+        })
+    }
   }
 
   #changes(attributes: ReadonlySet<number>, old: Row, row: Row): boolean {
@@ -635,6 +665,7 @@ export class TableRun {
       if (waiting !== undefined) return waiting
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
       if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
+      if (isNewest) this.#refuseNewLabels(old, undefined)
       this.#txn.remove(key)
       this.#stage = 1
     }

@@ -21,6 +21,7 @@ import {
 } from '../../access/row.ts'
 import { Stamps } from '../../access/stamp.ts'
 import { isVectorIndex, vectorIndexSpec } from '../../access/vector-spec.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
@@ -95,6 +96,8 @@ export interface TableWriter {
   readonly bound: Compiled<Value> | undefined
   /** Columns of unique indexes that foreign keys may point at: changing one takes the stronger row lock. */
   readonly keyAttributes: ReadonlySet<number>
+  /** Attribute numbers of the columns that may hold labels of enums. */
+  readonly ofUsersTypes: readonly number[]
   /** Constraints of type f; none while the table's triggers are disabled. */
   readonly foreignKeys: readonly ConstraintRow[]
   /** Foreign keys that point here; those of a partitioned table's partitions are all one. */
@@ -163,6 +166,7 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
           : [],
       ),
     ),
+    ofUsersTypes: live.flatMap(({ number, type }) => (catalog.baseType(type) >= FIRST_USER_OID ? [number] : [])),
     foreignKeys: table.foreignKeysOff
       ? []
       : table.constraints.filter((constraint) => constraint.type === 'f' && !isReferencedPart(table, constraint)),
