@@ -280,3 +280,16 @@ test('graphs of storage that a rollback takes back are gone, those it gives back
   expect(db.indexes()).toHaveLength(1)
   expect(db.indexes()[0]).not.toBe(index)
 })
+
+test('a policy that is the condition of a partial index is asked before the filter', async () => {
+  const db = (database = await openDatabaseOver())
+  await db.run(`create table t (id int primary key, shown bool, note text, v vector(3));
+    insert into t values (1, true, '1', '[1,1,1]'), (2, false, 'secret', '[2,2,2]');
+    create index on t using hnsw (v vector_l2_ops) where shown;
+    alter table t enable row level security; create policy p on t using (shown);
+    create role reader; grant select on t to reader`)
+  await db.run('set role reader; set enable_seqscan = off')
+  const sql = 'select id from t where note::int > 0 order by v <-> (select null::vector) limit 5'
+  expect((await db.rows(`explain ${sql}`)).join()).toContain('Vector Search')
+  expect(await db.rows(sql)).toEqual([['1']])
+})

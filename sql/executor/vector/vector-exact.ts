@@ -26,7 +26,8 @@ export function compileExact(
   keys: Keys | undefined,
   env: CompileEnv,
 ): Exact {
-  const conditions = conjunction(plan.filter, plan.predicate)
+  // The predicate may stand for a policy of row-level security, so it is asked first.
+  const conditions = conjunction(plan.predicate, plan.filter)
   const from = rowsPlan(plan, conditions, true)
   const distanceAt = plan.wanted.length
   const columns = [...from.columns.slice(0, distanceAt), DISTANCE_COLUMN, KEY_COLUMN]
