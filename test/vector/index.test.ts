@@ -293,3 +293,13 @@ test('a policy that is the condition of a partial index is asked before the filt
   expect((await db.rows(`explain ${sql}`)).join()).toContain('Vector Search')
   expect(await db.rows(sql)).toEqual([['1']])
 })
+
+test('a snapshot keeps a row that another has deleted, and whose key it has used again', async () => {
+  const db = (database = await openDatabaseOver())
+  await db.run(`create table t (id int primary key, v vector(3)); ${FILL(100)}; insert into t values (0, '[5,5,5]')`)
+  await db.run('create index on t using hnsw (v vector_l2_ops)')
+  await db.run('begin isolation level repeatable read; select 1')
+  await db.run('delete from t where id = 0', 'other')
+  await db.run(`insert into t values (0, '[5,5,6]')`)
+  await bothWays(db)
+})

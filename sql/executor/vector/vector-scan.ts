@@ -145,7 +145,8 @@ function* nearest(site: Site, x: Execution): Steps {
     if (fits && index.coming !== undefined) yield* settled(index.coming)
     if (x.crowded()) yield SLICE_OVER
   }
-  if (fits && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
+  // An index knows one row for a key, not the snapshot's row beneath one of the transaction's own.
+  if (fits && !x.txn.hasBeneath && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
     const isComplete = yield* searched(site, run, index, tenant)
     if (isComplete) return
   }
