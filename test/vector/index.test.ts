@@ -3,6 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
+import { GraphPool } from '../../sql/vector/graph/pool.ts'
+import { openGraphs } from '../../sql/vector/graphs.ts'
 import { type Database, openDatabaseOver } from './database.ts'
 
 let database: Database | undefined
@@ -302,4 +304,22 @@ test('a snapshot keeps a row that another has deleted, and whose key it has used
   await db.run('delete from t where id = 0', 'other')
   await db.run(`insert into t values (0, '[5,5,6]')`)
   await bothWays(db)
+})
+
+test('a search that nobody waits for leaves no rejection when its thread ends', async () => {
+  let asked = 0
+  class EndingPool extends GraphPool {
+    override run(): Promise<never> {
+      asked++
+      return Promise.reject(new Error('a thread of the vector indexes ended'))
+    }
+  }
+  const db = (database = await openDatabaseOver({ vectorGraphs: () => openGraphs(new EndingPool(1)) }))
+  await db.run(`create table t (id int primary key, v sparsevec(2));
+    insert into t select g, array[g, 0]::vector from generate_series(1, 4000) g;
+    create index on t using hnsw (v sparsevec_l2_ops) with (m = 4, ef_construction = 8)`)
+  await db.run('set hnsw.ef_search = 1000; set enable_seqscan = off')
+  // The runner fails on a rejection that nothing handles.
+  expect(await db.rows(`select 7 limit (select id from t order by v <-> '{1:1}/2' limit 1)`)).toEqual([['7']])
+  expect(asked).toBeGreaterThan(0)
 })

@@ -248,7 +248,11 @@ function* searched(
   try {
     for (let answers = 0; !ended; answers++) {
       const next = search.next()
-      if (next instanceof Promise && !mayWait(x)) return false
+      if (next instanceof Promise && !mayWait(x)) {
+        // Its answer is not needed, and its thread may end before it comes.
+        next.catch(() => undefined)
+        return false
+      }
       const answer: Hits | undefined = next instanceof Promise ? yield* settled(next) : next
       if (answer === undefined) break
       const hits = seen === undefined ? answer : without(answer, seen)
