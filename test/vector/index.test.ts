@@ -323,3 +323,19 @@ test('a search that nobody waits for leaves no rejection when its thread ends', 
   expect(await db.rows(`select 7 limit (select id from t order by v <-> '{1:1}/2' limit 1)`)).toEqual([['7']])
   expect(asked).toBeGreaterThan(0)
 })
+
+test('an exact search that is asked for more than its limit does not read the table for each row', async () => {
+  const db = (database = await openDatabaseOver())
+  await db.run(`create table t (id int primary key, v vector(3)); ${FILL(1500)}`)
+  await db.run('create table u (id int primary key); insert into u select id from t; analyze')
+  // Until its transaction commits, an index is searched exactly.
+  await db.run('begin; create index on t using hnsw (v vector_l2_ops); set enable_seqscan = off')
+  const sql = `select id from t join u using (id) where abs(u.id - 814)::bool is not true
+    order by v <-> '[36,10,0]' limit 1`
+  expect((await db.rows(`explain ${sql}`)).join()).toContain('Vector Search')
+  const scans = `select seq_scan from pg_stat_user_tables where relname = 't'`
+  const before = Number(await db.rows(scans))
+  expect(await db.rows(sql)).toEqual([['814']])
+  await db.run('commit')
+  expect(Number(await db.rows(scans)) - before).toBeLessThanOrEqual(3)
+})

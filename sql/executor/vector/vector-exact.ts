@@ -13,7 +13,16 @@ import { isIndexed } from '../../vector/entry.ts'
 import { RowList } from '../../vector/row-list.ts'
 import type { VectorIndexSpec } from '../../vector/vector-index.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
-import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from '../operator.ts'
+import {
+  BATCH_ROWS,
+  type Execution,
+  type Operator,
+  Pause,
+  type RowBatch,
+  SLICE_OVER,
+  type Step,
+  type Steps,
+} from '../operator.ts'
 import { compilePages, compileScan } from '../scan/scan.ts'
 import { compileSort } from '../sort/sort.ts'
 import { type Exact, KEY_COLUMN, type Keys, type Only, type Run, rowsPlan, type VectorScan } from './vector-site.ts'
@@ -62,6 +71,7 @@ export function compileExact(
       { ...env, compilePlan: () => input },
     )
   let limited: Operator | undefined
+  let batch: Operator | undefined
   let whole: Operator | undefined
 
   const isFirst = (distance: number | null): boolean =>
@@ -92,28 +102,32 @@ export function compileExact(
     }
   }
 
-  return function* exact(run, only) {
-    const isLimited = Number.isFinite(run.wanted) && !plan.ties
-    for (;;) {
-      const before = run.given.size
-      const sort = isLimited
-        ? (limited ??= sorting(plan.limit, plan.offset))
-        : (whole ??= sorting(undefined, undefined))
-      starting = { run, only }
-      for (const step of sort.run(run.x)) {
-        if (step instanceof Pause) {
-          yield step
-          continue
-        }
-        for (const row of step) {
-          run.given.add(row.at(-1) as Key)
-          if (!plan.withKey) row.pop()
-        }
+  /** False: it has given fewer than `count`, so there are no more. */
+  function* pass(sort: Operator, count: number, run: Run, only: Only | undefined): Generator<Step, boolean, undefined> {
+    const before = run.given.size
+    starting = { run, only }
+    for (const step of sort.run(run.x)) {
+      if (step instanceof Pause) {
         yield step
+        continue
       }
-      // Whoever wants more than the limit (rows that were locked are skipped) has the next ones.
-      if (!isLimited || run.given.size < before + run.wanted) return
+      for (const row of step) {
+        run.given.add(row.at(-1) as Key)
+        if (!plan.withKey) row.pop()
+      }
+      yield step
     }
+    return run.given.size >= before + count
+  }
+
+  // Joins and locks above may drop rows and ask for more than the limit. Each pass reads all rows, so there are three at most.
+  return function* exact(run, only) {
+    if (Number.isFinite(run.wanted) && !plan.ties) {
+      if (!(yield* pass((limited ??= sorting(plan.limit, plan.offset)), run.wanted, run, only))) return
+      batch ??= sorting({ kind: 'const', value: BATCH_ROWS, type: OID.int8, typmod: -1 }, undefined)
+      if (!(yield* pass(batch, BATCH_ROWS, run, only))) return
+    }
+    yield* pass((whole ??= sorting(undefined, undefined)), Number.POSITIVE_INFINITY, run, only)
   }
 }
 
