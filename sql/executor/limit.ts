@@ -32,6 +32,7 @@ export function compileLimit(plan: Of<'limit'>, env: CompileEnv): Operator {
   return {
     run(x) {
       const { skip, count } = limits(x)
+      if (plan.keepsOffset) return limited(input, 0, skip + count, ties?.(x), x)
       return limited(input, skip, count, ties?.(x), x)
     },
   }

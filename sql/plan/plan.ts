@@ -179,6 +179,8 @@ export type PlanNode =
       readonly limit: Expression | undefined
       readonly offset: Expression | undefined
       readonly ties: readonly PlanSortKey[] | undefined
+      /** The rows of the offset come too: a Limit further up skips them. */
+      readonly keepsOffset?: true
     }
   /**
    * Drops rows that cannot be among the first `count` of their group in this order; it may let others pass. `ties`: rows equal to

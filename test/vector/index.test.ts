@@ -339,3 +339,36 @@ test('an exact search that is asked for more than its limit does not read the ta
   await db.run('commit')
   expect(Number(await db.rows(scans)) - before).toBeLessThanOrEqual(3)
 })
+
+/** Bits tell little of these vectors, so that many are found late. */
+async function openRough(): Promise<Database> {
+  const db = (database = await openDatabaseOver())
+  await db.run(`create table t (id int primary key, v vector(3));
+    insert into t select g, array[sin(g), sin(g * 1.7), sin(g * 2.3)] from generate_series(1, 999) g;
+    create index on t using hnsw (v vector_l2_ops) with (quantization = bit);
+    create table u (id int primary key, n int); insert into u select id, id % 100 from t; analyze;
+    set hnsw.ef_search = 20; set enable_seqscan = off`)
+  return db
+}
+
+test('LIMIT k gives k rows in order where joins and locks drop rows above the search', async () => {
+  const db = await openRough()
+  await db.run('begin; select from t where id % 100 <> 1 for update', 'other')
+  const d = `v <-> '[0.5,0.5,0.5]'`
+  const joined = 'join u using (id) where abs(n - 1)::bool is not true'
+  for (const sql of [
+    `select id from t ${joined} order by ${d} limit 10`,
+    `select id from t ${joined} order by ${d}, id limit 7 offset (select 3)`,
+    `select id from t ${joined} order by ${d} fetch first 10 rows with ties`,
+    `select id from t ${joined} and ${d} < 1.5 order by ${d} limit 10`,
+    `select id, rank() over (order by ${d}) from t ${joined} order by ${d} limit 10`,
+    `select id from t order by ${d} limit 10 for update skip locked`,
+  ]) {
+    expect((await db.rows(`explain ${sql}`)).join(), sql).toContain('Vector Search')
+    const exact = await db.rows(sql.replaceAll(d, `l2_distance(v, '[0.5,0.5,0.5]')`))
+    expect(await db.rows(sql), sql).toEqual(exact)
+  }
+  await db.run(`begin; declare c cursor for select id from t order by ${d} limit 3 for update skip locked`)
+  const fetched = await db.rows('fetch c')
+  expect(await db.rows('delete from t where current of c returning id')).toEqual(fetched)
+})

@@ -8,7 +8,8 @@
  *
  * Exactly means: the table is scanned, filtered, measured, sorted. That is also what happens while the index cannot serve
  * the snapshot, and for what it cannot compare with (NULL, other dimensions: the operator itself then raises the error).
- * A row comes once, whatever the ways it was found on; min(LIMIT, matching rows) rows come always.
+ * A row comes once, whatever the ways it was found on; min(LIMIT, matching rows) rows come always. Whoever asks for more
+ * than the limit gets all other rows, but those found late out of order (planner/select/late-rows.ts).
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
@@ -243,8 +244,6 @@ function* searched(
   let reached = Number.NEGATIVE_INFINITY
   let searches = 1
   let isMissed = false
-  /** The distance of the last row that went up. */
-  let past = Number.NEGATIVE_INFINITY
   try {
     for (let answers = 0; !ended; answers++) {
       const next = search.next()
@@ -262,7 +261,7 @@ function* searched(
         const inOrder = answers === 0 && !isRough && distances[at]! >= reached
         if (inOrder && found.count >= goal && !isTie(distances, at)) {
           if (run.instrument !== undefined && run.given.size === 0) yield* sample(site, run, found, index)
-          past = yield* give(site, run, found.take(goal), past)
+          yield* give(site, run, found.take(goal))
           goal = MORE_ROWS
         }
         const need = inOrder && Number.isFinite(goal) ? Math.ceil(Math.max(1, goal - found.count) / share) : BATCH_ROWS
@@ -270,8 +269,6 @@ function* searched(
         const batch = rowsOfKeys(site, hits, at, to) ?? (yield* rowsRead(site, run, vectorOf, hits, at, to))
         passed += batch.length
         for (const row of batch) {
-          // Its place in the order is past: whoever asks on has what is further away.
-          if ((row[distanceAt] as number) < past && !relaxed) continue
           if (holds(row)) found.add(row)
           else ended = true
         }
@@ -319,7 +316,7 @@ function* searched(
       }
       if (found.count >= goal || (relaxed && !Number.isFinite(goal))) {
         if (run.instrument !== undefined && run.given.size === 0) yield* sample(site, run, found, index)
-        past = yield* give(site, run, found.take(goal), past)
+        yield* give(site, run, found.take(goal))
         goal = MORE_ROWS
         continue
       }
@@ -338,8 +335,9 @@ function* searched(
       answers = -1
     }
     noteSearch(run, search, fetched, passed)
-    yield* give(site, run, found.take(found.count), past)
-    if (ended || !plan.others) return true
+    yield* give(site, run, found.take(found.count))
+    if (ended) return isSure || relaxed
+    if (!plan.others) return true
     yield* site.exact(run, { rows: rows ?? (yield* leftOut(site, x, tenant)), firstOnly: false })
     return true
   } finally {
@@ -430,16 +428,14 @@ const GATHER_SHARE = 0.3
 /** The part of a candidate's time (walk, get, distance) in which a scan reads a row: microseconds, measured. */
 const scanShare = (dimensions: number): number => (0.2 + dimensions * 0.0022) / (5 + dimensions * 0.005)
 
-/** Rows as they go up: without their keys, unless those are wanted. Returns the distance of the last; `past`: of those before. */
-function* give(site: Site, run: Run, rows: readonly MutableRow[], past: number): Generator<Step, number, undefined> {
-  const { withKey, wanted } = site.plan
-  const last = rows.at(-1)?.[wanted.length] as number | undefined
+/** Rows as they go up: without their keys, unless those are wanted. */
+function* give(site: Site, run: Run, rows: readonly MutableRow[]): Steps {
+  const { withKey } = site.plan
   for (const row of rows) {
     run.given.add(row.at(-1) as Key)
     if (!withKey) row.pop()
   }
   yield* inBatches(rows, () => run.x.sliceOver())
-  return last ?? past
 }
 
 // ---- where proposals come from

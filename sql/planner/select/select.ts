@@ -36,6 +36,7 @@ import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
+import { sortLateRows } from './late-rows.ts'
 import {
   cheapestFor,
   distinctOnOrder,
@@ -258,7 +259,8 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     const sorted = sortPath(level, path, ranked.order, ranked.withTies ? undefined : wanted, undefined, true)
     const peers = ranked.withTies ? sortKeys(level, sorted, ranked.order) : undefined
     const isCut = sorted.plan !== path.plan && !ranked.withTies
-    path = isCut ? sorted : { ...sorted, plan: limitPlan(sorted.plan, wanted, undefined, peers) }
+    const taken = sortLateRows(level, sorted, { ...ranked, limit: wanted, offset: undefined })
+    path = isCut ? taken : { ...taken, plan: limitPlan(taken.plan, wanted, undefined, peers) }
   }
   if (grouped && query.hasSetReturning) {
     path = expandSets(
@@ -363,6 +365,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
       path.order,
     )
   }
+  path = sortLateRows(level, path, { order, limit, offset, withTies: ties })
   // The rows that OFFSET skips are computed too, where that can be noticed.
   if (offset !== undefined && !ties && visible.some(({ expression }) => callsVolatile(level, expression)))
     path = targetPath(level, path, visible, false)
