@@ -226,3 +226,20 @@ test('an index that is rebuilt while it waits for its new name keeps its entries
   expect(await renaming).toBe('ALTER INDEX')
   expect(await db.ask('insert into t values (2, 7)')).toContain('23505')
 })
+
+test.each(['delete from t where id = 2', 'update t set v = 8 where id = 2'])(
+  'a duplicate that goes during the build leaves the entry of the other row: %s',
+  async (mend) => {
+    await db.ask('insert into t values (1, 7), (2, 7)')
+    await db.ask('begin; insert into t values (9, 9)', 'writer')
+    const building = db.ask('create unique index concurrently t_v on t (v)')
+    await untilWaiting(1)
+    await db.ask('begin; select from t where id = 2 for update', 'mender')
+    await db.ask('commit', 'writer')
+    const forRow = `select from pg_locks where not granted and locktype <> 'virtualxid'`
+    await expect.poll(() => db.ask(forRow, 'observer'), { timeout: 60_000 }).not.toContain('SELECT 0')
+    await db.ask(`${mend}; commit`, 'mender')
+    expect(await building).toBe('CREATE INDEX')
+    expect(await db.ask('insert into t values (3, 7)')).toContain('23505')
+  },
+)

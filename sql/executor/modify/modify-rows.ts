@@ -639,11 +639,12 @@ export class TableRun {
       this.#replaceTerms(index, index.formerTermEntries(old, oldKey), index.termEntries(row, key), key)
       return this.#exclude(index, row, key)
     }
-    const before = index.formerEntry(old, oldKey)
+    let before = index.formerEntry(old, oldKey)
     const beforeMeets = index.meets
     // An entry of a vector index holds more than its key says.
     if (index.writer.vector === undefined && before !== undefined && before === index.entry(row, key) && oldKey === key)
       return undefined
+    if (before !== undefined && beforeMeets && !this.#owns(index, before, oldKey)) before = undefined
     if (before !== undefined && beforeMeets) {
       const waiting = this.#lock(before, 'update', true)
       if (waiting !== undefined) return waiting
@@ -656,6 +657,13 @@ export class TableRun {
     }
     if (before !== undefined && before !== after) this.#txn.remove(before)
     return this.#addEntry(index, row, key, before)
+  }
+
+  /** Until a unique index is valid, rows may have equal values, and the entry may be another one's. */
+  #owns(index: IndexRun, entry: Key, key: Key): boolean {
+    if (index.writer.info.valid) return true
+    const found = this.#txn.getNewest(entry)
+    return found !== undefined && found.buffer.latin1Slice(found.start, found.end) === key
   }
 
   /** `moves`: the row goes to another partition. */
@@ -674,7 +682,7 @@ export class TableRun {
       const isOfTerms = index.writer.terms !== undefined
       if (isOfTerms) this.#replaceTerms(index, index.formerTermEntries(old, key), NO_ENTRIES, key)
       const entry = isOfTerms ? undefined : index.formerEntry(old, key)
-      if (entry !== undefined) {
+      if (entry !== undefined && (!index.meets || this.#owns(index, entry, key))) {
         if (index.meets) {
           const waiting = this.#lock(entry, 'update', true)
           if (waiting !== undefined) return waiting
