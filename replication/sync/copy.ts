@@ -168,7 +168,7 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
       if (shown === undefined && value !== null && valueIn(draft.writes, column) === undefined)
         draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
       if (shown === undefined || areEqual(rule, shown, value)) continue
-      // Only DDL can have done it, as by renaming a label of an enum.
+      // DDL has done it, as by renaming a label of an enum, or a foreign key's action for a peer's change.
       if (!isWritten && rule === 'last writer' && draft.shown.every((w) => w.column !== column || w.kind === 'value')) {
         draft.restate(column, column, value)
         continue

@@ -406,3 +406,26 @@ test('spellings that meet in any order count once, with what was changed meanwhi
   await meet(a, b)
   expect(await agreed([a, b], 'SELECT t.k::text, likes FROM t JOIN t_child USING (k)')).toEqual([['1.00', 1111]])
 })
+
+test.each(['CASCADE', 'SET NULL'])("what ON UPDATE %s does for a peer's change is no later write", async (action) => {
+  const [a, b] = await pair(
+    synced(
+      'parents (id int PRIMARY KEY, code text UNIQUE)',
+      `children (id int PRIMARY KEY, code text REFERENCES parents (code) ON UPDATE ${action})`,
+    ),
+  )
+  await a.sql(`INSERT INTO parents VALUES (1, 'x'), (2, 'z'); INSERT INTO children VALUES (1, 'x'), (2, 'x'), (3, 'x')`)
+  await inSync(a)
+  await b.sql(`INSERT INTO children VALUES (4, 'x')`)
+  await a.sql(`UPDATE parents SET code = 'y' WHERE id = 1;
+    DELETE FROM children WHERE id = 1; UPDATE children SET code = 'z' WHERE id = 2`)
+  await inSync(a)
+  await inSync(a)
+  const followed = action === 'CASCADE' ? 'y' : null
+  expect(await agreed([a, b], 'TABLE children ORDER BY id')).toEqual([
+    [2, 'z'],
+    [3, followed],
+    [4, followed],
+  ])
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})

@@ -199,6 +199,11 @@ BEGIN
     IF TG_OP <> 'INSERT' AND (applying LIKE '-%' OR (applying LIKE '+%' AND old_key IS DISTINCT FROM new_key)) THEN
       RAISE foreign_key_violation USING MESSAGE = format('row %s of table "%s" still depends on it', coalesce(old_key, new_key), TG_ARGV[0]);
     END IF;
+    -- The action of a foreign key is no new write: it would undo what the peer has done to this row since.
+    IF TG_OP = 'UPDATE' AND applying LIKE '+%' AND pg_trigger_depth() = 1 THEN
+      INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], new_key, 'check');
+      RETURN NULL;
+    END IF;
   END IF;
   -- Keys and values merge as whole rows: a value must not get another write's time to live.
   IF old_key = new_key THEN
