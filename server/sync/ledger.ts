@@ -20,7 +20,7 @@ import type { Runner } from '../library/runner.ts'
 import type { Claim } from './claim.ts'
 import { MEMORY } from './options.ts'
 import { SyncError } from './result.ts'
-import { KEEP_PROGRAMS_PATH, OWN_PATH, readTables, type Table } from './table.ts'
+import { KEEP_PROGRAMS_PATH, LAYOUTS, type Layouts, OWN_PATH, readTables, type Table } from './table.ts'
 
 /** In the role replica the program's triggers rest: what they did where a change was made comes as changes too. */
 const SETTINGS = [
@@ -31,10 +31,17 @@ const SETTINGS = [
   ['statement_timeout', '0'],
   ['lock_timeout', '0'],
 ].map(([name, value]) => `SET LOCAL ${name} = '${value}';`)
-/** The lock comes before the first SELECT, which takes the snapshot. */
+/** None of this takes the snapshot: the lock comes before it. */
 const BEGIN = `${SETTINGS.join(' ')} LOCK TABLE alopex_sync.node IN EXCLUSIVE MODE;
-  ${KEEP_PROGRAMS_PATH}; ${OWN_PATH};
-  SET LOCAL lock_timeout = '100ms'; SET CONSTRAINTS ALL IMMEDIATE`
+  ${OWN_PATH}; SET LOCAL lock_timeout = '100ms'; SET CONSTRAINTS ALL IMMEDIATE`
+const START = `SELECT writer, sequence, retries, (${LAYOUTS}), ${KEEP_PROGRAMS_PATH} FROM alopex_sync.node`
+
+interface Start {
+  readonly writer: string
+  readonly sequence: string
+  readonly retries: string
+  readonly layouts: Layouts
+}
 
 export const MARK = 'sync-mark'
 
@@ -55,8 +62,13 @@ export class Step {
   retries: number
   #isHopeful = false
   #tables: Promise<ReadonlyMap<string, Table>> | undefined
+  /** At the snapshot. */
+  readonly #layouts: Layouts
+  /** Tables that still have those, and are locked. */
+  readonly #unaltered: Table[] = []
 
-  constructor(sql: Runner, policy: RetryPolicy, node: { writer: string; sequence: string; retries: string }) {
+  constructor(sql: Runner, policy: RetryPolicy, node: Start) {
+    this.#layouts = node.layouts
     this.sql = sql
     this.policy = policy
     this.writer = node.writer
@@ -67,6 +79,18 @@ export class Step {
   tables(): Promise<ReadonlyMap<string, Table>> {
     this.#tables ??= readTables(this)
     return this.#tables
+  }
+
+  /**
+   * Of a table that was just read. TRUNCATE and ALTER TABLE do not heed the snapshot, which has none of their notes: rows would seem
+   * deleted, or their columns unchanged. Throws 40001; the next step has the notes.
+   */
+  async requireUnaltered(table: Table): Promise<void> {
+    if (this.#unaltered.includes(table)) return
+    const [now] = await this.sql.query<{ layouts: Layouts }>(`${LAYOUTS} AND oid = $1`, [table.trigger])
+    if (now!.layouts[table.trigger] !== this.#layouts[table.trigger])
+      throw new SyncError('40001', `table ${table.name} was emptied or altered just now`)
+    this.#unaltered.push(table)
   }
 
   /** Within `hopefully`. */
@@ -91,6 +115,7 @@ export class Step {
   async attempt<T>(work: () => Promise<T>): Promise<T | SyncError> {
     if (this.#isHopeful) return await work()
     await this.sql.execute('SAVEPOINT attempt')
+    const locked = this.#unaltered.length
     try {
       const result = await work()
       await this.sql.execute('RELEASE attempt')
@@ -99,6 +124,8 @@ export class Step {
       const { code, message, detail } = error as { code?: string; message: string; detail?: string }
       if (!/^[0-9A-Z]{5}$/.test(code ?? '')) throw error
       await this.sql.execute('ROLLBACK TO attempt; RELEASE attempt')
+      // The locks that it took are gone.
+      this.#unaltered.splice(locked)
       return new SyncError(code!, detail === undefined ? message : `${message}: ${detail}`)
     }
   }
@@ -125,10 +152,9 @@ export class Ledger {
 
   step<T>(work: (step: Step) => Promise<T>): Promise<T> {
     const inTransaction = async (sql: Runner): Promise<T> => {
+      const [programs] = await sql.query<{ search_path: string }>('SHOW search_path')
       await sql.execute(BEGIN)
-      const [node] = await sql.query<{ writer: string; sequence: string; retries: string }>(
-        'SELECT writer, sequence, retries FROM alopex_sync.node',
-      )
+      const [node] = await sql.query<Start>(START, [programs!.search_path])
       const step = new Step(sql, this.#policy, node!)
       const result = await work(step)
       if (step.sequence !== Number(node!.sequence) || step.retries !== Number(node!.retries))

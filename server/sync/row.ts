@@ -100,27 +100,19 @@ export class SyncedRow {
   async #record(notes: readonly StoredNote[]): Promise<void> {
     const { table } = this
     if (table === undefined) return
-    const current = await this.#step.attempt(() => table.read(this.key))
+    const current = await this.#step.attempt(async () => {
+      const values = await table.read(this.key)
+      await this.#step.requireUnaltered(table)
+      return values
+    })
     if (current instanceof SyncError) {
       this.problem = current
-      return
-    }
-    if (current === undefined && (await this.#hasJustVanished(notes))) {
-      this.problem = new SyncError('40001', `table ${table.name} was emptied or rewritten just now`)
       return
     }
     this.#notes = notes.map(noteOf)
     this.#isRead = true
     this.current = current
     this.#copy = record(this.#copy, this.#notes, current, table.rules, this.#author)
-  }
-
-  /** TRUNCATE and rewrites can take rows out of a snapshot that has none of their notes. The next step has them, if there are any. */
-  async #hasJustVanished(notes: readonly StoredNote[]): Promise<boolean> {
-    if (!isThere(this.#copy.shown) || notes.some(({ operation }) => ['delete', 'check'].includes(operation)))
-      return false
-    const text = `SELECT FROM alopex_sync.unapplied WHERE ${OF_ROW} AND code = '40001'`
-    return (await this.#step.sql.query(text, this.#name)).length === 0
   }
 
   merge(history: History, source: string): void {

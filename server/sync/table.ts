@@ -16,8 +16,7 @@ const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
  * does the program's path hold, for its defaults, checks and triggers; those statements name the schema of all that they call.
  */
 export const OWN_PATH = 'SET LOCAL search_path = pg_catalog, pg_temp'
-export const KEEP_PROGRAMS_PATH =
-  "SELECT pg_catalog.set_config('alopex_sync.path', pg_catalog.current_setting('search_path'), true)"
+export const KEEP_PROGRAMS_PATH = "pg_catalog.set_config('alopex_sync.path', $1, true)"
 const BEFORE_WRITING = `SELECT pg_catalog.set_config('alopex_sync.applying', $1, true),
   pg_catalog.set_config('search_path', pg_catalog.current_setting('alopex_sync.path'), true)`
 
@@ -51,6 +50,14 @@ const TABLES = `
   WHERE t.tgname = $1 AND t.tgfoid = 'alopex_sync.note()'::regprocedure
   GROUP BY 1, 2, 3`
 
+/** SQL for the name and storage of a trigger's table, and the names of its columns. */
+const LAYOUT = `concat_ws(' ', tgrelid::regclass, pg_relation_filenode(tgrelid),
+  ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = tgrelid AND attnum > 0 ORDER BY attnum))`
+/** Of all tables that sync, by their triggers. */
+export const LAYOUTS = `SELECT coalesce(json_object_agg(oid, ${LAYOUT}), '{}') AS layouts
+  FROM pg_trigger WHERE tgname = '${SYNC_TRIGGER}'`
+export type Layouts = Readonly<Record<number, string>>
+
 interface Work {
   readonly sql: Runner
   /** Rows are written one after the other, and who writes them puts OWN_PATH back after the last. */
@@ -65,6 +72,7 @@ export async function readTables(work: Work): Promise<ReadonlyMap<string, Table>
 
 export class Table {
   readonly name: string
+  readonly trigger: number
   readonly rules: Rules
   readonly rank: number
   /** Columns that stay here, and those of peers that are not wanted. */
@@ -97,6 +105,7 @@ export class Table {
     this.#mayHoldNames = mayHoldNames
     this.#columns = columns.filter((column) => !key.includes(column))
     this.name = name!
+    this.trigger = trigger
     this.rules = new Map(this.#columns.filter((each) => !except.includes(each)).map((each) => [each, ruleOf(each)]))
     this.rank = RANKS[policy]
     this.except = except

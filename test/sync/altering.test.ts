@@ -1,6 +1,7 @@
 /** DDL on tables that sync: each peer runs it for itself, and it takes back nothing that anybody wrote. */
 import { setTimeout } from 'node:timers/promises'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Step } from '../../server/sync/ledger.ts'
 import { Client, ClientOptions } from '../../server/sync/sync.ts'
 import { agreed, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
@@ -187,3 +188,29 @@ test("a client brings the triggers' function of an earlier release up to date", 
   expect(await again.database.query(source)).toEqual(current)
   await ok(again.close())
 })
+
+test.each(['ALTER TABLE t ALTER v TYPE bigint', 'ALTER TABLE t RENAME v TO x'])(
+  'a step that is overtaken by %s loses no change',
+  async (change) => {
+    const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, v int, w int) WITH (alopex.sync = on)')
+    await a.sql('INSERT INTO t VALUES (1, 1, -1), (2, 2, -2)')
+    await inSync(a)
+    await b.sql(`UPDATE t SET v = 0 WHERE id = 2; ${change}`)
+    await setTimeout(5)
+    await a.sql('DELETE FROM t WHERE id = 1; UPDATE t SET v = 20; INSERT INTO t VALUES (1, 10, -1), (3, 30, -3)')
+    // The second step of a tick reads the rows: it has its snapshot when it asks for the tables.
+    const { tables } = Step.prototype
+    const spy = vi.spyOn(Step.prototype, 'tables').mockImplementationOnce(tables)
+    onTestFinished(() => spy.mockRestore())
+    spy.mockImplementationOnce(async function (this: Step) {
+      await a.sql(change)
+      return await tables.call(this)
+    })
+    await ok(a.tick())
+    await expect.poll(() => a.sql('SELECT FROM alopex_sync.peers WHERE sent > acknowledged')).toEqual([])
+    expect(await b.sql('SELECT FROM t WHERE id = 1')).toHaveLength(1)
+    await inSync(a)
+    expect(await rowsOf([a, b])).toBe('(1,10,-1) (2,20,-2) (3,30,-3)')
+    expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([['20', '0']])
+  },
+)
