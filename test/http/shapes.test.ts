@@ -215,3 +215,23 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   // The others give out these numbers now.
   await expect(ticket(a)).rejects.toMatchObject({ code: '57P03' })
 })
+
+test('a number that is drawn during a switch is not given again', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const [a, b] = await Promise.all([start('a'), start('b')])
+  await sql(a, 'create sequence tickets')
+  expect(outcome(await divide(a, urlOf(b)))).toEqual([200, expect.anything()])
+  await expect.poll(async () => (await status(a)).partitioned).toBe(false)
+  const tickets: unknown[] = []
+  const draw = async (at: TestServer) => tickets.push((await sql(at, "select nextval('tickets')"))[0]![0])
+  for (const consistency of ['ap', 'cp']) {
+    let isSwitching = true
+    const switched = choose(a, consistency).finally(() => {
+      isSwitching = false
+    })
+    while (isSwitching) await Promise.allSettled([a, b].map(draw))
+    expect(outcome(await switched)).toEqual([200, expect.objectContaining({ consistency })])
+    for (const at of [a, b, a, b]) await draw(at)
+    expect(tickets.filter((each, i) => tickets.indexOf(each) !== i)).toEqual([])
+  }
+})
