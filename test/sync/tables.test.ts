@@ -311,9 +311,11 @@ test('the options refuse what cannot work, and a database without them has nothi
     'ALTER TABLE t RENAME id TO k': '0A000',
     'ALTER TABLE t RENAME n TO k': '0A000',
     'ALTER TABLE t ALTER id TYPE text': '0A000',
+    'INSERT INTO t VALUES (1); ALTER TABLE t ALTER id TYPE int USING id + 1': '0A000',
     'ALTER TABLE alopex_sync.store RESET (alopex.sync)': '42501',
     'ALTER TABLE t RENAME TO u; CREATE TABLE t (id int PRIMARY KEY) WITH (alopex.sync = on)': '42710',
   })
+  await db.execute('BEGIN; INSERT INTO t VALUES (1); ALTER TABLE t ALTER id TYPE int USING abs(id); ROLLBACK')
   await db.execute('INSERT INTO t VALUES (1); ALTER TABLE t RESET (alopex.sync); INSERT INTO t VALUES (2)')
   expect(await db.query('SELECT outbox FROM alopex_sync.status')).toEqual([{ outbox: '1' }])
 

@@ -47,10 +47,11 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
   const { counters, except } = declarationOf(table)!
   for (const command of commands) {
     const column = command.name!
-    if ([...key, ...except].includes(column)) continue
     const using =
       command.def !== undefined && 'ColumnDef' in command.def ? command.def.ColumnDef.raw_default : undefined
     const factor = using === undefined ? '1' : factorOf(using, column)
+    if (key.includes(column) && factor !== '1') await requireKnownKeys(ddl, table)
+    if ([...key, ...except].includes(column)) continue
     const value = valueText(ddl, table.columns.find((each) => each.name === column && !each.dropped)!)
     const told = ["'converted'", quoteLiteral(column), `trim_scale(${factor ?? 1})::text`, value]
     await runAsSync(
@@ -69,6 +70,20 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
       },
     )
   }
+}
+
+/** A row with a new key would be another one to peers, and come back under its old key too. */
+async function requireKnownKeys(ddl: Ddl, table: RelationRow): Promise<void> {
+  const [name, , ...key] = argumentsOf(table)!
+  const known = (where: string): string =>
+    `SELECT key FROM alopex_sync.${where} WHERE table_name = ${quoteLiteral(name!)}`
+  const block = `#variable_conflict use_column
+    BEGIN
+    IF EXISTS (SELECT ${keyText(key)} FROM ONLY ${fullName(ddl, table)} EXCEPT ${known('rows')} EXCEPT ${known('outbox')}) THEN
+      RAISE 'cannot change the primary key of "%" while it syncs', ${quoteLiteral(table.name)}
+        USING ERRCODE = '0A000', HINT = 'Change its values by UPDATE.';
+    END IF; END`
+  await runAsSync(ddl, `DO ${quoteLiteral(block)}`)
 }
 
 /** SQL for the number by which an expression multiplies the column, casts and rounding aside; undefined: it does something else. */
