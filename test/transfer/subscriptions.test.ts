@@ -158,6 +158,20 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await ask(here, 'table late')).toEqual([[1]])
   })
 
+  test('computes defaults in the time zone of the database here', async () => {
+    await ask(publisher, 'create table visits (at timestamptz primary key); create publication visits for table visits')
+    await ask(here, 'create table visits (at timestamptz primary key, own timestamp default to_timestamp(0))')
+    await ask(here, "alter database postgres set timezone = 'Asia/Tokyo'")
+    await ask(publisher, 'insert into visits values (to_timestamp(1))')
+    await ask(here, `${create} visits`)
+    onTestFinished(async () => void (await ask(here, 'drop subscription feed')))
+    const visits = "select date_part('epoch', at), own::text from visits order by 1"
+    await until(async () => (await ask(here, visits)).length === 1)
+    await ask(publisher, 'update visits set at = to_timestamp(2); insert into visits values (to_timestamp(3))')
+    await until(async () => (await ask(here, visits)).length === 2)
+    expect(await ask(here, visits)).toEqual([2, 3].map((at) => [at, '1970-01-01 09:00:00']))
+  })
+
   test('does not delete by the part of a key that is not generated', async () => {
     const table =
       'create table mails (team int, mail text, low text generated always as (lower(mail)) stored, primary key (team, low))'

@@ -131,8 +131,8 @@ export class Subscriptions {
     )
     await client.connect()
     try {
-      // The database's owner may have given its sessions another role.
-      await client.query(`SET ROLE NONE; SET search_path = ''; ${SETTINGS};
+      // The database's owner may have given its sessions another role. Its time zone holds for defaults and triggers.
+      await client.query(`SET ROLE NONE; SET search_path = ''; ${SETTINGS}; RESET TimeZone;
         SET session_replication_role = replica; SET application_name = 'alopex subscription'`)
     } catch (error) {
       await client.end()
