@@ -58,12 +58,14 @@ export function addTransfer(
       const { exportTables, leftByExport, progress, requireStore, withClient } = await load()
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
-      const { tables, rows, left } = await withClient(whereOf(from, server), async (client) => ({
+      const { tables, rows, left, unreadSequences } = await withClient(whereOf(from, server), async (client) => ({
         ...(await exportTables(client, options, progress)),
         left: table === undefined ? await leftByExport(client) : [],
       }))
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
       if (left.length > 0) process.stderr.write(`not exported: ${left.join(', ')}. pg_dump takes them along\n`)
+      for (const name of unreadSequences ?? [])
+        process.stderr.write(`not exported: the position of ${name}, which takes SELECT on it. It will begin anew\n`)
     })
 
   connecting(program.command('import'), DATABASE)

@@ -16,7 +16,15 @@ import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './form
 import { holdTables, readStorage } from './hold-tables.ts'
 import { columnsChangedByJson } from './json-columns.ts'
 import type { Progress } from './progress.ts'
-import { type Found, partitionedTablesOf, schemaOf, schemasApart, type Table, tablesOf } from './schema.ts'
+import {
+  type Found,
+  partitionedTablesOf,
+  schemaOf,
+  schemasApart,
+  type Table,
+  tablesOf,
+  unreadSequencesOf,
+} from './schema.ts'
 
 export const SCHEMA_FILE = 'schema.json'
 /** Also in the folder: which file has which table. */
@@ -33,6 +41,8 @@ export interface ExportOptions {
 export interface Exported {
   readonly tables: number
   readonly rows: number
+  /** The role may not read their positions: after an import they begin anew. */
+  readonly unreadSequences?: readonly string[]
 }
 
 /** Whatever the database or the role has set: only these are read back alike under every setting. */
@@ -57,6 +67,8 @@ export async function exportTables(
   // A lone file of JSON lines has no schema in which to list its text columns.
   for (const table of chosen) tables.push(await examined(client, table, format === 'jsonl' && chosen.length > 1))
   const isWhole = options.tables === undefined
+  const hasSchema = tables.length > 1 || format === 'parquet'
+  const unreadSequences = hasSchema ? await unreadSequencesOf(client, tables, isWhole) : []
   const workplace = await mkdtemp(`${to}.partial-`)
   const partial = join(workplace, 'export')
   let rows = 0
@@ -86,7 +98,7 @@ export async function exportTables(
     await rm(workplace, { recursive: true, force: true })
   }
   progress.end()
-  return { tables: tables.length, rows }
+  return { tables: tables.length, rows, ...(unreadSequences.length > 0 && { unreadSequences }) }
 }
 
 function named(tables: readonly Found[], name: string): Found {

@@ -248,6 +248,10 @@ const UNUSED_POSITIONS = `SELECT d.refobjid, format($$SELECT format('SELECT setv
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
     AND has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
 
+const UNREAD_SEQUENCES = `SELECT format('%I.%I', p.schemaname, p.sequencename)
+  FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
+    AND NOT has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
+
 /** A partitioned table's come before its partitions'. */
 export const TRIGGER_STATES = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},
     CASE tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE' END, tgname)
@@ -288,6 +292,15 @@ export function schemaOf(
 ): Promise<Schema> {
   const asked = isWhole ? null : tables.map(({ oid }) => oid)
   return readSchema(client, tables, isFinal, async (query) => (await rowsOf(client, query, asked)).map(statementIn))
+}
+
+/** The names of those whose positions `schemaOf` lacks, for want of rights. */
+export async function unreadSequencesOf(
+  client: pg.ClientBase,
+  tables: readonly Found[],
+  isWhole: boolean,
+): Promise<readonly string[]> {
+  return (await rowsOf(client, UNREAD_SEQUENCES, isWhole ? null : tables.map(({ oid }) => oid))).flat() as string[]
 }
 
 /** Gives `schemaOf` for each of them alone. A query reads whole catalogs, so it is asked for all at once, and again only where that does not tell. */

@@ -62,3 +62,14 @@ test('hstore comes back from a single file of JSON lines', async () => {
   expect(await importTables(client, { from: to, table: 'again', append: true }, QUIET)).toEqual({ tables: 1, rows: 3 })
   expect(await rowsIn(client, 'again')).toEqual(await rowsIn(client, 'pairs'))
 })
+
+test('a sequence whose position may not be read is named', async () => {
+  const { client, folder } = await begin(`CREATE TABLE a (id serial, n serial, m serial); CREATE TABLE b (id serial);
+    INSERT INTO a DEFAULT VALUES; CREATE ROLE clerk; GRANT SELECT ON a, a_n_seq TO clerk; GRANT USAGE ON a_m_seq TO clerk`)
+  await client.query('SET LOCAL ROLE clerk')
+  expect(await exportTables(client, { to: join(folder, 'a.parquet'), tables: ['a'] }, QUIET)).toEqual({
+    tables: 1,
+    rows: 1,
+    unreadSequences: ['public.a_id_seq'],
+  })
+})
