@@ -203,7 +203,8 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, reload)
   if (node.isSnapshot || passesAll(options.cluster)) return node
   node.vectors.start(vectorSpecs(catalogs))
-  await followRules(node)
+  // A replica cannot write. It gets the result from its primary, or is opened again to become one.
+  if (!isReplica) await followRules(node)
   return node
 }
 

@@ -3,23 +3,31 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { openDatabase } from '../../sql/embedded/database.ts'
+import type { Cluster } from '../../sql/session/nodes/cluster.ts'
+import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
+import { systemClock } from '../../storage/keys/clock.ts'
+import { openKv } from '../../storage/kv/open-kv.ts'
+import { openLocalLog } from '../../storage/range/local-log.ts'
 import { openFolder, runScript } from './run.ts'
+
+/** Until the test ends. */
+function unpacked(store: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'old-store-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  execFileSync('tar', ['-xzf', new URL(`./stores/${store}.tgz`, import.meta.url).pathname, '-C', folder])
+  return join(folder, 'store')
+}
 
 /** The script's answers from a store that is unpacked for it. */
 async function answers(store: string, script: string): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'old-store-'))
-  try {
-    execFileSync('tar', ['-xzf', new URL(`./stores/${store}.tgz`, import.meta.url).pathname, '-C', folder])
-    const server = await openFolder(join(folder, 'store'))
-    const session = await server.connect()
-    const text = await runScript(session, script)
-    await session.close()
-    await server.close()
-    return text
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  const server = await openFolder(unpacked(store))
+  const session = await server.connect()
+  const text = await runScript(session, script)
+  await session.close()
+  await server.close()
+  return text
 }
 
 test('an enum label that was renamed under defaults, checks, views and functions', async () => {
@@ -167,6 +175,17 @@ UPDATE 3
 id|s
 1|483410.12
 `)
+})
+
+test('a replica leaves those indexes to its primary', async () => {
+  const engine = openRocksEngine({ path: unpacked('old-rules') })
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  const logged: unknown[] = []
+  const note = (_: unknown, message?: string): void => void logged.push(message)
+  const [log, cluster] = [{ info: note, warn: note, error: note }, { isReplica: true } as Cluster]
+  const database = await openDatabase(kv, { osUser: 'someone', settings: new Map(), log, cluster })
+  await database.close(0)
+  expect(logged).toEqual([])
 })
 
 test('rows without a stamp are frozen, and found by their ctid', async () => {
