@@ -34,7 +34,8 @@ const SETTINGS = [
 /** None of this takes the snapshot: the lock comes before it. */
 const BEGIN = `${SETTINGS.join(' ')} LOCK TABLE alopex_sync.node IN EXCLUSIVE MODE;
   ${OWN_PATH}; SET LOCAL lock_timeout = '100ms'; SET CONSTRAINTS ALL IMMEDIATE`
-const START = `SELECT writer, sequence, retries, (${LAYOUTS}), ${KEEP_PROGRAMS_PATH} FROM alopex_sync.node`
+const start = (layouts: string): string =>
+  `SELECT writer, sequence, retries, (${layouts}) AS layouts, ${KEEP_PROGRAMS_PATH} FROM alopex_sync.node`
 
 interface Start {
   readonly writer: string
@@ -150,11 +151,21 @@ export class Ledger {
     return result
   }
 
+  /** In sync's own tables. */
   step<T>(work: (step: Step) => Promise<T>): Promise<T> {
+    return this.#step(work, "'{}'::json")
+  }
+
+  /** It may load the program's rows too, which costs a look at all tables that sync. */
+  stepWithRows<T>(work: (step: Step) => Promise<T>): Promise<T> {
+    return this.#step(work, LAYOUTS)
+  }
+
+  #step<T>(work: (step: Step) => Promise<T>, layouts: string): Promise<T> {
     const inTransaction = async (sql: Runner): Promise<T> => {
       const [programs] = await sql.query<{ search_path: string }>('SHOW search_path')
       await sql.execute(BEGIN)
-      const [node] = await sql.query<Start>(START, [programs!.search_path])
+      const [node] = await sql.query<Start>(start(layouts), [programs!.search_path])
       const step = new Step(sql, this.#policy, node!)
       const result = await work(step)
       if (step.sequence !== Number(node!.sequence) || step.retries !== Number(node!.retries))

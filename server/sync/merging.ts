@@ -21,17 +21,19 @@ const NAME = 'table_name AS "table", key'
 
 /** Takes in all that the program has done so far. Says whether that was anything. */
 export async function recordLocal(ledger: Ledger): Promise<boolean> {
-  const { last, hasDecided } = await ledger.step(async (step) => {
+  const hasDecided = await hasAny(ledger, 'conflicts WHERE decision IS NOT NULL')
+  const begin = async (step: Step): Promise<number> => {
     await noteReshaped(step)
-    const hasDecided = await carryOutDecisions(step)
+    if (hasDecided) await carryOutDecisions(step)
     const [newest] = await step.sql.query<{ id: string }>(
       "SELECT id FROM alopex_sync.outbox WHERE stage = 'new' ORDER BY id DESC LIMIT 1",
     )
-    return { last: Number(newest?.id ?? 0), hasDecided }
-  })
+    return Number(newest?.id ?? 0)
+  }
+  const last = await (hasDecided ? ledger.stepWithRows(begin) : ledger.step(begin))
   for (let after = 0; after < last; ) {
     const from = after
-    after = await ledger.step(async (step) => {
+    after = await ledger.stepWithRows(async (step) => {
       const entries = await step.sql.query<RowName & { id: string }>(
         `SELECT ${NAME}, id FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 ORDER BY id LIMIT ${STEP_ROWS}`,
         [from],
@@ -42,6 +44,9 @@ export async function recordLocal(ledger: Ledger): Promise<boolean> {
   }
   return last > 0 || hasDecided
 }
+
+const hasAny = async (ledger: Ledger, rows: string): Promise<boolean> =>
+  (await ledger.inTurn(() => ledger.database.query(`SELECT FROM alopex_sync.${rows} LIMIT 1`))).length > 0
 
 /**
  * Together where nothing goes wrong and no row's write changes another row; that is so nearly always, and several times quicker.
@@ -101,12 +106,11 @@ async function noteReshaped(step: Step): Promise<void> {
   }
 }
 
-async function carryOutDecisions(step: Step): Promise<boolean> {
+async function carryOutDecisions(step: Step): Promise<void> {
   const decided = await step.sql.query<RowName & { write: string; decision: 'kept' | 'lost' }>(
     `SELECT ${NAME}, write, decision FROM alopex_sync.conflicts WHERE decision IS NOT NULL ORDER BY id`,
   )
   for (const each of decided) await settle(step, each, (row) => row.decide(each.write, each.decision))
-  return decided.length > 0
 }
 
 /** When it resolves they are on disk, applied or not. `source`: the sender's writer. */
@@ -115,12 +119,13 @@ export function receiveRows(
   rows: readonly (RowName & { readonly history: History })[],
   source: string,
 ): Promise<void> {
-  return ledger.step((step) => settleAll(step, rows, (row, { history }) => row.merge(history, source)))
+  return ledger.stepWithRows((step) => settleAll(step, rows, (row, { history }) => row.merge(history, source)))
 }
 
 /** Those whose time has come. Gives how many, without those that only waited for the program. */
 export async function retryDue(ledger: Ledger): Promise<number> {
-  const { retried, hasApplied } = await ledger.step(async (step) => {
+  if (!(await hasAny(ledger, 'unapplied WHERE NOT has_failed'))) return 0
+  const { retried, hasApplied } = await ledger.stepWithRows(async (step) => {
     const { sql, now, policy } = step
     const due = await sql.query<RowName & { code: string }>(
       `SELECT ${NAME}, code FROM alopex_sync.unapplied WHERE NOT has_failed AND (due_at <= $1 OR due_at > $2)
@@ -160,7 +165,7 @@ async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promi
     const stuck: RowName[] = []
     for (let from = 0; from < left.length; from += KNOT_ROWS_MAX) {
       const some = left.slice(from, from + KNOT_ROWS_MAX)
-      stuck.push(...(await ledger.step((step) => retry(step, some, false))))
+      stuck.push(...(await ledger.stepWithRows((step) => retry(step, some, false))))
     }
     if (stuck.length === left.length) return left.length
     // A chain of rows that refer to each other comes apart in one of the two directions.
