@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { oid } from '../../../storage/keys/brand.ts'
+import type { ReadView } from '../../../storage/kv/kv.ts'
 import {
   type LargeObject,
   objectKey,
@@ -38,6 +39,8 @@ interface Opened {
   readonly mode: number
   readonly sequence: number
   at: number
+  /** Of one that only reads: others' later changes stay out, or its pieces would be of several versions. */
+  view: ReadView | undefined
 }
 
 class OpenObjects implements Marked {
@@ -54,10 +57,10 @@ class OpenObjects implements Marked {
       if (each !== undefined && each.sequence > mark) this.#opened[number] = undefined
     })
   }
-  open(object: number, mode: number): number {
+  open(object: number, mode: number, view: ReadView | undefined): number {
     const free = this.#opened.indexOf(undefined)
     const number = free < 0 ? this.#opened.length : free
-    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0 }
+    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0, view }
     return number
   }
   get(number: number): Opened {
@@ -135,19 +138,37 @@ function open(session: Backend, object: number, mode: number): number {
     if (!session.transaction.readOnly) lockObject(session, object)
   }
   requireRight(session, object, row, 'r')
-  return openedBy(session).open(object, mode)
+  return openedBy(session).open(
+    object,
+    mode,
+    (mode & WRITE) === 0 ? session.transaction.ensure().switchView() : undefined,
+  )
+}
+
+function close(session: Backend, number: number): number {
+  const { view } = openedBy(session).get(number)
+  const txn = session.transaction.ensure()
+  // Entering a view and leaving it releases its snapshot.
+  if (view !== undefined) txn.returnTo(txn.switchView(view))
+  openedBy(session).close(number)
+  return 0
+}
+
+function asOpened<T>(session: Backend, opened: Opened, work: (row: LargeObject) => T): T {
+  const txn = session.transaction.ensure()
+  const now = opened.view && txn.switchView(opened.view)
+  try {
+    return work(requireObject(session, opened.object))
+  } finally {
+    opened.view = now && txn.switchView(now)
+  }
 }
 
 function read(session: Backend, number: number, length: number): Uint8Array {
   const opened = openedBy(session).get(number)
-  const row = requireObject(session, opened.object)
-  const bytes = readBytes(
-    session.transaction.ensure(),
-    session.databaseOid,
-    opened.object,
-    row,
-    opened.at,
-    Math.max(0, length),
+  const txn = session.transaction.ensure()
+  const bytes = asOpened(session, opened, (row) =>
+    readBytes(txn, session.databaseOid, opened.object, row, opened.at, Math.max(0, length)),
   )
   opened.at += bytes.length
   return bytes
@@ -179,7 +200,7 @@ function put(session: Backend, object: number, offset: number, bytes: Uint8Array
 const SEEK_FROM = { start: 0, here: 1, end: 2 }
 function seek(session: Backend, number: number, offset: Int64, whence: number): number {
   const opened = openedBy(session).get(number)
-  const { length } = requireObject(session, opened.object)
+  const length = asOpened(session, opened, (row) => row.length)
   const from = { [SEEK_FROM.start]: 0, [SEEK_FROM.here]: opened.at, [SEEK_FROM.end]: length }[whence]
   if (from === undefined) throw sqlError('22023', `invalid whence setting: ${whence}`)
   const at = from + Number(offset)
@@ -265,10 +286,7 @@ export const LARGE_OBJECT_FUNCTIONS: FunctionTable = {
   be_lo_creat: ofSession((session, _mode: number) => create(session, 0)),
   be_lo_create: ofSession(create),
   be_lo_open: ofSession(open),
-  be_lo_close: ofSession((session, number: number) => {
-    openedBy(session).close(number)
-    return 0
-  }),
+  be_lo_close: ofSession(close),
   be_loread: ofSession(read),
   be_lowrite: ofSession(write),
   be_lo_lseek: ofSession((session, number: number, offset: number, whence: number) =>
