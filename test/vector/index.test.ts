@@ -372,3 +372,12 @@ test('LIMIT k gives k rows in order where joins and locks drop rows above the se
   const fetched = await db.rows('fetch c')
   expect(await db.rows('delete from t where current of c returning id')).toEqual(fetched)
 })
+
+test('rows found late are sorted also where a subquery names the tenant', async () => {
+  const db = await openRough()
+  await db.run(`drop index t_v_idx; alter table t add tenant int default 1;
+    create index on t using hnsw (tenant, v vector_l2_ops); analyze`)
+  const plan = await db.rows(`explain select id from t where tenant = (select min(id) from u)
+    order by v <-> '[0.5,0.5,0.5]' limit 10 for update skip locked`)
+  expect(plan.join()).toMatch(/Sort.*Limit.*LockRows.*Vector Search/)
+})

@@ -309,7 +309,7 @@ function isByValues(plan: Plan): boolean {
   return plan.kind === 'index-scan' || plan.kind === 'bitmap-scan' || plan.kind === 'virtual-scan'
 }
 
-const givesAnswers = ({ outer, params }: Plan & { kind: 'nested-loop' }): boolean =>
+export const givesAnswers = ({ outer, params }: Plan & { kind: 'nested-loop' }): boolean =>
   outer.kind === 'result' && params.some(({ expression }) => some(expression, ({ kind }) => kind === 'subplan'))
 
 /** Each of its scans is short, or bounded by an outer row's value. */

@@ -6,6 +6,7 @@
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { givesAnswers } from '../join/join-pair.ts'
 import type { Level } from '../level.ts'
 import type { Order, Path } from '../path.ts'
 import { limitPlan, sortKeys, sortPlan } from './order.ts'
@@ -34,6 +35,7 @@ function hasLateRows(plan: Plan, isDropped: boolean): boolean {
       return isDropped && plan.limit !== undefined
     case 'nested-loop':
     case 'merge-join':
+      if (plan.kind === 'nested-loop' && givesAnswers(plan)) return hasLateRows(plan.inner, isDropped)
       return hasLateRows(plan.outer, isDropped || plan.join !== 'left')
     case 'filter':
     case 'lock-rows':
