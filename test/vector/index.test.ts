@@ -381,3 +381,16 @@ test('rows found late are sorted also where a subquery names the tenant', async 
     order by v <-> '[0.5,0.5,0.5]' limit 10 for update skip locked`)
   expect(plan.join()).toMatch(/Sort.*Limit.*LockRows.*Vector Search/)
 })
+
+test('a search that has passed its bound and turns to another index keeps its rows', async () => {
+  const db = (database = await openDatabaseOver())
+  // A quarter of the rows match, but only two near ones: one on each side of the bound.
+  await db.run(`create table t (id int primary key, cat int, v vector(2));
+    insert into t select g, (g in (5, 64) or g > 1520)::int, array[g, 0] from generate_series(1, 2000) g;
+    create index on t (cat); analyze;
+    create index on t using ivfflat (v vector_l2_ops) with (lists = 1)`)
+  await db.run('set ivfflat.probes = 1; set enable_seqscan = off')
+  const sql = `select id from t where cat = 1 and v <-> '[0,0]' < 20 order by v <-> '[0,0]' limit 3`
+  expect((await db.rows(`explain analyze ${sql}`)).join()).toMatch(/every entry.*gathered rows/)
+  expect(await db.rows(sql)).toEqual([['5']])
+})

@@ -296,6 +296,7 @@ function* searched(
         ;({ search, rows, effort, isSure } = yield* proposals(site, run, index, tenant, otherwise))
         share = passing()
         isMissed = false
+        ended = false
         answers = -1
         continue
       }
