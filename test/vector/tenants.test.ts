@@ -100,3 +100,22 @@ test('CREATE INDEX makes the graphs of large tenants, within maintenance_work_me
   }
   expect(db.warnings).toEqual([])
 })
+
+test.each([
+  ['varchar(5)', [`'1'`, `'1'::text`, `'too long'`]],
+  ['bigint', ['1', '1::smallint']],
+  ['smallint', ['1', '1::bigint', '65537', '9223372036854775807']],
+  ['code', ['1', '-1']],
+])('a tenant of type %s is found by values of related types', async (type, values) => {
+  const db = (database = await openDatabaseOver())
+  await db.run(`create domain code as bigint check (value >= 0);
+    create table t (id int primary key, tenant ${type}, v vector(4));
+    insert into t select g, g % 3, ${VECTOR} from generate_series(1, 300) g;
+    create index i on t using hnsw (tenant, v vector_l2_ops); set enable_seqscan = off`)
+  for (const value of values) {
+    const by = (distance: string) => `select id from t where tenant = ${value} order by ${distance}, id limit 5`
+    const sql = by(`v <-> '[5,5,5,5]'`)
+    expect((await db.rows(`explain ${sql}`)).join(), sql).toContain('Vector Search')
+    expect(await db.rows(sql), sql).toEqual(await db.rows(by(`l2_distance(v, '[5,5,5,5]')`)))
+  }
+})

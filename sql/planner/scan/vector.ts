@@ -19,7 +19,7 @@ import { COST, DISABLED, stripRelabel } from '../estimate.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import { type Path, pathOf, type WantedOrder } from '../path.ts'
 import { impliedBy } from './implies.ts'
-import { columnCondition } from './key-range.ts'
+import { columnCondition, isComparable } from './key-range.ts'
 import { entriesOf, type ScanRequest } from './scan.ts'
 import { columnsUsed } from './used.ts'
 import { type Distance, distanceIn, isAscending } from './vector-order.ts'
@@ -229,14 +229,14 @@ interface TenantValue {
 }
 /** One equality for each of the leading columns; undefined: one is missing. */
 function tenantValues(r: ScanRequest, keys: readonly IndexKey[]): TenantValue[] | undefined {
+  const { catalog } = r.level.shared
   const found: TenantValue[] = []
   for (const key of keys) {
-    const family = r.level.shared.catalog.opclass(key.opclass)?.family
+    const family = catalog.opclass(key.opclass)?.family
     const source = r.conditions.find((e) => {
       const match = columnCondition(r, e)
-      return (
-        match?.strategy === 3 && match.value.type === key.type && isKey(r, key, match.column) && fits(r, match, family)
-      )
+      if (match?.strategy !== 3 || !isKey(r, key, match.column) || !fits(r, match, family)) return false
+      return isComparable(catalog.baseType(key.type), catalog.baseType(match.value.type))
     })
     if (source === undefined) return undefined
     found.push({ source, value: columnCondition(r, source)!.value })
