@@ -394,3 +394,16 @@ test('a search that has passed its bound and turns to another index keeps its ro
   expect((await db.rows(`explain analyze ${sql}`)).join()).toMatch(/every entry.*gathered rows/)
   expect(await db.rows(sql)).toEqual([['5']])
 })
+
+test('ALTER refuses what would leave an index without a graph', async () => {
+  const db = (database = await openDatabaseOver())
+  await db.run(`create table t (s sparsevec(3), h halfvec(3)); insert into t values ('{1:1}/3', '[1,2,3]');
+    create index s on t using hnsw (s sparsevec_l2_ops); create index h on t using hnsw (h halfvec_l2_ops)`)
+  await expect(db.run('alter index s set (quantization = f16)')).rejects.toThrow('does not fit the type')
+  await expect(db.run('alter table t alter h type halfvec')).rejects.toThrow('column does not have dimensions')
+  // Options that depend on each other may be set one by one.
+  await db.run('alter index h set (m = 40, quantization = bit); alter table t alter h type halfvec(3)')
+  await db.run('alter index h set (ef_construction = 80)')
+  await db.reopen()
+  await expect.poll(() => db.rows('select state from alopex_vector_indexes')).toEqual([['ready'], ['ready']])
+})

@@ -47,6 +47,12 @@ export function checkVectorKeys(ddl: Ddl, { keys, options }: VectorKeys, method:
   if (key.typmod > most) throw sqlError('54000', `column cannot have more than ${most} dimensions for ${method} index`)
   if (method === 'hnsw' && vectorOption(options, 'ef_construction') < 2 * vectorOption(options, 'm'))
     throw sqlError('22023', 'ef_construction must be greater than or equal to 2 * m')
+  checkQuantization(ddl, { keys, options })
+}
+
+/** Throws 22023. */
+export function checkQuantization(ddl: Ddl, { keys, options }: VectorKeys): void {
+  const element = keyElement(ddl.editor, keys.at(-1)!)
   const quantization = options?.find((each) => each.startsWith('quantization='))?.slice('quantization='.length)
   const smaller = quantization === undefined || quantization === 'none'
   if (!smaller && !(element === 'f32' || (element === 'f16' && quantization === 'bit')))

@@ -26,7 +26,7 @@ import { dependencyGraph } from '../drop/dependency-graph.ts'
 import { drop } from '../drop/drop.ts'
 import { REWRITTEN, tableRewritten } from '../events/event-firing.ts'
 import { defaultOpclass, findColumn, mayCluster, withFolding } from '../indexes/index-make.ts'
-import { isVectorMethod } from '../indexes/index-vector.ts'
+import { checkVectorKeys, isVectorMethod } from '../indexes/index-vector.ts'
 import { parseOne, quoted } from '../query.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
@@ -545,6 +545,9 @@ function retypeIndex(
     const stays = next.collation === key.collation && key.folded !== true
     return stays ? next : withFolding(ddl, next, index.method)
   })
+  // Its options are checked if it is built anew.
+  if (isVectorMethod(index.method) && keys.at(-1) !== index.keys.at(-1))
+    checkVectorKeys(ddl, { keys, options: undefined }, index.method)
   const predicate = uses(index.predicate) ? rebound(ddl, before, table, index.predicate!) : index.predicate
   if (predicate !== index.predicate && !isImmutable(ddl, predicate!))
     throw sqlError('42P17', 'functions in index predicate must be marked IMMUTABLE')

@@ -28,6 +28,7 @@ import { dependencyGraph, whole } from '../drop/dependency-graph.ts'
 import { drop } from '../drop/drop.ts'
 import { changeForeignOptions, setColumnOptions } from '../foreign/foreign-tables.ts'
 import { checkClusterable } from '../indexes/index-make.ts'
+import { checkQuantization, isVectorMethod } from '../indexes/index-vector.ts'
 import { changeOwner } from '../owner.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
@@ -396,6 +397,7 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
         kind,
         subtype === 'AT_ResetRelOptions',
       )
+      if (isVectorMethod(kind)) checkQuantization(ddl, { keys: table.index!.keys, options: next })
       update(ddl, next === undefined ? rest : { ...rest, options: next })
       return
     }
