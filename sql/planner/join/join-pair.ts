@@ -81,14 +81,13 @@ export function within(e: Expression, set: ReadonlySet<number>): boolean {
 export const union = (x: ReadonlySet<number>, y: ReadonlySet<number>): Set<number> => new Set([...x, ...y])
 
 /** Rows that come by distance, through joins that keep the order of their outer side. */
-export function isNearest(path: Path): boolean {
-  if (path.order.length === 0) return false
-  for (let plan = path.plan; ; ) {
-    if (plan.kind === 'vector-scan' || plan.kind === 'nearest-scan') return true
-    if (plan.kind === 'nested-loop') plan = plan.outer
-    else if (plan.kind === 'filter' || plan.kind === 'project') plan = plan.input
-    else return false
-  }
+export const isNearest = (path: Path): boolean => path.order.length > 0 && isByDistance(path.plan)
+
+function isByDistance(plan: Plan): boolean {
+  if (plan.kind === 'nested-loop') return isByDistance(givesAnswers(plan) ? plan.inner : plan.outer)
+  if (plan.kind === 'filter' || plan.kind === 'project') return isByDistance(plan.input)
+  if (plan.kind === 'append') return plan.keys !== undefined && plan.inputs.some(isByDistance)
+  return plan.kind === 'vector-scan' || plan.kind === 'nearest-scan'
 }
 
 /** Joined by ways that keep its order beside the cheapest way, since that order may be worth more than it costs. */

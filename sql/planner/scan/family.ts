@@ -3,6 +3,7 @@
  * are asked in each table, under its own attribute numbers; its rows come with the named table's columns.
  *
  * Where the tables can give a wanted order, ranges of the key are read one after the other, and anything else is merged.
+ * So are the nearest rows of each, where some have a vector index.
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
@@ -15,18 +16,26 @@ import type { Plan } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
 import { replaceVars, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { isVolatile } from '../conditions.ts'
+import { isVolatile, relationsIn } from '../conditions.ts'
 import { COST } from '../estimate.ts'
-import { cheapest } from '../join/join-pair.ts'
+import { cheapest, isNearest } from '../join/join-pair.ts'
 import { isKey } from '../join/partition-wise.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
 import { cheapestFor, sortKeys, sortPath } from '../select/order.ts'
+import { callsVolatile } from '../subqueries/pull-up.ts'
 import { keptByConstants, partitionTests, pruningOf } from './prune.ts'
 import { entriesOf, type ScanRequest, tablePaths } from './scan.ts'
+import { vectorPaths } from './vector.ts'
 
 type About = Pick<Extract<Plan, { kind: 'append' }>, 'family' | 'pruning'>
 type Table = Extract<Relation, { kind: 'table' }>
+
+interface MemberPaths {
+  readonly exact: readonly Path[]
+  /** Through vector indexes, in the order of the first wanted key. */
+  readonly searches: readonly Path[]
+}
 
 /** undefined: the relation is read by itself. */
 export function familyPaths(r: ScanRequest): Path[] | undefined {
@@ -57,19 +66,23 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
     return [pathOf({ kind: 'result', targets, filter: nothing }, entries, 0, 0, 0, inside)]
   }
   const order = ownOrder(r)
-  const ways = members.map((member, i) => {
+  const nearest = searchOrder(r)
+  const found = members.map((member, i) => {
     const alias = members.length === 1 ? relation.alias : `${relation.alias}_${i + 1}`
-    return memberPaths({ ...r, order }, relation, row, member, alias, entries)
+    return memberPaths({ ...r, order }, relation, row, member, alias, entries, nearest)
   })
-  if (ways.length === 1) return ways[0]!
+  if (found.length === 1) return [...found[0]!.exact, ...found[0]!.searches]
   const oids = members.map(({ table }) => table.oid)
   const family = { alias: relation.alias, columns: wanted.map((column) => relation.columns[column - 1]?.name ?? '') }
   const about = (read: readonly Oid[]): About => {
     const pruning = pruningOf(row, read, tests)
     return { family, ...(pruning === undefined ? {} : { pruning }) }
   }
-  const plain = appendPath(ways.map(cheapest), about(oids))
-  if (order === undefined || !ways.flat().some((path) => satisfies(path.order, order.order))) return [plain]
+  const ways = found.map(({ exact }) => exact)
+  const offered = [appendPath(ways.map(cheapest), about(oids))]
+  if (nearest !== undefined && found.some(({ searches }) => searches.length > 0))
+    offered.push(...mergedSearches(r, found, about(oids), nearest))
+  if (order === undefined || !ways.flat().some((path) => satisfies(path.order, order.order))) return offered
   const inputs = ways.map((paths) =>
     sortPath(
       r.level,
@@ -81,9 +94,10 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
     ),
   )
   const first = order.order[0]!
-  if (!areInKeyOrder(r, row, members, first.expression)) return [plain, mergedPath(r, inputs, about(oids), order.order)]
+  if (!areInKeyOrder(r, row, members, first.expression))
+    return [...offered, mergedPath(r, inputs, about(oids), order.order)]
   const directed = <T>(list: readonly T[]): readonly T[] => (first.descending ? list.toReversed() : list)
-  return [plain, { ...appendPath(directed(inputs), about(directed(oids))), order: order.order }]
+  return [...offered, { ...appendPath(directed(inputs), about(directed(oids))), order: order.order }]
 }
 
 /** The wanted order, when it can be computed from this relation's columns. */
@@ -92,6 +106,23 @@ function ownOrder({ order, level, relation }: ScanRequest): WantedOrder | undefi
     e.kind === 'subquery' || (e.kind === 'var' && e.level === 0 && (e.relation !== relation || e.column === 0))
   const isOwn = ({ expression }: Order): boolean => !some(expression, isForeign) && !isVolatile(level, expression)
   return order !== undefined && order.order.length > 0 && order.order.every(isOwn) ? order : undefined
+}
+
+/** The wanted order, when it has a limit and the members' rows can be merged by its first key. */
+function searchOrder({ order, level, relation }: ScanRequest): WantedOrder | undefined {
+  const first = order?.order[0]?.expression
+  if (first === undefined || order?.limit === undefined || callsVolatile(level, first)) return undefined
+  const isOwn = [...relationsIn(first)].every((each) => each === relation)
+  return isOwn && !some(first, (e) => e.kind === 'var' && e.level === 0 && e.column === 0) ? order : undefined
+}
+
+/** Each member is searched or sorted, whichever is cheaper. None where all are sorted: one sort above them does that better. */
+function mergedSearches(r: ScanRequest, members: readonly MemberPaths[], about: About, wanted: WantedOrder): Path[] {
+  const order = wanted.order.slice(0, 1)
+  const best = members.map(({ exact, searches }) => cheapestFor(r.level, [...exact, ...searches], order, wanted.rows))
+  if (!best.some(isNearest)) return []
+  const inputs = best.map((path) => sortPath(r.level, path, order, undefined, undefined))
+  return [mergedPath(r, inputs, about, order)]
 }
 
 /** Whether each member's values of the expression lie below those of the next. */
@@ -156,7 +187,8 @@ function memberPaths(
   { table, columns }: Member,
   alias: string,
   entries: readonly Expression[],
-): Path[] {
+  nearest: WantedOrder | undefined,
+): MemberPaths {
   const at = r.relation
   const own: Relation = {
     ...relation,
@@ -173,6 +205,8 @@ function memberPaths(
       : replaceVars(tree, (relationAt, column, original) =>
           relationAt === at && column > 0 ? { ...original, column: number(column) } : undefined,
         )
+  const movedOrder = (wanted: WantedOrder | undefined): WantedOrder | undefined =>
+    wanted && { ...wanted, order: wanted.order.map((key) => ({ ...key, expression: moved(key.expression) })) }
   const numbers = new Set([...r.wanted].map(number))
   const conditions = r.conditions.map(moved)
   const request: ScanRequest = {
@@ -182,19 +216,24 @@ function memberPaths(
     beside: () => numbers,
     conditions,
     guards: new Set(conditions.filter((_, i) => r.guards.has(r.conditions[i]!))),
-    order: r.order && {
-      ...r.order,
-      order: r.order.order.map((key) => ({ ...key, expression: moved(key.expression) })),
-    },
+    order: movedOrder(r.order),
   }
-  return tablePaths(request).map((path) => {
+  const asParent = (path: Path, order: readonly Order[]): Path => {
     const places = entries.map((e) => {
       invariant(e.kind === 'var', 'a scan gives columns')
       return path.layout.find({ ...e, column: number(e.column) })
     })
-    const isOrdered = request.order !== undefined && satisfies(path.order, request.order.order)
-    return { ...arranged(path, entries, places), order: isOrdered ? r.order!.order : isSame ? path.order : [] }
-  })
+    return { ...arranged(path, entries, places), order }
+  }
+  const exact = tablePaths(request)
+  const searches = vectorPaths({ ...request, order: movedOrder(nearest) }, exact.slice(1), true)
+  return {
+    exact: exact.map((path) => {
+      const isOrdered = request.order !== undefined && satisfies(path.order, request.order.order)
+      return asParent(path, isOrdered ? r.order!.order : isSame ? path.order : [])
+    }),
+    searches: searches.map((path) => asParent(path, nearest!.order.slice(0, 1))),
+  }
 }
 
 /** The path with the columns at `places`, which are called `entries` from then on. */

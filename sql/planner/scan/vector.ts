@@ -45,10 +45,12 @@ interface Source {
   readonly total: number
   /** Paths through other indexes. */
   readonly others: readonly Path[]
+  /** Read as one of a family, whose other tables may be scanned: whatever the settings, it gives every row that a scan would. */
+  readonly isMember: boolean
 }
 
 /** `others`: the paths to the same rows that there are without vector indexes. */
-export function vectorPaths(r: ScanRequest, others: readonly Path[]): Path[] {
+export function vectorPaths(r: ScanRequest, others: readonly Path[], isMember = false): Path[] {
   const { order } = r
   const relation = r.relations[r.relation]!
   const { catalog } = r.level.shared
@@ -75,6 +77,7 @@ export function vectorPaths(r: ScanRequest, others: readonly Path[]): Path[] {
     withKey,
     total: r.estimator.rowsOf(row.oid),
     others,
+    isMember,
   }
   return indexes.flatMap((index) => pathsOf(r, source, index, order))
 }
@@ -134,8 +137,8 @@ function pathsOf(r: ScanRequest, source: Source, index: RelationRow, order: Want
   const tenants = tenantValues(r, info.keys.slice(0, -1))
   if (tenants === undefined) return []
 
-  const within = r.conditions.filter((e) => isWithin(r, e, distance, key))
-  const others = level.shared.enabled('enable_seqscan')
+  const within = source.isMember ? [] : r.conditions.filter((e) => isWithin(r, e, distance, key))
+  const others = source.isMember || level.shared.enabled('enable_seqscan')
 
   const filters = r.conditions.filter((e) => !within.includes(e) && !parts.some((part) => sameExpression(part, e)))
   const share = (list: readonly Expression[]): number =>

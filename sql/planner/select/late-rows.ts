@@ -42,6 +42,8 @@ function hasLateRows(plan: Plan, isDropped: boolean): boolean {
       return hasLateRows(plan.input, true)
     case 'project':
       return hasLateRows(plan.input, isDropped)
+    case 'append':
+      return plan.inputs.some((input) => hasLateRows(input, isDropped))
     case 'sort':
       return plan.presorted > 0 && hasLateRows(plan.input, isDropped)
     default:
