@@ -85,3 +85,9 @@ test('rows come in order where joins and locks drop some above the merge', async
   await bothWays(`select id from rough order by ${D} limit 20 for update skip locked`)
   await db.run('rollback', 'other')
 })
+
+test('a cursor goes back over a search as over a sort', async () => {
+  await db.run(`declare c cursor for select id from t order by ${D} limit 10`)
+  const [first] = await db.rows('fetch 2 c')
+  expect(await db.rows('fetch prior c')).toEqual([first])
+})

@@ -124,7 +124,7 @@ function declare(
   const cursor: CursorState = {
     hold,
     held: false,
-    scroll: has('scroll') || (!has('noScroll') && strength === undefined && scansBackwards(plan)),
+    scroll: has('scroll') || (!has('noScroll') && strength === undefined && (scansBackwards(plan) || searches(plan))),
     binary: has('binary'),
     rows: undefined,
     dropped: 0,
@@ -255,6 +255,9 @@ export function runsOnDemand(prepared: PreparedQuery, catalog: Catalog): boolean
 }
 
 const holdsRows = (index: Oid, catalog: Catalog): boolean => catalog.relation(index)?.index?.clustered === true
+
+/** Its cursor scrolls as it would over the sort that the search stands for. */
+const searches = (plan: Plan): boolean => plan.kind === 'vector-scan' || inputsOf(plan).some(searches)
 
 /** Plans that PostgreSQL can run backwards (ExecSupportsBackwardScan): their cursors scroll without being asked to. */
 function scansBackwards(plan: Plan): boolean {
