@@ -27,6 +27,7 @@ import {
   makeStatement,
   type PreparedQuery,
   planQuery,
+  type Reading,
   refuseReadOnly,
   type Statement,
 } from '../session/statement.ts'
@@ -46,6 +47,8 @@ interface Routine {
   readonly row: FunctionRow
   readonly catalogVersion: number
   readonly settingsEpoch: number
+  /** Where literals such as 'today' have read the clock: what it said. */
+  readonly readAt: Reading['transactionTimestamp'] | undefined
   readonly path: readonly Oid[]
   /** Without a plan: a statement that is no query. */
   readonly statements: readonly { readonly statement: Statement; readonly prepared: PreparedQuery | undefined }[]
@@ -119,6 +122,7 @@ function routineOf(
     known !== undefined &&
     known.catalogVersion === catalog.version &&
     known.settingsEpoch === session.settings.epoch &&
+    (known.readAt === undefined || known.readAt === session.context.transactionTimestamp) &&
     known.path === searchPath &&
     known.row === row &&
     (!catalog.hasRowSecurity ||
@@ -150,6 +154,7 @@ function routineOf(
     row,
     catalogVersion: catalog.version,
     settingsEpoch: session.settings.epoch,
+    readAt: statements.some(({ prepared }) => prepared?.once) ? session.context.transactionTimestamp : undefined,
     path: searchPath,
     statements,
     result,
