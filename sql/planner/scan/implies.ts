@@ -19,7 +19,7 @@ export function impliedBy(catalog: Catalog, given: Expression, wanted: Expressio
   if (given.kind === 'or') return given.args.every((arg) => impliedBy(catalog, arg, wanted))
   if (wanted.kind === 'and') return wanted.args.every((arg) => impliedBy(catalog, given, arg))
   if (wanted.kind === 'or') return wanted.args.some((arg) => impliedBy(catalog, given, arg))
-  if (wanted.kind === 'is-null' && wanted.negated && !wanted.argIsRow) return isStrictIn(catalog, given, wanted.arg)
+  if (wanted.kind === 'is-null' && wanted.negated && !wanted.argIsRow) return needsValue(catalog, given, wanted.arg)
   if (wanted.kind === 'boolean-test' && wanted.test === 'true' && !wanted.negated)
     return impliedBy(catalog, given, wanted.arg)
   const [have, need] = [comparison(catalog, given), comparison(catalog, wanted)]
@@ -37,7 +37,16 @@ export function impliedBy(catalog: Catalog, given: Expression, wanted: Expressio
 const collationIn = (e: Expression) =>
   commonCollation(e.kind === 'any-array' ? [e.left, e.right] : e.kind === 'call' ? e.args : [])
 
-/** True only when `arg` is not NULL. */
+/** True only when `arg` is not NULL. ANY is false for an empty array, so it says nothing from under a NOT or a function. */
+function needsValue(catalog: Catalog, e: Expression, arg: Expression): boolean {
+  if (e.kind !== 'any-array' || e.all || sameExpression(e, arg)) return isStrictIn(catalog, e, arg)
+  return catalog.function(e.function)?.strict === true && isStrictIn(catalog, e.left, arg)
+}
+
+const hasElements = (e: Expression): boolean =>
+  e.kind === 'const' && e.value !== null && (e.value as ArrayValue).elements.length > 0
+
+/** NULL whenever `arg` is. */
 function isStrictIn(catalog: Catalog, e: Expression, arg: Expression): boolean {
   if (sameExpression(e, arg)) return true
   switch (e.kind) {
@@ -47,7 +56,7 @@ function isStrictIn(catalog: Catalog, e: Expression, arg: Expression): boolean {
     case 'not':
       return isStrictIn(catalog, e.arg, arg)
     case 'any-array':
-      return !e.all && isStrictIn(catalog, e.left, arg)
+      return !e.all && hasElements(e.right) && needsValue(catalog, e, arg)
     default:
       return false
   }

@@ -1,0 +1,11 @@
+create table t (a int, b int);
+insert into t values (null, 1), (1, 1);
+create index on t (b) where a is not null;
+set enable_seqscan = off;
+select count(*) from t where b = 1 and not (a = any ('{}'));
+select count(*) from t where b = 1 and not (a = any (array(select 1 where false)));
+select count(*) from t where b = 1 and (a = any ('{}')) = false;
+select count(*) from t where b = 1 and not (a = any ('{2}'));
+create function alike(int, int) returns bool immutable language plpgsql as $$ begin return $1 is not distinct from $2; end $$;
+create operator === (function = alike, leftarg = int, rightarg = int);
+select count(*) from t where b = 1 and a === any ('{1,null}');
