@@ -12,10 +12,12 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { hasByteEquality, orderOfText } from '../catalog/types/collations.ts'
 import { CONFLICT } from '../plan/collation.ts'
+import { hashArray } from '../types/array/array.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
+import { trimBlanks } from '../types/text/chars.ts'
 import type { Type } from '../types/type.ts'
-import type { Row, Value } from '../types/value.ts'
+import type { ArrayValue, Row, Value } from '../types/value.ts'
 
 export type HashKey = NonNullable<Type['hashKey']>
 
@@ -232,12 +234,23 @@ const columnTable = (catalog: Catalog, { type, collation }: KeyColumn, isJoined:
       hint: 'Use the COLLATE clause to set the collation explicitly.',
     })
   if (!hasByteEquality(catalog, collation)) {
-    const canonical = orderOfText(catalog, type, collation)?.canonical()
-    if (canonical !== undefined) return new MapColumn((value) => canonical(value as string))
+    const canonical = canonicalKey(catalog, type, collation)
+    if (canonical !== undefined) return new MapColumn(canonical)
   }
   if (WHOLE.has(type)) return new WholeColumn(isJoined)
   if (IDENTICAL.has(type)) return new MapColumn(undefined)
   return new MapColumn(hashKeyOf(catalog.type(type)))
+}
+
+/** One key for all texts, or arrays of them, that a nondeterministic collation calls equal. Undefined for other types. */
+function canonicalKey(catalog: Catalog, type: Oid, collation: Oid | undefined): HashKey | undefined {
+  const base = catalog.baseType(type)
+  const canonical = orderOfText(catalog, base, collation)?.canonical()
+  if (canonical !== undefined)
+    return (value) => canonical(base === OID.bpchar ? trimBlanks(value as string) : (value as string))
+  const { elementOid } = catalog.type(base)
+  const element = elementOid === 0 ? undefined : canonicalKey(catalog, elementOid, collation)
+  return element && ((value) => hashArray(value as ArrayValue, element))
 }
 
 /** Numbers of one column stay below this, so that two make a safe integer. */

@@ -20,7 +20,7 @@ import { readStored, type StoredReader, writeStored } from './stored.ts'
 import { parseArray, printArray } from './text.ts'
 
 /** Each part with its length before it, so that no two lists of parts run together. */
-function hashArray(array: ArrayValue, hash: (value: Value) => unknown): string {
+export function hashArray(array: ArrayValue, hash: (value: Value) => unknown): string {
   let key = `${array.dimensions.join()}:${array.lower.join()}:`
   for (const value of array.elements) {
     if (value === null) {

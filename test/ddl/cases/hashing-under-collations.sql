@@ -1,0 +1,11 @@
+create collation anycase (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+create table t (tags text[] collate anycase, short char(2) collate anycase, long char(4) collate anycase);
+insert into t values ('{a,null}', 'a', 'A'), ('{A,null}', 'A', 'a'), ('{b}', 'b', 'c');
+select count(distinct tags) from t;
+select count(*) from t group by tags order by 1;
+select tags in (select '{a,null}'::text[] from t) from t;
+select short in (select long from t) from t;
+select count(*) from (select short from t union select long from t) u;
+set enable_nestloop = off;
+select count(*) from t a join t b on a.short = b.long;
+select count(*) from t a join t b using (tags);
