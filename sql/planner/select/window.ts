@@ -60,7 +60,7 @@ function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly 
     ...window.partitionBy.map((expression): Order => ({ expression, descending: false, nullsFirst: false })),
     ...window.orderBy.filter((key) => !window.partitionBy.some((e) => sameExpression(e, key.expression))),
   ]
-  const path = sortPath(level, input, order, undefined, undefined)
+  const path = sortPath(level, withVolatileKeys(c, input, order), order, undefined, undefined)
   const lower = (e: Expression): Expression => level.lower(e, path.layout)
   const below = new ComputedBelow(level, path)
   const bound = (side: Window['start']): Window['start'] =>
@@ -93,4 +93,16 @@ function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly 
     path.relations,
     path.order,
   )
+}
+
+/** The sort and the window must see the same value of a key such as random(): it becomes a column. */
+function withVolatileKeys({ level }: JoinContext, path: Path, order: readonly Order[]): Path {
+  const { plan, layout } = path
+  const keys = order
+    .map((key) => key.expression)
+    .filter((e) => layout.find(e) < 0 && !isRepeatable(level.shared.catalog, e))
+  if (keys.length === 0) return path
+  const entries = [...layout.entries, ...keys]
+  const node = { kind: 'project', input: plan, targets: entries.map((e) => level.lower(e, layout)) } as const
+  return pathOf(node, entries, rowsOf(path), plan.estimate.startupCost, costOf(path), path.relations, path.order)
 }
