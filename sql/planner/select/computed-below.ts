@@ -14,6 +14,7 @@ import { isVolatile } from '../conditions.ts'
 import { infoOf } from '../layout.ts'
 import type { Level } from '../level.ts'
 import type { Path } from '../path.ts'
+import { isRepeatable } from '../repeatable.ts'
 
 export class ComputedBelow {
   readonly #level: Level
@@ -29,9 +30,19 @@ export class ComputedBelow {
 
   /** The expression over the rows of `plan`. With a `filter`, it is evaluated only for rows that pass. */
   lower(e: Expression, filter?: Expression): Expression {
-    const { layout } = this.#path
-    const value = this.#level.lower(e, layout)
+    const value = this.#level.lower(e, this.#path.layout)
     if (!callsProgram(this.#level, value) || (filter !== undefined && isVolatile(this.#level, filter))) return value
+    return this.#add(e, value, filter)
+  }
+
+  /** The same for a key of groups, which is evaluated once more for a row that comes back from a file. */
+  lowerKey(e: Expression): Expression {
+    if (isRepeatable(this.#level.shared.catalog, e)) return this.lower(e)
+    return this.#add(e, this.#level.lower(e, this.#path.layout))
+  }
+
+  #add(e: Expression, value: Expression, filter?: Expression): Expression {
+    const { layout } = this.#path
     const typed = { type: e.type, typmod: e.typmod, ...collationPart(e) }
     const otherwise: Expression = { kind: 'const', value: null, ...typed }
     const when = filter && this.#level.lower(filter, layout)

@@ -159,6 +159,7 @@ export function aggregatePath(
   }
   const below = new ComputedBelow(level, path)
   const lower = (e: Expression): Expression => below.lower(e)
+  const lowerKey = (e: Expression): Expression => below.lowerKey(e)
   const calls = aggregates.map((e): AggregateCall & { type: Expression['type']; typmod: number } => ({
     function: e.function,
     directArgs: e.directArgs.map((arg) => level.lower(arg, path.layout)),
@@ -183,8 +184,8 @@ export function aggregatePath(
       kind: 'aggregate',
       strategy,
       ...(sets === undefined
-        ? { keys: keys.map(lower), carried: carried.map(lower), sets }
-        : { keys: [...keys, ...carried].map(lower), sets: sets.map((set) => [...set, ...carriedAt]) }),
+        ? { keys: keys.map(lowerKey), carried: carried.map(lower), sets }
+        : { keys: [...keys, ...carried].map(lowerKey), sets: sets.map((set) => [...set, ...carriedAt]) }),
       input: below.plan,
       aggregates: calls,
       groupings: groupings.map((e) => placesOf(e, keys)),
