@@ -8,6 +8,7 @@ import { collatedType, hasKeyOrder } from '../../catalog/types/collations.ts'
 import { collationPart, commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { sameExpression } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { AggregateBody } from '../../types/function.ts'
@@ -126,9 +127,14 @@ export function aggregateSite(call: AggregateOfPlan, env: CompileEnv): Aggregate
   if (plain.counts && call.orderBy.length === 0 && call.args.length === 1)
     return { ...common, inputs: call.args, counts: false, make: () => distinctCount(env.catalog, call.args[0]!) }
   const width = call.args.length
-  const inputs = [...call.args, ...call.orderBy.map((key) => key.expression)]
-  const columns: ColumnOrder[] = call.orderBy.map((key, i) => ({
-    column: width + i,
+  const inputs = [...call.args]
+  // A key that is an argument too is evaluated once: it may be volatile.
+  const placeOf = (key: Expression): number => {
+    const at = call.args.findIndex((arg) => sameExpression(arg, key))
+    return at < 0 ? inputs.push(key) - 1 : at
+  }
+  const columns: ColumnOrder[] = call.orderBy.map((key) => ({
+    column: placeOf(key.expression),
     type: key.expression.type,
     descending: key.descending,
     nullsFirst: key.nullsFirst,

@@ -5,7 +5,7 @@
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
-import { ExpressionList, mapChildren, some } from '../../plan/walk.ts'
+import { ExpressionList, mapChildren, sameExpression, some } from '../../plan/walk.ts'
 import type { Level } from '../level.ts'
 
 export function numberVolatileCalls(level: Level, query: Query): Query {
@@ -21,6 +21,7 @@ export function numberVolatileCalls(level: Level, query: Query): Query {
     // Equal sets run once, as in PostgreSQL: (next_jobs()).* names its call for each column.
     if ((isAbove && keys.find(e) >= 0) || (e.kind === 'call' && e.setReturning)) return e
     const node = mapChildren(e, (child) => visit(child, isAbove && e.kind !== 'aggregate'))
+    if (e.kind === 'aggregate' && node.kind === 'aggregate') return orderedByArguments(e, node)
     if (node.kind !== 'call' || !isVolatile(node)) return node
     if (seen.find(node) >= 0) return { ...node, repetition: ++repetitions }
     seen.add(node)
@@ -29,4 +30,15 @@ export function numberVolatileCalls(level: Level, query: Query): Query {
   const targets = query.targets.map((target) => ({ ...target, expression: visit(target.expression, true) }))
   const having = query.having && visit(query.having, true)
   return repetitions === 0 ? query : { ...query, targets, having }
+}
+
+type Aggregate = Extract<Expression, { kind: 'aggregate' }>
+
+/** A key of an aggregate's ORDER BY that is written as one of its arguments stays that argument. */
+function orderedByArguments(written: Aggregate, numbered: Aggregate): Aggregate {
+  const orderBy = numbered.orderBy.map((key, i) => {
+    const at = written.args.findIndex((arg) => sameExpression(arg, written.orderBy[i]!.expression))
+    return at < 0 ? key : { ...key, expression: numbered.args[at]! }
+  })
+  return { ...numbered, orderBy }
 }
