@@ -226,8 +226,7 @@ function orderedSetSite(call: AggregateOfPlan, env: CompileEnv): AggregateSite {
       const body = orderedSet(row.signature)
       if (body === undefined) throw notSupported(`aggregate function ${row.signature}`)
       const order = rowOrder(env.catalog, columns)
-      const types = call.orderBy.map((key) => key.expression.type)
-      const info = { catalog: env.catalog, context, types, order, returnType: call.type }
+      const info = { context, order, returnType: call.type }
       interface Collected {
         readonly rows: SetRows
         direct: readonly Value[] | undefined

@@ -3,21 +3,16 @@
  * order and the direct arguments. A hypothetical row stands before the rows that are equal to it.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Catalog } from '../../catalog/catalog.ts'
 import { passNode } from '../../types/deadline.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type CallContext, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
 import type { Callable } from '../expression/functions.ts'
-import { hashKeyOf } from '../hashing.ts'
 import type { RowOrder } from '../sort/order.ts'
 
 export interface OrderedSetInfo {
-  readonly catalog: Catalog
   readonly context: CallContext
-  /** Of the sort columns. */
-  readonly types: readonly Oid[]
   readonly order: RowOrder
   readonly returnType: Oid
 }
@@ -127,18 +122,16 @@ function betweenIntervals(context: CallContext) {
 }
 
 /** The most frequent value; the first of them in order when several are. */
-function mode(rows: Sorted, _direct: readonly Value[], { catalog, types }: OrderedSetInfo): Value {
-  const key = hashKeyOf(catalog.type(types[0]!))
+function mode(rows: Sorted, _direct: readonly Value[], { order }: OrderedSetInfo): Value {
   let best: Value = null
   let bestCount = 0
   for (let from = 0; from < rows.length; ) {
-    const value = rows.at(from)![0]!
-    const k = key(value)
+    const first = rows.at(from)!
     passNode()
     let to = from + 1
-    for (; to < rows.length && Object.is(key(rows.at(to)![0]!), k); to++) passNode()
+    for (; to < rows.length && order(first, rows.at(to)!) === 0; to++) passNode()
     if (to - from > bestCount) {
-      best = value
+      best = first[0]!
       bestCount = to - from
     }
     from = to
