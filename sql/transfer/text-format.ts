@@ -432,7 +432,9 @@ export class CopyTextWriter {
     this.#delimiter = delimiter
     this.#null = Buffer.from(options.null)
     this.#writers = columns.map(({ type }) => {
-      if (type.oid === OID.int2 || type.oid === OID.int4 || type.oid === OID.int8) return writeInteger
+      const isInteger = type.oid === OID.int2 || type.oid === OID.int4 || type.oid === OID.int8
+      // No digit can be the delimiter, but the sign can.
+      if (isInteger && options.delimiter !== '-') return writeInteger
       if (type.oid === OID.text || type.oid === OID.varchar || type.oid === OID.bpchar)
         return (value, to) => writeText(value as string, to, delimiter)
       return (value, to) => writeText(type.output(value, context), to, delimiter)

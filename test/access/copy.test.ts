@@ -167,7 +167,7 @@ describe('the text format', () => {
           .filter(isText),
       ),
     )
-    const delimiter = fc.constantFrom('\t', ',', '|')
+    const delimiter = fc.constantFrom('\t', ',', '|', '-')
     fc.assert(
       fc.property(fc.array(value, { maxLength: 5 }), delimiter, (rows, by) => {
         const options = { delimiter: by, null: '\\N' }
