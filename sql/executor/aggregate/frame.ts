@@ -203,3 +203,15 @@ export function* framePositions(
   for (let at = frames.start[i]!; at < frames.end[i]!; at++)
     if (at < out.from || at >= out.to || at === out.keep) yield at
 }
+
+/** The same as three spans [from, to), some of them empty: before the excluded rows, the one that stays, and behind them. */
+export function frameSpans(plan: WindowPlan, p: Partition, frames: Frames, i: number): (readonly [number, number])[] {
+  const [start, end] = [frames.start[i]!, frames.end[i]!]
+  const { from, to, keep } = excluded(plan, p, i)
+  const within = (at: number): number => Math.min(Math.max(at, start), end)
+  return [
+    [start, within(from)],
+    [within(keep), within(keep + 1)],
+    [within(to), end],
+  ]
+}

@@ -28,6 +28,7 @@ import {
   compileFrames,
   type Frames,
   framePositions,
+  frameSpans,
   type Partition,
   partitionAt,
   type Stretch,
@@ -330,7 +331,7 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
       (i) => scope.arg(1, i),
       (i) => scope.arg(2, i),
     ),
-  window_first_value: (scope) => (i) => valueAt(scope, firstOf(framePositions(scope.plan, scope.p, scope.frames(), i))),
+  window_first_value: (scope) => (i) => valueAt(scope, nthPosition(scope, i, 1)),
   window_last_value: (scope) => (i) => valueAt(scope, lastPosition(scope, i)),
   window_nth_value: (scope) => (i) => {
     const nth = scope.arg(1, i)
@@ -343,24 +344,22 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
 const sizeOf = (p: Partition): number => p.to - p.from
 const rankOf = (p: Partition, i: number): number => p.groupStart[p.groupOf[i]!]! - p.from + 1
 const valueAt = (scope: Scope, at: number | undefined): Value => (at === undefined ? null : scope.arg(0, at))
-const firstOf = (positions: Iterator<number>): number | undefined => {
-  const next = positions.next()
-  return next.done ? undefined : next.value
-}
 
 function lastPosition({ plan, p, frames }: Scope, i: number): number | undefined {
   const { start, end } = frames()
   if (plan.exclude === 'none') return end[i]! > start[i]! ? end[i]! - 1 : undefined
-  let last: number | undefined
-  for (const at of framePositions(plan, p, frames(), i)) last = at
-  return last
+  const last = frameSpans(plan, p, frames(), i).findLast(([from, to]) => from < to)
+  return last && last[1] - 1
 }
 
 function nthPosition({ plan, p, frames }: Scope, i: number, nth: number): number | undefined {
   const { start, end } = frames()
   if (plan.exclude === 'none') return start[i]! + nth - 1 < end[i]! ? start[i]! + nth - 1 : undefined
   let left = nth
-  for (const at of framePositions(plan, p, frames(), i)) if (--left === 0) return at
+  for (const [from, to] of frameSpans(plan, p, frames(), i)) {
+    if (left <= to - from) return from + left - 1
+    left -= to - from
+  }
   return undefined
 }
 
