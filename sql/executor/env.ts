@@ -24,6 +24,8 @@ export interface CompileEnv {
   readonly rowByRow?: boolean
   /** The consumer reads every row, so built-in functions with side effects may run a batch ahead of it (effects.ts). */
   readonly isDrained?: boolean
+  /** It may run many times in one execution: for each outer row, or each round of a recursion (rescan.ts). */
+  readonly isRescanned?: boolean
   /** A LIMIT above takes so many rows: whoever gathers a batch hands it on when that number is reached, in case it is enough. */
   readonly firstRows?: number | undefined
   /** All rows of this plan are taken in before anything is done with one: nobody can tell whether they come in batches. */

@@ -26,6 +26,7 @@ import { closeSpills } from './memory/spill.ts'
 import { type Execution, type Instruments, type Operator, Pause, type Steps, usedSince } from './operator.ts'
 import { expressionsOf } from './plan-walk.ts'
 import { otherCompilers } from './registry.ts'
+import { closeKeptRows, compileKept, isWorthKeeping } from './rescan.ts'
 import { compileFusedJoin } from './row-loop.ts'
 import { compileAppend } from './scan/append.ts'
 import { compileFunctionScan, compileProjectSet } from './scan/function-scan.ts'
@@ -55,7 +56,7 @@ export function chooseMode(plan: Plan, repeated: boolean): CompileEnv['mode'] {
 }
 
 export function compilePlan(plan: Plan, env: CompileEnv): Operator {
-  return watched(plan, compileNode(plan, env))
+  return watched(plan, isWorthKeeping(plan, env) ? compileKept(plan, env, compileNode) : compileNode(plan, env))
 }
 
 /** Runs the plan. What it yields: batches of rows, and pauses to wait for. Temporary files are closed when it ends or is left (`return`). */
@@ -65,6 +66,7 @@ export function* runPlan(operator: Operator, execution: Execution, ended?: () =>
   } finally {
     ended?.()
     closeSubplans(execution)
+    closeKeptRows(execution)
     closeSpills(execution)
   }
 }

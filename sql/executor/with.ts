@@ -17,14 +17,17 @@ import { Replay, RowStore } from './memory/row-store.ts'
 import { collectEndings, runEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
 import { newStretch, Pace, paced } from './pace.ts'
-import { areAsSeen, seenOf, surroundingsOf } from './surroundings.ts'
+import { compileKept, keepingRows } from './rescan.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 
 const workKey = (slot: number) => -1 - slot
 
 export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
-  const ctes = plan.ctes.map((cte) => ({ ...cte, operator: env.compilePlan(cte.plan, env) }))
+  const ctes = plan.ctes.map((cte) => ({
+    ...cte,
+    operator: cte.modifies ? env.compilePlan(cte.plan, env) : compileKept(cte.plan, env),
+  }))
   const body = env.compilePlan(plan.body, env)
   const hasActions = ctes.some((cte) => cte.isFirst !== undefined)
   const writesAsOne = !hasActions && ctes.some((cte) => cte.modifies)
@@ -113,7 +116,7 @@ export function compileCteScan(plan: Of<'cte-scan'>): Operator {
 /** The base's rows, then the step over the rows of the round before, until a round gives none (none that is new, for UNION). */
 export function compileRecursiveUnion(plan: Of<'recursive-union'>, env: CompileEnv): Operator {
   const base = env.compilePlan(plan.base, env)
-  const step = env.compilePlan(plan.step, env)
+  const step = env.compilePlan(plan.step, { ...env, isRescanned: true })
   const short = rowStep(plan.step, plan.slot, env)
   return {
     *run(x) {
@@ -226,24 +229,5 @@ function isNew(seen: ReturnType<typeof keyTable>, row: readonly Value[]): boolea
   return seen.size > before
 }
 
-/** Keeps its input's rows for the next time it runs in this execution, unless what it reads from around it has changed. */
-export function compileMaterialize(plan: Of<'materialize'>, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, env)
-  const watched = surroundingsOf(plan.input)
-  if (watched.isChanging) return input
-  interface Kept {
-    readonly replay: Replay
-    readonly seen: readonly unknown[]
-  }
-  return {
-    *run(x) {
-      let kept = x.kept.get(plan) as Kept | undefined
-      if (kept === undefined || !areAsSeen(watched, x, kept.seen)) {
-        kept?.replay.close()
-        kept = { replay: new Replay(x, () => input.run(x)), seen: seenOf(watched, x) }
-        x.kept.set(plan, kept)
-      }
-      yield* kept.replay.read(true)
-    },
-  }
-}
+export const compileMaterialize = ({ input }: Of<'materialize'>, env: CompileEnv): Operator =>
+  keepingRows(input, env.compilePlan(input, env))

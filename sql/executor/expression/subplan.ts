@@ -48,11 +48,14 @@ interface QuantifiedSite {
 export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSite {
   let operator: Operator | undefined
   const plan = converted(e)
+  const watched = surroundingsOf(e.plan)
+  const isRescanned = watched.slots.length > 0
   return {
     expression: e,
-    operator: () => (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined })),
+    operator: () =>
+      (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined, isRescanned })),
     name: isInitPlan(e) ? nameOf(e) : {},
-    watched: surroundingsOf(e.plan),
+    watched,
     isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }

@@ -6,9 +6,11 @@
  *
  * Right semi and right anti joins give inner rows: those that an outer row has found, or those that none has.
  */
+
 import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
@@ -29,7 +31,9 @@ import {
   type Step,
   type Steps,
 } from '../operator.ts'
+import { isRunInVain } from '../rescan.ts'
 import { inBatches } from '../simple.ts'
+import { areAsSeen, seenOf, surroundingsOf } from '../surroundings.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner, KeptInner, Partners } from './kept.ts'
 import { nulls, unmatched } from './nested-loop.ts'
@@ -72,7 +76,18 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
     return { type: key.type, ...(collation === undefined ? {} : { collation }) }
   })
 
-  return (x) => keep(x, inner.run(x), 0)
+  // Inner rows that are handed on are their receiver's.
+  if (innerOnly || !isRunInVain(plan.inner, env) || !plan.innerKeys.every(isOfRowAlone))
+    return (x) => keep(x, inner.run(x), 0)
+  const watched = surroundingsOf(plan.inner)
+  // A table that fits into memory serves the next run too.
+  return function* (x) {
+    const last = x.kept.get(keep) as { readonly kept: KeptInner; readonly seen: readonly unknown[] } | undefined
+    if (last !== undefined && areAsSeen(watched, x, last.seen)) return last.kept
+    const kept = yield* keep(x, inner.run(x), 0)
+    if (kept.partners !== undefined) x.kept.set(keep, { kept, seen: seenOf(watched, x) })
+    return kept
+  }
 
   function* keep(x: Execution, innerSteps: Iterable<Step>, depth: number): Generator<Pause, KeptInner, undefined> {
     const built = yield* build(x, innerSteps, depth)
@@ -269,6 +284,9 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
     else if (out.length > 0) yield out
   }
 }
+
+const isOfRowAlone = (key: HashJoin['innerKeys'][number]): boolean =>
+  !some(key, ({ kind }) => kind === 'outer' || kind === 'subplan')
 
 interface Built {
   readonly table: KeyTable

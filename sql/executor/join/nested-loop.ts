@@ -26,6 +26,7 @@ import {
   type Steps,
 } from '../operator.ts'
 import { mayStop } from '../plan-walk.ts'
+import { compileKept } from '../rescan.ts'
 import { compileFirstPartners } from './first-partners.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'
@@ -52,7 +53,7 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
     params,
     ...(compileFirstPartners(plan, outer, env) ?? {
       outer,
-      inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined }),
+      inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined, isRescanned: true }),
     }),
     values: compileRow(values, env),
     asksSubquery: values.some((value) => mayStop(value, env.catalog)),
@@ -78,7 +79,7 @@ export function keepAll(plan: NestedLoop, env: CompileEnv): KeepInner {
 }
 
 function loops(plan: NestedLoop, env: CompileEnv) {
-  const inner = env.compilePlan(plan.inner, { ...env, firstRows: undefined })
+  const inner = compileKept(plan.inner, { ...env, firstRows: undefined })
   const outerWidth = plan.outer.columns.length
   const joined = rowJoiner(outerWidth, plan.inner.columns.length, plan.estimate.rows)
   const on = compileJoinPredicate(plan.on, outerWidth, env)
