@@ -1,6 +1,6 @@
 /** Set-returning functions, WITH, recursion, Materialize, Append. */
 import { describe, expect, it } from 'vitest'
-import { compilePlan, runPlan } from '../../sql/executor/executor.ts'
+import { compilePlan } from '../../sql/executor/executor.ts'
 import { Instruments } from '../../sql/executor/operator.ts'
 import type { Expression } from '../../sql/plan/expression.ts'
 import { call, column, constant, drain, env, execution, info, node, OID, op, outer, run, values } from './fixture.ts'
@@ -159,11 +159,11 @@ describe('materialize', () => {
     const instruments = new Instruments()
     const x = execution({ outer: [1], instruments })
     const operator = compilePlan(plan, env('often'))
-    expect(drain(runPlan(operator, x))).toEqual([[2], [3]])
-    expect(drain(runPlan(operator, x))).toEqual([[2], [3]])
+    expect(drain(operator.run(x))).toEqual([[2], [3]])
+    expect(drain(operator.run(x))).toEqual([[2], [3]])
     expect(instruments.get(input)).toMatchObject({ loops: 1 })
     x.outer[0] = 2
-    expect(drain(runPlan(operator, x))).toEqual([[3]])
+    expect(drain(operator.run(x))).toEqual([[3]])
     expect(instruments.get(input)).toMatchObject({ loops: 2 })
   })
 })
