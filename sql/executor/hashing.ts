@@ -11,7 +11,8 @@ import { createHash } from 'node:crypto'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { hasByteEquality, orderOfText } from '../catalog/types/collations.ts'
-import { CONFLICT } from '../plan/collation.ts'
+import { CONFLICT, collationOf } from '../plan/collation.ts'
+import type { Expression } from '../plan/expression.ts'
 import { hashArray } from '../types/array/array.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
@@ -226,6 +227,12 @@ class MapColumn implements ColumnTable {
 export interface KeyColumn {
   readonly type: Oid
   readonly collation?: Oid
+}
+
+/** An expression carries only a collation that was stated: `trim(name)` has that of its parts, unless they dispute it. */
+export function keyColumnOf(e: Expression): KeyColumn {
+  const collation = collationOf(e)
+  return collation === undefined || collation === CONFLICT ? e : { type: e.type, collation }
 }
 
 const columnTable = (catalog: Catalog, { type, collation }: KeyColumn, isJoined: boolean): ColumnTable => {

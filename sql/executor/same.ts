@@ -4,7 +4,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { ExpressionEnv } from './env.ts'
 import { compileRow } from './expression/compile.ts'
-import { isIdentical, type KeyColumn } from './hashing.ts'
+import { isIdentical, type KeyColumn, keyColumnOf } from './hashing.ts'
 import type { Execution } from './operator.ts'
 
 type SameValue = (a: Value, b: Value) => boolean
@@ -51,7 +51,7 @@ export function sameRows(
     return () => same
   }
   const key = compileRow(expressions, env)
-  const same = sameKey(env, expressions)
+  const same = sameKey(env, expressions.map(keyColumnOf))
   return (x) => {
     const keyOf = key.bind(x)
     return (a, b) => same(keyOf(a), keyOf(b))

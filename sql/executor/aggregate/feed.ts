@@ -10,7 +10,7 @@ import { fitsLoop, goesRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow } from '../expression/compile.ts'
 import type { CodeWriter } from '../expression/generate.ts'
-import { findSource } from '../hashing.ts'
+import { findSource, keyColumnOf } from '../hashing.ts'
 import { type Execution, Pause, SLICE_OVER, type Step } from '../operator.ts'
 import { Bites } from '../pace.ts'
 import { expressionsOf } from '../plan-walk.ts'
@@ -76,7 +76,7 @@ function walked(plan: AggregatePlan, strategy: Strategy, sites: readonly Aggrega
   return function* (x: Execution, all: readonly Groups[], steps: Iterable<Step>): Feeding {
     const [keysOf, carriedOf] = [keys.bind(x), carried?.bind(x)]
     const bound = parts.map(([values, filter]) => ({ values: values.bind(x), holds: filter.bind(x) }))
-    const same = strategy === 'sorted' ? sameKey(env, plan.keys) : undefined
+    const same = strategy === 'sorted' ? sameKey(env, plan.keys.map(keyColumnOf)) : undefined
 
     /** -1: the row has gone to a file. */
     const groupOf = (groups: Groups, row: Row): number => {
@@ -156,7 +156,9 @@ function writeGrouped(
     w.block(`${label}:`, () => {
       if (strategy === 'sorted') {
         const last = (at: number): string => `keys${i}[${at}][group]`
-        const differs = values.map((value, at) => `!${w.bind(sameValue(env, plan.keys[at]!))}(${last(at)}, ${value})`)
+        const differs = values.map(
+          (value, at) => `!${w.bind(sameValue(env, keyColumnOf(plan.keys[at]!)))}(${last(at)}, ${value})`,
+        )
         w.lines.push(`let group = ${groups}.count - 1`)
         w.block(`if (${['group < 0', ...differs].join(' || ')})`, open)
       } else {

@@ -5,7 +5,7 @@
 import { withInterludes } from '../../types/deadline.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
-import { type KeyTable, keyTable } from '../hashing.ts'
+import { type KeyTable, keyColumnOf, keyTable } from '../hashing.ts'
 import { partOf } from '../join/hash-join.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
@@ -102,7 +102,7 @@ export class HashedGroups extends Groups {
     depth: number,
   ) {
     super(plan, set, bodies)
-    const keys = this.positions.map((position) => plan.keys[position]!)
+    const keys = this.positions.map((position) => keyColumnOf(plan.keys[position]!))
     this.table = keyTable(env.catalog, keys)
     this.#x = x
     this.#partOf = partOf(env, keys, depth + 7)

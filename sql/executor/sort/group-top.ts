@@ -6,7 +6,7 @@
 import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileRow } from '../expression/compile.ts'
-import { keyTable } from '../hashing.ts'
+import { keyColumnOf, keyTable } from '../hashing.ts'
 import { batchBytes, hashMemoryBytes } from '../memory/memory.ts'
 import { type MutableRow, type Operator, Pause, SLICE_OVER, type Steps } from '../operator.ts'
 import { inBatches } from '../simple.ts'
@@ -51,7 +51,7 @@ export function compileGroupTop(plan: Extract<Plan, { kind: 'group-top' }>, env:
     *run(x) {
       const groupOf = group.bind(x)
       const extend = keys.extend(x)
-      let table = keyTable(env.catalog, plan.group)
+      let table = keyTable(env.catalog, plan.group.map(keyColumnOf))
       let groups: MutableRow[][] = []
       /** In their place, where one row of each is wanted. */
       let firsts: MutableRow[] = []
@@ -60,7 +60,7 @@ export function compileGroupTop(plan: Extract<Plan, { kind: 'group-top' }>, env:
       function* handOn(): Steps {
         const rows = isOne ? firsts : groups.flat()
         cut(rows, keys.width)
-        table = keyTable(env.catalog, plan.group)
+        table = keyTable(env.catalog, plan.group.map(keyColumnOf))
         groups = []
         firsts = []
         bytes = 0
