@@ -314,6 +314,13 @@ function compileExit(c: Compiler, { kind, line, label, at, condition }: Statemen
   if (!isExit && !found.isLoop) throw c.error(`block label "${label}" cannot be used in CONTINUE`, at)
   const go = c.label()
   if (condition !== undefined) jumpUnless(c, c.isTrue(condition), go)
+  if (c.around.slice(c.around.indexOf(found) + 1).some((each) => each.setsFound)) {
+    const { slot } = c.found
+    c.emit((next) => (frame) => {
+      frame.values[slot] = true
+      return next
+    })
+  }
   leave(c, found.active, found.handling)
   const to = isExit ? found.exit : found.next!
   if (label === undefined) jump(c, to)

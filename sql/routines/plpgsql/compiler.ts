@@ -24,6 +24,8 @@ export interface Label {
 export interface Surrounding {
   readonly name: string | undefined
   readonly isLoop: boolean
+  /** FOR and FOREACH do, however they are left. */
+  readonly setsFound?: boolean
   readonly exit: Label
   readonly next: Label | undefined
   /** How many blocks with EXCEPTION, and handlers, are around it. */

@@ -83,8 +83,10 @@ function compileInteger(c: Compiler, loop: StatementOf<'for-integer'>, compileAl
     const size = by === undefined ? 1 : bound(by(frame), 'BY value of FOR loop')
     if (size <= 0) throw sqlError('22023', 'BY value of FOR loop must be greater than zero')
     const isAny = reverse ? lower >= upper : lower <= upper
-    values[found.slot] = isAny
-    if (!isAny) return done.at
+    if (!isAny) {
+      values[found.slot] = false
+      return done.at
+    }
     values[slot] = values[at] = lower
     values[last] = upper
     values[step] = reverse ? -size : size

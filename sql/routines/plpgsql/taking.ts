@@ -26,7 +26,8 @@ export function compileBody(
   const exit = c.label()
   const next = c.label()
   const { active, handling } = c
-  c.around.push({ name: loop.label, isLoop: true, exit, next, active, handling })
+  const setsFound = loop.kind !== 'loop' && loop.kind !== 'while'
+  c.around.push({ name: loop.label, isLoop: true, setsFound, exit, next, active, handling })
   compileAll(c, loop.body)
   c.set(next)
   again()
