@@ -165,21 +165,32 @@ function compareSigns(a: string, b: string): number {
 /** The first string seen of each that are equal, found by halving a sorted list: exact without sort keys. */
 function canonicalBy(compare: (a: string, b: string) => number): (s: string) => string {
   const known = new Map<string, string>()
-  const forms: string[] = []
+  // In order, and in blocks: a new form moves only those of its own block.
+  const blocks: string[][] = [[]]
   return (s) => {
     const before = known.get(s)
     if (before !== undefined) return before
-    let [low, high] = [0, forms.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (compare(forms[middle]!, s) < 0) low = middle + 1
-      else high = middle
-    }
-    const form = low < forms.length && compare(forms[low]!, s) === 0 ? forms[low]! : s
-    if (form === s) forms.splice(low, 0, s)
+    const block = leading(blocks.length - 1, (i) => compare(blocks[i]!.at(-1)!, s) < 0)
+    const forms = blocks[block]!
+    const at = leading(forms.length, (i) => compare(forms[i]!, s) < 0)
+    const form = at < forms.length && compare(forms[at]!, s) === 0 ? forms[at]! : s
+    if (form === s) forms.splice(at, 0, s)
+    if (forms.length > BLOCK_FORMS_MAX) blocks.splice(block + 1, 0, forms.splice(BLOCK_FORMS_MAX / 2))
     known.set(s, form)
     return form
   }
+}
+const BLOCK_FORMS_MAX = 512
+
+/** How many of the places below `count` pass a test that holds up to one of them. */
+function leading(count: number, test: (at: number) => boolean): number {
+  let [low, high] = [0, count]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (test(middle)) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 /** Letters of two, whose capital at a word's beginning is half small. */
