@@ -281,15 +281,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   }
   if (query.windows.length > 0) {
     if (query.hasSetReturning) path = expandSets(level, path, windowInputs(query))
-    path = windowPath(
-      context,
-      withKeys(
-        level,
-        path,
-        windowKeys(query).filter((e) => callsVolatile(level, e)),
-      ),
-      query,
-    )
+    path = windowPath(context, path, query)
   }
 
   const ties = query.withTies
@@ -550,11 +542,11 @@ export function expandSets(level: Level, input: Path, expressions: readonly Expr
   }
 }
 
-const windowKeys = ({ windows }: Query): Expression[] =>
-  windows.flatMap((window) => [...window.partitionBy, ...window.orderBy.map((key) => key.expression)])
-
 function windowInputs(query: Query): Expression[] {
-  const inputs = windowKeys(query)
+  const inputs = query.windows.flatMap((window) => [
+    ...window.partitionBy,
+    ...window.orderBy.map((key) => key.expression),
+  ])
   const visit = (e: Expression): void => {
     if (e.kind === 'window') inputs.push(...e.args)
     else forEachChild(e, visit)
