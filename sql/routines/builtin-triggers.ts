@@ -7,6 +7,7 @@ import type { RelationRow } from '../catalog/catalog.ts'
 import type { Backend } from '../session/backend.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
+import { imageOf } from '../types/record/record.ts'
 import type { Occasion, TriggerEvent } from '../types/trigger.ts'
 import { vectorOfTexts } from '../types/tsearch/documents.ts'
 import type { Row, Value } from '../types/value.ts'
@@ -37,8 +38,8 @@ function suppressRedundant(session: Backend, event: TriggerEvent): Row | undefin
   const isSame = columns.every(({ type }, i) => {
     const [before, now] = [event.old![i]!, event.new![i]!]
     if (before === null || now === null) return before === now
-    const text = (value: Value) => session.context.type(type).output(value, session.context)
-    return before === now || text(before) === text(now)
+    const image = (value: Value) => imageOf(value, session.context.type(type))
+    return Object.is(before, now) || image(before).equals(image(now))
   })
   return isSame ? undefined : event.new
 }
