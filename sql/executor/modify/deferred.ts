@@ -33,7 +33,10 @@ export class DeferredChecks {
   /** Being run: a trigger that asks for it (SET CONSTRAINTS … IMMEDIATE) does not run them twice. */
   readonly #running = new Set<Entry>()
   #pending = 0
-  #modes = 0
+  /** Those of the journal. */
+  readonly #modes: (Entry & { kind: 'mode' })[] = []
+  /** No check before this place in the journal waits. */
+  #firstOpen = 0
 
   /** No check waits. */
   get empty(): boolean {
@@ -54,25 +57,21 @@ export class DeferredChecks {
   /** Whether the constraint's checks wait for the end of the transaction now. */
   waits(constraint: Deferrable): boolean {
     if (!constraint.deferrable) return false
-    if (this.#modes > 0) {
-      for (let i = this.#journal.length - 1; i >= 0; i--) {
-        const entry = this.#journal[i]!
-        if (entry.kind === 'mode' && (entry.constraints === undefined || entry.constraints.has(constraint.oid)))
-          return entry.deferred
-      }
-    }
-    return constraint.initiallyDeferred
+    const mode = this.#modes.findLast(({ constraints }) => constraints?.has(constraint.oid) !== false)
+    return mode?.deferred ?? constraint.initiallyDeferred
   }
 
   add(check: DeferredCheck): void {
+    if (this.#pending === 0) this.#firstOpen = this.#journal.length
     this.#journal.push({ kind: 'check', check, done: false })
     this.#pending++
   }
 
   /** SET CONSTRAINTS (undefined: ALL); after IMMEDIATE, run what is due with `runDue`. */
   setMode(constraints: readonly Oid[] | undefined, deferred: boolean): void {
-    this.#journal.push({ kind: 'mode', deferred, constraints: constraints && new Set(constraints) })
-    this.#modes++
+    const mode = { kind: 'mode', deferred, constraints: constraints && new Set(constraints) } as const
+    this.#journal.push(mode)
+    this.#modes.push(mode)
   }
 
   /** All checks, in the order they came: before the commit. */
@@ -88,9 +87,12 @@ export class DeferredChecks {
   *#run(x: Execution, isDue: (constraint: Deferrable) => boolean): Steps {
     // A trigger may leave further work behind.
     for (;;) {
-      const due = this.#journal.filter(
-        (entry) => entry.kind === 'check' && !entry.done && !this.#running.has(entry) && isDue(entry.check.constraint),
-      ) as (Entry & { kind: 'check' })[]
+      const due = this.#journal
+        .slice(this.#firstOpen)
+        .filter(
+          (entry) =>
+            entry.kind === 'check' && !entry.done && !this.#running.has(entry) && isDue(entry.check.constraint),
+        ) as (Entry & { kind: 'check' })[]
       if (due.length === 0) return
       for (const entry of due) this.#running.add(entry)
       try {
@@ -115,10 +117,11 @@ export class DeferredChecks {
   undoTo(mark: number): void {
     while (this.#journal.length > mark) {
       const entry = this.#journal.pop()!
-      if (entry.kind === 'mode') this.#modes--
+      if (entry.kind === 'mode') this.#modes.pop()
       else if (entry.kind === 'check') this.#pending -= entry.done ? 0 : 1
       else {
         for (const each of entry.checks) each.done = false
+        this.#firstOpen = 0
         this.#pending += entry.checks.length
       }
     }

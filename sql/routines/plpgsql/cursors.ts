@@ -156,8 +156,12 @@ function declaring(inner: Prepared, name: string, scroll: boolean | undefined): 
   }
 }
 
+const NAMES_TRIED_MAX = 100
+
 function freeName(portals: ReadonlyMap<string, unknown>): string {
-  for (let i = 1; ; i++) if (!portals.has(`<unnamed portal ${i}>`)) return `<unnamed portal ${i}>`
+  // A function that leaves its cursor open may have been called for thousands of rows.
+  for (let i = portals.size > NAMES_TRIED_MAX ? portals.size : 1; ; i++)
+    if (!portals.has(`<unnamed portal ${i}>`)) return `<unnamed portal ${i}>`
 }
 
 // ── FETCH ──────────────────────────────────────────────────────────────────────────────────────────────────────
