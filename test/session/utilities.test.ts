@@ -357,6 +357,9 @@ test('another database has a size', async () => {
     user: 'postgres',
     database: 'template1',
     parameters: new Map(),
+    clientAddress: undefined,
+    clientPort: undefined,
+    idleSink: undefined,
     onTerminate: () => {},
   })
   const sink = collect()
