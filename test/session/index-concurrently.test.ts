@@ -243,3 +243,18 @@ test.each(['delete from t where id = 2', 'update t set v = 8 where id = 2'])(
     expect(await db.ask('insert into t values (3, 7)')).toContain('23505')
   },
 )
+
+test('ON CONFLICT meets an entry that the build is clearing', async () => {
+  await db.ask('begin; insert into t values (1, 1)', 'holder')
+  let isBuilt = false
+  const building = db.ask('create unique index concurrently on t (v)', 'builder').finally(() => (isBuilt = true))
+  await untilWaiting(1)
+  await db.ask('insert into t values (2, 2)')
+  await db.ask('commit', 'holder')
+  while (!isBuilt) {
+    const answer = await db.ask('begin; insert into t values (3, 2) on conflict do nothing; rollback')
+    expect(answer).not.toContain('ERROR')
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+  expect(await building).toBe('CREATE INDEX')
+})

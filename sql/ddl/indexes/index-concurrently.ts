@@ -150,7 +150,7 @@ async function clearEarlyEntries(ddl: Ddl, indexOid: Oid): Promise<void> {
   let from: Key | undefined
   do {
     const now = beginDdl(ddl.session, ddl.call, ddl.statement)
-    from = clearEntries(execution(now), index, from)
+    from = await drivePauses(now, clearEntries(execution(now), index, from))
     await nextTransaction(now)
     now.session.checkInterrupts()
   } while (from !== undefined)

@@ -32,12 +32,21 @@ export interface CaughtUp {
 
 /**
  * Comes first: removes a batch of the entries that are there, and answers where the next begins. A statement that did not know of the
- * index may have changed their rows since. Those that are right come back with their rows, so this needs no locks.
+ * index may have changed their rows since. Those that are right come back with their rows. It waits only while it holds nothing.
  */
-export function clearEntries(x: Execution, index: RelationRow, from: Key | undefined): Key | undefined {
+export function* clearEntries(
+  x: Execution,
+  index: RelationRow,
+  from: Key | undefined,
+): Generator<Pause, Key | undefined, undefined> {
   const span = relationSpan(x.catalog.databaseOid, index)
   const keys = keysOf(x, { from: from ?? span.from, to: span.to })
-  for (const key of keys) x.txn.remove(key)
+  for (const key of keys) {
+    const granted = x.txn.lock(key, 'update', key === keys[0] ? 'wait' : 'skip')
+    if (granted === false) return key
+    if (granted instanceof Promise) yield new Pause(granted)
+    x.txn.remove(key)
+  }
   return nextAfter(keys)
 }
 
