@@ -117,17 +117,7 @@ export function registerIndexes(): void {
  * the catalog. Before that lock is taken, so that whoever waits here holds nothing.
  */
 async function inTurn(ddl: Ddl, table: Oid | undefined): Promise<void> {
-  if (table === undefined) return
-  await lockObject(ddl, `indexes of ${table}`, 'exclusive')
-  if (servesForeignKeys(ddl, table)) await lockRelation(ddl, table, 'exclusive')
-}
-
-/** Their checks read an index's newest entries, which its old storage no longer gets: unlike queries, they cannot go on with that. */
-function servesForeignKeys(ddl: Ddl, oid: Oid): boolean {
-  const table = ddl.editor.relation(oid)
-  if (table === undefined || table.indexes.every((each) => ddl.editor.relation(each)?.index?.clustered === true))
-    return false
-  return table.constraints.some(({ type }) => type === 'f') || ddl.editor.referencing(oid).length > 0
+  if (table !== undefined) await lockObject(ddl, `indexes of ${table}`, 'exclusive')
 }
 
 async function openInTurn(ddl: Ddl, name: RangeVar, concurrently: boolean, allowed: Allowed): Promise<RelationRow> {

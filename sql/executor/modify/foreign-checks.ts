@@ -14,7 +14,7 @@ import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
-import { type ForeignKey, foreignKeyOf, type ParentPlace, pick } from './foreign-key.ts'
+import { type ForeignKey, foreignKeyOf, type IndexPath, type ParentPlace, pick } from './foreign-key.ts'
 import { sameValue, type TableWriter, tableFields } from './modify-table.ts'
 import { haveSameKeys, keepsKey, placeNow } from './recheck.ts'
 import { Router } from './route.ts'
@@ -95,6 +95,10 @@ function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Ke
   if (key === undefined) return false
   if (verified?.has(key)) return true
   const isThere = yield* lockParent(x, fk, place, key, values)
+  if (isRebuilt(x, fk, path)) {
+    const now = yield* renewed(x, fk)
+    return now === undefined || (yield* findParent(x, now, now.relabelled(fk, values), undefined))
+  }
   if (!isSeen(x, fk, place, key) || !isThere) return false
   verified?.add(key)
   return true
@@ -219,6 +223,18 @@ function* afterLocking(
   return child && constraint && foreignKeyOf(child, constraint, { ...fk.env, catalog })
 }
 
+/** These locks let REINDEX in, and what was the index gets no more changes: a look-up there has to be made again. */
+function isRebuilt({ context }: Execution, fk: ForeignKey, { clustered, relation }: IndexPath): boolean {
+  if (clustered) return false
+  const catalog = (context as CatalogCallContext).newestCatalog()
+  return catalog.version !== fk.version && catalog.relation(relation.oid)?.storageId !== relation.storageId
+}
+
+function renewed(x: Execution, fk: ForeignKey): Waits<ForeignKey | undefined> {
+  lockedBy(x).catalog = (x.context as CatalogCallContext).newestCatalog()
+  return afterLocking(x, fk, [], 'row-share')
+}
+
 /** The referenced table, and the partition where the parent of these child values lies. */
 export function* lockParentTables(x: Execution, given: ForeignKey, values: Row): Waits<ForeignKey | undefined> {
   const fk = yield* afterLocking(x, given, [given.parentTable], 'row-share')
@@ -341,7 +357,9 @@ export function* childrenOf(x: Execution, fk: ForeignKey, values: Row, most: num
       if ((++seen & 0xff) === 0 && x.sliceOver()) yield SLICE_OVER
     }
   }
-  return children
+  if (path === undefined || !isRebuilt(x, fk, path)) return children
+  const now = yield* renewed(x, fk)
+  return now === undefined ? [] : yield* childrenOf(x, now, now.relabelled(fk, values), most)
 }
 const NO_EXPRESSION = { kind: 'const', value: null, type: OID.unknown, typmod: -1 } as const
 

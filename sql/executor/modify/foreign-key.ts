@@ -28,7 +28,7 @@ export interface ParentPlace {
   readonly path: IndexPath
 }
 
-interface IndexPath {
+export interface IndexPath {
   readonly relation: RelationRow
   readonly clustered: boolean
   readonly space: KeySpace
