@@ -38,7 +38,6 @@ export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
     types.filter((each) => isComposite(each.object) && hasOwnLock(ddl, each)),
   )
   if (shapes.size === 0 || !isAnyUsed(ddl, shapes)) return
-  await lockHolders(ddl, shapes)
   remakeAll(remakingFor(ddl, shapes))
   const isRespelled = (type: Oid): boolean =>
     typesIn(editor, type).some(({ oid }) => {
@@ -53,14 +52,6 @@ export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
     requireNotInUse(ddl, table, 'ALTER TABLE')
     await refillIndexes(ddl, oid, table.indexes.filter(isStale))
   }
-}
-
-/** A running statement may come upon a newer row, and would write it back without the attributes that it does not know. */
-async function lockHolders(ddl: Ddl, shapes: ReadonlyMap<Oid, Reshaping>): Promise<void> {
-  const grown = [...shapes].flatMap(([type, { before, after }]) => (after.length > before.length ? [type] : []))
-  const holdsOne = ({ type }: ColumnRow): boolean => typesIn(ddl.editor, type).some(({ oid }) => grown.includes(oid))
-  const tables = [...ddl.editor.ownAll('relation')].filter((row) => row.kind === 'r' && live(row).some(holdsOne))
-  for (const { oid } of tables) await lockRelation(ddl, oid, 'share')
 }
 
 const live = ({ columns }: RelationRow): ColumnRow[] => columns.filter((column) => !column.dropped)

@@ -284,6 +284,9 @@ const ordered = (lookup: Lookup) => ({
 /** An attribute as it is stored: a column's place among the columns, or how a dropped one's values lie. */
 export type StoredAttribute = number | RowStorage['kind']
 
+/** Values with attributes that were added after their reader's statement began: they are written back as they were stored. */
+const newer = new WeakMap<RecordValue, { readonly type: Oid; readonly stored: Buffer }>()
+
 /**
  * A named row type. A row stored with fewer attributes than the type has now reads NULL for the later ones; what was stored
  * of attributes that are dropped is stepped over. `attributes`: in order; without it each is a column.
@@ -318,6 +321,11 @@ export function compositeType(
     storage: {
       kind: 'bytes',
       write: (value, to) => {
+        const whole = newer.get(value as RecordValue)
+        if (whole?.type === typeOid) {
+          to.bytes(whole.stored)
+          return
+        }
         const hasDropped = attributes.length > columns.length
         const { values, types } = hasDropped ? inShapeOf(columns, value as RecordValue) : (value as RecordValue)
         to.int16(attributes.length)
@@ -328,19 +336,22 @@ export function compositeType(
           lookup,
         )
       },
-      read: (from, start) => {
+      read: (from, start, end) => {
         const { types } = headOf(columns)
         const values: Value[] = types.map(() => null)
         const count = from.readInt16BE(start)
         const bitmap = start + 2
         const reader: StoredReader = { from, at: bitmap + ((count + 7) >> 3) }
-        for (let i = 0; i < count; i++) {
+        for (let i = 0; i < count && i < attributes.length; i++) {
           if (from[bitmap + (i >> 3)]! & (1 << (i & 7))) continue
           const at = attributes[i]!
           if (typeof at === 'number') values[at] = readStored(lookup.type(types[at]!), reader)
           else skipStored(at, reader)
         }
-        return recordOf(columns, values)
+        const record = recordOf(columns, values)
+        if (count > attributes.length)
+          newer.set(record, { type: typeOid, stored: Buffer.from(from.subarray(start, end)) })
+        return record
       },
     },
     ...ordered(lookup),
