@@ -91,7 +91,7 @@ function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Ke
   const place = placeOfKey(x, fk, converted)
   if (place === undefined) return false
   const { path } = place
-  const key = pointWriter(path.space)(path.order.map((at) => converted[at]!))
+  const key = parentKey(x, path, converted)
   if (key === undefined) return false
   if (verified?.has(key)) return true
   const isThere = yield* lockParent(x, fk, place, key, values)
@@ -102,6 +102,21 @@ function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Ke
   if (!isSeen(x, fk, place, key) || !isThere) return false
   verified?.add(key)
   return true
+}
+
+/** USING INDEX can make a referenced index deferrable: its entries then go on with their rows' keys. */
+function parentKey({ txn }: Execution, path: IndexPath, values: Row): Key | undefined {
+  const key = pointWriter(path.space)(path.order.map((at) => values[at]!))
+  if (key === undefined || path.clustered || path.relation.index!.immediate) return key
+  const scanner = txn.scanNewest(prefixSpan(key))
+  try {
+    const buffer = scanner.next(1)?.buffer
+    return buffer === undefined
+      ? key
+      : (buffer.latin1Slice(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + buffer.readUInt32LE(0)) as Key)
+  } finally {
+    scanner.close()
+  }
 }
 
 /**
@@ -287,7 +302,7 @@ const isDropped = ({ catalog }: Execution, { childTable, constraint }: ForeignKe
 export function* noAction(x: Execution, fk: ForeignKey, values: Row, replaceable: boolean): Waits<void> {
   const path = replaceable ? placeOfKey(x, fk, values)?.path : undefined
   if (path !== undefined) {
-    const key = pointWriter(path.space)(path.order.map((at) => values[at]!))
+    const key = parentKey(x, path, values)
     if (key !== undefined && (path.clustered ? x.txn.getNewest(key) !== undefined : entryValue(x, key) !== undefined))
       return
   }
