@@ -74,6 +74,8 @@ export class Transaction {
   #editor: Editor | undefined
   #earlier: (() => CatalogView) | undefined
   readonly #atSnapshot = new CatalogAtSnapshot()
+  /** READ COMMITTED: the statement does without some indexes. */
+  #isBehind = false
   /** On a replica: the catalog that belongs to the snapshot, once a newer one has come. */
   kept: CatalogView | undefined
   #levels: Level[] = []
@@ -112,8 +114,24 @@ export class Transaction {
     if (this.#editor === undefined && this.kept !== undefined) return this.kept
     const { catalogs, databaseOid, young } = this.#host
     const newest = this.#earlier?.() ?? this.#editor ?? catalogs.catalog(databaseOid)
+    if (this.#isBehind) return this.#atSnapshot.of(newest, undefined, young)
     if (this.isolation === 'read-committed' || this.txn?.hasBegun !== true) return newest
     return this.#atSnapshot.of(newest, this.txn.snapshot, young)
+  }
+  /**
+   * Before a query is planned that takes no snapshot of its own, as in a STABLE function. Indexes that are too young for it stay unread
+   * until the statement ends: a catalog that changed from call to call would have all functions planned anew each time.
+   */
+  planAtSnapshot(): void {
+    if (this.isolation !== 'read-committed' || this.txn?.hasBegun !== true) return
+    const young = this.#host.young.since(this.txn.snapshot)
+    if (young === undefined) return
+    for (const each of young) if (typeof each === 'number') this.#atSnapshot.leaveUnread(each)
+    this.#isBehind = true
+  }
+  #catchUp(): void {
+    this.#isBehind = false
+    this.#atSnapshot.forget()
   }
   /** An index has entries for the newest rows: it does not serve this transaction's snapshot if that shows others. */
   noteFilled(table: RelationRow, index: RelationRow): void {
@@ -151,6 +169,7 @@ export class Transaction {
   }
   /** At READ COMMITTED, the snapshot ends with its statement. */
   statementEnded(): void {
+    if (this.#isBehind) this.#catchUp()
     if (this.kept !== undefined && this.isolation === 'read-committed') this.kept = undefined
   }
   /** For DDL: the catalog with this transaction's changes. */
@@ -339,7 +358,7 @@ export class Transaction {
     const editor = this.#editor
     this.txn = this.committing = undefined
     this.#editor = this.kept = undefined
-    if (editor !== undefined) this.#atSnapshot.forget()
+    if (editor !== undefined || this.#isBehind) this.#catchUp()
     if (this.#levels.length > 0) this.#levels = []
     this.block = 'idle'
     if (committed) {

@@ -18,11 +18,13 @@ import { sqlError } from '../types/error.ts'
 export class YoungIndexes {
   /** The commit that brought each. */
   readonly #filled = new Map<Unseen, Timestamp>()
+  #latest = 0
   readonly #moved = new Map<number, Timestamp>()
 
   /** `oldest`: no snapshot in use is older. */
   filled(what: Unseen, at: Timestamp, oldest: Timestamp): void {
     for (const [each, when] of this.#filled) if (when <= oldest) this.#filled.delete(each)
+    this.#latest = Math.max(this.#latest, at)
     if (at > oldest) this.#filled.set(what, at)
   }
 
@@ -48,6 +50,7 @@ export class YoungIndexes {
 
   /** What came after a snapshot; undefined: nothing. */
   since(snapshot: Timestamp): ReadonlySet<Unseen> | undefined {
+    if (snapshot >= this.#latest) return undefined
     let young: Set<Unseen> | undefined
     for (const [what, at] of this.#filled) if (at > snapshot) (young ??= new Set()).add(what)
     return young
@@ -56,14 +59,15 @@ export class YoungIndexes {
 
 /** One session's catalog at its transaction's snapshot, kept while nothing changes. */
 export class CatalogAtSnapshot {
-  /** Filled by the transaction itself. */
+  /** Filled by the transaction itself; at READ COMMITTED, too young for a function of its statement. */
   #own: readonly Unseen[] = []
   #version: number | undefined
   #snapshot: Timestamp | undefined
   #view: CatalogView | undefined
 
-  of(newest: CatalogView, snapshot: Timestamp, indexes: YoungIndexes): CatalogView {
-    const young = indexes.since(snapshot)
+  /** Without a snapshot, only what `leaveUnread` has named is left out. */
+  of(newest: CatalogView, snapshot: Timestamp | undefined, indexes: YoungIndexes): CatalogView {
+    const young = snapshot === undefined ? undefined : indexes.since(snapshot)
     if (young === undefined && this.#own.length === 0) return newest
     // One that is filled later comes with a newer catalog.
     if (this.#version !== newest.version || this.#snapshot !== snapshot) {
@@ -75,11 +79,12 @@ export class CatalogAtSnapshot {
   }
 
   leaveUnread(storageId: number): void {
+    if (this.#own.includes(storageId)) return
     this.#own = [...this.#own, storageId]
     this.#version = undefined
   }
 
-  /** A transaction with DDL has ended. */
+  /** The transaction or statement that left indexes unread has ended. */
   forget(): void {
     this.#own = []
     this.#version = this.#view = undefined

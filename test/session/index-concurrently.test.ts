@@ -258,3 +258,12 @@ test('ON CONFLICT meets an entry that the build is clearing', async () => {
   }
   expect(await building).toBe('CREATE INDEX')
 })
+
+test.each(['', 'concurrently'])("a cursor's function does without an index that was built since %s", async (how) => {
+  await db.ask(`insert into t select g, g from generate_series(1, 2000) g; create table l as select 7 k;
+    create function f(k int) returns int stable language sql as 'select id from t where v = k'`)
+  await db.ask('begin; declare c cursor for select f(k) from l for update')
+  await db.ask(`create unique index ${how} i on t (v)`, 'builder')
+  expect(await db.ask('fetch all c')).toBe('7\nFETCH 1')
+  expect(await db.ask('explain select id from t where v = 7')).toContain('using i')
+})

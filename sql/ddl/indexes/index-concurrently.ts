@@ -60,6 +60,9 @@ async function fillConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid, mayPack 
   await nextTransaction(ddl)
   await followingGraph(ddl, table, index, async (check, linked) => {
     await fillBeside(ddl, tableOid, indexOid, mayPack, check)
+    // For the snapshots of idle cursors, which are not waited for.
+    const { server, kv } = ddl.session
+    server.young.filled(index.storageId, kv.now(), kv.watermark())
     await linked()
     await until(ddl.session, reading)
   })
