@@ -170,6 +170,8 @@ export interface Kv {
   excludesReaders(): boolean
   /** Physically removes a span once no snapshot can see it (a dropped table's rows). Survives a restart. */
   scheduleRemoval(txn: Txn, span: Span): void
+  /** SERIALIZABLE: nobody writes to `from` any more (an index); who has read in it counts as having read all of `to` (its table). */
+  transferReads(from: Span, to: Span): void
   /** From now on the follower hears of every commit that writes under the prefix, just before it becomes visible. Returns what ends it. */
   follow(prefix: Key, follower: Follower): () => void
   /**

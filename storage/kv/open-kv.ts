@@ -380,6 +380,10 @@ export class LocalKv implements Kv {
     txn.scheduleRemoval(span)
   }
 
+  transferReads(from: Span, to: Span): void {
+    this.dependencies.transferReads(from, to)
+  }
+
   async prepare(txn: Txn, name: string, about: string): Promise<void> {
     invariant(txn instanceof KvTxn, 'the transaction is of another kv')
     await writeRecord(this, txn, name, about, txn.heldLocks())

@@ -17,6 +17,7 @@
  * find its own, and the commit joins them.
  */
 import type { Key, Timestamp, TxnId } from '../keys/brand.ts'
+import type { KeySpan } from '../keys/map.ts'
 import { Footprint } from './footprint.ts'
 import { READS_MAX, Reads } from './reads.ts'
 
@@ -48,6 +49,8 @@ export class SerialTxn {
   /** Declared so; the others may write yet. */
   readonly isReadOnly: boolean
   readonly reads = new Reads()
+  /** See `transferReads`: a statement or cursor may come to read there afterwards. */
+  transfers: { readonly old: Footprint; readonly to: KeySpan }[] | undefined
   hasWritten = false
   /** The earliest commit that overwrote what this one has read, and the earliest that such a one comes before in turn. */
   next = NEVER
@@ -114,9 +117,25 @@ export class Dependencies {
     return txn
   }
 
+  /** Nobody writes to `from` any more: who has read in it counts as having read all of `to`. */
+  transferReads(from: KeySpan, to: KeySpan): void {
+    const old = new Footprint()
+    old.addSpan(from.from, from.to)
+    for (const txn of this.#active) (txn.transfers ??= []).push({ old, to })
+    for (const { reads } of this.#committed) {
+      if (reads.meets(old) === undefined) continue
+      const { size } = reads
+      reads.addSpan(to.from, to.to)
+      this.#entries += reads.size - size
+    }
+  }
+
   /** After a statement, and before the commit. `written`: what it has written until now, undefined for nothing. */
   check(txn: SerialTxn, written: (() => Footprint) | undefined): Danger | undefined {
     txn.hasWritten = written !== undefined
+    if (txn.transfers !== undefined)
+      for (const { old, to } of txn.transfers)
+        if (txn.reads.meets(old, false) !== undefined) txn.reads.addSpan(to.from, to.to)
     this.#lookAtCommits(txn)
     if (txn.afterNext !== NEVER && (txn.hasWritten || txn.afterNext <= txn.snapshot))
       return { role: 'reader', pivot: txn.pivot!, key: txn.met! }

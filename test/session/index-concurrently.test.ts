@@ -267,3 +267,22 @@ test.each(['', 'concurrently'])("a cursor's function does without an index that 
   expect(await db.ask('fetch all c')).toBe('7\nFETCH 1')
   expect(await db.ask('explain select id from t where v = 7')).toContain('using i')
 })
+
+const SERIAL = 'begin isolation level serializable; set local enable_seqscan = off'
+
+test('SERIALIZABLE finds write skew across a REINDEX', async () => {
+  await db.ask('create index on t (v)')
+  await db.ask(`${SERIAL}; select * from t where v = 1`, 'one')
+  await db.ask(`${SERIAL}; select * from t where v = 2`, 'other')
+  await db.ask('reindex table t')
+  expect(await db.ask('insert into t values (1, 2); commit', 'one')).toBe('INSERT 0 1\nCOMMIT')
+  expect(await db.ask('insert into t values (2, 1); commit', 'other')).toContain('40001')
+})
+
+test('SERIALIZABLE remembers what a committed transaction read through a dropped index', async () => {
+  await db.ask('create index i on t (v); create table u (i int)')
+  await db.ask(`${SERIAL}; select * from u`, 'other')
+  await db.ask(`${SERIAL}; select * from t where v = 1; insert into u values (1); commit`)
+  await db.ask('drop index i')
+  expect(await db.ask('insert into t values (1, 1); commit', 'other')).toContain('40001')
+})

@@ -7,7 +7,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { sequenceKey } from '../../../storage/keys/map.ts'
 import { KvError } from '../../../storage/range/errors.ts'
 import { removeStorage as scheduleRemoval } from '../../access/index-build.ts'
-import { entryPrefix } from '../../access/keys.ts'
+import { entryPrefix, relationSpan, rowSpan } from '../../access/keys.ts'
 import { countFromStart } from '../../access/row-numbers.ts'
 import { isVectorIndex } from '../../access/vector-spec.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
@@ -149,7 +149,19 @@ function withNewStorage(ddl: Ddl, table: RelationRow): RelationRow {
 
 export function removeStorage(ddl: Ddl, row: RelationRow): void {
   forgetGraph(ddl, row)
+  transferReads(ddl, row)
   scheduleRemoval(ddl.session.kv, ddl.session.transaction.ensure(), ddl.editor.databaseOid, row)
+}
+
+/** SERIALIZABLE: later writers no longer meet an index's readers in its entries, so they have to in the table's rows, if those stay. */
+function transferReads({ editor: { databaseOid }, session }: Ddl, row: RelationRow): void {
+  const committedTable = () => row.index && session.server.catalogs.catalog(databaseOid).relation(row.index.table)
+  const table = committedTable()
+  if (table === undefined) return
+  session.hooks.ended.push((committed) => {
+    if (committed && committedTable()?.storageId === table.storageId)
+      session.kv.transferReads(relationSpan(databaseOid, row), rowSpan(databaseOid, table))
+  })
 }
 
 /** A vector index's graph goes when the transaction has ended, whichever way, unless the index still lies there. */
