@@ -15,12 +15,20 @@ import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { catalogKey, statisticsKey } from '../../../storage/keys/map.ts'
 import type { Txn, WaitPolicy } from '../../../storage/kv/kv.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
-import type { CatalogEditor, CommentRow, Descriptor, DescriptorKind, RelationRow, RoleRow } from '../catalog.ts'
+import type {
+  CatalogEditor,
+  CommentRow,
+  Descriptor,
+  DescriptorKind,
+  RelationRow,
+  RoleRow,
+  TypeRow,
+} from '../catalog.ts'
 import { CLASS_OF, isShared, isSharedClass } from '../classes.ts'
 import { refuseOfForeign } from '../descriptors/foreign.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
 import { commentName, nextVersion, type Objects, qualified, type RowOf } from './objects.ts'
-import { CatalogView } from './view.ts'
+import { type CatalogOrigin, CatalogView } from './view.ts'
 
 export interface Change {
   readonly kind: DescriptorKind
@@ -37,7 +45,7 @@ export interface Change {
 export type Amendment = (role: RoleRow) => RoleRow
 
 /** What the editor needs of the store it came from. */
-export interface EditorBase {
+export interface EditorBase extends CatalogOrigin {
   /** The newest committed objects. */
   newest(database: Oid): { readonly version: number; readonly local: Objects; readonly shared: Objects }
   nextOid(): Oid
@@ -83,7 +91,7 @@ export class Editor extends CatalogView implements CatalogEditor {
 
   constructor(base: EditorBase, database: Oid, txn: Txn) {
     const committed = base.newest(database)
-    super(committed.version, database, committed.local.fork(), committed.shared.fork())
+    super(committed.version, database, committed.local.fork(), committed.shared.fork(), base)
     this.#committed = committed
     this.#base = base
     this.#txn = txn
@@ -93,6 +101,10 @@ export class Editor extends CatalogView implements CatalogEditor {
   /** Differs from every published version, every other editor's and this editor's earlier states. */
   override get version(): number {
     return this.#version
+  }
+
+  override newestType(wanted: Oid): TypeRow | undefined {
+    return this.#isWritten('type', wanted) ? undefined : super.newestType(wanted)
   }
 
   get changes(): readonly Change[] {

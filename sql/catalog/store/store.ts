@@ -17,7 +17,7 @@ import {
 import { type Kv, PAGE_HEADER_BYTES, type Span, type Txn } from '../../../storage/kv/kv.ts'
 import { sqlError } from '../../types/error.ts'
 import { bootstrapLocal, bootstrapShared, FIRST_USER_OID, NO_DATABASE } from '../builtin/bootstrap.ts'
-import type { Descriptor, DescriptorKind, RelationRow } from '../catalog.ts'
+import type { Descriptor, DescriptorKind, RelationRow, TypeRow } from '../catalog.ts'
 import { CLASS_OF, KIND_OF } from '../classes.ts'
 import { leaveOutDangling } from '../descriptors/dangling.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
@@ -148,7 +148,7 @@ class LiveCatalogs implements CatalogStore {
       if (!exists(database, shared)) throw sqlError('3D000', `database with OID ${database} does not exist`)
       const local = database === NO_DATABASE ? new Objects() : this.#load(database)
       leaveOutDangling(local)
-      loaded = { local, view: new CatalogView(this.#version, database, local, shared) }
+      loaded = { local, view: new CatalogView(this.#version, database, local, shared, this) }
       this.#databases.set(database, loaded)
       this.#orphans.set(
         database,
@@ -170,6 +170,10 @@ class LiveCatalogs implements CatalogStore {
     return { version: this.#version, local: this.#loaded(database).local, shared: this.#sharedObjects() }
   }
 
+  newestType(database: Oid, type: Oid): TypeRow | undefined {
+    return this.#databases.get(database)?.local.get('type', type)
+  }
+
   edit(database: Oid, txn: Txn): Editor {
     return new Editor(this, database, txn)
   }
@@ -187,7 +191,7 @@ class LiveCatalogs implements CatalogStore {
     for (const [database, other] of this.#databases) {
       if (!exists(database, shared)) this.#databases.delete(database)
       else if (sharedChanged || other === loaded)
-        other.view = new CatalogView(this.#version, database, other.local, shared)
+        other.view = new CatalogView(this.#version, database, other.local, shared, this)
     }
   }
 

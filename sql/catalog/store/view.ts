@@ -40,19 +40,34 @@ import { commentName, nextVersion, type Objects, qualified, type Reference, type
 /** What came after a snapshot: the entries of an index, by its storage id, or the beginning of a partition's detach. */
 export type Unseen = number | `detach ${number}`
 
+/** Where catalogs are published. */
+export interface CatalogOrigin {
+  /** The newest committed row, if it is in memory: this is asked in the middle of a read. */
+  newestType(database: Oid, type: Oid): TypeRow | undefined
+}
+
 export class CatalogView implements Catalog {
   readonly databaseOid: Oid
   protected local: Objects
   protected shared: Objects
   readonly #version: number
+  readonly #origin: CatalogOrigin | undefined
   readonly #unread: ReadonlySet<Unseen> | undefined
   #types = new Map<Oid, Type>()
   #btree = new Map<Oid, OrderOperators | undefined>()
   /** undefined: not looked for yet. */
   #homes: ExtensionHomes | undefined
 
-  constructor(version: number, databaseOid: Oid, local: Objects, shared: Objects, unread?: ReadonlySet<Unseen>) {
+  constructor(
+    version: number,
+    databaseOid: Oid,
+    local: Objects,
+    shared: Objects,
+    origin?: CatalogOrigin,
+    unread?: ReadonlySet<Unseen>,
+  ) {
     this.#version = version
+    this.#origin = origin
     this.#unread = unread
     this.databaseOid = databaseOid
     this.local = local
@@ -66,7 +81,8 @@ export class CatalogView implements Catalog {
 
   /** The same for an older snapshot: plans do not read these indexes, and still read these partitions. */
   without(unread: ReadonlySet<Unseen>): CatalogView {
-    return new CatalogView(nextVersion(), this.databaseOid, this.local, this.shared, unread)
+    const origin: CatalogOrigin = { newestType: (_, type) => this.newestType(type) }
+    return new CatalogView(nextVersion(), this.databaseOid, this.local, this.shared, origin, unread)
   }
 
   isLeftOut(partition: RelationRow): boolean {
@@ -156,6 +172,9 @@ export class CatalogView implements Catalog {
   }
   typeRow(wanted: Oid): TypeRow | undefined {
     return this.local.get('type', wanted) ?? this.#seen('type', builtin.types.byOid(wanted))
+  }
+  newestType(wanted: Oid): TypeRow | undefined {
+    return this.#origin?.newestType(this.databaseOid, wanted)
   }
   typeByName(namespace: Oid, name: string): TypeRow | undefined {
     const own = this.local.named('type', qualified(namespace, name))[0]

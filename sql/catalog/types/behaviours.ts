@@ -17,6 +17,8 @@ import type { RelationRow, TypeRow } from '../catalog.ts'
 export interface TypeSource {
   type(oid: Oid): Type
   typeRow(oid: Oid): TypeRow | undefined
+  /** As others have committed it since. */
+  newestType(oid: Oid): TypeRow | undefined
   relation(oid: Oid): RelationRow | undefined
 }
 
@@ -37,6 +39,7 @@ export function behaviourOf(oid: Oid, source: TypeSource): Type {
       labels.map((label) => label.oid),
       labels.map((label) => label.order),
       new Map(labels.flatMap(({ label, firstName }) => (firstName === undefined ? [] : [[label, firstName]]))),
+      () => source.newestType(oid)?.enumLabels ?? [],
     )
   }
   if (row.kind === 'c') {

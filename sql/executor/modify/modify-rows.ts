@@ -604,7 +604,7 @@ export class TableRun {
   }
 
   /**
-   * A row's newest version may hold a label that was added after the statement began. It is written back as it was (types/record/enum.ts),
+   * A row's newest version may hold a later label that the statement cannot name. It is written back as it was (types/record/enum.ts),
    * but no key can be made of it: 40001 where the change needs one. `row` undefined: it is deleted.
    */
   #refuseNewLabels(old: Row, row: Row | undefined): void {

@@ -5,6 +5,8 @@
  * A row may hold an oid that is no label's: defaults once went on writing a label after it was renamed. It is read as
  * '?' and the oid, which no input accepts, written back as it was, and ordered last; so such rows can be seen, changed and
  * deleted: UPDATE t SET c = 'new' WHERE c::text = '?0'.
+ *
+ * A statement may come upon a row that is newer than its catalog. So a type asks for later labels before it calls one unknown.
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../error.ts'
@@ -28,6 +30,13 @@ export interface EnumType extends Type {
   readonly firstNames: ReadonlyMap<string, string>
 }
 
+export interface EnumLabel {
+  readonly oid: Oid
+  readonly label: string
+  readonly order: number
+  readonly firstName?: string
+}
+
 const enumLabels = (type: Type): readonly string[] | undefined =>
   'labels' in type ? (type as EnumType).labels : undefined
 
@@ -38,17 +47,35 @@ export function enumType(
   labels: readonly string[],
   labelOids: readonly Oid[],
   sortOrders: readonly number[] = labels.map((_, i) => i + 1),
-  firstNames: ReadonlyMap<string, string> = new Map(),
+  firstNames = new Map<string, string>(),
+  newest: () => readonly EnumLabel[] = () => [],
 ): EnumType {
-  const places = new Map(labels.map((label, i) => [label, i]))
+  const byName = new Map<string, EnumLabel>(
+    labels.map((label, i) => [label, { oid: labelOids[i]!, label, order: sortOrders[i]! }]),
+  )
   const byOid = new Map(labelOids.map((label, i) => [label as number, labels[i]!]))
+  const learn = (): void => {
+    for (const each of newest()) {
+      // A name keeps the meaning that it has here, whatever has been renamed since.
+      if (byOid.has(each.oid) || byName.has(each.label)) continue
+      byOid.set(each.oid, each.label)
+      byName.set(each.label, each)
+      if (each.firstName !== undefined) firstNames.set(each.label, each.firstName)
+    }
+  }
+  const find = <K, V>(among: ReadonlyMap<K, V>, key: K): V | undefined => {
+    const found = among.get(key)
+    if (found !== undefined) return found
+    learn()
+    return among.get(key)
+  }
   const lost = (value: Value): number | undefined => {
-    const found = places.has(value as string) ? null : /^\?(\d+)$/.exec(value as string)
+    const found = /^\?(\d+)$/.exec(value as string)
     return found === null ? undefined : Number(found[1])
   }
-  const placeOf = (value: Value): number => places.get(value as string) ?? Number.POSITIVE_INFINITY
+  const placeOf = (value: Value): number => find(byName, value as string)?.order ?? Number.POSITIVE_INFINITY
   const known = (label: string, context: TypeContext) => {
-    if (places.has(label)) return label
+    if (byName.has(label)) return label
     throw sqlError('22P02', `invalid input value for enum ${context.names?.typeName(typeOid) ?? name}: "${label}"`)
   }
   return {
@@ -67,17 +94,17 @@ export function enumType(
     storage: {
       kind: 'bytes',
       write: (value, to) => {
-        const label = labelOids[placeOf(value)] ?? lost(value)
+        const label = find(byName, value as string)?.oid ?? lost(value)
         if (label === undefined) throw sqlError('22P02', `invalid input value for enum ${name}: "${value as string}"`)
         to.uint32(label)
       },
       read: (from, start) => {
         const label = from.readUInt32BE(start)
-        return byOid.get(label) ?? `?${label}`
+        return find(byOid, label) ?? `?${label}`
       },
     },
     // What was written with a lost label has NaN in its keys.
-    encodeKey: (value, to) => to.float64(sortOrders[placeOf(value)] ?? Number.NaN),
+    encodeKey: (value, to) => to.float64(find(byName, value as string)?.order ?? Number.NaN),
   }
 }
 
