@@ -57,6 +57,8 @@ type LateCheck = (x: Execution) => Waits<void>
 const VERIFIED_MAX = 10_000
 /** Events kept before those that may be checked early are. */
 export const EVENTS_MAX = 1024
+/** Events kept behind a child without a parent, which a later row's trigger or function may yet insert. */
+const POSTPONED_MAX = 100_000
 
 export class ForeignQueue {
   /** When RETURNING reads them: the VERSION_COLUMNS of the rows that are written, in order. */
@@ -72,6 +74,8 @@ export class ForeignQueue {
   #events: Event[] = []
   /** So many of them have been looked at early, and wait for the end. */
   #kept = 0
+  /** The next one has been checked early in vain. */
+  #isPostponed = false
 
   constructor(x: Execution, env: CompileEnv) {
     this.#x = x
@@ -239,12 +243,22 @@ export class ForeignQueue {
   /** Checks that need not wait for the statement's end, between two batches of rows: parents in other tables. */
   *early(target: RelationRow): Waits<void> {
     if (endingsOf(this.#x) !== undefined) this.#kept = this.#events.length
+    if (this.#isPostponed && this.pending < POSTPONED_MAX) return
     const top = topOf(this.#env.catalog, target)
-    for (const event of this.#events.splice(this.#kept)) {
-      if (event.kind === 'child' && topOf(this.#env.catalog, event.fk.parentTable) !== top) yield* this.#work(event)
-      else this.#events.push(event)
+    const events = this.#events.splice(this.#kept)
+    let at = 0
+    try {
+      for (; at < events.length; at++) {
+        const event = events[at]!
+        if (event.kind === 'child' && topOf(this.#env.catalog, event.fk.parentTable) !== top) yield* this.#work(event)
+        else this.#events.push(event)
+      }
+    } catch (error) {
+      if (!(error instanceof SqlError && error.code === '23503') || events.length - at >= POSTPONED_MAX) throw error
     }
     this.#kept = this.#events.length
+    this.#isPostponed = at < events.length
+    for (; at < events.length; at++) this.#events.push(events[at]!)
   }
 
   /** All that the statement's changes ask for, triggers too: those for the end of what it did to its table are told last. */
