@@ -286,3 +286,14 @@ test('SERIALIZABLE remembers what a committed transaction read through a dropped
   await db.ask('drop index i')
   expect(await db.ask('insert into t values (1, 1); commit', 'other')).toContain('40001')
 })
+
+test('DETACH CONCURRENTLY waits for a prepared transaction that has used the partitioned table', async () => {
+  await db.close()
+  db = await openEmbedded(new Map([['max_prepared_transactions', '1']]))
+  await db.ask('create table p (i int) partition by list (i); create table l partition of p for values in (1)')
+  await db.ask(`begin; lock only p in row exclusive mode; prepare transaction 'x'`)
+  const detaching = db.ask('alter table p detach partition l concurrently', 'builder')
+  expect(await Promise.race([detaching, turn(500)])).toBeUndefined()
+  await db.ask(`commit prepared 'x'`)
+  expect(await detaching).toBe('ALTER TABLE')
+})

@@ -197,24 +197,33 @@ const using =
   (other) =>
     other.kv.holdersOf(`relation ${table}`).includes(other.pid) ? () => true : undefined
 
-export const untilUnused = (session: Backend, table: Oid): Promise<void> => until(session, using(table))
+export async function untilUnused(session: Backend, table: Oid): Promise<void> {
+  await until(session, using(table))
+  await untilPreparedEnd(session, table, usersOf)
+}
+
+/** Until those who may be writing have ended. */
+async function untilWritten(session: Backend, table: Oid): Promise<void> {
+  await until(session, writing, table)
+  await untilPreparedEnd(session, table, writersOf)
+}
 
 /** The process that holds the locks of prepared transactions. */
 const PREPARED = 0
 
-/** Until those who may be writing have ended. One that is prepared, also meanwhile, has left its session but not ended. */
-async function untilWritten(session: Backend, table: Oid): Promise<void> {
-  await until(session, writing, table)
+/** A transaction that is prepared, also while it was waited for, has left its session but not ended. */
+async function untilPreparedEnd(session: Backend, table: Oid, among: typeof usersOf): Promise<void> {
   if (!session.kv.holdersOf(`relation ${table}`).includes(PREPARED)) return
-  const prepared = () => writersOf(session, table).flatMap(({ pid, txn }) => (pid === PREPARED ? [txn] : []))
+  const prepared = () => among(session, table).flatMap(({ pid, txn }) => (pid === PREPARED ? [txn] : []))
   const awaited = new Set(prepared())
   while (prepared().some((txn) => awaited.has(txn))) await nextLook(session)
 }
 
-const writersOf = ({ kv }: Backend, table: Oid): LockRow[] =>
-  kv
-    .locks()
-    .filter(({ target, mode, granted }) => granted && mode === 'row-exclusive' && target === `relation ${table}`)
+const usersOf = ({ kv }: Backend, table: Oid): LockRow[] =>
+  kv.locks().filter(({ target, granted }) => granted && target === `relation ${table}`)
+
+const writersOf = (session: Backend, table: Oid): LockRow[] =>
+  usersOf(session, table).filter(({ mode }) => mode === 'row-exclusive')
 
 /** Until the snapshots that are in use now are given up. */
 export const untilUnseen = (session: Backend): Promise<void> => until(session, reading)
