@@ -17,7 +17,7 @@ import type { Recheck } from '../plan/plan.ts'
 import type { FromItem, Query } from '../plan/query.ts'
 import { replaceVars, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
-import { conjunction, conjuncts, relationsIn } from './conditions.ts'
+import { conjunction, conjuncts, rejectsNulls, relationsIn } from './conditions.ts'
 import { layoutOf, ROW_KEY } from './layout.ts'
 import type { Level } from './level.ts'
 import { liveColumns, tableOidOf, varOf, versionOf, wholeRows } from './whole-row.ts'
@@ -57,8 +57,9 @@ function questionsOf(query: Query, relations: readonly number[]): Questions {
       conditions.push(...on)
       return
     }
+    const when = conjunction(on)!
     for (const relation of below) {
-      padded.set(relation, conjunction(on)!)
+      padded.set(relation, when)
       changing.add(relation)
     }
   }
@@ -110,24 +111,8 @@ export function planRecheck(
       (tree, relation, i) => wholeRows(tree, relation, tables[i]!, layout.find(tableOidOf(relation)) >= 0),
       e,
     )
-  const pad = (e: Expression): Expression =>
-    padded.size === 0
-      ? e
-      : replaceVars(e, (relation, _, original) => {
-          const when = padded.get(relation)
-          const { type, typmod } = original
-          return (
-            when && {
-              kind: 'case',
-              arg: undefined,
-              whens: [{ when, then: original }],
-              otherwise: { kind: 'const', value: null, type, typmod },
-              type,
-              typmod,
-            }
-          )
-        })
-  const lower = (e: Expression): Expression => level.shared.fold(level.lower(spelled(pad(e)), layout))
+  const present = chained(level, padded)
+  const lower = (e: Expression): Expression => level.shared.fold(level.lower(spelled(pad(e, present)), layout))
   // Subqueries that are planned once more are not shown.
   const { subplans } = level.shared
   const recheck = {
@@ -137,6 +122,48 @@ export function planRecheck(
   level.shared.subplans = subplans
   invariant(recheck.row.length === entries.length, 'the row keeps its shape')
   return recheck
+}
+
+const pad = (e: Expression, padded: Questions['padded']): Expression =>
+  padded.size === 0
+    ? e
+    : replaceVars(e, (relation, _, original) => {
+        const when = padded.get(relation)
+        const { type, typmod } = original
+        return (
+          when && {
+            kind: 'case',
+            arg: undefined,
+            whens: [{ when, then: original }],
+            otherwise: { kind: 'const', value: null, type, typmod },
+            type,
+            typmod,
+          }
+        )
+      })
+
+/**
+ * A join's condition reads the padded columns of the joins before it. Where NULLs would fail it, it takes over those joins' conditions
+ * instead, each once: padding would multiply its size with every join.
+ */
+function chained(level: Level, padded: Questions['padded']): Questions['padded'] {
+  const present = new Map<number, Expression>()
+  for (const [relation, on] of padded) {
+    // Those on one side of a join come and go together.
+    const beside = [...present].find(([earlier]) => padded.get(earlier) === on)
+    if (beside !== undefined) {
+      present.set(relation, beside[1])
+      continue
+    }
+    const needed: Expression[] = []
+    const optional = new Map<number, Expression>()
+    for (const [earlier, when] of present) {
+      if (rejectsNulls(level, on, (column) => column.relation === earlier)) needed.push(...conjuncts(when))
+      else optional.set(earlier, when)
+    }
+    present.set(relation, conjunction([...new Set([...needed, ...conjuncts(pad(on, optional))])])!)
+  }
+  return present
 }
 
 /**
