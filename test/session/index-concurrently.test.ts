@@ -4,6 +4,7 @@
  * told to end: at once when they are idle, when their statement ends else.
  */
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let db: Embedded
@@ -245,6 +246,9 @@ test.each(['delete from t where id = 2', 'update t set v = 8 where id = 2'])(
 )
 
 test('ON CONFLICT meets an entry that the build is clearing', async () => {
+  await db.close()
+  db = await openEmbedded(undefined, undefined, openMemoryEngine({ schedule: (commit) => void setTimeout(commit, 50) }))
+  await db.ask('create table t (id int primary key, v int)')
   await db.ask('begin; insert into t values (1, 1)', 'holder')
   let isBuilt = false
   const building = db.ask('create unique index concurrently on t (v)', 'builder').finally(() => (isBuilt = true))
@@ -254,7 +258,7 @@ test('ON CONFLICT meets an entry that the build is clearing', async () => {
   while (!isBuilt) {
     const answer = await db.ask('begin; insert into t values (3, 2) on conflict do nothing; rollback')
     expect(answer).not.toContain('ERROR')
-    await new Promise((resolve) => setImmediate(resolve))
+    await turn()
   }
   expect(await building).toBe('CREATE INDEX')
 })
