@@ -5,6 +5,7 @@
  *     view v = select id, upper(s) as u from t where id > 0
  *     update v set id = 5 where u = 'X'    →    update t set id = 5 where id > 0 and upper(s) = 'X'
  */
+import { oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Modify, OnConflict, Query, Relation, Target } from '../../plan/query.ts'
@@ -71,13 +72,7 @@ export function withBaseColumns(
 ): RelationRow {
   if (b.mentions !== undefined || hasInstead(row, command) || isReplaced(b, row, command)) return row
   const base = baseOf(query)
-  const oid =
-    base?.relation.kind === 'table'
-      ? base.relation.oid
-      : base?.relation.kind === 'subquery'
-        ? base.relation.viewOid
-        : undefined
-  const below = oid === undefined ? undefined : b.catalog.relation(oid)
+  const below = base && b.catalog.relation(relationOf(base.relation)!)
   if (base === undefined || below === undefined) return row
   const source = base.relation.kind === 'subquery' ? withBaseColumns(b, below, base.relation.query, command) : below
   const columns = row.columns.map((column) => {
@@ -132,11 +127,11 @@ export function throughViews(b: BindContext, query: Query): Query {
     b.viewAccesses.push({ role: b.owner, author: b.routine?.author, relation: named.viewOid!, letters, query })
   }
   for (;;) {
-    const modify = current.modify!
-    const target = current.relations[modify.relation]!
+    const target = current.relations[current.modify!.relation]!
     if (target.kind !== 'subquery') return current
     const view = b.catalog.relation(target.viewOid!)!
     if (isReplaced(b, view, current.command)) return current
+    if (current.command === 'insert') current = withDefaults(current, view)
     if (hasInstead(view, current.command)) {
       const relations = current.relations.map((each) =>
         each === target ? { ...target, query: readThrough(b, view, target.query) } : each,
@@ -146,9 +141,21 @@ export function throughViews(b: BindContext, query: Query): Query {
     const option = checkOption(view)
     const checked = cascaded || option !== undefined
     cascaded ||= option === 'cascaded'
-    current = throughView(current, modify, target, view, checked)
+    current = throughView(current, current.modify!, target, view, checked)
     wantBelow(b, view, target.query, letters, current)
   }
+}
+
+/** An INSERT takes the defaults of each view that it passes, for the columns that have no value yet. */
+function withDefaults(query: Query, view: RelationRow): Query {
+  const targets = [...query.targets]
+  const insertColumns = [...query.modify!.insertColumns]
+  for (const { name, number, default: expression } of view.columns) {
+    if (expression === undefined || insertColumns.includes(number)) continue
+    targets.push({ name, expression, junk: false, tableOid: oid(0), columnNumber: 0 })
+    insertColumns.push(number)
+  }
+  return { ...query, targets, modify: { ...query.modify!, insertColumns } }
 }
 
 /**

@@ -1,0 +1,15 @@
+create table t (id int, x int default 7);
+create view lower_view as select x, id from t;
+alter view lower_view alter x set default 42;
+create view whole as select id, x from lower_view;
+create view part as select id from lower_view;
+insert into whole (id) values (1), (2);
+insert into whole values (3, default), (4, null);
+insert into part select 5;
+insert into part default values;
+alter view whole alter x set default 43;
+insert into whole values (6);
+create function put() returns trigger language plpgsql as $$ begin insert into t values (new.id, -new.x); return new; end $$;
+create trigger put instead of insert on lower_view for each row execute function put();
+insert into part values (7);
+select * from t order by id;
