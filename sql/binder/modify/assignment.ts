@@ -253,13 +253,15 @@ function assignedValue(b: BindContext, scope: Scope, node: Node, position: numbe
   }
   if ('SubLink' in source!) {
     const select = source.SubLink.subselect!
-    const alias: Node = { RangeSubselect: { subquery: select, alias: { aliasname: 'source' } } }
+    // A column of this name would be taken for the row.
+    const name = '*SOURCE*'
+    const alias: Node = { RangeSubselect: { subquery: select, alias: { aliasname: name } } }
     const wrapped: Node = {
       SubLink: {
         subLinkType: 'EXPR_SUBLINK',
         subselect: {
           SelectStmt: {
-            targetList: [{ ResTarget: { val: { ColumnRef: { fields: [{ String: { sval: 'source' } }] } } } }],
+            targetList: [{ ResTarget: { val: { ColumnRef: { fields: [{ String: { sval: name } }] } } } }],
             fromClause: [alias],
           } as SelectStmt,
         },
