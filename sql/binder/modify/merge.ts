@@ -9,9 +9,10 @@ import type { MergeStmt, MergeWhenClause, Node } from '@pgsql/types'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { EMPTY_QUERY, type MergeAction, type Query } from '../../plan/query.ts'
 import { notSupported } from '../../types/error.ts'
-import { type BindContext, errorAt, located, wantAccess } from '../context.ts'
+import { type BindContext, errorAt, located, ownPlace, wantAccess } from '../context.ts'
 import { coerceToBoolean } from '../expression/coerce.ts'
 import { bindExpression } from '../expression/expression.ts'
+import { bindWithStars, starOf } from '../expression/star.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { createScope, type Item, type Scope, within } from '../scope.ts'
 import { bindFrom, type FromBinders, requireRelation } from '../select/from.ts'
@@ -156,13 +157,17 @@ function bindInsertValues(
   const columns = listed.length > 0 ? listed.map((each) => each.column) : row.columns.filter((each) => !each.dropped)
   const overriding = OVERRIDING[clause.override ?? 'OVERRIDING_NOT_SET']
   const given = within(scope, 'single values', () =>
-    nodes.map((node) => located(bindOrDefault(b, scope, node), locationOf(node))),
+    nodes.flatMap((node) =>
+      starOf(node) === undefined
+        ? [located(bindOrDefault(b, scope, node), locationOf(node))]
+        : bindWithStars(b, scope, [node]),
+    ),
   )
   if (nodes.length > 0)
     checkWidth(b, given, columns.length, listed.length > 0 ? listed.map((each) => each.location) : undefined)
   const values = given.map((e, i) => {
     const column = listed[i]?.part?.column ?? columns[i]!
-    return assignTo(b, column, checkGenerated(b, column, e, overriding), locationOf(nodes[i]!), listed[i]?.part)
+    return assignTo(b, column, checkGenerated(b, column, e, overriding), ownPlace(e), listed[i]?.part)
   })
   if (listed.length === 0) noteFilled(b, row, columns.slice(0, values.length))
   return valuesByColumn(columns, listed, values)
