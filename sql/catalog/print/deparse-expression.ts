@@ -153,7 +153,7 @@ export function printExpression(p: Printer, e: Expression, implicit: boolean): v
     case 'field': {
       // A column of a relation's own row is that column.
       if (e.arg.kind === 'var' && e.arg.column === 0) {
-        p.text += varName(p, { ...e.arg, column: e.index + 1 }, false)
+        p.text += varName(p, { ...e.arg, column: columnOfField(p, e.arg, e.index) }, false)
         return
       }
       const bare = e.arg.kind === 'subscript' || e.arg.kind === 'field'
@@ -289,6 +289,14 @@ function relationOf(p: Printer, e: Extract<Expression, { kind: 'var' }>) {
   const level = p.levels[e.level]
   invariant(level, `a var of level ${e.level} outside of its query`)
   return level
+}
+
+/** A row has no fields for the columns that were dropped. */
+function columnOfField(p: Printer, row: Extract<Expression, { kind: 'var' }>, index: number): number {
+  const level = relationOf(p, row)
+  if (level.kind === 'none') return index + 1
+  if (level.kind === 'table') return level.row.columns.filter((column) => !column.dropped)[index]!.number
+  return level.query.relations[row.relation]!.columns.flatMap(({ type }, i) => (type === 0 ? [] : [i + 1]))[index]!
 }
 
 /** 'p.id'; of a whole row 'p.*'. `bare`: the column's name alone. */

@@ -2,6 +2,7 @@
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Relation } from '../../plan/query.ts'
 import type { RelationRow, TriggerRow } from '../catalog.ts'
+import { columnInfo } from '../descriptors/stored-query.ts'
 import { type NameScope, quoteIdentifier } from '../names.ts'
 import { printExpression } from './deparse-expression.ts'
 import { printQuery } from './deparse-query.ts'
@@ -15,7 +16,7 @@ export function triggerCondition(scope: NameScope, table: RelationRow, when: Exp
     only: false,
     alias,
     aliased: true,
-    columns: table.columns,
+    columns: table.columns.map((column) => columnInfo(column)),
     lateral: false,
   })
   const query = { ...EMPTY_QUERY, relations: [relation('old'), relation('new')] }
