@@ -8,7 +8,7 @@ import { replaceVars } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
-import { collationName, formatType, quoteIdentifier, relationName } from '../names.ts'
+import { collationName, formatType, qualifiedRelationName, quoteIdentifier, relationName } from '../names.ts'
 import {
   direction,
   printExpression,
@@ -355,10 +355,14 @@ function printRelation(p: Printer, relation: Relation, name: string): void {
       p.text += `) ${quoteIdentifier(name)}${list()}`
       return
     case 'transition':
-    case 'cte':
+    case 'cte': {
+      const given = (relation.kind === 'cte' && cteNamed(p.levels.slice(relation.level), relation.name)) || relation
+      const renamed = columns.some((column, i) => column.name !== given.columns[i]?.name)
       p.text += quoteIdentifier(relation.name)
-      if (relation.aliased || name !== relation.name) p.text += ` ${quoteIdentifier(name)}`
+      if (relation.aliased || renamed || name !== relation.name) p.text += ` ${quoteIdentifier(name)}`
+      if (renamed) p.text += list()
       return
+    }
     case 'function':
       printFunctionSource(p, relation, name)
       return
@@ -366,6 +370,9 @@ function printRelation(p: Printer, relation: Relation, name: string): void {
       throw notSupported('printing excluded rows')
   }
 }
+
+const cteNamed = (levels: readonly Level[], name: string): Cte | undefined =>
+  levels.flatMap((level) => (level.kind === 'query' ? level.query.ctes : [])).find((cte) => cte.name === name)
 
 function printSample(p: Printer, { method, percent, seed }: Sample): void {
   p.text += ` TABLESAMPLE ${method} (`
@@ -380,7 +387,8 @@ function printSample(p: Printer, { method, percent, seed }: Sample): void {
 function printNamed(p: Printer, relation: Relation, target: Oid, only: boolean, name: string): void {
   const row = p.scope.catalog.relation(target)
   invariant(row, `no relation ${target}`)
-  p.text += `${only ? 'ONLY ' : ''}${relationName(p.scope, row)}`
+  const isHidden = cteNamed(p.levels, row.name) !== undefined
+  p.text += `${only ? 'ONLY ' : ''}${isHidden ? qualifiedRelationName(p.scope, row) : relationName(p.scope, row)}`
   const renamed = relation.columns.some((column, i) => column.type !== 0 && column.name !== row.columns[i]!.name)
   if (relation.aliased || renamed || name !== row.name) p.text += ` ${quoteIdentifier(name)}`
   if (renamed)
