@@ -543,6 +543,12 @@ export function functionName(p: Printer, fn: Oid): string {
 
 const operatorName = (p: Printer, operator: Oid): string => operatorText(p.scope, operator)
 
+/** One name stands for the operators of all columns, so it has a schema only where they agree. */
+function rowOperatorName(p: Printer, operators: readonly Oid[]): string {
+  const names = operators.map((operator) => operatorName(p, operator))
+  return new Set(names).size === 1 ? names[0]! : p.scope.catalog.operator(operators[0]!)!.name
+}
+
 /** An operator between its operands. */
 export function operatorText(scope: NameScope, operator: Oid): string {
   const row = scope.catalog.operator(operator)
@@ -611,7 +617,8 @@ function printSubquery(p: Printer, e: Extract<Expression, { kind: 'subquery' }>)
   } else if (link.kind === 'any' || link.kind === 'all') {
     if (link.left.length === 1) printExpression(p, link.left[0]!, true)
     else printList(p, '(', link.left, ')')
-    p.text += link.kind === 'all' ? ` ${link.opName} ALL (` : link.opName === '=' ? ' IN (' : ` ${link.opName} ANY (`
+    const name = rowOperatorName(p, link.operators)
+    p.text += link.kind === 'all' ? ` ${name} ALL (` : name === '=' ? ' IN (' : ` ${name} ANY (`
   } else {
     nested = false
   }
