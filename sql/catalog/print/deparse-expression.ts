@@ -97,7 +97,8 @@ export function printExpression(p: Printer, e: Expression, implicit: boolean): v
     case 'is-null':
       parenthesized(p, () => {
         operand(p, e.arg, true, e)
-        const rowTyped = !e.argIsRow && p.scope.catalog.typeRow(e.arg.type)?.kind === 'c'
+        const type = p.scope.catalog.baseType(e.arg.type)
+        const rowTyped = !e.argIsRow && (type === OID.record || p.scope.catalog.typeRow(type)?.kind === 'c')
         if (rowTyped) p.text += e.negated ? ' IS DISTINCT FROM NULL' : ' IS NOT DISTINCT FROM NULL'
         else p.text += e.negated ? ' IS NOT NULL' : ' IS NULL'
       })
@@ -143,12 +144,12 @@ export function printExpression(p: Printer, e: Expression, implicit: boolean): v
       if (e.elements.length === 0) p.text += `::${formatType(p.scope, e.type, -1)}`
       return
     case 'row':
-      printList(p, 'ROW(', e.fields, ')')
+      printList(p, 'ROW(', e.fields, ')', printItem)
       if (e.type !== OID.record) p.text += `::${formatType(p.scope, e.type, -1)}`
       return
     case 'row-compare':
-      printList(p, '(ROW(', e.left, `) ${operatorName(p, e.operators[0]!)} ROW(`)
-      printList(p, '', e.right, '))')
+      printList(p, '(ROW(', e.left, `) ${operatorName(p, e.operators[0]!)} ROW(`, printItem)
+      printList(p, '', e.right, '))', printItem)
       return
     case 'field': {
       // A column of a relation's own row is that column.
@@ -215,13 +216,26 @@ function parenthesized(p: Printer, write: () => void): void {
   if (!p.options.pretty) p.text += ')'
 }
 
-function printList(p: Printer, open: string, list: readonly Expression[], close: string): void {
+function printList(
+  p: Printer,
+  open: string,
+  list: readonly Expression[],
+  close: string,
+  print = printExpression,
+): void {
   p.text += open
   list.forEach((e, i) => {
     if (i > 0) p.text += ', '
-    printExpression(p, e, true)
+    print(p, e, true)
   })
   p.text += close
+}
+
+/** In the lists of SELECT, VALUES and ROW, `t.*` would stand for its columns: a cast keeps it one value. */
+export function printItem(p: Printer, e: Expression, implicit: boolean): void {
+  printExpression(p, e, implicit)
+  const seen = shown(e, implicit && e.type !== OID.record)
+  if (seen.kind === 'var' && seen.column === 0) p.text += `::${formatType(p.scope, seen.type, -1)}`
 }
 
 /** Kinds of parent that put their children between brackets or keywords of their own. */
@@ -616,7 +630,7 @@ function printSubquery(p: Printer, e: Extract<Expression, { kind: 'subquery' }>)
     p.text += 'EXISTS ('
   } else if (link.kind === 'any' || link.kind === 'all') {
     if (link.left.length === 1) printExpression(p, link.left[0]!, true)
-    else printList(p, '(', link.left, ')')
+    else printList(p, '(', link.left, ')', printItem)
     const name = rowOperatorName(p, link.operators)
     p.text += link.kind === 'all' ? ` ${name} ALL (` : name === '=' ? ' IN (' : ` ${name} ANY (`
   } else {

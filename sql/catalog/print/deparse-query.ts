@@ -12,6 +12,7 @@ import { collationName, formatType, qualifiedRelationName, quoteIdentifier, rela
 import {
   direction,
   printExpression,
+  printItem,
   printPieces,
   printSortExpression,
   printWindow,
@@ -193,7 +194,7 @@ function printValues(p: Printer, rows: readonly (readonly Expression[])[]): void
     p.text += i > 0 ? ', (' : '('
     row.forEach((e, j) => {
       if (j > 0) p.text += ','
-      printExpression(p, e, false)
+      printItem(p, e, false)
     })
     p.text += ')'
   })
@@ -254,9 +255,8 @@ function printTargets(p: Printer, query: Query, namesVisible: boolean, names: re
         p.text += varName(p, e, false)
         own = columnName(p, e)
       } else {
-        printExpression(p, e, true)
+        printItem(p, e, true)
       }
-      if (e.kind === 'var' && e.column === 0) p.text += `::${formatType(p.scope, e.type, -1)}`
       if (own !== name) p.text += ` AS ${quoteIdentifier(name)}`
     })
     const last: boolean = multiline
