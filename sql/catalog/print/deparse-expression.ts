@@ -291,7 +291,9 @@ function isSimple(p: Printer, e: Expression, parent: Expression): boolean {
 /** Only for the arithmetic operators everyone knows the precedence of. */
 function bindsTighter(p: Printer, inner: Oid, outer: Oid, isFirst: boolean): boolean {
   const rank = (operator: Oid): number => {
-    const name = p.scope.catalog.operator(operator)?.name ?? ''
+    const row = p.scope.catalog.operator(operator)
+    // A sign binds tighter than all of them, and OPERATOR(…) less.
+    const name = row?.left === 0 ? '' : operatorName(p, operator)
     return name === '+' || name === '-' ? 1 : name === '*' || name === '/' || name === '%' ? 2 : 0
   }
   const [a, b] = [rank(inner), rank(outer)]
