@@ -107,6 +107,8 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       if (system !== undefined) return system
       const method = containers().method(b, scope, wholeRow(found.item, found.level), name, node.location)
       if (method !== undefined) return method
+      const parameter = schema === undefined ? routineParameter(b, alias, name) : undefined
+      if (parameter !== undefined) return parameter
       throw missingColumn(b, scope, alias, name, node.location)
     }
     default:

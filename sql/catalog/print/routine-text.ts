@@ -37,6 +37,8 @@ function standardText(scope: NameScope, queries: readonly Query[], row: Function
   const planned: PrintOptions['planned'] = (p, e) => {
     const parameter = e.kind === 'param' ? parameters[e.index - 1] : undefined
     if (parameter === undefined) return false
+    // Beside a relation that is called as the function, `f.a` may be its column: $1 is not.
+    if (p.levels.some((level) => level.kind === 'query' && level.names.includes(row.name))) return false
     const hasRelations = p.levels.some((level) => level.kind === 'query' && level.names.length > 0)
     p.text += `${hasRelations ? `${quoteIdentifier(row.name)}.` : ''}${quoteIdentifier(parameter)}`
     return true
