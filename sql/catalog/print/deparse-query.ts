@@ -4,13 +4,14 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { Cte, FromItem, Query, Relation, Sample, SetOperation } from '../../plan/query.ts'
-import { replaceVars } from '../../plan/walk.ts'
+import { replaceVars, some } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
 import { collationName, formatType, qualifiedRelationName, quoteIdentifier, relationName } from '../names.ts'
 import {
   direction,
+  operatorText,
   printExpression,
   printItem,
   printPieces,
@@ -291,23 +292,27 @@ function printFrom(p: Printer, query: Query): void {
 
 const JOIN_WORDS = { inner: ' JOIN ', left: ' LEFT JOIN ', right: ' RIGHT JOIN ', full: ' FULL JOIN ' } as const
 
-function printFromItem(p: Printer, query: Query, item: FromItem): void {
+/** Returns the names of the columns that the item has as it is printed. */
+function printFromItem(p: Printer, query: Query, item: FromItem): string[] {
   if (item.kind === 'relation') {
-    printRelation(p, query.relations[item.relation]!, nameOf(p, item.relation))
-    return
+    const relation = query.relations[item.relation]!
+    printRelation(p, relation, nameOf(p, item.relation))
+    return relation.columns.filter(({ type }) => type !== 0).map(({ name }) => name)
   }
-  const outer = !p.options.pretty || item.alias !== undefined
-  const right = p.options.pretty && item.right.kind === 'join' && item.right.alias === undefined
+  // A join's alias is left out: it would hide the relations inside, by whose names its columns are printed.
+  const outer = !p.options.pretty
+  const right = p.options.pretty && item.right.kind === 'join'
   const conditional = item.on !== undefined || item.using !== undefined
   if (outer) p.text += '('
-  printFromItem(p, query, item.left)
+  const leftNames = printFromItem(p, query, item.left)
   const word = item.type === 'inner' && !conditional ? ' CROSS JOIN ' : JOIN_WORDS[item.type]
   p.keyword(word, -STANDARD, STANDARD, INDENT_JOIN)
   if (right) p.text += '('
-  printFromItem(p, query, item.right)
+  const rightNames = printFromItem(p, query, item.right)
   if (right) p.text += ')'
-  if (item.using !== undefined && item.using.length > 0 && isNamedOnBothSides(query, item)) {
-    p.text += ` USING (${item.using.map(quoteIdentifier).join(', ')})`
+  const using = usingOf(p, item, leftNames, rightNames)
+  if (using.length > 0) {
+    p.text += ` USING (${using.map(quoteIdentifier).join(', ')})`
   } else if (item.on !== undefined) {
     p.text += p.options.pretty ? ' ON ' : ' ON ('
     printExpression(p, item.on, false)
@@ -316,16 +321,22 @@ function printFromItem(p: Printer, query: Query, item: FromItem): void {
     p.text += ' ON TRUE'
   }
   if (outer) p.text += ')'
-  if (item.alias !== undefined) p.text += ` ${quoteIdentifier(item.alias)}`
+  return [...leftNames, ...rightNames.filter((name) => !using.includes(name))]
 }
 
-/** Release 0.1.0 renamed columns below USING: such a join is shown with its condition. */
-function isNamedOnBothSides(query: Query, { using, left, right }: Extract<FromItem, { kind: 'join' }>): boolean {
-  const has = (item: FromItem, name: string): boolean =>
-    item.kind === 'join'
-      ? has(item.left, name) || has(item.right, name)
-      : query.relations[item.relation]!.columns.some((column) => column.name === name)
-  return using!.every((name) => has(left, name) && has(right, name))
+/** None where USING would not find the same columns or the same `=` again: such a join is shown with its condition. */
+function usingOf(
+  p: Printer,
+  { using, on }: Extract<FromItem, { kind: 'join' }>,
+  ...sides: string[][]
+): readonly string[] {
+  if (using === undefined || on === undefined) return []
+  const isClear = using.every((name) => sides.every((side) => side.filter((each) => each === name).length === 1))
+  const needsSchema = some(
+    on,
+    (e) => e.kind === 'call' && e.operator !== undefined && operatorText(p.scope, e.operator) !== '=',
+  )
+  return isClear && !needsSchema ? using : []
 }
 
 function printRelation(p: Printer, relation: Relation, name: string): void {
