@@ -25,6 +25,7 @@ import {
   quoteQualified,
 } from '../names.ts'
 import type { Printer } from './printer.ts'
+import { type RowAgainstQuery, regrouped, rowAgainstQuery } from './row-against-query.ts'
 import { type Pieces, xmlPieces } from './xml-text.ts'
 
 export function valueText(scope: Printer['scope'], type: Oid, value: Value): string {
@@ -40,6 +41,11 @@ export function valueText(scope: Printer['scope'], type: Oid, value: Value): str
 /** `implicit`: casts that nobody wrote are shown too, where leaving them out could change what the text means. */
 export function printExpression(p: Printer, e: Expression, implicit: boolean): void {
   if (p.options.planned?.(p, e) === true) return
+  const comparison = rowAgainstQuery(e)
+  if (comparison !== undefined) {
+    printRowAgainstQuery(p, comparison)
+    return
+  }
   switch (e.kind) {
     case 'const':
       printConst(p, e, 'needed')
@@ -82,7 +88,7 @@ export function printExpression(p: Printer, e: Expression, implicit: boolean): v
     case 'and':
     case 'or':
       parenthesized(p, () =>
-        e.args.forEach((arg, i) => {
+        regrouped(e).forEach((arg, i) => {
           if (i > 0) p.text += e.kind === 'and' ? ' AND ' : ' OR '
           operand(p, arg, false, e)
         }),
@@ -642,6 +648,16 @@ function printSubquery(p: Printer, e: Extract<Expression, { kind: 'subquery' }>)
   p.printQuery(p, e.query, false)
   p.indentLevel = level
   p.text += nested ? '))' : ')'
+}
+
+function printRowAgainstQuery(p: Printer, { left, operators, query }: RowAgainstQuery): void {
+  printList(p, '((', left, `) ${rowOperatorName(p, operators)} (`, printItem)
+  const { levels } = p
+  // In place of the query that the binder has put around it.
+  p.levels = [{ kind: 'none' }, ...levels]
+  p.printQuery(p, query, false)
+  p.levels = levels
+  p.text += '))'
 }
 
 function printAggregate(p: Printer, e: AggregateCall): void {
