@@ -7,6 +7,8 @@ import type { Cte, FromItem, Query, Relation, Sample, SetOperation } from '../..
 import { replaceVars, some } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { clipBytes } from '../../types/text/chars.ts'
+import { NAME_BYTES_MAX } from '../../types/text/string-types.ts'
 import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
 import { collationName, formatType, qualifiedRelationName, quoteIdentifier, relationName } from '../names.ts'
 import {
@@ -28,7 +30,8 @@ const STANDARD = INDENT_STANDARD
  * `namesVisible`: the reader sees the output columns' names, so AS is always shown where it matters. `names`: what a view
  * calls its columns, which the sides of a set operation are then called too.
  */
-export function printQuery(p: Printer, query: Query, namesVisible: boolean, names?: readonly string[]): void {
+export function printQuery(p: Printer, bound: Query, namesVisible: boolean, names?: readonly string[]): void {
+  const query = { ...bound, relations: bound.relations.map((_, i) => withClearNames(bound, i)) }
   if (query.command !== 'select') throw notSupported(`printing ${query.command.toUpperCase()}`)
   const outer = p.levels
   const indent = p.indentLevel
@@ -43,6 +46,30 @@ export function printQuery(p: Printer, query: Query, namesVisible: boolean, name
   p.indentLevel = indent
 }
 
+/** Columns of one name are told apart by _1, _2 … where the query reads one of them; else its whole row keeps their names. */
+function withClearNames(query: Query, at: number): Relation {
+  const relation = query.relations[at]!
+  const names = relation.columns.map(({ name, type }) => (type === 0 ? '' : name))
+  const taken = new Set(names)
+  if (taken.size === names.length) return relation
+  const read = new Set<string | undefined>()
+  replaceVars(Object.values(query), (each, column) => {
+    if (each === at) read.add(names[column - 1])
+    return undefined
+  })
+  const columns = relation.columns.map((column, i) =>
+    read.has(names[i]) && names.indexOf(column.name) < i ? { ...column, name: takeName(taken, column.name) } : column,
+  )
+  return { ...relation, columns }
+}
+
+function takeName(taken: Set<string>, wanted: string): string {
+  let name = wanted
+  for (let n = 1; taken.has(name); n++) name = `${clipBytes(wanted, NAME_BYTES_MAX - `_${n}`.length)}_${n}`
+  taken.add(name)
+  return name
+}
+
 /** A relation's name in the text: its alias, with _1, _2 … when an enclosing or earlier relation has it. */
 function uniqueNames(query: Query, outer: readonly Level[]): string[] {
   const taken = new Set<string>()
@@ -51,13 +78,7 @@ function uniqueNames(query: Query, outer: readonly Level[]): string[] {
     if (level.kind === 'query') for (const name of level.names) if (name !== '') taken.add(name)
   }
   const used = usedRelations(query)
-  return query.relations.map((relation, i) => {
-    let name = relation.alias
-    if (!used.has(i)) return name
-    for (let n = 1; taken.has(name); n++) name = `${relation.alias}_${n}`
-    taken.add(name)
-    return name
-  })
+  return query.relations.map(({ alias }, i) => (used.has(i) ? takeName(taken, alias) : alias))
 }
 
 function usedRelations(query: Query): ReadonlySet<number> {
@@ -207,7 +228,7 @@ function printPlainSelect(p: Printer, query: Query, namesVisible: boolean, names
     p.text += ' '
   }
   const values = simpleValues(query)
-  if (values !== undefined) {
+  if (values?.columns.every((_, i) => (names?.[i] ?? query.targets[i]!.name) === `column${i + 1}`) === true) {
     printValues(p, values.rows)
     return
   }
