@@ -15,7 +15,6 @@ import { allExtensions } from '../extensions/available-extensions.ts'
 import { nameLookup } from '../lookup.ts'
 import { formatType, qualifiedRelationName, quoteIdentifier, quoteQualified, relationName } from '../names.ts'
 import {
-  bareCall,
   constraintText,
   defaultText,
   deferralText,
@@ -26,6 +25,7 @@ import {
   systemScope,
   viewText,
 } from '../print/deparse.ts'
+import { bareCall } from '../print/deparse-expression.ts'
 import { boundText } from '../print/partition-text.ts'
 import { bodyText, isStandard } from '../print/routine-text.ts'
 import { ruleText } from '../print/rule-text.ts'

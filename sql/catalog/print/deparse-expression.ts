@@ -456,6 +456,14 @@ export function printPieces(p: Printer, pieces: Pieces): void {
 const PG_CATALOG = oid(11)
 const looksLikeFunction = (e: Call): boolean => e.display === 'function' || e.display === 'syntax'
 
+/** Stands without parentheses where a column's name could stand. */
+export const bareCall = (e: Expression): boolean =>
+  (e.kind === 'call' && (e.display === 'function' || e.display === 'syntax')) ||
+  e.kind === 'coalesce' ||
+  e.kind === 'min-max' ||
+  e.kind === 'nullif' ||
+  e.kind === 'sql-value'
+
 /** A length coercion's typmod is its second argument. */
 function castTypmod(e: Call): number {
   const second = e.args[1]

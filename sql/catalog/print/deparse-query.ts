@@ -12,6 +12,7 @@ import { NAME_BYTES_MAX } from '../../types/text/string-types.ts'
 import { xmlFormOf } from '../../types/xml/catalog-rows.ts'
 import { collationName, formatType, qualifiedRelationName, quoteIdentifier, relationName } from '../names.ts'
 import {
+  bareCall,
   direction,
   operatorText,
   printExpression,
@@ -459,8 +460,8 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
     if (relation.aliased || name !== 'xmltable') p.text += ` ${quoteIdentifier(name)}${isRenamed ? `(${names})` : ''}`
     return
   }
-  if (isAlone) printExpression(p, calls[0]!.call, true)
-  else if (calls.every(({ call }) => call.kind === 'call' && call.function === UNNEST)) {
+  if (isAlone) printSourceCall(p, first)
+  else if (!defines.includes(true) && calls.every(({ call }) => call.kind === 'call' && call.function === UNNEST)) {
     p.text += 'UNNEST('
     printList(p, calls, ({ call }) => printExpression(p, (call as Call).args[0]!, true))
     p.text += ')'
@@ -468,7 +469,7 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
     let first = 0
     p.text += 'ROWS FROM('
     printList(p, calls, (source, i) => {
-      printExpression(p, source.call, true)
+      printSourceCall(p, source.call)
       if (defines[i]) p.text += ` AS (${columnDefinitions(p, columns.slice(first, first + source.columns))})`
       first += source.columns
     })
@@ -476,6 +477,12 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
   }
   if (ordinality) p.text += ' WITH ORDINALITY'
   p.text += ` ${quoteIdentifier(name)}(${isAlone && defines[0] ? columnDefinitions(p, columns) : names})`
+}
+
+/** FROM takes only what looks like a call. */
+function printSourceCall(p: Printer, e: Expression): void {
+  const text = p.capture(() => printExpression(p, e, bareCall(e)))
+  p.text += bareCall(e) ? text : `CAST(${text} AS ${formatType(p.scope, e.type, e.typmod)})`
 }
 
 function printList<T>(p: Printer, list: readonly T[], print: (each: T, i: number) => void): void {

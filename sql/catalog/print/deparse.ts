@@ -20,7 +20,7 @@ import {
   SYSTEM_PATH,
 } from '../names.ts'
 import { naturalCollation } from '../types/collations.ts'
-import { operatorText, printExpression } from './deparse-expression.ts'
+import { bareCall, operatorText, printExpression } from './deparse-expression.ts'
 import { outputNames, printQuery } from './deparse-query.ts'
 import { type Level, Printer, type PrintOptions } from './printer.ts'
 
@@ -68,13 +68,6 @@ export function keyText(
   const text = expressionText(scope, key.expression, table, pretty)
   return bareCall(key.expression) ? text : `(${text})`
 }
-/** Stands without parentheses where a column's name could stand. */
-export const bareCall = (e: Expression): boolean =>
-  (e.kind === 'call' && (e.display === 'function' || e.display === 'syntax')) ||
-  e.kind === 'coalesce' ||
-  e.kind === 'min-max' ||
-  e.kind === 'nullif' ||
-  e.kind === 'sql-value'
 
 /** pg_get_indexdef(index, column, pretty): `column` 0 gives the whole command, n the n-th key alone. */
 export function indexText(scope: NameScope, row: RelationRow, column = 0, pretty = false): string {
