@@ -150,6 +150,12 @@ export function printExpression(p: Printer, e: Expression, implicit: boolean): v
       if (e.elements.length === 0) p.text += `::${formatType(p.scope, e.type, -1)}`
       return
     case 'row':
+      // A join's whole row: ROW() would call its fields f1, f2 …
+      if (e.type === OID.record && e.names?.[0] !== undefined && p.levels[0]?.kind === 'query') {
+        const names = e.names.map(quoteIdentifier).join(', ')
+        printList(p, '(SELECT joined.*::record FROM (SELECT ', e.fields, `) joined(${names}))`, printItem)
+        return
+      }
       printList(p, 'ROW(', e.fields, ')', printItem)
       if (e.type !== OID.record) p.text += `::${formatType(p.scope, e.type, -1)}`
       return
