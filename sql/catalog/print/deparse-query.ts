@@ -3,7 +3,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
-import type { Cte, FromItem, Query, Relation, Sample, SetOperation } from '../../plan/query.ts'
+import type { Cte, FromItem, Query, Relation, RowLock, Sample, SetOperation } from '../../plan/query.ts'
 import { replaceVars, some } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -175,12 +175,30 @@ function printTail(p: Printer, query: Query): void {
       else printExpression(p, query.limit, false)
     }
   }
-  for (const lock of query.rowLocks) {
+  for (const lock of writtenLocks(p, query)) {
     p.keyword(` FOR ${lock.strength.replaceAll('-', ' ').toUpperCase()}`, -STANDARD, STANDARD, 0)
     p.text += ` OF ${quoteIdentifier(nameOf(p, lock.relation))}`
     if (lock.policy !== 'wait') p.text += lock.policy === 'nowait' ? ' NOWAIT' : ' SKIP LOCKED'
   }
 }
+
+/** A lock on a subquery or view is bound as locks on the tables inside it. */
+function writtenLocks(p: Printer, query: Query): RowLock[] {
+  const inner = query.relations.flatMap((source, relation) => {
+    if (source.kind !== 'subquery') return []
+    const view = source.viewOid === undefined ? undefined : p.scope.catalog.relation(source.viewOid)?.view
+    const own = view !== undefined && 'query' in view ? impliedLocks(view.query, true).map(lockKey) : []
+    const locks = impliedLocks(source.query, view !== undefined).filter((lock) => !own.includes(lockKey(lock)))
+    return [...new Map(locks.map((lock) => [lockKey(lock), { ...lock, relation }] as const)).values()]
+  })
+  return [...query.rowLocks.filter((lock) => lock.implied !== true), ...inner]
+}
+
+const lockKey = ({ strength, policy }: RowLock): string => `${strength} ${policy}`
+const impliedLocks = ({ rowLocks, relations }: Query, isDeep: boolean): RowLock[] => [
+  ...rowLocks.filter((lock) => lock.implied === true),
+  ...relations.flatMap((each) => (isDeep && each.kind === 'subquery' ? impliedLocks(each.query, true) : [])),
+]
 
 function nameOf(p: Printer, relation: number): string {
   const level = p.levels[0]
@@ -555,7 +573,7 @@ function printSetOperation(
     const needs =
       inner.ctes.length > 0 ||
       inner.orderBy.length > 0 ||
-      inner.rowLocks.length > 0 ||
+      writtenLocks(p, inner).length > 0 ||
       inner.limit !== undefined ||
       inner.offset !== undefined
     if (needs) p.text += '('
