@@ -379,20 +379,22 @@ class Happening {
   put<T>(tree: T): T {
     return this.#replaced(tree) as T
   }
-  #replaced(tree: unknown): unknown {
-    if (Array.isArray(tree)) return tree.flatMap((each: unknown) => this.#expanded(each) ?? [this.#replaced(each)])
+  /** `path`: the keys that lead here. */
+  #replaced(tree: unknown, path = ''): unknown {
+    if (Array.isArray(tree))
+      return tree.flatMap((each: unknown) => this.#expanded(each, path) ?? [this.#replaced(each, path)])
     if (typeof tree !== 'object' || tree === null) return tree
     const { name, val } = 'ResTarget' in tree ? (tree.ResTarget as ResTarget) : ({} as ResTarget)
-    const whole = name === undefined ? rowOf(val) : undefined
-    // A column that is OLD or NEW whole is called so.
-    if (whole !== undefined && whole.name === undefined) return target(this.#replaced(val) as Node, whole.of)
+    const shown = name === undefined ? rowOf(val) : undefined
+    // An output column keeps the name that it was written with.
+    if (shown !== undefined) return target(this.#replaced(val) as Node, shown.name ?? shown.of)
     const row = rowOf(tree)
     if (row?.name !== undefined) {
       const found = this.#columns.find(({ name }) => name === row.name)
       if (found === undefined) throw sqlError('42703', `column ${row.of}.${row.name} does not exist`)
       return this.#valueOf(row.of, found)
     }
-    if (row !== undefined && !row.isStar)
+    if (row !== undefined)
       return {
         TypeCast: {
           arg: { RowExpr: { args: this.#all(row.of), row_format: 'COERCE_EXPLICIT_CALL' } },
@@ -402,7 +404,9 @@ class Happening {
           },
         },
       }
-    return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, this.#replaced(value)]))
+    return Object.fromEntries(
+      Object.entries(tree).map(([key, value]) => [key, this.#replaced(value, `${path}.${key}`)]),
+    )
   }
   readonly #all = (of: 'old' | 'new'): Node[] => this.#columns.map((each) => this.#valueOf(of, each))
   /** A generated column of NEW is computed from the others. Those stay to be seen, for `namedIn`. */
@@ -419,13 +423,13 @@ class Happening {
     )
     return Object.assign(computed, { written: [...sources.values()] })
   }
-  /** `NEW.*` in a list. */
-  #expanded(item: unknown): Node[] | undefined {
-    const value =
-      typeof item === 'object' && item !== null && 'ResTarget' in item ? (item.ResTarget as ResTarget).val : undefined
-    const row = rowOf(value ?? item)
-    if (row?.isStar !== true) return undefined
-    return value === undefined ? this.#all(row.of) : this.#all(row.of).map((each) => target(each))
+  /** `NEW.*` in a list of SELECT, RETURNING, VALUES or ROW. Elsewhere it is the row. */
+  #expanded(item: unknown, path: string): Node[] | undefined {
+    const output = (item as { ResTarget?: ResTarget } | undefined)?.ResTarget
+    const row = rowOf(output?.val ?? item)
+    if (row?.isStar !== true || output?.name !== undefined) return undefined
+    if (output !== undefined) return this.#columns.map((each) => target(this.#valueOf(row.of, each), each.name))
+    return path.endsWith('.RowExpr.args') || path.endsWith('.valuesLists.List.items') ? this.#all(row.of) : undefined
   }
 
   /** An action for each row for which `when` holds. */

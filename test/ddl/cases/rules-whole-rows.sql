@@ -1,0 +1,11 @@
+create table t (a int, b text);
+insert into t values (1, 'x'), (2, 'Y');
+create table log (s text);
+create table copied (like t);
+create rule changed as on update to t where old is distinct from new do also insert into log values (to_json(new.*)::text), (old.*::text), (row(new.*, 0)::text);
+create rule named as on delete to t do also insert into log select x.a || y.b from (select old.*) x, (select old.b) y;
+create rule spread as on delete to t do also insert into copied values (old.*);
+update t set b = 'x';
+delete from t;
+select * from log order by s collate "C";
+select * from copied order by a;
