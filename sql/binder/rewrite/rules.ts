@@ -303,7 +303,8 @@ class Happening {
     return { RangeSubselect: { subquery, alias: { aliasname: EVENT, ...names } } }
   }
 
-  #inserted({ cols = [], selectStmt }: InsertStmt, named: ReadonlySet<string>): SelectStmt {
+  #inserted(node: InsertStmt, named: ReadonlySet<string>): SelectStmt {
+    const { cols = [], selectStmt, override } = node
     const names = this.#columns.map(({ name }) => `new.${name}`)
     const listed = cols.map((each) => {
       const res: ResTarget = 'ResTarget' in each ? each.ResTarget : {}
@@ -319,11 +320,15 @@ class Happening {
         )
       return at
     })
-    const placeOf = (i: number): number => (listed.length === 0 ? i : listed.indexOf(i))
+    const placeOf = (i: number): number => {
+      if (override === 'OVERRIDING_USER_VALUE' && this.#columns[i]!.identity !== undefined) return -1
+      return listed.length === 0 ? i : listed.indexOf(i)
+    }
     const select = selectStmt !== undefined && 'SelectStmt' in selectStmt ? selectStmt.SelectStmt : undefined
-    const lists =
+    const lists: Node[][] | undefined =
       select === undefined ? [[]] : select.valuesLists?.map((each) => ('List' in each ? (each.List.items ?? []) : []))
-    if (lists !== undefined && lists.length > 0) {
+    const isBare = (select?.sortClause ?? select?.limitCount ?? select?.limitOffset ?? select?.withClause) === undefined
+    if (isBare && lists?.every((list) => list.every((each) => starOf(each) === undefined)) === true) {
       const valueIn = (list: readonly Node[], each: ColumnRow, i: number): Node => {
         const given = list[placeOf(i)]
         // PostgreSQL computes all that is written in a list of several rows.
@@ -334,7 +339,8 @@ class Happening {
       )
       return { valuesLists: items }
     }
-    const source = subselect(GIVEN, select!)
+    const query = isBare && lists?.length === 1 ? { targetList: lists[0]!.map((each) => target(each)) } : select!
+    const source = subselect(GIVEN, this.#withTypedLiterals(node, query))
     const targetList = this.#columns.map((each, i) => {
       const value = itself((b, scope) => {
         const e = givenColumn(scope, placeOf(i))

@@ -1,0 +1,10 @@
+create table t (a int, d date, id int generated always as identity);
+create table stored (like t);
+create rule r as on insert to t do instead insert into stored values (new.*);
+insert into t select 1, '2020-01-01';
+insert into t (d, a) select null, '2';
+insert into t values (30), (3) order by 1 limit 1;
+insert into t with c as (select 4) values ((table c));
+insert into t (d, a) values ('2020-01-02', (row(5)).*);
+insert into t overriding user value values (6, null, 77);
+select * from stored order by a;
