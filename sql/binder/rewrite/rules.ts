@@ -245,6 +245,8 @@ function isBareStar(item: Node): boolean {
   const fields = val !== undefined && 'ColumnRef' in val ? (val.ColumnRef.fields ?? []) : []
   return fields.length === 1 && 'A_Star' in fields[0]!
 }
+const hasNoClauses = ({ sortClause, limitCount, limitOffset, withClause }: SelectStmt): boolean =>
+  (sortClause ?? limitCount ?? limitOffset ?? withClause) === undefined
 const isNotTrue = (arg: Node): Node => ({ BooleanTest: { arg, booltesttype: 'IS_NOT_TRUE' } })
 const subselect = (aliasname: string, select: SelectStmt, lateral = false): Node => ({
   RangeSubselect: {
@@ -327,7 +329,7 @@ class Happening {
     const select = selectStmt !== undefined && 'SelectStmt' in selectStmt ? selectStmt.SelectStmt : undefined
     const lists: Node[][] | undefined =
       select === undefined ? [[]] : select.valuesLists?.map((each) => ('List' in each ? (each.List.items ?? []) : []))
-    const isBare = (select?.sortClause ?? select?.limitCount ?? select?.limitOffset ?? select?.withClause) === undefined
+    const isBare = select === undefined || hasNoClauses(select)
     if (isBare && lists?.every((list) => list.every((each) => starOf(each) === undefined)) === true) {
       const valueIn = (list: readonly Node[], each: ColumnRow, i: number): Node => {
         const given = list[placeOf(i)]
@@ -502,14 +504,18 @@ class Happening {
   }
   /** In a subquery a literal would become a text; as INSERT's own it has its column's type. */
   #withTypedLiterals(node: InsertStmt, select: SelectStmt): SelectStmt {
-    if (select.targetList === undefined) return select
     const row = findRelation(this.#b, node.relation!.schemaname, node.relation!.relname!)
     const listed = this.#listed(node).map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
+    const columnAt = (i: number): ColumnRow | undefined =>
+      row?.columns.find(
+        (each) => !each.dropped && each.name === listed[i]?.name && listed[i]?.indirection === undefined,
+      )
+    if (select.targetList === undefined) return this.#withTypedValues(select, columnAt)
     const given = select.targetList.map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
     const firstStar = given.findIndex(({ val }) => starOf(val!) !== undefined)
     const targetList = given.map(({ val, name }, i) => {
-      const to = row?.columns.find((each) => !each.dropped && each.name === listed[i]?.name)
-      const isPlaced = to !== undefined && listed[i]!.indirection === undefined && (firstStar < 0 || i < firstStar)
+      const to = columnAt(i)
+      const isPlaced = to !== undefined && (firstStar < 0 || i < firstStar)
       if (!isPlaced || !('A_Const' in val!)) return select.targetList![i]!
       const typed = itself((b, scope) => {
         const e = bindExpression(b, scope, val)
@@ -518,6 +524,17 @@ class Happening {
       return target(typed, name)
     })
     return { ...select, targetList }
+  }
+  /** The rows of INSERT's own VALUES need no common type: each value is converted to its column's. */
+  #withTypedValues(select: SelectStmt, columnAt: (i: number) => ColumnRow | undefined): SelectStmt {
+    const lists = select.valuesLists?.map((each) => ('List' in each ? (each.List.items ?? []) : []))
+    if (lists === undefined || !hasNoClauses(select) || lists.flat().some((each) => starOf(each) !== undefined))
+      return select
+    const typed = (value: Node, i: number): Node => {
+      const to = columnAt(i)
+      return to === undefined || 'SetToDefault' in value ? value : this.#assigned(to, value)
+    }
+    return { ...select, valuesLists: lists.map((list): Node => ({ List: { items: list.map(typed) } })) }
   }
   #listed({ cols = [], relation }: InsertStmt): Node[] {
     if (cols.length > 0) return cols
