@@ -8,6 +8,7 @@ import { sameExpression } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type BindContext, errorAt, mention } from '../context.ts'
 import { coerceToBoolean } from '../expression/coerce.ts'
+import { negate } from '../expression/comparison.ts'
 import { bindExpression, findCollation } from '../expression/expression.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { namesOf } from '../expression/typename.ts'
@@ -18,7 +19,15 @@ import { columnsOf } from '../select/from.ts'
 import { bindAssignments } from './assignment.ts'
 import { targetItem } from './target.ts'
 
-const conjuncts = (e: Expression): readonly Expression[] => (e.kind === 'and' ? e.args.flatMap(conjuncts) : [e])
+const conjuncts = (e: Expression): readonly Expression[] => (e.kind === 'and' ? e.args.flatMap(conjuncts) : [plain(e)])
+const BOOLEAN_EQUALS = 91
+/** `x = true` as `x`, `x = false` as `NOT x`. */
+function plain(e: Expression): Expression {
+  if (e.kind !== 'call' || e.operator !== BOOLEAN_EQUALS) return e
+  const [left, right] = e.args
+  if (right?.kind !== 'const' || right.value === null) return e
+  return right.value === true ? left! : negate(left!)
+}
 /** Every part of the weaker condition is a part of the stronger one. */
 const implies = (stronger: Expression, weaker: Expression): boolean => {
   const known = conjuncts(stronger)
