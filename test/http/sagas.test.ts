@@ -303,6 +303,18 @@ test('every committed change of a tracked table is a link of the chain', async (
   await expect(run(`select alopex.ledger_track('alopex.ledger')`)).rejects.toMatchObject({ code: '42809' })
 })
 
+test('the ledger under an older snapshot', async () => {
+  const database = 'overtaken'
+  await sql(second, `create database ${database}`)
+  const client = new pg.Client({ host: second.host, port: second.port, user: 'alopex', database })
+  await client.connect()
+  onTestFinished(() => client.end())
+  await client.query(`select alopex_enable('ledger')`)
+  await client.query('begin isolation level repeatable read; table alopex.ledger')
+  await sql(second, `select alopex.ledger_append('a')`, { database })
+  await expect(client.query(`select alopex.ledger_append('b')`)).rejects.toMatchObject({ code: '40001' })
+})
+
 test('the ledger: a key once, nothing after its tombstone, and every change is found', async () => {
   const add = (record: object) => http(second, 'POST /v1/ledger', { payload_b64: packed(1), ...record })
   const hashes = await Promise.all(['é', 'é', 'b', 'c'].map(async (key) => (await add({ key })).json.record_hash))

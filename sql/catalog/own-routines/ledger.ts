@@ -66,7 +66,11 @@ BEGIN
   previous := coalesce(previous, repeat('0', 64));
   ms := floor(extract(epoch FROM clock_timestamp()) * 1000);
   hash := alopex.ledger_hash(previous, place, ms, flags, key, undoes, payload);
-  INSERT INTO alopex.ledger VALUES (place, ms, flags, key, undoes, payload, previous, hash);
+  BEGIN
+    INSERT INTO alopex.ledger VALUES (place, ms, flags, key, undoes, payload, previous, hash);
+  EXCEPTION WHEN unique_violation THEN
+    RAISE serialization_failure USING MESSAGE = 'could not serialize access due to a concurrent record of the ledger';
+  END;
   RETURN hash;
 END $f$;
 
@@ -80,8 +84,6 @@ DECLARE
   told bytea := convert_to(json_build_object('table', relation::text, 'op', operation, 'old', old, 'new', new, 'by', session_user)::text, 'UTF8');
 BEGIN
   PERFORM alopex.ledger_append(${CHANGE_SQL} || int4send(length(told)) || told);
-EXCEPTION WHEN unique_violation THEN
-  RAISE serialization_failure USING MESSAGE = 'could not serialize access due to a concurrent record of the ledger';
 END $f$;
 
 CREATE OR REPLACE FUNCTION alopex.ledger_tracking() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
