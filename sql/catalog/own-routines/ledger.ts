@@ -103,6 +103,10 @@ BEGIN
     RAISE wrong_object_type USING MESSAGE = format('%s is a partitioned table', relation), HINT = 'Track its partitions.';
   END IF;
   IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = relation AND tgname = 'alopex_ledger') THEN RETURN 0; END IF;
+  IF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
+    RAISE WARNING 'changes that others have made to % since the snapshot of this transaction get no record', relation
+      USING HINT = 'Begin to track a table at READ COMMITTED, or LOCK it before the first query.';
+  END IF;
   EXECUTE format('CREATE CONSTRAINT TRIGGER alopex_ledger AFTER INSERT OR UPDATE OR DELETE ON %s INITIALLY DEFERRED
     FOR EACH ROW EXECUTE FUNCTION alopex.ledger_tracking()', relation);
   EXECUTE format('CREATE OR REPLACE TRIGGER alopex_ledger_truncate AFTER TRUNCATE ON %s EXECUTE FUNCTION alopex.ledger_tracking()', relation);
