@@ -38,6 +38,14 @@ test('reading makes nothing; the first writes, all at once, make the table, and 
   ).toEqual([['{public}', null, 'after']])
 })
 
+test('ts grows across a delete, also where quick writes have put it ahead of the clock', async () => {
+  await put('again', '1')
+  const [before] = await sql(server, `update alopex.kv set ts = ts + 500 where key = 'again' returning ts::float8`)
+  await http(server, 'DELETE /kv?key=again')
+  expect((await put('again', '2')).json.ts).toBeGreaterThan(before![0] as number)
+  await http(server, 'DELETE /kv?key=again')
+})
+
 test('a schema alopex that a user has made stays on the path', async () => {
   await sql(server, 'create database own')
   expect(

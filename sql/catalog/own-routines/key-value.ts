@@ -69,12 +69,16 @@ CREATE OR REPLACE FUNCTION alopex.kv_delete(key text, if_ts bigint DEFAULT NULL)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
 DECLARE
   had bigint;
+  ahead_ms numeric;
 BEGIN
   DELETE FROM alopex.kv WHERE kv.key = kv_delete.key
   RETURNING CASE WHEN kv.expires_at IS NULL OR kv.expires_at > clock_timestamp() THEN kv.ts END INTO had;
   IF if_ts <> coalesce(had, 0) THEN
     RAISE SQLSTATE 'AX001' USING MESSAGE = format('key "%s" does not have the ts %s', key, if_ts);
   END IF;
+  -- The key's next ts will be the clock's, which has to pass this one first.
+  ahead_ms := had - extract(epoch FROM clock_timestamp()) * 1000 + 1;
+  IF ahead_ms BETWEEN 0 AND 1000 THEN PERFORM pg_sleep(ceil(ahead_ms) / 1000); END IF;
   RETURN had IS NOT NULL;
 END $f$;
 
