@@ -31,9 +31,12 @@ const LOOK_AGAIN_MS = 2
 const ROLLBACK = /^\s*(?:rollback|abort)(?:\s+(?:work|transaction))?[\s;]*$/i
 const LEFT_OPEN =
   'a transaction was left open in a session of the pool: what later calls write there is lost unless COMMIT reaches that session. Use db.transaction(), or end a transaction before release()'
+const ENDED = 'Cannot use a pool after calling end on the pool'
 const ROLLED_BACK = 'the pool has ended with a transaction still open: all that was written in it is rolled back'
 
 export class Pool extends pg.Pool implements Target {
+  /** Of node-postgres: what `connect` does when no session is idle. */
+  declare newClient: (waiting: { callback(error: Error | undefined, client: Client): void }) => void
   #atHand: Client | undefined
   #isDraining = false
   readonly #sessions = new Set<Client>()
@@ -112,18 +115,31 @@ export class Pool extends pg.Pool implements Target {
 
   /** For the library's own work, which goes on in another session when this one ends. It keeps it for long, so there is one more meanwhile. */
   async connectReplaceable(): Promise<Client> {
-    this.#putBack()
     this.options.max++
     try {
-      return Object.assign((await this.#connect(undefined)) as Client, { isReplaceable: true })
+      return Object.assign(await this.#connectApart(), { isReplaceable: true })
     } catch (error) {
       this.options.max--
       throw error
     }
   }
 
+  /** A new session: an idle one may have the program's transaction, lock or temporary table. What it has just SET is followed, though. */
+  async #connectApart(): Promise<Client> {
+    if (this.#pause !== undefined) await this.#pause
+    if (this.#isDraining || this.ending) throw new Error(ENDED)
+    const last = this.#atHand
+    if (last?.holds === 'changed settings' && !last.isInTransaction && !last.hasEnded) {
+      this.#atHand = undefined
+      return last
+    }
+    return await new Promise<Client>((resolve, reject) => {
+      this.newClient({ callback: (error, client) => (error ? reject(error) : resolve(client)) })
+    })
+  }
+
   #connect(callback: Connected | undefined): unknown {
-    if (this.#isDraining) return refuse(new Error('Cannot use a pool after calling end on the pool'), callback)
+    if (this.#isDraining) return refuse(new Error(ENDED), callback)
     return this.#pause === undefined ? super.connect(callback!) : this.#pause.then(() => super.connect(callback!))
   }
 

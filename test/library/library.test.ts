@@ -378,6 +378,19 @@ test('a transaction whose error was caught does not pass for committed', async (
   expect(await db.query('TABLE t')).toEqual([])
 })
 
+test.each([
+  ['SELECT pg_advisory_lock(1)', 'SELECT pg_advisory_unlock(1) AS kept'],
+  ['CREATE TEMP TABLE t AS SELECT true AS kept', 'TABLE t'],
+  ['BEGIN; CREATE TABLE t AS SELECT true AS kept', 'COMMIT; TABLE t'],
+])('a live query leaves the program its session after %s', async (before, after) => {
+  const db = await open(Config.default().path(':memory:').sessions(1))
+  await db.execute(before)
+  const live = db.live('SELECT 1')
+  await live.next()
+  await live.return()
+  expect(await db.query(after)).toEqual([{ kept: true }])
+})
+
 test('closing ends live queries', async () => {
   const db = await open()
   const live = db.live('SELECT 1 AS one')
