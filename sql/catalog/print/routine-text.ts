@@ -39,6 +39,8 @@ function standardText(scope: NameScope, queries: readonly Query[], row: Function
     if (parameter === undefined) return false
     // Beside a relation that is called as the function, `f.a` may be its column: $1 is not.
     if (p.levels.some((level) => level.kind === 'query' && level.names.includes(row.name))) return false
+    const [inner] = p.levels
+    if (inner?.kind === 'query' && inner.names.length === 0 && isKeyHidden(inner.query, parameter)) return false
     const hasRelations = p.levels.some((level) => level.kind === 'query' && level.names.length > 0)
     p.text += `${hasRelations ? `${quoteIdentifier(row.name)}.` : ''}${quoteIdentifier(parameter)}`
     return true
@@ -57,3 +59,7 @@ function standardText(scope: NameScope, queries: readonly Query[], row: Function
   })
   return `BEGIN ATOMIC\n${texts.join('')}END`
 }
+
+/** In ORDER BY, GROUP BY and DISTINCT ON a bare name means an output column first. */
+const isKeyHidden = ({ targets, orderBy, groupBy, distinct }: Query, name: string): boolean =>
+  (orderBy.length > 0 || groupBy.length > 0 || distinct.kind === 'on') && targets.some((each) => each.name === name)
