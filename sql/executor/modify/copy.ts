@@ -11,6 +11,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Row, Value } from '../../types/value.ts'
+import { goesRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import type { Execution, MutableRow, Pause, RowBatch } from '../operator.ts'
@@ -44,16 +45,35 @@ export class BulkInserter implements Progress {
   readonly #destination: Destination
   readonly #fill: ((given: Row) => MutableRow) | undefined
   readonly #where: ((row: Row) => boolean) | undefined
+  /** A user's volatile function has to see the rows before its own. */
+  readonly #isRowByRow: boolean
 
   constructor(table: RelationRow, x: Execution, env: CompileEnv, { columns, where }: BulkOptions) {
     this.#x = x
     this.#destination = (table.kind === 'v' ? intoView : intoTable)(table, x, env)
     this.#fill = filler(table, x, env, columns)
     this.#where = where && compilePredicate(overRow(where, table), env).bind(x)
+    const unlisted = table.columns.filter(({ dropped, number }) => !dropped && columns?.includes(number) === false)
+    const computed = [where, ...unlisted.map((column) => column.default ?? domainDefault(env.catalog, column.type))]
+    this.#isRowByRow = computed.some((e) => e !== undefined && goesRowByRow(e, { ...env, isDrained: true }))
   }
 
   /** Takes the rows over. Answers how many went in (all that WHERE lets in). */
   *insert(rows: RowBatch): Generator<Pause, number, undefined> {
+    if (!this.#begun) yield* this.#begin()
+    if (!this.#isRowByRow) return yield* this.#insertBatch(rows)
+    let kept = 0
+    for (const [at, row] of rows.entries()) {
+      try {
+        kept += yield* this.#insertBatch([row])
+      } finally {
+        this.at = at
+      }
+    }
+    return kept
+  }
+
+  *#insertBatch(rows: RowBatch): Generator<Pause, number, undefined> {
     let whole = rows
     if (this.#fill !== undefined) {
       whole = []
@@ -74,7 +94,6 @@ export class BulkInserter implements Progress {
     const progress: Progress = places === undefined ? this : { at: 0 }
     let kept = 0
     try {
-      if (!this.#begun) yield* this.#begin()
       kept = yield* this.#destination.insert(whole, progress)
     } finally {
       if (places !== undefined) this.at = places[progress.at]!
