@@ -537,7 +537,11 @@ export abstract class Backend implements ContextHost {
       if (checks !== undefined) await checks
       // No cursor is to keep a table from its ON COMMIT DROP.
       this.#closePortals('hold')
-      for (const hook of this.hooks.beforeCommit) await hook()
+      for (const hook of this.hooks.beforeCommit) {
+        await hook()
+        // A held cursor's functions may have written.
+        await this.runDeferred()
+      }
       last()
     })()
   }
