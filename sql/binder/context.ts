@@ -31,6 +31,8 @@ export interface BindContext {
   /** A parse of the statement's literals depended on a session setting or on the clock: the plan cache asks. */
   dependsOnSettings: boolean
   dependsOnClock: boolean
+  /** What functions in SQL read at the statement's snapshot, which therefore is taken when these are locked. */
+  readByCalls?: Set<Oid>
   /** The labels that literals of enums were read as, by type and text. Those that are here beforehand keep their meaning. */
   labels?: Map<string, Oid>
   /** Every table, view and sequence named: for locks and invalidation. */

@@ -39,7 +39,7 @@ import { RecordValue, type Row, type Value } from '../types/value.ts'
 import { type Caller, inside } from './context.ts'
 import { generationOf } from './plpgsql/generation.ts'
 import { utilityRows } from './plpgsql/queries.ts'
-import { scopeOf } from './rights.ts'
+import { keepingScope, scopeOf } from './rights.ts'
 import { silentSink } from './silent-sink.ts'
 
 /** A function for one choice of argument types. */
@@ -370,7 +370,10 @@ export async function runSqlProcedure(
       const prepare = () => prepareStatement(session, row, statement, types, isLast ? row.returnType : undefined)
       const binding = runner.apart(() => runner.restartable(() => scope(prepare)))
       const ready = binding instanceof Promise ? await binding : binding
-      await runner.apart(() => scope(() => runner.runQuery(statement, ready.prepared, args, sink, false)))
+      const again = (): PreparedQuery => ({ ...scope(prepare).prepared, again })
+      const run = () =>
+        runner.runQuery(statement, { ...fittedTo(session, ready.prepared, args), again }, args, sink, false)
+      await runner.apart(() => scope(() => keepingScope(session, run)))
       if (isLast && ready.result.kind === 'row') out = rows[0] ?? ready.result.types.map(() => null)
       else if (isLast && ready.result.kind === 'value') out = rows[0] ?? [null]
     }

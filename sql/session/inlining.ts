@@ -103,7 +103,11 @@ class Inlining<T> {
   }
 
   #body(row: FunctionRow, call: Call): Expression | undefined {
-    const found = unlessMistaken(() => expressionOf(this.#of.binder, row, call))
+    const { binder, b } = this.#of
+    let inner: BindContext | undefined
+    const contextFor: BodyBinder['contextFor'] = (...args) => (inner = binder.contextFor(...args))
+    const found = unlessMistaken(() => expressionOf({ ...binder, contextFor }, row, call))
+    if (row.volatility !== 'v') for (const each of inner?.relationsUsed ?? []) (b.readByCalls ??= new Set()).add(each)
     if (found === undefined) return undefined
     const body = this.#inside(row, found.body)
     // What is declared immutable is computed while planning, whatever it calls.

@@ -384,6 +384,9 @@ export class Runner implements Runs {
   }
 
   #lockAnew(portal: Portal, announce: boolean): Promise<void> | undefined {
+    // A utility has made this plan, and perhaps a table for its rows: all of that begins anew.
+    if (portal.prepared!.again === undefined && portal.statement.prepared === undefined)
+      throw new Suspend(Promise.resolve(), 'Lock')
     const binding = this.restartable(() => this.#prepareAgain(portal, announce))
     const lock = () => this.#lockTables(portal)
     return binding instanceof Promise ? binding.then(lock) : lock()
@@ -391,7 +394,6 @@ export class Runner implements Runs {
 
   #prepareAgain(portal: Portal, announce: boolean): void {
     const { again, fields, parameterTypes } = portal.prepared!
-    if (again === undefined && portal.statement.prepared === undefined) return
     const prepared = again?.() ?? withParameterTypes(this.#session, portal.statement, parameterTypes).prepared!
     if (!announce && again === undefined && !sameFields(prepared.fields, fields)) throw changedResult()
     portal.prepared = prepared

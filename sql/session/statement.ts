@@ -438,11 +438,11 @@ function viewLocks(catalog: Catalog, { relationsUsed, accesses, viewAccesses }: 
 /** A table that is named is locked, even where the plan does without it (WHERE false, a WITH query that nothing uses). */
 function unreadLocks(
   catalog: Catalog,
-  { relationsUsed }: BindContext,
+  { relationsUsed, readByCalls }: BindContext,
   { reads, writes }: PlannedStatement,
 ): TableLock[] {
   const locks: TableLock[] = []
-  for (const oid of relationsUsed) {
+  for (const oid of readByCalls === undefined ? relationsUsed : new Set([...relationsUsed, ...readByCalls])) {
     if (oid < FIRST_USER_OID || reads.includes(oid) || writes.includes(oid)) continue
     if (catalog.relation(oid)?.kind !== 'v') locks.push({ target: `relation ${oid}`, mode: 'access-share' })
   }

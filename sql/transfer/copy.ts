@@ -33,7 +33,7 @@ import { sliceOver, startSlice } from '../session/scheduler.ts'
 import type { Sink } from '../session/session.ts'
 import { readerOf, type Statement } from '../session/statement.ts'
 import { type Progress, reporting } from '../session/statistics/progress.ts'
-import { contextOf, innerQuery, rowSink } from '../session/utilities/query.ts'
+import { contextOf, innerQuery, lockTables, rowSink } from '../session/utilities/query.ts'
 import { define, type UtilityCall } from '../session/utility.ts'
 import { createByteWriter } from '../types/bytes.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
@@ -61,7 +61,7 @@ export function registerCopy(): void {
     if (node.filename !== undefined) checkFile(session, node)
     return node.is_from
       ? copyFrom(session, node, call, b, options)
-      : session.runner.restartable(() => copyTo(session, node, call, statement, b, options))
+      : session.runner.restartable(() => copyTo(session, node, call, statement, options))
   })
 }
 
@@ -161,13 +161,12 @@ async function copyTo(
   node: CopyStmt,
   call: UtilityCall,
   statement: Statement,
-  b: BindContext,
   options: CopyOptions,
 ): Promise<string> {
   let table: RelationRow | undefined
   let query = node.query
   if (node.relation !== undefined) {
-    table = relationOf(b, node.relation)
+    table = relationOf(contextOf(session, statement, []), node.relation)
     const what = table.partitioning === undefined ? CANNOT_COPY[table.kind] : 'partitioned table'
     if (what !== undefined) {
       const viaQuery = what.endsWith('view') || table.partitioning !== undefined
@@ -185,6 +184,8 @@ async function copyTo(
   if ('SelectStmt' in query! && query.SelectStmt.intoClause !== undefined)
     throw sqlError('0A000', 'COPY (SELECT INTO) is not supported')
   const { prepared, parameters } = innerQuery(session, statement, query!, call.parameters)
+  // Before the columns are told: whoever has the table may be changing them.
+  if (session.kv.lockedObjects > 0) lockTables(session, prepared, parameters)
   const { fields } = prepared
   if (fields === undefined) throw sqlError('0A000', 'COPY query must have a RETURNING clause')
   const names = fields.map((field) => field.name)

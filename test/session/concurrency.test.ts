@@ -35,6 +35,7 @@ const FROM_POSTGRES = [
   'object-locks',
   'exclusion-waits',
   'utility-waits',
+  'behind-changes',
   'attach-waits',
   'partition-locks',
   'restarts',

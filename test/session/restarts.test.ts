@@ -121,3 +121,19 @@ test('a block that begins anew does so with the settings of its beginning', asyn
   await behind(ROW, () => db.ask(block))
   expect(await db.ask('select count(*) from public.c')).toBe('1\nSELECT 1')
 })
+
+test('COPY TO has the columns that there are after its wait', async () => {
+  await db.ask('create table c as select 1 as a')
+  const copied = await behind(`alter table c alter a type date using '2020-01-02', add b int default 7`, () =>
+    db.ask('copy c to stdout (format csv, header)'),
+  )
+  expect(copied).toContain('2020-01-02,7')
+})
+
+test("a default's function sees the rows that COPY has put in before", async () => {
+  await db.ask(`create function next_b() returns int language plpgsql as 'begin return (select count(*) from c); end';
+    create table c (a int, b int default next_b())`)
+  db.copy(['1\n2\n3\n'])
+  await db.ask('copy c (a) from stdin')
+  expect(await db.ask('select array_agg(b order by a) from c')).toBe('{0,1,2}\nSELECT 1')
+})

@@ -96,6 +96,7 @@ const asTable = (ddl: Ddl, { view: _, populated: __, ...rest }: RelationRow): Re
   update(ddl, { ...rest, kind: 'r' })
 
 function fillFromView(ddl: Ddl, table: RelationRow, view: RelationRow): Promise<number> {
+  ddl.editor.rebase()
   const b = bindContext(ddl.session, '', [], true)
   return fill(ddl, b, table, readView(b, view))
 }

@@ -2,7 +2,6 @@
 import type { ExplainStmt, Node } from '@pgsql/types'
 import { survivors } from '../../catalog/partitions/prune.ts'
 import { type BufferUse, type Instrument, Instruments, type TriggerCalls, usedSince } from '../../executor/operator.ts'
-import { Suspend } from '../../executor/suspend.ts'
 import { effortText } from '../../executor/vector/vector-effort.ts'
 import { explainTree } from '../../planner/explain/explain.ts'
 import { explainText, explainTreeAs, noPlanAs, type TreeFormat } from '../../planner/explain/explain-format.ts'
@@ -17,7 +16,7 @@ import { fieldOf, fittedTo, isQueryNode, type PreparedQuery, type Statement } fr
 import { shownPlan } from '../threads/parallel.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { executeParameters, preparedStatement } from './prepare.ts'
-import { innerQuery, rowSink } from './query.ts'
+import { innerQuery, lockTables, rowSink } from './query.ts'
 
 interface Options {
   readonly analyze: boolean
@@ -123,14 +122,6 @@ function planned(
   return { ...innerQuery(session, statement, node, call.parameters, !isRun), statement, creates: false }
 }
 
-/** As running it would. After a wait the statement begins anew, and is planned for what is there then. */
-function lockTables({ transaction }: Backend, { planned }: PreparedQuery): void {
-  for (const { target, mode } of planned.locks) {
-    const granted = transaction.ensure().lockTarget(target, mode, 'wait')
-    if (granted instanceof Promise) throw new Suspend(granted, 'Lock')
-  }
-}
-
 const BLOCK_BYTES = 8192
 
 async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, statement: Statement): Promise<string> {
@@ -164,7 +155,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
     if (explained.creates) throw notSupported('EXPLAIN ANALYZE of CREATE TABLE AS')
     prepared = await analyze(session, explained, instruments, call)
     executionMs = performance.now() - started
-  } else lockTables(session, prepared)
+  } else lockTables(session, prepared, explained.parameters)
   const tree = explainTree(
     { catalog: session.catalog, searchPath: session.searchPath },
     shownPlan(session, prepared, options.analyze ? instruments : undefined),

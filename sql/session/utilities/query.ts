@@ -2,6 +2,7 @@
 
 import type { Node } from '@pgsql/types'
 import { type BindContext, bind } from '../../binder/binder.ts'
+import { Suspend } from '../../executor/suspend.ts'
 import { withInterludes } from '../../types/deadline.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
@@ -10,6 +11,7 @@ import type { Sink } from '../session.ts'
 import {
   bindContext,
   fittedTo,
+  locksOf,
   type PreparedQuery,
   planQuery,
   refuseFailed,
@@ -46,6 +48,14 @@ export function innerQuery(
   const values = settled(session, statement, general, parameters ?? [])
   const again = () => innerQuery(session, statement, node, undefined).prepared
   return { prepared: { ...fittedTo(session, general, values), again }, parameters: values }
+}
+
+/** As running it would. After a wait the statement begins anew, and is planned for what is there then. */
+export function lockTables(session: Backend, prepared: PreparedQuery, parameters: readonly Value[]): void {
+  for (const { target, mode } of locksOf(session, prepared, parameters)) {
+    const granted = session.transaction.ensure().lockTarget(target, mode, 'wait')
+    if (granted instanceof Promise) throw new Suspend(granted, 'Lock')
+  }
 }
 
 /** Parameters whose types only the binding has found came as text. */
