@@ -203,7 +203,6 @@ export function* runSqlFunction(
       for (let step = lock(); !step.done; step = lock()) yield step.value
       // Until it had their locks, others could change its tables: also while the statements before it ran.
       session.transaction.refreshCatalog()
-      if (row.volatility !== 'v') session.transaction.planAtSnapshot()
       if (prepared.catalogVersion === session.catalog.version) break
       const anew = () => prepareStatement(session, row, statement, types, isLast ? returns : undefined, call.columns)
       const ready = inside(session, caller, anew)

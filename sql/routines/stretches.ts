@@ -52,6 +52,9 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
     const outer = this.#row.volatility === 'v' ? txn.switchView(this.#own, true) : undefined
     this.#own = undefined
     let step: IteratorResult<Y, T>
+    const { transaction } = this.#session
+    const { readsAsCaller } = transaction
+    transaction.readsAsCaller = outer === undefined
     txn.beginInner()
     depth++
     try {
@@ -63,6 +66,7 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
     } finally {
       depth--
       txn.endInner()
+      transaction.readsAsCaller = readsAsCaller
       if (outer !== undefined) {
         if (txn.written > this.#before) outer.hiddenFrom ??= this.#before
         txn.returnTo(outer)

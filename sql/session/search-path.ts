@@ -36,7 +36,7 @@ interface Seeker {
 export class SearchPaths {
   readonly #session: Seeker
   #known: Path | undefined
-  /** Those before it: a function with SET search_path or SECURITY DEFINER comes back to its own, and keeps its plans. */
+  /** Those before it: a function with SET search_path, SECURITY DEFINER or an old snapshot comes back to its own, and keeps its plans. */
   #earlierPaths: readonly Path[] = []
   #ownCaches: StatementCaches | undefined
 
@@ -74,9 +74,10 @@ export class SearchPaths {
     ) {
       return known
     }
-    const recent = known?.version === catalog.version ? [known, ...this.#earlierPaths] : []
+    const recent = known === undefined ? [] : [known, ...this.#earlierPaths]
     this.#known = recent.find(
-      ({ setting: its, user, temporary, planning }) =>
+      ({ setting: its, version, user, temporary, planning }) =>
+        version === catalog.version &&
         its === setting &&
         user === this.#session.userOid &&
         temporary === this.#session.tempNamespace &&

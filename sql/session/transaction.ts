@@ -5,7 +5,7 @@
  *   idle ──statement──► implicit ──end──► idle
  *     └──BEGIN──► block ──error──► failed ──ROLLBACK──► idle
  */
-import type { Oid } from '../../storage/keys/brand.ts'
+import type { Oid, Timestamp } from '../../storage/keys/brand.ts'
 import type { BeginOptions, Isolation, Kv, LongWait, Savepoint, Txn } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
@@ -74,10 +74,12 @@ export class Transaction {
   #editor: Editor | undefined
   #earlier: (() => CatalogView) | undefined
   readonly #atSnapshot = new CatalogAtSnapshot()
-  /** READ COMMITTED: the statement does without some indexes. */
-  #isBehind = false
   /** On a replica: the catalog that belongs to the snapshot, once a newer one has come. */
   kept: CatalogView | undefined
+  /** A function runs that is not volatile: it plans now, and reads as of its caller's start. */
+  readsAsCaller = false
+  /** The oldest snapshot at which one has missed an index in this statement. All keep to it, or they would plan anew by turns. */
+  #missedAt: Timestamp | undefined
   #levels: Level[] = []
   readonly marked: Marked[] = []
   readonly lasting = new LastingEffects()
@@ -109,32 +111,21 @@ export class Transaction {
     return this.txn
   }
 
-  /** Transactions that keep an old snapshot do without indexes that were filled since. */
+  /** Transactions and functions that keep an old snapshot do without indexes that were filled since. */
   get catalog(): CatalogView {
     if (this.#editor === undefined && this.kept !== undefined) return this.kept
     const { catalogs, databaseOid, young } = this.#host
     const newest = this.#earlier?.() ?? this.#editor ?? catalogs.catalog(databaseOid)
-    if (this.#isBehind) return this.#atSnapshot.of(newest, undefined, young)
-    if (this.isolation === 'read-committed' || this.txn?.hasBegun !== true) return newest
-    return this.#atSnapshot.of(newest, this.txn.snapshot, young)
-  }
-  /**
-   * Before a query is planned that takes no snapshot of its own, as in a STABLE function. Indexes that are too young for it stay unread
-   * until the statement ends: a catalog that changed from call to call would have all functions planned anew each time.
-   */
-  planAtSnapshot(): void {
-    if (this.isolation !== 'read-committed' || this.txn?.hasBegun !== true) return
-    const young = this.#host.young.since(this.txn.snapshot)
-    if (young === undefined) return
-    for (const each of young) if (typeof each === 'number') this.#atSnapshot.leaveUnread(each)
-    this.#isBehind = true
-  }
-  #catchUp(): void {
-    this.#isBehind = false
-    this.#atSnapshot.forget()
+    const { txn, readsAsCaller } = this
+    if ((this.isolation === 'read-committed' && !readsAsCaller) || txn?.hasBegun !== true) return newest
+    const { snapshot } = txn
+    if (!readsAsCaller) return this.#atSnapshot.of(newest, snapshot, young)
+    if (snapshot < (this.#missedAt ?? Infinity) && young.since(snapshot) !== undefined) this.#missedAt = snapshot
+    return this.#atSnapshot.of(newest, this.#missedAt ?? snapshot, young, txn.hiddenFrom)
   }
   /** An index has entries for the newest rows: it does not serve this transaction's snapshot if that shows others. */
   noteFilled(table: RelationRow, index: RelationRow): void {
+    this.#atSnapshot.filledFrom(index.storageId, this.ensure().written)
     if (this.isolation !== 'read-committed' && this.ensure().isSpanChanged(rowSpan(this.#host.databaseOid, table)))
       this.#atSnapshot.leaveUnread(index.storageId)
   }
@@ -169,7 +160,7 @@ export class Transaction {
   }
   /** At READ COMMITTED, the snapshot ends with its statement. */
   statementEnded(): void {
-    if (this.#isBehind) this.#catchUp()
+    this.#missedAt = undefined
     if (this.kept !== undefined && this.isolation === 'read-committed') this.kept = undefined
   }
   /** For DDL: the catalog with this transaction's changes. */
@@ -358,7 +349,8 @@ export class Transaction {
     const editor = this.#editor
     this.txn = this.committing = undefined
     this.#editor = this.kept = undefined
-    if (editor !== undefined || this.#isBehind) this.#catchUp()
+    if (editor !== undefined) this.#atSnapshot.forget()
+    this.#missedAt = undefined
     if (this.#levels.length > 0) this.#levels = []
     this.block = 'idle'
     if (committed) {

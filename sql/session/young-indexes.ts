@@ -18,13 +18,11 @@ import { sqlError } from '../types/error.ts'
 export class YoungIndexes {
   /** The commit that brought each. */
   readonly #filled = new Map<Unseen, Timestamp>()
-  #latest = 0
   readonly #moved = new Map<number, Timestamp>()
 
   /** `oldest`: no snapshot in use is older. */
   filled(what: Unseen, at: Timestamp, oldest: Timestamp): void {
     for (const [each, when] of this.#filled) if (when <= oldest) this.#filled.delete(each)
-    this.#latest = Math.max(this.#latest, at)
     if (at > oldest) this.#filled.set(what, at)
   }
 
@@ -50,7 +48,6 @@ export class YoungIndexes {
 
   /** What came after a snapshot; undefined: nothing. */
   since(snapshot: Timestamp): ReadonlySet<Unseen> | undefined {
-    if (snapshot >= this.#latest) return undefined
     let young: Set<Unseen> | undefined
     for (const [what, at] of this.#filled) if (at > snapshot) (young ??= new Set()).add(what)
     return young
@@ -59,34 +56,47 @@ export class YoungIndexes {
 
 /** One session's catalog at its transaction's snapshot, kept while nothing changes. */
 export class CatalogAtSnapshot {
-  /** Filled by the transaction itself; at READ COMMITTED, too young for a function of its statement. */
+  /** Filled by the transaction itself. */
   #own: readonly Unseen[] = []
+  /** All that it has filled, and how far it had written before each. */
+  #filled: { readonly storageId: number; readonly written: number }[] = []
+  /** So many of them are not hidden in `#view`. */
+  #seen = 0
   #version: number | undefined
   #snapshot: Timestamp | undefined
   #view: CatalogView | undefined
 
-  /** Without a snapshot, only what `leaveUnread` has named is left out. */
-  of(newest: CatalogView, snapshot: Timestamp | undefined, indexes: YoungIndexes): CatalogView {
-    const young = snapshot === undefined ? undefined : indexes.since(snapshot)
-    if (young === undefined && this.#own.length === 0) return newest
+  /** `hiddenFrom`: the reader does not see the transaction's writes from there on. */
+  of(newest: CatalogView, snapshot: Timestamp, indexes: YoungIndexes, hiddenFrom = Infinity): CatalogView {
+    const young = indexes.since(snapshot)
+    let seen = this.#filled.length
+    while (seen > 0 && this.#filled[seen - 1]!.written >= hiddenFrom) seen--
+    if (young === undefined && this.#own.length === 0 && seen === this.#filled.length) return newest
     // One that is filled later comes with a newer catalog.
-    if (this.#version !== newest.version || this.#snapshot !== snapshot) {
+    if (this.#version !== newest.version || this.#snapshot !== snapshot || this.#seen !== seen) {
+      const hidden = this.#filled.slice(seen).map(({ storageId }) => storageId)
+      this.#seen = seen
       this.#version = newest.version
       this.#snapshot = snapshot
-      this.#view = newest.without(new Set([...(young ?? []), ...this.#own]))
+      this.#view = newest.without(new Set([...(young ?? []), ...this.#own, ...hidden]))
     }
     return this.#view!
   }
 
+  filledFrom(storageId: number, written: number): void {
+    this.#filled.push({ storageId, written })
+    this.#version = undefined
+  }
+
   leaveUnread(storageId: number): void {
-    if (this.#own.includes(storageId)) return
     this.#own = [...this.#own, storageId]
     this.#version = undefined
   }
 
-  /** The transaction or statement that left indexes unread has ended. */
+  /** A transaction with DDL has ended. */
   forget(): void {
     this.#own = []
+    this.#filled = []
     this.#version = this.#view = undefined
   }
 }

@@ -294,6 +294,8 @@ export interface Txn {
   hasWrittenSince(key: Key, written: number): boolean
   /** How far the transaction has written: for `hideFrom` and `hasWrittenSince`. */
   readonly written: number
+  /** From where its writes are hidden now. */
+  readonly hiddenFrom: number | undefined
   /**
    * Hides the writes from a place on, or none, and gives from where they were hidden. A statement of a function's body runs inside
    * the one that calls it, between two such changes: it sees all that was written before, the outer one nothing of it.

@@ -228,6 +228,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
   get written(): number {
     return this.#writes?.writes ?? 0
   }
+  get hiddenFrom(): number | undefined {
+    return this.#hidden
+  }
   hideFrom(written: number | undefined): number | undefined {
     const before = this.#hidden
     this.#hidden = written

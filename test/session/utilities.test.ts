@@ -238,6 +238,15 @@ describe('cursors over tables', () => {
     },
   )
 
+  test('its STABLE function does without an index that another session has made since', async () => {
+    const e = await embedded()
+    await e.ask('CREATE TABLE t AS SELECT 1 AS a; SET enable_seqscan = off')
+    await e.ask('CREATE FUNCTION f(n int) RETURNS int STABLE LANGUAGE sql AS $$SELECT a FROM t WHERE a = n$$')
+    await e.ask('BEGIN; DECLARE c CURSOR FOR SELECT f(n) FROM generate_series(1, 1) n')
+    await e.ask('CREATE INDEX ON t (a)', 'other')
+    expect(await e.ask('FETCH c')).toBe('1\nFETCH 1')
+  })
+
   test('the one without a name ends with a Query', async () => {
     const e = await embedded()
     const session = await e.session()

@@ -39,7 +39,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { answered } from '../call.ts'
 import type { Generation } from './generation.ts'
 import type { Frame } from './machine.ts'
-import { type Planned, queryRows, renew } from './queries.ts'
+import { type Planned, queryRows } from './queries.ts'
 import { isAsBefore, type Scope, type Watched } from './scope.ts'
 import { contextIn, inQuery, type Surroundings } from './texts.ts'
 import type { Fragment } from './tree.ts'
@@ -135,8 +135,6 @@ function evaluator(
   let quickIn: Generation | undefined
   return (frame) => {
     if (quickIn === frame.generation) return quick!(frame.values)
-    // A query's plan has to suit the caller's snapshot.
-    if (!frame.isVolatile && (ready === undefined || ready.planned !== undefined)) renew(frame)
     if (
       ready === undefined ||
       ready.generation !== frame.generation ||

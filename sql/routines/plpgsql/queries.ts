@@ -73,7 +73,6 @@ const OFTEN = 4
 export function renew(frame: Asking): void {
   const { session } = frame
   session.transaction.refreshCatalog()
-  if (!frame.isVolatile) session.transaction.planAtSnapshot()
   frame.generation = generationOf(session)
 }
 

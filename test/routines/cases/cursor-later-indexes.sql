@@ -1,0 +1,17 @@
+create table t as select generate_series(1, 2) as id;
+create table looked_up as select generate_series(1, 2) as id;
+create function in_plpgsql(n int) returns bigint stable language plpgsql as $$begin return (select count(*) from looked_up where id = n); end$$;
+create function in_sql(n int) returns bigint stable language sql as $$select count(*) from looked_up where id = n$$;
+create function as_set(n int) returns setof int stable strict language sql as $$select id from looked_up where id = n$$;
+set enable_seqscan = off;
+begin;
+declare c cursor for select in_plpgsql(id), in_sql(id), as_set(id) from t;
+create index on looked_up (id);
+select in_plpgsql(id), in_sql(id), as_set(id) from t;
+fetch all c;
+commit;
+begin isolation level repeatable read;
+declare c cursor for select in_plpgsql(id), in_sql(id), as_set(id) from t;
+reindex table looked_up;
+fetch all c;
+commit;
