@@ -225,6 +225,10 @@ function* projected(input: Operator, targets: Compiled<MutableRow>, x: Execution
     while (!paced(x, pace, step.length, stretch, each)) {
       yield stopOf(x)
       if (stretch.at === from || performance.now() - began < SLOW_MS) continue
+      // No call is left half done: the receiver may end the statement, or run others, before it asks for more.
+      const to = stretch.at + 1
+      while (!paced(x, pace, to, stretch, each)) yield stopOf(x)
+      if (stretch.failed !== undefined) break
       yield step.slice(from, stretch.at)
       from = stretch.at
       began = performance.now()
