@@ -345,7 +345,7 @@ export class Runner implements Runs {
     const open = (): ReadView => {
       const txn = this.#open(portal)
       const view = txn.switchView()
-      view.hiddenFrom = txn.written
+      view.hiddenFrom ??= txn.written
       return view
     }
     return this.#whenLocked(
@@ -357,10 +357,15 @@ export class Runner implements Runs {
 
   /** It has its snapshot, and has read nothing yet. */
   #open(portal: Portal): Txn {
-    const txn = this.#session.transaction.ensure()
-    txn.beginStatement()
+    const txn = this.#withSnapshot(portal)
     portal.execution = this.newExecution(txn, portal.prepared!.planned.outerSlots, portal.parameters)
     portal.steps = runPlan(portal.prepared!.operator, portal.execution)
+    return txn
+  }
+
+  #withSnapshot({ statement }: Portal): Txn {
+    const txn = this.#session.transaction.ensure()
+    if (statement.readsAsCaller !== true || !txn.hasBegun) txn.beginStatement()
     return txn
   }
 
@@ -368,7 +373,7 @@ export class Runner implements Runs {
   #whenLocked<T>(portal: Portal, announce: boolean, start: () => MaybePromise<T>): MaybePromise<T> {
     const { transaction } = this.#session
     // A snapshot that will be kept is older than what is waited for.
-    if (transaction.isolation !== 'read-committed' && !transaction.deferrable) transaction.ensure().beginStatement()
+    if (transaction.isolation !== 'read-committed' && !transaction.deferrable) this.#withSnapshot(portal)
     // The catalog may have changed between Bind and Execute.
     const isStale = portal.prepared!.catalogVersion !== this.#session.catalog.version
     const waiting = isStale ? this.#lockAnew(portal, announce) : this.#lockTables(portal)
@@ -478,8 +483,7 @@ export class Runner implements Runs {
     ) {
       return this.#point(portal, point, sink)
     }
-    const txn = transaction.ensure()
-    txn.beginStatement()
+    const txn = this.#withSnapshot(portal)
     this.#suspensions = new Suspensions()
     if (planned.writes.length > 0 || mayRestart(portal, this.#session)) return this.#toEnd(portal, maxRows, sink, ended)
     portal.execution = this.newExecution(txn, planned.outerSlots, portal.parameters, portal.instruments)

@@ -142,10 +142,12 @@ function* open(
   const name = given ?? freeName(portals.named)
   const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0]!)
   if (!givesRows) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
-  yield* utilityRows(frame, declaring(inner, name, scroll), parameters)
+  yield* utilityRows(frame, declaring(ofFrame(frame, inner), name, scroll), parameters)
   frame.values[variable.slot] = name
   return next
 }
+
+const ofFrame = ({ isVolatile }: Frame, statement: Prepared): Prepared => ({ ...statement, readsAsCaller: !isVolatile })
 
 function declaring(inner: Prepared, name: string, scroll: boolean | undefined): UtilityText {
   const options = scroll === undefined ? 0 : scroll ? OPTION.scroll : OPTION.noScroll
@@ -198,7 +200,7 @@ function* fetch(
   const portal = frame.session.portals.get(name)
   if (portal === undefined) throw sqlError('34000', `cursor "${name}" does not exist`)
   const text = node.ismove ? 'MOVE' : 'FETCH'
-  const utility = makeStatement({ FetchStmt: node }, text, text, [])
+  const utility = ofFrame(frame, makeStatement({ FetchStmt: node }, text, text, []))
   const { rows, tag } = yield* utilityRows(frame, { utility, fragment: undefined }, [])
   const count = Number(tag.slice(tag.indexOf(' ') + 1))
   if (targets !== undefined) {
@@ -286,7 +288,10 @@ function* openPortal(
 
 /** Row by row: the cursor stands on the one that the loop has. */
 function* portalRows(frame: Frame, name: string): Steps {
-  const utility = makeStatement({ FetchStmt: fetching(NEXT, name, undefined, false) }, 'FETCH', 'FETCH', [])
+  const utility = ofFrame(
+    frame,
+    makeStatement({ FetchStmt: fetching(NEXT, name, undefined, false) }, 'FETCH', 'FETCH', []),
+  )
   try {
     for (;;) {
       const { rows } = yield* utilityRows(frame, { utility, fragment: undefined }, [])

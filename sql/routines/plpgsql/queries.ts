@@ -309,7 +309,7 @@ export function* utilityRows(
 > {
   const { session } = frame
   if (utility.tag === 'TransactionStmt') throw sqlError('0A000', 'unsupported transaction command in PL/pgSQL')
-  if (!frame.isVolatile) throw notVolatile(commandOf(utility.tag))
+  if (!frame.isVolatile && utility.readsAsCaller !== true) throw notVolatile(commandOf(utility.tag))
   const { node } = utility
   if ('CopyStmt' in node && node.CopyStmt.filename === undefined)
     throw sqlError('0A000', 'cannot COPY to/from client in PL/pgSQL')

@@ -101,6 +101,11 @@ function declare(
   const inner = innerQuery(session, statement, node.query!, call.parameters)
   const { parameters } = inner
   const writes = modifies(inner.prepared.planned.plan)
+  if (statement.readsAsCaller === true && inner.prepared.planned.writes.length > 0) {
+    const { command, rowLocks } = inner.prepared.query
+    const words = rowLocks[0] === undefined ? command.toUpperCase() : `SELECT ${LOCK_CLAUSES[rowLocks[0].strength]}`
+    throw sqlError('0A000', `${words} is not allowed in a non-volatile function`)
+  }
   if (writes && statement.isOpened !== true)
     throw sqlError('0A000', 'DECLARE CURSOR must not contain data-modifying statements in WITH')
   const { prepared, keys } = writes
