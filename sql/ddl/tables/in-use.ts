@@ -10,9 +10,11 @@ import type { Ddl } from '../context.ts'
 
 /** Throws 55006. `command`: the statement's name in the message. */
 export function requireNotInUse({ session }: Ddl, table: RelationRow, command: string): void {
-  const target = `relation ${table.oid}`
-  const readsIt = (portal: Portal) =>
-    isReading(portal) && portal.prepared?.planned.locks.some((lock) => lock.target === target)
+  const readsIt = (portal: Portal): boolean => {
+    if (!isReading(portal) || portal.prepared === undefined) return false
+    const { relationsUsed, planned } = portal.prepared
+    return relationsUsed.has(table.oid) || planned.reads.includes(table.oid) || planned.writes.includes(table.oid)
+  }
   if (session.tablesInUse.has(table.oid) || session.portals.values().some(readsIt))
     throw refusal(command, table, IN_USE)
   if (session.deferred.isAbout(table.oid)) throw refusal(command, table, 'it has pending trigger events')
