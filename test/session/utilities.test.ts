@@ -247,6 +247,16 @@ describe('cursors over tables', () => {
     expect(await e.ask('FETCH c')).toBe('1\nFETCH 1')
   })
 
+  test('its STABLE function does not take a table as empty that its transaction has reordered since', async () => {
+    const e = await embedded()
+    await e.ask('CREATE TABLE t AS SELECT 1 AS a')
+    await e.ask('CREATE FUNCTION f() RETURNS bigint STABLE LANGUAGE sql AS $$SELECT count(*) FROM t$$')
+    await e.ask('BEGIN; DECLARE early CURSOR FOR SELECT f(); ALTER TABLE t ADD PRIMARY KEY (a)')
+    await e.ask('DECLARE late CURSOR FOR SELECT f()')
+    expect(await e.ask('FETCH late')).toBe('1\nFETCH 1')
+    expect(await e.ask('FETCH early')).toMatch(/^ERROR 55006/)
+  })
+
   test('the one without a name ends with a Query', async () => {
     const e = await embedded()
     const session = await e.session()

@@ -119,6 +119,7 @@ export async function reorderTable(...[ddl, ...rest]: Parameters<typeof rewriteT
 
 /** See session/young-indexes.ts. */
 export function refuseOlderReaders({ session }: Ddl, { storageId }: RelationRow): void {
+  session.transaction.noteMoved(storageId)
   session.hooks.ended.push((committed) => {
     if (committed) session.server.young.moved(storageId, session.kv.now())
   })
