@@ -155,7 +155,7 @@ test('a snapshot that a READ COMMITTED block has left behind counts as read', { 
   await ask(first, 'create table kept as select generate_series(1, 1000) as n')
   const second = await start('second', '--mode', 'replica', ...following(first))
   const [fetcher, exporter] = [await connect(second), await connect(second)]
-  await fetcher.query('begin read only; declare rows cursor for select count(*) from kept')
+  await fetcher.query('begin read only; declare rows cursor for table kept')
   await exporter.query('begin read only; select pg_export_snapshot()')
   const ended = new Set<unknown>()
   await ask(first, 'delete from kept')
@@ -164,7 +164,7 @@ test('a snapshot that a READ COMMITTED block has left behind counts as read', { 
     for (const client of [fetcher, exporter]) await client.query('table kept').catch(() => ended.add(client))
     return ended.size
   }
-  await expect.poll(goOn, { timeout: 30_000 }).toBe(2)
+  await expect.poll(goOn).toBe(2)
 })
 
 test('a query that begins while its replica catches up misses no rows', { timeout: LIMIT_MS }, async () => {
