@@ -453,8 +453,9 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   #newBackend(identity: Omit<Identity, 'pid' | 'secret'>, settings: readonly Layer[]): ClientSession {
-    const own = { pid: this.#newPid(identity.options.callerPid), secret: randomInt(-(2 ** 31), 2 ** 31) }
-    return new ClientSession(this, { ...own, ...identity }, new SessionSettings(settings))
+    const [pid, secret] = [this.#newPid(identity.options.callerPid), randomInt(-(2 ** 31), 2 ** 31)]
+    // An object that begins with a spread and grows has a shape of its own: V8 would compile anew for each session.
+    return new ClientSession(this, { pid, secret, ...identity }, new SessionSettings(settings))
   }
 
   /** For work that the server does by itself, with everybody's rights and no limits. */

@@ -216,6 +216,8 @@ export abstract class Backend implements ContextHost {
   #interrupt: SqlError | undefined
   #terminated: SqlError | undefined
   readonly #feature: string | undefined
+  /** No client's: the server has opened it for itself. */
+  readonly #isServers: boolean
   #ownersVersion: number | undefined
   #statementTimer: NodeJS.Timeout | undefined
   #idleTimer: NodeJS.Timeout | undefined
@@ -233,6 +235,7 @@ export abstract class Backend implements ContextHost {
     this.server = server
     this.identity = identity
     this.#feature = identity.options.parameters.get(FEATURE)
+    this.#isServers = identity.worker !== undefined || identity.options.isSteering === true
     this.pid = identity.pid
     this.secret = identity.secret
     this.databaseOid = identity.databaseOid
@@ -544,11 +547,6 @@ export abstract class Backend implements ContextHost {
       }
       last()
     })()
-  }
-
-  /** No client's: the server has opened it for itself. */
-  get #isServers(): boolean {
-    return this.identity.worker !== undefined || this.identity.options.isSteering === true
   }
 
   #checkCommit(): void {
