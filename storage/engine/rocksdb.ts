@@ -95,6 +95,8 @@ const WRITE_MAKES_ROOM = 8
 const LENT_BYTES_MIN = 1 << 20
 /** A smaller one that needs no fsync is written by this thread: handing it over and back would take longer. */
 const AT_ONCE_BYTES_MAX = 16 << 10
+/** Writes in a row that do not wait for the event loop: a loop of commits has to leave timers their turn. */
+const HURRIED_MAX = 8
 
 interface NativeEngine {
   registerBuffers(control: Buffer, values: Buffer): void
@@ -229,6 +231,7 @@ class Rocks implements RocksEngine {
   readonly #lent: Buffer[] = []
   #firstWaiting = 0
   #wakes = false
+  #hurried = 0
   #closed: Promise<void> | undefined
   #drained: (() => void) | undefined
   #loading: Promise<void> = Promise.resolve()
@@ -427,7 +430,11 @@ class Rocks implements RocksEngine {
       })
     }
     if (!this.#native.write(b.buffer, b.bytes, flags, this.#refusals)) return
-    if (b.isUrgent) process.nextTick(this.#wake)
+    if (this.#hurried < HURRIED_MAX && this.#hasTime?.() === true) {
+      // Nobody is there to share the fsync, so it need not wait for the end of the turn.
+      this.#hurried++
+      void Promise.resolve().then(this.#writeHere)
+    } else if (b.isUrgent) process.nextTick(this.#wake)
     else if (!this.#wakes) {
       this.#wakes = true
       setImmediate(this.#wake)
@@ -436,8 +443,13 @@ class Rocks implements RocksEngine {
 
   readonly #wake = (): void => {
     this.#wakes = false
-    const mayWait = this.#closed === undefined && this.#hasTime?.() === true
-    if (mayWait && this.#native.writeHere?.() === true) this.#onDone(1, undefined, this.#refusals)
+    this.#hurried = 0
+    if (this.#hasTime?.() === true) this.#writeHere()
+    else this.#native.wake()
+  }
+
+  readonly #writeHere = (): void => {
+    if (this.#closed === undefined && this.#native.writeHere?.() === true) this.#onDone(1, undefined, this.#refusals)
     else this.#native.wake()
   }
 

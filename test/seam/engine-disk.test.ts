@@ -69,6 +69,17 @@ describe('on disk', () => {
     expect(await reopened(path)).toEqual([...heard.map((i) => `k${1000 + i}@1=v`), 'last@1=v'])
   })
 
+  test('one write after the other leaves the event loop its turns', async () => {
+    const engine = openRocksEngine({ path: freshPath(), ...small, hasTime: () => true })
+    for (let round = 0; round < 20; round++) {
+      let hasTurned = false
+      setImmediate(() => (hasTurned = true))
+      for (let i = 0; i < 10; i++) await write(engine, (b) => b.put(k(`k${round}.${i}`), t(1), bytes('v')))
+      expect(hasTurned).toBe(true)
+    }
+    await engine.close()
+  })
+
   test('a checkpoint is a store of its own', async () => {
     const path = freshPath()
     const copy = freshPath()
