@@ -21,6 +21,8 @@ const SCHEMA = 'play'
 
 /** How long a session waits before it looks for a deadlock: it does so once. */
 const PATIENCE = '1ms'
+/** A busy server's timers are late, but keep their order: when this answers, those who wait have looked. */
+const OUTLAST_PATIENCE = 'select pg_sleep(0.002)'
 /** Of one who is to end a circle that others close, and of these; both less than it takes for a session to count as hanging. */
 const VICTIM_PATIENCE = '250ms'
 const OTHERS_PATIENCE = '1500ms'
@@ -226,7 +228,10 @@ export class Stage {
       const isAnswered = running.some(([, party]) => party.answer !== undefined)
       const now = running.map(([session, { waitsFor }]) => `${session} ${waitsFor}`).join()
       // One may be about to go on while it is looked at: then the same picture twice.
-      if (!isAnswered && now === before && running.every(([, party]) => this.#isStuck(party))) return true
+      if (!isAnswered && now === before && running.every(([, party]) => this.#isStuck(party))) {
+        await this.#observer.ask(OUTLAST_PATIENCE)
+        if (running.every(([, party]) => party.answer === undefined)) return true
+      }
       before = isAnswered ? '' : now
     }
     return false
