@@ -9,7 +9,7 @@ import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
 import type { CompileEnv } from './env.ts'
-import { expressionsOf, mayStop } from './plan-walk.ts'
+import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
 
 /** Volatile functions for which a few calls too many do no harm. */
 const HARMLESS = /^(random|clock_timestamp|timeofday|gen_random_\w+|uuid_generate_\w+)$/
@@ -39,6 +39,15 @@ export const isVolatilePlan = (plan: Plan, catalog: Catalog): boolean => planAct
 export const hasEffectsInSubquery = (plan: Plan, catalog: Catalog): boolean =>
   expressionsOf(plan).some((e) => some(e, (node) => node.kind === 'subplan' && hasEffects(node.plan, catalog))) ||
   inputsOf(plan).some((input) => hasEffectsInSubquery(input, catalog))
+
+/** Whether users' volatile functions are called as rows are asked for, rather than all before the first row. */
+export function actsForEachRow(plan: Plan, catalog: Catalog): boolean {
+  if (plan.kind === 'sort' || (plan.kind === 'function-scan' && freeSlots(plan).size === 0)) return false
+  return (
+    expressionsOf(plan).some((e) => acts(e, catalog, isRoutine)) ||
+    inputsOf(plan).some((input) => actsForEachRow(input, catalog))
+  )
+}
 
 /** Whether a plan changes rows, also in WITH: it then runs to its end however few of its rows are wanted. */
 export const modifies = (plan: Plan): boolean =>

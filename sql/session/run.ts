@@ -11,7 +11,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { refuseRestricted } from '../catalog/privileges/privileges.ts'
-import { hasEffects } from '../executor/effects.ts'
+import { hasEffects, modifies } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
 import { RowStore } from '../executor/memory/row-store.ts'
 import {
@@ -58,6 +58,7 @@ import { Suspensions } from './suspend.ts'
 import { overThreads } from './threads/parallel.ts'
 import type { Level } from './transaction.ts'
 import { utilityFor } from './utility.ts'
+import { WrittenAhead } from './written-ahead.ts'
 
 const NO_FORMATS: readonly Format[] = []
 
@@ -118,6 +119,7 @@ export class Runner implements Runs {
   #lastLocked: { readonly relation: Oid; readonly target: string } | undefined
   #suspensions = new Suspensions()
   #pointExecution: PointExecution | undefined
+  #writtenAhead: WrittenAhead | undefined
   doneOutside = 0
   /** How many statements of functions run inside others. */
   #inside = 0
@@ -632,6 +634,13 @@ export class Runner implements Runs {
     }
     const done = (): MaybePromise<string | undefined> => {
       ended?.()
+      if (
+        maxRows > 0 &&
+        rows.length > maxRows &&
+        portal.execution!.txn.savepoint().writes > mark.kv.writes &&
+        !modifies(portal.prepared!.planned.plan)
+      )
+        (this.#writtenAhead ??= new WrittenAhead(this.#session)).note(portal)
       portal.pending = rows
       portal.pendingAt = 0
       portal.done = true

@@ -550,6 +550,19 @@ export function waitsInPlace({ query, planned }: PreparedQuery, catalog: Catalog
   return !top.targets.some((target) => some(target, (node) => node.kind === 'subplan'))
 }
 
+/** Whether users' volatile functions are called in the select list alone, where they too can wait at a row. */
+export function callsInPlace({ planned }: PreparedQuery, catalog: Catalog): boolean {
+  const { plan, writes } = planned
+  const top = plan.kind === 'limit' ? plan.input : plan
+  if (top.kind !== 'project' || writes.length > 0) return false
+  const mayWait = (tree: unknown): boolean => callsRoutine(tree, catalog) === 'volatile' || callsOne(tree, WAITING)
+  if (mayWait(top.input) || (plan.kind === 'limit' && mayWait([plan.limit, plan.offset]))) return false
+  return (
+    callsRoutine(top.targets, catalog) === 'volatile' &&
+    !top.targets.some((target) => some(target, (node) => node.kind === 'subplan' && mayWait(node)))
+  )
+}
+
 /** Whether users' functions are called: a volatile one may write and wait, so that the statement may have to run again. */
 function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | undefined {
   if (typeof tree !== 'object' || tree === null) return undefined

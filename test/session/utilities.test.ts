@@ -1,5 +1,6 @@
 /** Statements that wait, stream or come through the extended protocol: what golden scripts cannot show. */
 import { afterEach, describe, expect, test } from 'vitest'
+import type { Backend } from '../../sql/session/backend.ts'
 import type { Session } from '../../sql/session/session.ts'
 import type { SqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
@@ -256,6 +257,39 @@ describe('cursors over tables', () => {
     expect(await e.ask('FETCH late')).toBe('1\nFETCH 1')
     expect(await e.ask('FETCH early')).toMatch(/^ERROR 55006/)
   })
+
+  test('gives no rows whose writes a rollback has taken back', async () => {
+    const e = await embedded()
+    const session = await e.session()
+    await e.ask('CREATE TABLE t (a int)')
+    await e.ask('CREATE FUNCTION f(int) RETURNS int LANGUAGE sql AS $$INSERT INTO t VALUES ($1) RETURNING a$$')
+    const query = 'SELECT g FROM generate_series(1, 3) g WHERE f(g) > 0'
+    await e.ask(`BEGIN; DECLARE c CURSOR FOR ${query}; SAVEPOINT early; FETCH c; SAVEPOINT late; ROLLBACK TO late`)
+    expect(await e.ask('FETCH c')).toBe('2\nFETCH 1')
+    await e.ask('ROLLBACK TO early')
+    expect(await e.ask('FETCH c')).toMatch(/^ERROR 55000/)
+    await e.ask('ROLLBACK; BEGIN')
+    await session.parse('', query, [])
+    await session.bind('p', '', [], [], [])
+    await e.ask('SAVEPOINT early')
+    await session.execute('p', 1, collect())
+    await e.ask('ROLLBACK TO early')
+    expect(await e.ask('FETCH p')).toMatch(/^ERROR 55000/)
+  })
+
+  test.each(['CLOSE c', 'ROLLBACK TO s', "DO $$DECLARE c refcursor := 'c'; BEGIN CLOSE c; END$$"])(
+    'its snapshot ends with %s',
+    async (close) => {
+      const e = await embedded()
+      const { kv } = (await e.session()) as Session & Pick<Backend, 'kv'>
+      await e.ask('CREATE TABLE t AS SELECT generate_series(1, 3) AS a')
+      await e.ask('BEGIN; SAVEPOINT s; DECLARE c CURSOR FOR TABLE t FOR UPDATE; FETCH c')
+      const kept = kv.watermark()
+      await e.ask('INSERT INTO t VALUES (4)', 'other')
+      await e.ask(`${close}; TABLE t`)
+      expect(kv.watermark()).toBeGreaterThan(kept)
+    },
+  )
 
   test('the one without a name ends with a Query', async () => {
     const e = await embedded()

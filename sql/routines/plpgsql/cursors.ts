@@ -5,6 +5,7 @@
 import type { FetchStmt, Node } from '@pgsql/types'
 import { selectInto } from '../../session/select-into.ts'
 import { makeStatement, type Statement as Prepared } from '../../session/statement.ts'
+import { closeCursor } from '../../session/utilities/cursors.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
@@ -36,7 +37,7 @@ export function compileCursor(c: Compiler, statement: StatementOf<'open' | 'fetc
       c.emit((next) => (frame) => {
         const portal = frame.session.portals.get(portalName(frame, variable))
         if (portal === undefined) throw missing(frame, variable)
-        frame.session.extended.closePortalNow(portal)
+        closeCursor(frame.session, portal)
         return next
       })
     }
@@ -300,7 +301,7 @@ function* portalRows(frame: Frame, name: string): Steps {
     }
   } finally {
     const portal = frame.session.portals.get(name)
-    if (portal !== undefined) frame.session.extended.closePortalNow(portal)
+    if (portal !== undefined) closeCursor(frame.session, portal)
   }
 }
 const NEXT: FetchDirection = { kind: 'relative', count: 1 }

@@ -4,7 +4,7 @@
  *
  *   one scan of rows, streamed   the scan is opened by DECLARE and keeps its snapshot; FETCH reads on
  *   FOR UPDATE and its kin       DECLARE keeps the snapshot; FETCH goes back to it, reads, and locks what it gives
- *   what looks late              the same: a STABLE function, a scan in a later branch of a UNION ALL
+ *   what looks late              the same: a STABLE function, a volatile one in the select list, a scan in a later branch of a UNION ALL
  *   more than that               run whole by DECLARE, its rows kept (in memory up to work_mem, then in a file): also what
  *                                gets rows as an index names them, and what scans in a loop
  *   what writes                  only by PL/pgSQL's OPEN: run whole by the first FETCH
@@ -30,7 +30,7 @@ import { requireBlock } from '../control.ts'
 import { withRowKeys } from '../current-row.ts'
 import { type CursorState, type KeyColumn, newPortal, type Portal } from '../portal.ts'
 import type { Field, Format, MaybePromise, Sink } from '../session.ts'
-import { bindContext, forPlanner, type PreparedQuery, planOnly, type Statement } from '../statement.ts'
+import { bindContext, callsInPlace, forPlanner, type PreparedQuery, planOnly, type Statement } from '../statement.ts'
 import type { Marked } from '../transaction.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { innerQuery, rowSink } from './query.ts'
@@ -43,12 +43,22 @@ export function registerCursors(): void {
   define('FetchStmt', fetch, (session, node) => (node.ismove ? undefined : cursorOf(session, node.portalname!).fields))
   define('ClosePortalStmt', (session, node) => {
     if (node.portalname === undefined || node.portalname === '') {
-      for (const portal of session.portals.values()) if (portal.name !== '') session.extended.closePortalNow(portal)
+      for (const portal of session.portals.values()) if (portal.name !== '') closeCursor(session, portal)
       return 'CLOSE CURSOR ALL'
     }
-    session.extended.closePortalNow(cursorOf(session, node.portalname))
+    closeCursor(session, cursorOf(session, node.portalname))
     return 'CLOSE CURSOR'
   })
+}
+
+/** Its transaction goes on, without the snapshots that it has kept for the cursor. */
+export function closeCursor(session: Backend, portal: Portal): void {
+  session.extended.closePortalNow(portal)
+  const { cursor } = portal
+  const { txn } = session.transaction
+  if (cursor === undefined || cursor.held || txn === undefined) return
+  for (const view of [cursor.view, cursor.since]) if (view !== undefined) txn.returnTo(txn.switchView(view))
+  cursor.view = cursor.since = undefined
 }
 
 function cursorOf(session: Backend, name: string): Portal {
@@ -73,7 +83,7 @@ class Cursors implements Marked {
   undoTo(mark: number): void {
     for (const portal of this.#session.portals.values()) {
       const { cursor } = portal
-      if (cursor !== undefined && !cursor.held && cursor.sequence > mark) this.#session.extended.closePortalNow(portal)
+      if (cursor !== undefined && !cursor.held && cursor.sequence > mark) closeCursor(this.#session, portal)
     }
   }
 }
@@ -159,7 +169,17 @@ function declare(
   const opened = async (): Promise<string> => {
     try {
       const opens = scans(plan, session.catalog)
-      if (strength !== undefined || (prepared.planned.writes.length === 0 && runsOnDemand(prepared, session.catalog)))
+      const callsOnFetch =
+        prepared.suspends &&
+        !hold &&
+        !session.mustAnswer &&
+        prepared.unpopulated === undefined &&
+        callsInPlace(prepared, session.catalog)
+      if (
+        strength !== undefined ||
+        callsOnFetch ||
+        (prepared.planned.writes.length === 0 && runsOnDemand(prepared, session.catalog))
+      )
         cursor.view = await session.runner.openPortal(portal)
       else if (opens === 1) await openScans(session, portal, call.sink)
       else if (opens > 1) await readAll(session, portal, call.sink)
@@ -172,7 +192,7 @@ function declare(
     } catch (error) {
       if (isOfData(error)) cursor.failure = error
       else {
-        session.extended.closePortalNow(portal)
+        closeCursor(session, portal)
         throw error
       }
     }
@@ -321,18 +341,19 @@ async function pull(
   if (cursor.complete) return batch
   if (cursor.failure !== undefined) throw cursor.failure
   const { txn } = session.transaction
+  const now = cursor.view === undefined ? undefined : txn!.switchView(cursor.view)
   try {
-    const now = cursor.view === undefined ? undefined : txn!.switchView(cursor.view)
     const tag = await session.runner.runPortal(
       portal,
       count,
       rowSink(sink, (row) => batch.push(row.slice())),
     )
-    if (now !== undefined) cursor.view = txn!.switchView(now)
     if (tag !== undefined) cursor.complete = true
   } catch (error) {
     if (batch.length === 0 || !isOfData(error)) throw error
     cursor.failure = error
+  } finally {
+    if (now !== undefined && session.transaction.txn === txn) cursor.view = txn!.switchView(now)
   }
   cursor.count += batch.length
   if (batch.length > 0 && cursor.keys.length > 0) cursor.last = batch[batch.length - 1]
