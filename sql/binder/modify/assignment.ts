@@ -231,9 +231,15 @@ export function bindAssignments(
       continue
     }
     if (values.has(column.number)) throw errorAt(b, '42601', `multiple assignments to same column "${column.name}"`)
-    values.set(column.number, assignTo(b, column, value, locationOf(val!)))
+    values.set(column.number, assignTo(b, withOwnDefault(b, row, column), value, locationOf(val!)))
   }
   return [...values].map(([column, value]) => ({ column, value }))
+}
+
+/** SET … = DEFAULT in a view means the view's default: unlike INSERT, it never falls back on the table's. */
+function withOwnDefault(b: BindContext, row: RelationRow, column: ColumnRow): ColumnRow {
+  if (row.kind !== 'v' || column.generated !== undefined || column.identity !== undefined) return column
+  return b.catalog.relation(row.oid)!.columns[column.number - 1]!
 }
 
 /** (a, b) = (x, y) and (a, b) = (SELECT …) come as one MultiAssignRef a column. */

@@ -11,7 +11,7 @@ import { type BindContext, errorAt, located, placeOf, wantAccess } from '../cont
 import { coerceTo } from '../expression/coerce.ts'
 import { bindWithStars, starOf } from '../expression/star.ts'
 import { locationOf } from '../expression/syntax.ts'
-import { throughViews } from '../rewrite/updatable.ts'
+import { throughViews, typeDefaultIn } from '../rewrite/updatable.ts'
 import { createScope, type Scope } from '../scope.ts'
 import { outputColumns } from '../select/from.ts'
 import { bindSelect, outputTargets, WITH_BINDERS } from '../select/select.ts'
@@ -60,7 +60,7 @@ export function bindInsert(b: BindContext, parent: Scope | undefined, node: Inse
     // A view's own defaults; the table's are its own business.
     const own = b.catalog.relation(row.oid)!
     for (const column of live) {
-      const value = own.columns[column.number - 1]!.default
+      const value = own.columns[column.number - 1]!.default ?? typeDefaultIn(b, own, column)
       if (value !== undefined && !values.has(column)) values.set(column, value)
     }
   }

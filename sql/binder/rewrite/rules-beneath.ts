@@ -6,6 +6,7 @@
  */
 import type { InsertStmt, Node, UpdateStmt } from '@pgsql/types'
 import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { NO_RELATION, type Query } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
@@ -17,7 +18,7 @@ import { namesOf } from '../expression/typename.ts'
 import { type Item, raise, type Scope } from '../scope.ts'
 import { columnName, viewQuery } from '../select/select.ts'
 import { itself } from './rule-context.ts'
-import { baseColumn, baseOf, hasInstead, isReplaced, rulesOf } from './updatable.ts'
+import { baseColumn, baseOf, hasInstead, isReplaced, rulesOf, withBaseColumns } from './updatable.ts'
 import { relationOf } from './view-options.ts'
 
 type Event = RuleRow['event']
@@ -130,12 +131,19 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
     const { number } = view.columns.find((each) => each.name === name)!
     return base.columns[(baseColumn(source, number) as number) - 1]!.name
   }
+  const viewsDefault = (name: string | undefined, written: Node): Node => {
+    const { type, typmod, generated, identity } = withBaseColumns(b, view, source, event).columns.find(
+      (each) => each.name === name,
+    )!
+    if (generated !== undefined || identity !== undefined) return written
+    return itself(() => domainDefault(b.catalog, type) ?? { kind: 'const', value: null, type, typmod })
+  }
   const renamed = (node: Node): Node => {
     if (!('ResTarget' in node)) return node
     const { name, val, indirection = [] } = node.ResTarget
     if (indirection.length > 0 || (val !== undefined && 'MultiAssignRef' in val))
       throw refuse('a change of parts of columns, or of several together,')
-    const value = val === undefined ? {} : { val: 'SetToDefault' in val ? val : seen(val) }
+    const value = val === undefined ? {} : { val: 'SetToDefault' in val ? viewsDefault(name, val) : seen(val) }
     return { ResTarget: { name: baseName(name), ...value } }
   }
 

@@ -6,7 +6,8 @@
  *     update v set id = 5 where u = 'X'    →    update t set id = 5 where id > 0 and upper(s) = 'X'
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import type { ColumnRow, RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Modify, OnConflict, Query, Relation, Target } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
@@ -79,7 +80,8 @@ export function withBaseColumns(
     const at = baseColumn(query, column.number)
     const known = typeof at === 'number' ? source.columns[at - 1] : undefined
     if (known === undefined) return column
-    const value = column.default ?? known.default
+    const ofType = known.generated === undefined ? domainDefault(b.catalog, column.type) : undefined
+    const value = column.default ?? ofType ?? known.default
     return {
       ...column,
       ...(value === undefined ? {} : { default: value }),
@@ -88,6 +90,16 @@ export function withBaseColumns(
     }
   })
   return { ...row, columns }
+}
+
+/** A domain's default counts as the view's own, and so comes before the table's. Not where the column cannot take it, or shows one twice. */
+export function typeDefaultIn(b: BindContext, { view }: RelationRow, column: ColumnRow): Expression | undefined {
+  const value = domainDefault(b.catalog, column.type)
+  if (value === undefined || column.generated !== undefined || view === undefined || !('query' in view))
+    return undefined
+  const places = visible(view.query).map((_, i) => baseColumn(view.query, i + 1))
+  const own = places[column.number - 1]
+  return typeof own === 'number' && places.indexOf(own) === places.lastIndexOf(own) ? value : undefined
 }
 
 const CANNOT = {
