@@ -112,6 +112,24 @@ export function groupKeys({ catalog, applies }: Shared, query: Query): Expressio
   )
 }
 
+/**
+ * Two outputs of one expression are two keys in `GROUPING SETS ((1), (2))`, each NULL in the other's set. Keys are found by their
+ * expressions, so a later one is given another form of the same value.
+ */
+export function withKeysApart(query: Query): Query {
+  if (query.groupingSets === undefined) return query
+  const keys = new ExpressionList()
+  const targets = query.targets.map((target, at) => {
+    if (!query.groupBy.some((key) => key.target === at)) return target
+    let { expression } = target
+    const { type, typmod } = expression
+    while (keys.find(expression) >= 0) expression = { kind: 'coalesce', args: [expression], type, typmod }
+    keys.add(expression)
+    return { ...target, expression }
+  })
+  return { ...query, targets }
+}
+
 /** GROUPING(…) names keys by their places. */
 const asksGrouping = (tree: unknown): boolean =>
   typeof tree === 'object' &&

@@ -35,7 +35,7 @@ import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
-import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder } from './grouping.ts'
+import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder, withKeysApart } from './grouping.ts'
 import { sortLateRows } from './late-rows.ts'
 import {
   cheapestFor,
@@ -230,7 +230,7 @@ const lockKeys = (query: Query): Expression[] =>
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    numberVolatileCalls(level, withRankAsLimit(level, havingAsWhere(level, given))),
+    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, havingAsWhere(level, given)))),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )
