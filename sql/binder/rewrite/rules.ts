@@ -37,6 +37,7 @@ import type { Scope } from '../scope.ts'
 import { bindQuery } from '../select/select.ts'
 import type { RuleAction } from '../select/with.ts'
 import { checkedApart, itself, ownersContext, ownQuery, unchecked } from './rule-context.ts'
+import { rowOf, withNamesakes } from './rule-rows.ts'
 import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withCheckOptions, withItems } from './rules-beneath.ts'
 import { rulesOf } from './updatable.ts'
 
@@ -135,7 +136,7 @@ function rewrite(
     const when = condition && (withOwnersQueries(context, happening.put(condition)) as Node)
     if (rule.instead && when === undefined) isReplaced = true
     if (rule.instead && when !== undefined) unless.push(when)
-    for (const action of rule.actions.map(statementOf))
+    for (const action of rule.actions.map((text) => withNamesakes(context, table, statementOf(text))))
       made.push({ ...happening.action(action, when), context, instead: rule.instead, isShown: 'SelectStmt' in action })
   }
   const returning = body.returningClause?.exprs ?? []
@@ -601,16 +602,4 @@ function givenColumn(scope: Scope, at: number): Expression | undefined {
   const found = scope.relations[relation]!.columns[at]
   if (found === undefined) return undefined
   return { kind: 'var', level: 0, relation, column: at + 1, type: found.type, typmod: found.typmod }
-}
-
-/** What of OLD or NEW a node names: a column, all of them, or the row. */
-function rowOf(
-  node: unknown,
-): { readonly of: 'old' | 'new'; readonly name: string | undefined; readonly isStar: boolean } | undefined {
-  if (typeof node !== 'object' || node === null || !('ColumnRef' in node)) return undefined
-  const [first, second] = (node.ColumnRef as { fields?: Node[] }).fields ?? []
-  const of = first !== undefined && 'String' in first ? first.String.sval : undefined
-  if (of !== 'old' && of !== 'new') return undefined
-  const name = second !== undefined && 'String' in second ? second.String.sval : undefined
-  return { of, name, isStar: second !== undefined && 'A_Star' in second }
 }
