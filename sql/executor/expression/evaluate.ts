@@ -16,6 +16,7 @@ import { SqlError, sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
+import { typesOf } from '../../types/record/declared-fields.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { valueBytes } from '../memory/memory.ts'
@@ -144,7 +145,7 @@ function walk(e: Expression, w: Walk): Value {
     case 'row':
       return new RecordValue(
         e.fields.map((field) => walk(field, w)),
-        e.fields.map((field) => field.type),
+        typesOf(e.fields),
         e.names,
         fieldCollations(e),
       )

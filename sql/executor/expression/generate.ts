@@ -20,6 +20,7 @@ import { withoutTextLabel } from '../../plan/walk.ts'
 import { helpers } from '../../types/function.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
+import { typesOf } from '../../types/record/declared-fields.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import type { Execution } from '../operator.ts'
@@ -218,7 +219,7 @@ export class CodeWriter {
         )
       case 'row': {
         const fields = e.fields.map((field) => this.value(field))
-        const types = this.bind(e.fields.map((field) => field.type))
+        const types = this.bind(typesOf(e.fields))
         return this.#solid(
           `new ${this.#bound('RecordValue', RecordValue)}([${fields.join(', ')}], ${types}, ${this.bind(e.names)}, ${this.bind(fieldCollations(e))})`,
         )

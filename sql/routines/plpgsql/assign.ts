@@ -6,9 +6,11 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { outputColumns } from '../../binder/binder.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { compileValue } from '../../executor/expression/compile.ts'
+import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import { bindContext, type PreparedQuery } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { typesOf } from '../../types/record/declared-fields.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import { assigned, executionOf, type Wanted } from './expressions.ts'
 import { objectToWidth } from './extra-checks.ts'
@@ -26,6 +28,8 @@ export interface Columns {
   readonly names: readonly string[]
   readonly types: readonly Oid[]
   readonly typmods: readonly number[]
+  /** Undefined: none has its own. */
+  readonly collations?: readonly Oid[] | undefined
 }
 
 /** The columns of a query's rows. */
@@ -35,7 +39,10 @@ export function columnsOf(prepared: PreparedQuery): Columns {
     const all = outputColumns(prepared.query)
     known = {
       names: all.map((column) => column.name),
-      types: all.map((column) => (column.type === OID.unknown ? OID.text : column.type)),
+      types: typesOf(all.map((column) => (column.type === OID.unknown ? { ...column, type: OID.text } : column))),
+      collations: all.some(({ collation }) => collation)
+        ? all.map(({ collation }) => collation || DEFAULT_COLLATION)
+        : undefined,
       typmods: all.map((column) => column.typmod),
     }
     columns.set(prepared, known)
@@ -62,7 +69,7 @@ export function assignRow(frame: Frame, targets: readonly Target[], row: Row | u
 function wholeOf(frame: Frame, variable: Variable, row: Row | undefined, of: Columns): Value {
   if (variable.shape === 'record') {
     const values = row === undefined ? of.types.map(() => null) : [...row]
-    return new RecordValue(values, of.types, of.names)
+    return new RecordValue(values, of.types, of.names, of.collations)
   }
   const fields = attributesOf(frame.session.catalog, variable.type)!
   // A column that is such a row itself, which PostgreSQL refuses.
@@ -100,7 +107,7 @@ const heads = new WeakMap<readonly FieldType[], { readonly types: readonly Oid[]
 function headOf(fields: readonly FieldType[]) {
   let head = heads.get(fields)
   if (head === undefined) {
-    head = { types: fields.map((field) => field.type), names: fields.map((field) => field.name) }
+    head = { types: typesOf(fields), names: fields.map((field) => field.name) }
     heads.set(fields, head)
   }
   return head
@@ -149,10 +156,14 @@ export function putField(frame: Frame, variable: Variable, index: number, value:
   const head = before instanceof RecordValue ? before : rowOfNulls(fieldsOf(frame.session.catalog, variable, before!)!)
   const values = head.values.slice()
   values[index] = value
-  putChecked(frame, variable, new RecordValue(values, head.types, head.names))
+  putChecked(frame, variable, new RecordValue(values, head.types, head.names, head.collations))
 }
 
-const rowOfNulls = (fields: readonly FieldType[]) => ({ ...headOf(fields), values: fields.map(() => null) })
+const rowOfNulls = (fields: readonly FieldType[]) => ({
+  ...headOf(fields),
+  values: fields.map(() => null),
+  collations: undefined,
+})
 
 /** `row.field := value`. A variable of a composite type has the same fields each time: they are looked up once. */
 export function fieldAssignment(target: Target, field: string): (frame: Frame, value: Value, found: Wanted) => void {

@@ -12,6 +12,7 @@ import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import type { CallInfo } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
+import { typesOf } from '../../types/record/declared-fields.ts'
 import type { Occasion, TriggerEvent } from '../../types/trigger.ts'
 import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
@@ -210,7 +211,7 @@ function readyTrigger(session: Backend, row: FunctionRow, { on, transitions }: T
     new: variables.new.slot,
     system: variables.system.map(({ slot }) => slot),
     values,
-    types: columns.map((column) => column.type),
+    types: typesOf(columns),
     names: columns.map((column) => column.name),
     transitions: transitions.size === 0 ? undefined : new Map([...transitions.keys()].map((name) => [name, infos])),
   }

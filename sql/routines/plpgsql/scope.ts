@@ -12,6 +12,7 @@ import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { typmodAt } from '../../types/record/declared-fields.ts'
 import { RecordValue, type Value } from '../../types/value.ts'
 import type { Declaration } from './tree.ts'
 
@@ -99,7 +100,12 @@ export function fieldsOf(catalog: Catalog, variable: Variable, value: Value): re
 }
 function fieldsOfValue(value: Value | undefined): readonly FieldType[] | undefined {
   if (!(value instanceof RecordValue)) return undefined
-  return value.types.map((type, i) => ({ name: value.names?.[i] ?? `f${i + 1}`, type, typmod: -1 }))
+  return value.types.map((type, i) => ({
+    name: value.names?.[i] ?? `f${i + 1}`,
+    type,
+    typmod: typmodAt(value.types, i),
+    ...ownCollation({ collation: value.collations?.[i] ?? DEFAULT_COLLATION }),
+  }))
 }
 
 /** For a text that EXECUTE runs: it sees no variables, but `($1).a` finds the fields of a record that USING gives. */
@@ -135,6 +141,7 @@ export interface Watched {
   readonly slot: number
   types: readonly Oid[] | undefined
   readonly names: readonly string[] | undefined
+  readonly collations: readonly Oid[] | undefined
 }
 
 /** A variable that a text names, or with `field` the field of one. */
@@ -219,7 +226,7 @@ export class VariablesInSight implements Variables {
     if (this.watched.some((each) => each.slot === slot)) return
     const value = this.#values[slot]
     const record = value instanceof RecordValue ? value : undefined
-    this.watched.push({ slot, types: record?.types, names: record?.names })
+    this.watched.push({ slot, types: record?.types, names: record?.names, collations: record?.collations })
   }
 }
 
@@ -231,7 +238,12 @@ export function isAsBefore(watched: readonly Watched[], values: readonly Value[]
     if (record?.types === each.types) continue
     const { types } = each
     if (record === undefined || types === undefined || types.length !== record.types.length) return false
-    if (!record.types.every((type, i) => type === types[i] && record.names?.[i] === each.names?.[i])) return false
+    const isSame = (type: Oid, i: number): boolean =>
+      type === types[i] &&
+      record.names?.[i] === each.names?.[i] &&
+      record.collations?.[i] === each.collations?.[i] &&
+      typmodAt(record.types, i) === typmodAt(types, i)
+    if (!record.types.every(isSame)) return false
     each.types = record.types
   }
   return true

@@ -13,6 +13,7 @@ import { sqlError } from '../error.ts'
 import { OID } from '../oids.ts'
 import type { ByteWriter, KeyEncoder, RowStorage, Type, TypeContext, TypeLookup } from '../type.ts'
 import { RecordValue, type Value } from '../value.ts'
+import { typesOf } from './declared-fields.ts'
 
 export interface CompositeColumn {
   readonly name: string
@@ -154,7 +155,7 @@ const heads = new WeakMap<readonly CompositeColumn[], { types: readonly Oid[]; n
 function headOf(columns: readonly CompositeColumn[]) {
   let head = heads.get(columns)
   if (head === undefined) {
-    head = { types: columns.map((column) => column.type), names: columns.map((column) => column.name) }
+    head = { types: typesOf(columns), names: columns.map((column) => column.name) }
     heads.set(columns, head)
   }
   return head
@@ -206,8 +207,8 @@ export function compareRecords(a: RecordValue, b: RecordValue, lookup: Lookup, t
 }
 
 /** Equality of rows as record_eq has it: NULLs are equal. */
-export function equalRecords(a: RecordValue, b: RecordValue, lookup: Lookup): boolean {
-  for (const [type, left, right] of commonColumns(a, b, lookup)) {
+export function equalRecords(a: RecordValue, b: RecordValue, lookup: Lookup, types?: readonly Type[]): boolean {
+  for (const [type, left, right] of commonColumns(a, b, lookup, types)) {
     const { compare, hashKey } = type
     if (!compare && !hashKey)
       throw sqlError('42883', `could not identify an equality operator for type ${nameOf(type.oid, lookup)}`)
@@ -221,14 +222,15 @@ export function equalRecords(a: RecordValue, b: RecordValue, lookup: Lookup): bo
   return true
 }
 
-function hashRecord(record: RecordValue, lookup: Lookup): string {
+/** `keys`: the columns', where they have others than their types'. */
+export function hashRecord(record: RecordValue, lookup: Lookup, keys?: readonly Type['hashKey'][]): string {
   let key = ''
   record.values.forEach((value, i) => {
     if (value === null) {
       key += 'n'
       return
     }
-    const { hashKey } = lookup.type(record.types[i]!)
+    const hashKey = keys?.[i] ?? lookup.type(record.types[i]!).hashKey
     if (!hashKey)
       throw sqlError('42883', `could not identify a hash function for type ${nameOf(record.types[i]!, lookup)}`)
     const part = String(hashKey(value))
