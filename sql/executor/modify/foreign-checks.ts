@@ -123,7 +123,7 @@ function parentKey({ txn }: Execution, path: IndexPath, values: Row): Key | unde
  * REPEATABLE READ and above: whether the parent was there at the snapshot. One that has gone since, or has given its key to
  * another row, or has another key of any kind, ends the transaction: run again, it will see so.
  */
-function isSeen(x: Execution, { env }: ForeignKey, { path, writer }: ParentPlace, key: Key): boolean {
+function isSeen(x: Execution, { env, parentTable }: ForeignKey, { path, writer }: ParentPlace, key: Key): boolean {
   const { txn } = x
   if (txn.isolation === 'read-committed') return true
   const rowOf = (found: Found | undefined): Key | undefined =>
@@ -132,6 +132,8 @@ function isSeen(x: Execution, { env }: ForeignKey, { path, writer }: ParentPlace
   const isYoung = path.relation.index!.unread === true
   const seen = rowOf(isYoung ? txn.getNewest(key) : txn.getSeen(key))
   if (seen === undefined || (isYoung && txn.getSeen(seen) === undefined)) {
+    // As in PostgreSQL, a partitioned table's newer rows count too.
+    if (parentTable.partitioning !== undefined) return true
     x.refuseMoved?.(env.catalog, writer.table.oid)
     return false
   }
