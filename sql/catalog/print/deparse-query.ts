@@ -22,6 +22,7 @@ import {
   printWindow,
   varName,
 } from './deparse-expression.ts'
+import { aliasedJoins, namesOutside } from './join-aliases.ts'
 import { INDENT_JOIN, INDENT_STANDARD, type Level, type Printer } from './printer.ts'
 import { xmlPieces } from './xml-text.ts'
 
@@ -37,7 +38,7 @@ export function printQuery(p: Printer, bound: Query, namesVisible: boolean, name
   const outer = p.levels
   const indent = p.indentLevel
   // PostgreSQL's stored view has two hidden relations (OLD and NEW), so its columns are always qualified.
-  const level: Level = { kind: 'query', query, names: uniqueNames(query, outer), prefix: true }
+  const level: Level = { kind: 'query', query, ...uniqueNames(p, query), prefix: true }
   p.levels = [level, ...outer]
   printCtes(p, query)
   if (query.setOperation === undefined) printPlainSelect(p, query, namesVisible, names)
@@ -72,14 +73,20 @@ function takeName(taken: Set<string>, wanted: string): string {
 }
 
 /** A relation's name in the text: its alias, with _1, _2 … when an enclosing or earlier relation has it. */
-function uniqueNames(query: Query, outer: readonly Level[]): string[] {
+function uniqueNames(p: Printer, query: Query): Pick<Level & { kind: 'query' }, 'names' | 'joins'> {
   const taken = new Set<string>()
-  for (const level of outer) {
+  for (const level of p.levels) {
     if (level.kind === 'table') taken.add(level.row.name)
-    if (level.kind === 'query') for (const name of level.names) if (name !== '') taken.add(name)
+    if (level.kind === 'query')
+      for (const name of [...level.names, ...(level.joins?.own ?? [])]) if (name !== '') taken.add(name)
   }
   const used = usedRelations(query)
-  return query.relations.map(({ alias }, i) => (used.has(i) ? takeName(taken, alias) : alias))
+  const own = query.relations.map(({ alias }, i) => (used.has(i) ? takeName(taken, alias) : alias))
+  const joins = aliasedJoins(p.scope.catalog, query, (join, ...sides) => usingOf(p, join, ...sides))
+  // FOR UPDATE OF takes no join.
+  if (joins.length === 0 || writtenLocks(p, query).length > 0) return { names: own }
+  const aliases = new Map(joins.map((join) => [join, takeName(taken, join.alias!)]))
+  return { names: namesOutside(query.from, own, own, aliases), joins: { aliases, own } }
 }
 
 function usedRelations(query: Query): ReadonlySet<number> {
@@ -339,9 +346,18 @@ function printFromItem(p: Printer, query: Query, item: FromItem): string[] {
     printRelation(p, relation, nameOf(p, item.relation))
     return relation.columns.filter(({ type }) => type !== 0).map(({ name }) => name)
   }
-  // A join's alias is left out: it would hide the relations inside, by whose names its columns are printed.
-  const outer = !p.options.pretty
-  const right = p.options.pretty && item.right.kind === 'join'
+  const { levels } = p
+  const [level, ...around] = levels
+  invariant(level?.kind === 'query', 'a join outside of a query')
+  const { joins } = level
+  const alias = joins?.aliases.get(item)
+  if (joins !== undefined)
+    p.levels = [
+      { ...level, names: namesOutside([item.left, item.right], level.names, joins.own, joins.aliases) },
+      ...around,
+    ]
+  const outer = !p.options.pretty || alias !== undefined
+  const right = p.options.pretty && item.right.kind === 'join' && joins?.aliases.has(item.right) !== true
   const conditional = item.on !== undefined || item.using !== undefined
   if (outer) p.text += '('
   const leftNames = printFromItem(p, query, item.left)
@@ -361,6 +377,8 @@ function printFromItem(p: Printer, query: Query, item: FromItem): string[] {
     p.text += ' ON TRUE'
   }
   if (outer) p.text += ')'
+  if (alias !== undefined) p.text += ` ${quoteIdentifier(alias)}`
+  p.levels = levels
   return [...leftNames, ...rightNames.filter((name) => !using.includes(name))]
 }
 

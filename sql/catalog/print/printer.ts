@@ -6,6 +6,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import type { RelationRow } from '../catalog.ts'
 import type { NameScope } from '../names.ts'
+import type { Join } from './join-aliases.ts'
 
 export const INDENT_STANDARD = 8
 export const INDENT_JOIN = 4
@@ -14,7 +15,14 @@ const INDENT_LIMIT = 40
 
 /** The relations that vars of one level name. */
 export type Level =
-  | { readonly kind: 'query'; readonly query: Query; readonly names: readonly string[]; readonly prefix: boolean }
+  | {
+      readonly kind: 'query'
+      readonly query: Query
+      readonly names: readonly string[]
+      readonly prefix: boolean
+      /** The aliases of joins, and the names that relations have beneath them. */
+      readonly joins?: { readonly aliases: ReadonlyMap<Join, string>; readonly own: readonly string[] }
+    }
   | { readonly kind: 'table'; readonly row: RelationRow }
   /** A domain's check: VALUE is column 1 of relation 0. */
   | { readonly kind: 'none' }
