@@ -10,15 +10,16 @@
 import { createHash } from 'node:crypto'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { hasByteEquality, orderOfText } from '../catalog/types/collations.ts'
+import { fieldsOfType, hasByteEquality, hasLooseFields, isAnonymous, orderOfText } from '../catalog/types/collations.ts'
 import { CONFLICT, collationOf } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import { hashArray } from '../types/array/array.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
+import { hashRecord } from '../types/record/composite.ts'
 import { trimBlanks } from '../types/text/chars.ts'
 import type { Type } from '../types/type.ts'
-import type { ArrayValue, Row, Value } from '../types/value.ts'
+import type { ArrayValue, RecordValue, Row, Value } from '../types/value.ts'
 
 export type HashKey = NonNullable<Type['hashKey']>
 
@@ -246,6 +247,7 @@ const columnTable = (catalog: Catalog, { type, collation }: KeyColumn, isJoined:
   }
   if (WHOLE.has(type)) return new WholeColumn(isJoined)
   if (IDENTICAL.has(type)) return new MapColumn(undefined)
+  if (mayHoldLooseFields(catalog, type)) return new MapColumn(rowKey(catalog, type))
   return new MapColumn(hashKeyOf(catalog.type(type)))
 }
 
@@ -258,6 +260,43 @@ function canonicalKey(catalog: Catalog, type: Oid, collation: Oid | undefined): 
   const { elementOid } = catalog.type(base)
   const element = elementOid === 0 ? undefined : canonicalKey(catalog, elementOid, collation)
   return element && ((value) => hashArray(value as ArrayValue, element))
+}
+
+export const mayHoldLooseFields = (catalog: Catalog, type: Oid): boolean =>
+  isAnonymous(type) || hasLooseFields(catalog, type)
+
+/**
+ * One key for all rows, or arrays of them, that their fields' collations call equal. `loose` gives the keys of fields with a
+ * nondeterministic one.
+ */
+export function rowKey(catalog: Catalog, type: Oid, loose = canonicalKey): HashKey {
+  const own = catalog.type(catalog.baseType(type))
+  if (own.elementOid !== 0) {
+    const element = rowKey(catalog, own.elementOid, loose)
+    return (value) => hashArray(value as ArrayValue, element)
+  }
+  const plain = hashKeyOf(own)
+  const declared = type === OID.record ? undefined : fieldsOfType(catalog, type).map(({ collation }) => collation)
+  // Canonical forms agree only within one function, whichever expression has made the row.
+  const made = new Map<string, HashKey | undefined>()
+  const keyFor = (field: Oid, collation: Oid | undefined): HashKey | undefined => {
+    const name = `${field} ${collation}`
+    if (!made.has(name)) {
+      if (mayHoldLooseFields(catalog, field)) made.set(name, rowKey(catalog, field, loose))
+      else if (!hasByteEquality(catalog, collation)) made.set(name, loose(catalog, field, collation))
+    }
+    return made.get(name)
+  }
+  let known: readonly Oid[] | undefined
+  let keys: readonly (HashKey | undefined)[] = []
+  return (value) => {
+    const record = value as RecordValue
+    const collations = declared ?? record.collations
+    if (collations === undefined) return plain(record)
+    if (collations !== known) keys = record.types.map((field, i) => keyFor(field, collations[i]))
+    known = collations
+    return hashRecord(record, catalog, keys)
+  }
 }
 
 /** Numbers of one column stay below this, so that two make a safe integer. */

@@ -1,17 +1,17 @@
 /** Whether two rows are alike in some columns or expressions: NULLs alike, values by their types' equality. */
-import { collatedType, hasByteEquality } from '../catalog/types/collations.ts'
+import { equatedType, hasByteEquality } from '../catalog/types/collations.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { ExpressionEnv } from './env.ts'
 import { compileRow } from './expression/compile.ts'
-import { isIdentical, type KeyColumn, keyColumnOf } from './hashing.ts'
+import { isIdentical, type KeyColumn, keyColumnOf, mayHoldLooseFields } from './hashing.ts'
 import type { Execution } from './operator.ts'
 
 type SameValue = (a: Value, b: Value) => boolean
 
 export function sameValue({ catalog }: ExpressionEnv, { type, collation }: KeyColumn): SameValue {
-  if (!hasByteEquality(catalog, collation)) {
-    const compare = collatedType(catalog, type, collation).compare!
+  if (!hasByteEquality(catalog, collation) || mayHoldLooseFields(catalog, type)) {
+    const compare = equatedType(catalog, type, collation).compare!
     return (a, b) => a === b || (a !== null && b !== null && compare(a, b) === 0)
   }
   if (isIdentical(type)) return (a, b) => a === b

@@ -8,7 +8,7 @@ import { type CallContext, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import type { Int64, Row, Value } from '../../types/value.ts'
 import type { Catalog, Partitioning } from '../catalog.ts'
-import { hasByteEquality } from '../types/collations.ts'
+import { hasByteEquality, hasLooseFields } from '../types/collations.ts'
 import { classEquality } from '../types/operator-classes.ts'
 
 const SEED = 0x7a5b22367996dcfdn
@@ -18,7 +18,12 @@ const wide = (value: bigint): bigint => BigInt.asUintN(64, value)
 /** Whether rows with equal keys lie in one partition. */
 export const keepsEqualsTogether = (catalog: Catalog, { strategy, keys }: Partitioning): boolean =>
   strategy !== 'hash' ||
-  keys.every((key) => hasByteEquality(catalog, key.collation || undefined) && classEquality(catalog, key) !== 'finer')
+  keys.every(
+    (key) =>
+      hasByteEquality(catalog, key.collation || undefined) &&
+      !hasLooseFields(catalog, key.type) &&
+      classEquality(catalog, key) !== 'finer',
+  )
 
 export function partitionHash(catalog: Catalog, { keys }: Partitioning, context: CallContext): (values: Row) => bigint {
   const hashers = keys.map(({ type, typmod, opclass }) => {

@@ -1,15 +1,16 @@
 /** From a collation's oid to the collator that compares by it. */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { C_COLLATION, CONFLICT, collationOf, DEFAULT_COLLATION } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
 import { compareArrays } from '../../types/array/order.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { compareRecords } from '../../types/record/composite.ts'
+import { compareRecords, equalRecords } from '../../types/record/composite.ts'
 import { trimBlanks } from '../../types/text/chars.ts'
 import { type Collator, collatorFor, isByteOrder } from '../../types/text/collator.ts'
 import type { Type } from '../../types/type.ts'
 import type { ArrayValue, RecordValue } from '../../types/value.ts'
-import type { Catalog, ConstraintRow, IndexKey, RelationRow } from '../catalog.ts'
+import type { Catalog, ColumnRow, ConstraintRow, IndexKey, RelationRow } from '../catalog.ts'
 import { classEquality } from './operator-classes.ts'
 
 const POSIX = 951
@@ -17,6 +18,34 @@ const POSIX = 951
 /** Whether equal strings are those of equal bytes: so for all collations but nondeterministic ones. */
 export const hasByteEquality = (catalog: Catalog, collation: Oid | undefined): boolean =>
   collation === undefined || collation === CONFLICT || (catalog.collation(collation)?.isDeterministic ?? true)
+
+/** Whether a named row type, or an array of one, has a field with a nondeterministic collation at any depth. */
+export function hasLooseFields(catalog: Catalog, type: Oid): boolean {
+  if (type < FIRST_USER_OID) return false
+  const row = catalog.typeRow(baseOf(catalog, type))
+  if (row === undefined) return false
+  if (row.kind !== 'c') return hasLooseFields(catalog, row.element)
+  return fieldsOfType(catalog, type).some(
+    (field) => !hasByteEquality(catalog, field.collation) || hasLooseFields(catalog, field.type),
+  )
+}
+
+/** The same of an operand, which a comparison takes as any record. */
+export const isLooseRow = (catalog: Catalog, e: Expression): boolean => hasLooseFields(catalog, namedRow(e).type)
+export const namedRow = (e: Expression): Expression => (e.kind === 'relabel' && isAnonymous(e.type) ? e.arg : e)
+
+/** Rows are hashed by their own type's collations, which a row of another type does not have. */
+export const hashAlike = (catalog: Catalog, a: Expression, b: Expression): boolean =>
+  namedRow(a).type === namedRow(b).type || !(isLooseRow(catalog, a) || isLooseRow(catalog, b))
+
+/** Rows, and arrays of them, whose values alone know their fields. */
+export const isAnonymous = (type: Oid): boolean => type === OID.record || type === RECORD_ARRAY
+const RECORD_ARRAY = 2287
+
+export function fieldsOfType(catalog: Catalog, type: Oid): readonly ColumnRow[] {
+  const row = catalog.typeRow(baseOf(catalog, type))
+  return (row && catalog.relation(row.relation))?.columns.filter((column) => !column.dropped) ?? []
+}
 
 /**
  * A type with the order that a collation gives it: text, its domains and arrays, and rows by their columns'. The very type
@@ -43,10 +72,14 @@ export function collatedType(catalog: Catalog, type: Oid, collation: Oid | undef
   if (base === OID.record) return { ...plain, compare: recordOrder(catalog) as NonNullable<Type['compare']> }
   const row = catalog.typeRow(base)
   if (row?.kind !== 'c') return plain
-  const columns = catalog.relation(row.relation)?.columns.filter((column) => !column.dropped) ?? []
+  const columns = fieldsOfType(catalog, base)
   const types = columns.map((column) => collatedType(catalog, column.type, column.collation || undefined))
   if (types.every((each, i) => each === catalog.type(columns[i]!.type))) return plain
-  return { ...plain, compare: (a, b) => compareRecords(a as RecordValue, b as RecordValue, catalog, types) }
+  const { hashKey: _, ...unhashed } = plain
+  return {
+    ...(hasLooseFields(catalog, base) ? unhashed : plain),
+    compare: (a, b) => compareRecords(a as RecordValue, b as RecordValue, catalog, types),
+  }
 }
 
 /** Rows without a named type are ordered by the collations that they carry. */
@@ -66,6 +99,38 @@ export function recordOrder(
     }
     return compareRecords(a, b, lookup, types)
   }
+}
+
+/** Equality of rows, by the collations of `named` if one side has that type, else by those that they carry. */
+export function recordEquality(
+  catalog: Catalog,
+  plain: Pick<Catalog, 'type'>,
+  named: Oid | undefined,
+): (a: RecordValue, b: RecordValue) => boolean {
+  const declared = named && fieldsOfType(catalog, named).map(({ collation }) => collation)
+  let known: readonly Oid[] | undefined
+  let types: readonly Type[] | undefined
+  return (a, b) => {
+    const collations = declared ?? a.collations ?? b.collations
+    if (collations !== known) {
+      types = collations && a.types.map((type, i) => equatedType(catalog, type, collations[i] || undefined))
+      known = collations
+    }
+    return equalRecords(a, b, plain, types)
+  }
+}
+
+/** A type whose `compare` is only asked for 0: fields need no order for that. */
+export function equatedType(catalog: Catalog, type: Oid, collation: Oid | undefined): Type {
+  const plain = catalog.type(type)
+  if (!isAnonymous(type) && !hasLooseFields(catalog, type))
+    return hasByteEquality(catalog, collation) ? plain : collatedType(catalog, type, collation)
+  if (plain.elementOid !== 0) {
+    const { compare } = equatedType(catalog, plain.elementOid, collation)
+    return { ...plain, compare: (a, b) => compareArrays(a as ArrayValue, b as ArrayValue, compare!) }
+  }
+  const equals = recordEquality(catalog, catalog, type === OID.record ? undefined : type)
+  return { ...plain, compare: (a, b) => (equals(a as RecordValue, b as RecordValue) ? 0 : 1) }
 }
 
 /** Whether a type's order under a collation is that of its keys' bytes. */

@@ -5,7 +5,7 @@
  *     id IN ($1, $2, … $6000)      row 1: compared one by one      row 2: hashed      rows 3 …: looked up
  */
 import type { Catalog } from '../../catalog/catalog.ts'
-import { hasByteEquality } from '../../catalog/types/collations.ts'
+import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild, some } from '../../plan/walk.ts'
@@ -63,7 +63,7 @@ function hashKeyFor(catalog: Catalog, e: AnyArray): HashKey | undefined {
   const equality = e.all ? operator.negator : operator.oid
   const elementType = catalog.typeRow(e.right.type)?.element
   if (elementType === undefined || catalog.btreeStrategy(equality)?.strategy !== 3) return undefined
-  if (!hasByteEquality(catalog, commonCollation([e.left, e.right]))) return undefined
+  if (!hasByteEquality(catalog, commonCollation([e.left, e.right])) || isLooseRow(catalog, e.left)) return undefined
   // Records may differ in their columns' types, which is an error of the comparison.
   return e.left.type === OID.record ? undefined : sameHash(catalog, e.left.type, elementType)
 }

@@ -8,18 +8,25 @@ import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
-import { collatedType, collatorOf, hasKeyOrder, recordOrder } from '../../catalog/types/collations.ts'
+import {
+  collatedType,
+  collatorOf,
+  hasKeyOrder,
+  hasLooseFields,
+  recordEquality,
+  recordOrder,
+} from '../../catalog/types/collations.ts'
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'
 import { Calls } from '../../types/calls.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
-import { type CallContext, type CallInfo, type FunctionBody, functionBodies } from '../../types/function.ts'
+import { bound, type CallContext, type CallInfo, type FunctionBody, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { rareBody } from '../../types/rare.ts'
 import { asksForCollation, collatedBody } from '../../types/text/collator.ts'
 import type { Type } from '../../types/type.ts'
-import type { Value } from '../../types/value.ts'
+import type { RecordValue, Value } from '../../types/value.ts'
 
 export type Callable = (...args: Value[]) => Value
 
@@ -85,6 +92,8 @@ function underCollation(
     return collator && collatedBody(row.source, collator)
   }
   if (row.source === 'pg_collation_for') return collationFor(args[0]!, common())
+  if (row.source === 'record_eq' || row.source === 'record_ne')
+    return rowsEqual(catalog, args, row.source === 'record_eq')
   if (!COMPARES_PARTS.has(row.source)) return undefined
   const collation = common()
   const types = args.map((arg) => (isExpression(arg) ? withoutImplicit(arg).type : arg.type))
@@ -106,6 +115,14 @@ function underCollation(
   const ordered = { type: (type: Oid) => collatedType(catalog, type === OID.record ? rowType : type, collation) }
   return { kind: 'bound', bind: (call) => body.bind({ ...call, ordered }) }
 }
+function rowsEqual(catalog: Catalog, args: readonly (Expression | Typed)[], wanted: boolean): FunctionBody {
+  const named = args.map(typeGiven).find((type) => hasLooseFields(catalog, type))
+  return bound<[RecordValue, RecordValue]>(({ context }) => {
+    const equals = recordEquality(catalog, context, named)
+    return (a, b) => equals(a, b) === wanted
+  })
+}
+
 /** A user's function is told the collation of its arguments. */
 function toldCollation(row: FunctionRow, collation: Oid | undefined): FunctionBody | undefined {
   if (collation === undefined || collation === CONFLICT) return undefined

@@ -3,6 +3,8 @@
  * is evaluated, to its end, or in stretches where the row can be evaluated again (pace.ts). One without parameters runs once an execution and its answer is kept; for `= ANY` its rows
  * are hashed.
  */
+
+import { hashAlike, isLooseRow, namedRow } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { SubqueryLink } from '../../plan/expression.ts'
 import type { Plan, SubplanExpression } from '../../plan/plan.ts'
@@ -105,6 +107,7 @@ function quantifiedSite(link: Quantified, env: ExpressionEnv): QuantifiedSite {
           return (
             equality !== undefined &&
             catalog.btreeStrategy(equality)?.strategy === 3 &&
+            hashAlike(catalog, link.left[i]!, link.right[i]!) &&
             sameHash(catalog, link.left[i]!.type, link.right[i]!.type) !== undefined
           )
         })
@@ -120,7 +123,10 @@ function quantifiedSite(link: Quantified, env: ExpressionEnv): QuantifiedSite {
             catalog,
             link.left.map((left, i) => {
               const collation = commonCollation([left, link.right[i]!])
-              return { type: left.type, ...(collation === undefined ? {} : { collation }) }
+              return {
+                type: (isLooseRow(catalog, left) ? namedRow(left) : left).type,
+                ...(collation === undefined ? {} : { collation }),
+              }
             }),
           )
       : undefined,

@@ -15,8 +15,7 @@ import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow, compileValue } from '../expression/compile.ts'
-import type { KeyColumn } from '../hashing.ts'
-import { hashKeyOf, type KeyTable, keyTable } from '../hashing.ts'
+import { hashKeyOf, type KeyColumn, type KeyTable, keyTable, mayHoldLooseFields, rowKey } from '../hashing.ts'
 import { batchBytes, hashMemoryBytes } from '../memory/memory.ts'
 import { SpillFile } from '../memory/spill.ts'
 import {
@@ -344,7 +343,9 @@ export function partOf(env: CompileEnv, keys: readonly KeyColumn[], depth: numbe
         ? () => 0 // strings that look different may be equal: all are in one part
         : NUMBERLIKE.has(type)
           ? (value: Value) => value
-          : hashKeyOf(env.catalog.type(type))) as (value: Value) => Value,
+          : mayHoldLooseFields(env.catalog, type)
+            ? rowKey(env.catalog, type, () => () => 0)
+            : hashKeyOf(env.catalog.type(type))) as (value: Value) => Value,
   )
   const single = keys.length === 1
   return (key) => {

@@ -2,6 +2,7 @@
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { hashAlike, isLooseRow, namedRow } from '../../catalog/types/collations.ts'
 import { comparison, functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { TIMESTAMP_END_DAY } from '../../types/datetime/calendar.ts'
@@ -28,6 +29,8 @@ export function alikeKeys(catalog: Catalog, e: Expression): readonly [Expression
   const operator = catalog.operator(e.operator)
   if (!isByValue(operator)) return undefined
   const [x, y] = [e.args[0]!, e.args[1]!]
+  if (!hashAlike(catalog, x, y)) return undefined
+  if (isLooseRow(catalog, x)) return operator.canHash ? [namedRow(x), namedRow(y)] : undefined
   if (x.type === y.type || (isInteger(x.type) && isInteger(y.type)) || (isText(x.type) && isText(y.type)))
     return operator.canHash ? [x, y] : undefined
   if (catalog.btreeStrategy(e.operator)?.strategy !== 3) return undefined

@@ -5,7 +5,7 @@
  *     SELECT o.id FROM orders o LEFT JOIN customer c ON c.id = o.customer        →        SELECT o.id FROM orders o
  */
 import type { Catalog } from '../../catalog/catalog.ts'
-import { hasByteEquality, keyHasEquality } from '../../catalog/types/collations.ts'
+import { hasByteEquality, isLooseRow, keyHasEquality } from '../../catalog/types/collations.ts'
 import { collationOf, commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { type FromItem, NO_RELATION, type Query, type Relation } from '../../plan/query.ts'
@@ -84,6 +84,7 @@ function isUnique(catalog: Catalog, relation: Relation, equated: ReadonlyMap<num
       return (
         equality !== undefined &&
         catalog.btreeStrategy(equality.operator!)?.family === catalog.opclass(key.opclass)?.family &&
+        !equality.args.some((side) => isLooseRow(catalog, side)) &&
         keyHasEquality(catalog, key, commonCollation(equality.args))
       )
     })

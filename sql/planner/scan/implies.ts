@@ -6,7 +6,7 @@
  *     a > 5 and b      a >= 5
  */
 import type { Catalog } from '../../catalog/catalog.ts'
-import { collatedType, hasByteEquality } from '../../catalog/types/collations.ts'
+import { collatedType, hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { sameExpression } from '../../plan/walk.ts'
@@ -26,7 +26,8 @@ export function impliedBy(catalog: Catalog, given: Expression, wanted: Expressio
   if (have === undefined || need === undefined) return false
   if (have.family !== need.family || have.type !== need.type || !sameExpression(have.column, need.column)) return false
   const collation = collationIn(given)
-  if (collation !== collationIn(wanted) || !hasByteEquality(catalog, collation)) return false
+  if (collation !== collationIn(wanted) || !hasByteEquality(catalog, collation) || isLooseRow(catalog, have.column))
+    return false
   const compare = collatedType(catalog, have.type, collation).compare
   return (
     compare !== undefined &&

@@ -6,7 +6,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
-import { hasByteEquality, hasKeyOrder, keyHasEquality } from '../../catalog/types/collations.ts'
+import { hasByteEquality, hasKeyOrder, isLooseRow, keyHasEquality, namedRow } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
@@ -137,6 +137,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       (e) =>
         e.kind === 'any-array' &&
         !e.all &&
+        !isLooseRow(catalog, e.left) &&
         keyHasEquality(catalog, key, commonCollation([e.left, e.right])) &&
         isKey(stripRelabel(e.left)) &&
         catalog.btreeStrategy(e.operator)?.strategy === 3 &&
@@ -261,7 +262,7 @@ function followsEntries(catalog: Catalog, e: Call, isEquality: boolean, key?: In
   const collation = commonCollation(e.args)
   if (key?.folded === true)
     return isEquality && key.collation === collation && e.args.every((arg) => arg.type !== OID.name)
-  if (isEquality) return hasByteEquality(catalog, collation)
+  if (isEquality) return hasByteEquality(catalog, collation) && !e.args.some((arg) => isLooseRow(catalog, arg))
   if (BYTE_FAMILIES.has(catalog.btreeStrategy(e.operator!)?.family ?? 0)) return true
-  return e.args.every((arg) => hasKeyOrder(catalog, arg.type, collation))
+  return e.args.every((arg) => hasKeyOrder(catalog, namedRow(arg).type, collation))
 }

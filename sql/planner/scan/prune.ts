@@ -4,7 +4,7 @@
  */
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { survivors } from '../../catalog/partitions/prune.ts'
-import { hasByteEquality } from '../../catalog/types/collations.ts'
+import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { PartitionTest, Pruning } from '../../plan/plan.ts'
@@ -55,6 +55,7 @@ function testOf(r: ScanRequest, table: RelationRow, e: Expression): PartitionTes
       if (
         column === undefined ||
         e.all ||
+        isLooseRow(catalog, e.left) ||
         !hasByteEquality(catalog, commonCollation([e.left, e.right])) ||
         isVolatile(r.level, e.right) ||
         catalog.btreeStrategy(e.operator)?.strategy !== 3

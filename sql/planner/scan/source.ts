@@ -3,6 +3,7 @@
  * the conditions that read it alone. How they are joined is join.ts.
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
+import { collationOfColumn } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query, Relation, Sample } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
@@ -47,6 +48,7 @@ function rowOf(level: Level, relation: Relation, at: number): Expression {
       column: number,
       type,
       typmod,
+      ...collationOfColumn(relation.columns[number - 1]!),
     })),
     names: wholeRowNames(level, relation),
     type: wholeRowType(level, relation),
@@ -251,6 +253,7 @@ function addWholeRow(level: Level, path: Path, relation: Relation, at: number, l
           column,
           type: relation.columns[column - 1]!.type,
           typmod: relation.columns[column - 1]!.typmod,
+          ...collationOfColumn(relation.columns[column - 1]!),
         },
         path.layout,
       ),

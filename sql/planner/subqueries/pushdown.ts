@@ -6,7 +6,7 @@
  *
  * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
-import { hasByteEquality } from '../../catalog/types/collations.ts'
+import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { OrderKey, Query, Relation, SetOperation } from '../../plan/query.ts'
@@ -48,6 +48,7 @@ export function havingAsWhere(level: Level, query: Query): Query {
   const isKey = (e: Var): boolean =>
     query.relations[e.relation]!.kind === 'table' &&
     keys.some((key) => sameExpression(key, e)) &&
+    !isLooseRow(catalog, e) &&
     hasByteEquality(catalog, collationOf(e))
   const isEarly = (e: Expression): boolean =>
     relationsIn(e).size > 0 &&
