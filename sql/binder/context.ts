@@ -58,6 +58,8 @@ export interface BindContext {
     readonly isKept?: boolean
     /** The owner, of such a body. */
     readonly author?: Oid | undefined
+    /** That of the call's arguments. */
+    readonly collation?: Oid | undefined
   }
   /** PL/pgSQL's variables, where the statement stands among some. */
   readonly variables?: Variables
@@ -201,7 +203,21 @@ export function placeOf(e: Expression): number | undefined {
 export function routineParameter(b: BindContext, qualifier: string | undefined, name: string): Expression | undefined {
   if (b.routine === undefined || (qualifier !== undefined && qualifier !== b.routine.name)) return undefined
   const index = b.routine.parameters.indexOf(name)
-  return index < 0 ? undefined : { kind: 'param', index: index + 1, type: b.parameters[index]!, typmod: -1 }
+  return index < 0
+    ? undefined
+    : {
+        kind: 'param',
+        index: index + 1,
+        type: b.parameters[index]!,
+        typmod: -1,
+        ...calledWith(b, b.parameters[index]!),
+      }
+}
+
+/** To be spread into a parameter: the collation of the call. A body that the catalog keeps has its meaning already. */
+export function calledWith({ routine, catalog }: BindContext, type: Oid): { readonly collation?: Oid } {
+  if (routine?.collation === undefined || routine.isKept === true || !catalog.typeRow(type)?.collation) return {}
+  return { collation: routine.collation }
 }
 
 export const ownPlace = (e: Expression): number | undefined => Placed.of(e)

@@ -63,10 +63,16 @@ const SWEPT_EVERY = 16
 // ── The body ───────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** Parameters by position and by name. */
-export function routineContext(session: Backend, row: FunctionRow, source: string, types: readonly Oid[]): BindContext {
+export function routineContext(
+  session: Backend,
+  row: FunctionRow,
+  source: string,
+  types: readonly Oid[],
+  collation?: Oid,
+): BindContext {
   return {
     ...bindContext(session, source, types, true),
-    routine: namesIn(row),
+    routine: { ...namesIn(row), collation },
   }
 }
 
@@ -93,29 +99,24 @@ function prepareStatement(
   statement: Statement,
   types: readonly Oid[],
   returns: Oid | undefined,
-  listed?: CallInfo['columns'],
+  call?: CallInfo,
 ): { readonly prepared: PreparedQuery; readonly result: RoutineResult } {
-  const b = routineContext(session, row, statement.source, types)
+  const b = routineContext(session, row, statement.source, types, call?.collation)
   let query: Query = bind(b, statement.node)
   let result: RoutineResult = { kind: 'void' }
   if (returns !== undefined) {
-    const final = bindRoutineResult(b, row, types, returns, query, listed)
+    const final = bindRoutineResult(b, row, types, returns, query, call?.columns)
     query = final.query ?? query
     result = final.result
   }
   return { prepared: planQuery(session, b, query, true), result }
 }
 
-function routineOf(
-  session: Backend,
-  row: FunctionRow,
-  types: readonly Oid[],
-  returns: Oid,
-  listed: CallInfo['columns'],
-): Routine {
+function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], returns: Oid, call: CallInfo): Routine {
+  const { columns: listed, collation = '' } = call
   let all = kept.get(session)
   if (all === undefined) kept.set(session, (all = new Map()))
-  const key = `${row.oid} ${types.join(',')} ${returns} ${listed?.flatMap(({ type, typmod }) => [type, typmod]).join(',')}`
+  const key = `${row.oid} ${types.join(',')} ${returns} ${collation} ${listed?.flatMap(({ type, typmod }) => [type, typmod]).join(',')}`
   const known = all.get(key)
   const { catalog, searchPath } = session
   if (
@@ -139,7 +140,7 @@ function routineOf(
       if (isLast) bindRoutineResult(routineContext(session, row, source, types), row, types, returns, undefined)
       return { statement, prepared: undefined }
     }
-    const ready = prepareStatement(session, row, statement, types, isLast ? returns : undefined, listed)
+    const ready = prepareStatement(session, row, statement, types, isLast ? returns : undefined, call)
     const { query } = ready.prepared
     if (row.volatility !== 'v' && (query.command !== 'select' || ready.prepared.planned.writes.length > 0))
       throw sqlError(
@@ -186,7 +187,7 @@ export function* runSqlFunction(
   const types = declared.map((type, i) => (isConcrete(session, type) ? type : (call.argTypes[i] ?? type)))
   const returns = isConcrete(session, row.returnType) ? row.returnType : call.returnType
   const caller = new SqlCaller(row)
-  const routine = inside(session, caller, () => routineOf(session, row, types, returns, call.columns))
+  const routine = inside(session, caller, () => routineOf(session, row, types, returns, call))
   const { statements } = routine
   let { result } = routine
   while (caller.at < statements.length) {
@@ -204,7 +205,7 @@ export function* runSqlFunction(
       // Until it had their locks, others could change its tables: also while the statements before it ran.
       session.transaction.refreshCatalog()
       if (prepared.catalogVersion === session.catalog.version) break
-      const anew = () => prepareStatement(session, row, statement, types, isLast ? returns : undefined, call.columns)
+      const anew = () => prepareStatement(session, row, statement, types, isLast ? returns : undefined, call)
       const ready = inside(session, caller, anew)
       prepared = ready.prepared
       if (isLast) result = ready.result

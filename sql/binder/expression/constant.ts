@@ -6,7 +6,7 @@ import type { A_Const } from '@pgsql/types'
 import { oid } from '../../../storage/keys/brand.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { OID } from '../../types/oids.ts'
-import { at, type BindContext, errorAt } from '../context.ts'
+import { at, type BindContext, calledWith, errorAt } from '../context.ts'
 import type { Scope } from '../scope.ts'
 import { readLiteral } from './coerce.ts'
 
@@ -66,5 +66,5 @@ export function bindParameter(b: BindContext, index: number, location?: number):
     throw errorAt(b, '42P02', `there is no parameter $${index}`, location)
   while (b.parameters.length < index) b.parameters.push(oid(0))
   const known = b.parameters[index - 1]!
-  return { kind: 'param', index, type: known === 0 ? OID.unknown : known, typmod: -1 }
+  return { kind: 'param', index, type: known === 0 ? OID.unknown : known, typmod: -1, ...calledWith(b, known) }
 }

@@ -1,0 +1,13 @@
+create collation ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+create table t (loose text collate ci, english text collate "en-x-icu", plain text primary key);
+insert into t values ('a', 'a', 'a'), ('A', 'B', 'A');
+create function same(a text, b text) returns bool immutable language sql as 'select a = $2';
+create function below(anyelement, anyelement) returns bool language sql as 'select $1 < $2';
+create function kept(a text, b text) returns bool return a = b;
+create function stated(a text) returns bool language sql as $$select a = 'A' collate "C"$$;
+create function found(a text) returns setof text stable language sql as 'select plain from t where plain = a';
+select same(loose, 'A'), same(plain, 'A'), kept(loose, 'A'), stated(loose), below(english, 'B'), below(plain, 'B') from t order by plain;
+select same('a' collate ci, 'A'), same('a', 'A');
+select count(*) from t, found(loose);
+select count(*) from t, found(plain);
+select count(*) from found('a' collate ci);
