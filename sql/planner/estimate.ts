@@ -19,6 +19,7 @@ import { type ArrayValue, Numeric, type Value } from '../types/value.ts'
 import { rebase, relationsIn } from './conditions.ts'
 import type { TableSizes } from './level.ts'
 import { rowsWhenNew } from './scan/new-table.ts'
+import { valuesInCatalog } from './scan/system-tables.ts'
 
 export const COST = { page: 1, randomPage: 1.1, row: 0.01, indexRow: 0.005, operator: 0.0025, seek: 0.4 } as const
 
@@ -142,6 +143,13 @@ export function createEstimator(
       }) === true
     )
   }
+  const catalogValues = (e: Expression, relations: readonly Relation[]): number | undefined => {
+    const column = stripRelabel(e)
+    if (column.kind !== 'var' || column.level !== 0) return undefined
+    const relation = relations[column.relation]
+    const row = relation?.kind === 'table' ? catalog.relation(relation.oid) : undefined
+    return row?.virtual === true ? valuesInCatalog(row, column.column, rowsOf(row.oid)) : undefined
+  }
   const distinct = (e: Expression, relations: readonly Relation[], rows: number): number => {
     if (e.kind === 'const' || e.kind === 'param') return 1
     if (e.type === 16) return 2
@@ -155,7 +163,7 @@ export function createEstimator(
       )
     }
     if (isUnique(e, relations)) return rows
-    return Math.max(1, Math.min(rows, 200))
+    return Math.max(1, Math.min(rows, catalogValues(e, relations) ?? 200))
   }
 
   /** Among the rows of its own table. */
@@ -179,7 +187,7 @@ export function createEstimator(
       const others = Math.max(1, distinct(left, relations, rowsBehind(left, relations)) - stats.commonValues.length)
       return Math.max(0, 1 - common - stats.nullFraction) / others
     }
-    if (stats !== undefined || isUnique(left, relations))
+    if (stats !== undefined || isUnique(left, relations) || catalogValues(left, relations) !== undefined)
       return 1 / distinct(left, relations, rowsOf(tableOf(left, relations)!))
     return EQUAL
   }

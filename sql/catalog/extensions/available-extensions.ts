@@ -13,7 +13,10 @@ export interface AvailableExtension {
 /** With those that folders have as scripts. */
 export function allExtensions(path: string): readonly AvailableExtension[] {
   const builtIn = availableExtensions()
-  const found = listedExtensions(path).filter(({ name }) => !builtIn.some((each) => each.name === name))
+  const found = listedExtensions(
+    path,
+    builtIn.map(({ name }) => name),
+  )
   return [...builtIn, ...found].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 

@@ -48,9 +48,14 @@ export function extensionFiles(path: string, name: string): ExtensionFiles | und
 }
 
 /** The scripts that lead to a version, in order: the fewest. `from` undefined: nothing is there yet. */
-export function scriptsTo({ name, folder }: ExtensionFiles, from: string | undefined, to: string): readonly string[] {
+export function scriptsTo(
+  { name, folder }: ExtensionFiles,
+  from: string | undefined,
+  to: string,
+  files: readonly string[] = readdirSync(folder),
+): readonly string[] {
   const steps: { readonly file: string; readonly before: string | undefined; readonly after: string }[] = []
-  for (const file of readdirSync(folder)) {
+  for (const file of files) {
     if (!file.startsWith(`${name}--`) || !file.endsWith('.sql')) continue
     const [first, second] = file.slice(name.length + 2, -'.sql'.length).split('--')
     steps.push({ file, before: second === undefined ? undefined : first, after: second ?? first! })
@@ -72,20 +77,19 @@ export function scriptsTo({ name, folder }: ExtensionFiles, from: string | undef
 const LIBRARY = /MODULE_PATHNAME|\$libdir|language\s+'?c'?\b/i
 export const needsLibrary = (scripts: readonly string[]): boolean => scripts.some((script) => LIBRARY.test(script))
 
-/** What the folders have that can be created. */
-export const listedExtensions = (path: string): readonly ExtensionFiles[] =>
-  path
-    .split(':')
-    .filter((folder) => folder !== '' && existsSync(folder))
-    .flatMap((folder) => readdirSync(folder))
-    .flatMap((file) =>
-      file.endsWith('.control') ? (extensionFiles(path, file.slice(0, -'.control'.length)) ?? []) : [],
-    )
+/** What the folders have that can be created, but for what is `known`. */
+export function listedExtensions(path: string, known: readonly string[]): readonly ExtensionFiles[] {
+  const folders = path.split(':').filter((folder) => folder !== '' && existsSync(folder))
+  const contents = new Map(folders.map((folder) => [folder, readdirSync(folder)]))
+  const names = [...contents.values()].flat().flatMap((file) => /^(.*)\.control$/.exec(file)?.[1] ?? [])
+  return [...new Set(names)]
+    .flatMap((name) => (known.includes(name) ? [] : (extensionFiles(path, name) ?? [])))
     .filter((files) => {
       try {
-        return !needsLibrary(scriptsTo(files, undefined, files.version))
+        return !needsLibrary(scriptsTo(files, undefined, files.version, contents.get(files.folder)))
       } catch {
         // No script for the version that it says: it cannot be created.
         return false
       }
     })
+}

@@ -350,13 +350,13 @@ function* constraintRows(view: CatalogView, lookup: Parameters<RowSource>[1]): I
         ...constraintBase(check.oid, check.name, 'c', type.namespace),
         convalidated: check.validated,
         contypid: type.oid,
-        connoinherit: false,
         conbin: storedText(view, check.check, undefined),
       }
     }
   }
 }
 
+/** With all that most constraints have: V8 is slow to add to a copy. */
 const constraintBase = (self: Oid, name: string, type: string, namespace: Oid): RowRecord => ({
   oid: self,
   conname: name,
@@ -375,6 +375,10 @@ const constraintBase = (self: Oid, name: string, type: string, namespace: Oid): 
   confmatchtype: ' ',
   conislocal: true,
   coninhcount: 0,
+  connoinherit: false,
+  conkey: null,
+  conexclop: null,
+  conbin: null,
 })
 
 /** An exclusion constraint has 0 for an expression. */

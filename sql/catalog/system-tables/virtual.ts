@@ -6,6 +6,7 @@
  * descriptors by their oid or name where the column is one, else also through an index, of one version of the catalog.
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { quotesAll } from '../../types/text/quote.ts'
 import type { Value } from '../../types/value.ts'
 import { dataTable, decodeRow } from '../builtin/tsv.ts'
 import type { DescriptorKind, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
@@ -63,21 +64,36 @@ function builtinLookup(name: string, { column, value }: VirtualLookup): readonly
   return index.get(value) ?? NO_ROWS
 }
 
-export function* virtualRows(
+export function virtualRows(
   view: CatalogView,
   relation: Oid,
   context: VirtualContext,
   lookup?: VirtualLookup,
 ): Iterable<Row> {
   const target = view.relation(relation)
-  if (target === undefined) return
-  const { name } = target
+  if (target === undefined) return NO_ROWS
   if (target.sequence !== undefined) {
     const { value, called } = context.sequenceState(target)
     // No log of its own runs ahead of it: log_cnt is 0.
-    yield [value, 0, called]
-    return
+    return [[value, 0, called]]
   }
+  if (lookup !== undefined) return rowsOf(view, target, lookup)
+  return keptOf(view).tables.get(relation) ?? keeping(view, target)
+}
+
+/** The rows come as they are made: a scan may pause between them, or want no more. */
+function* keeping(view: CatalogView, table: RelationRow): Iterable<Row> {
+  const { tables } = keptOf(view)
+  const rows: Row[] = []
+  for (const row of rowsOf(view, table, undefined)) {
+    if (rows.length < KEPT_ROWS_MAX) rows.push(row)
+    yield row
+  }
+  if (rows.length < KEPT_ROWS_MAX) tables.set(table.oid, rows)
+}
+
+function* rowsOf(view: CatalogView, target: RelationRow, lookup: VirtualLookup | undefined): Iterable<Row> {
+  const { name } = target
   if (!DESCRIPTORS_ONLY.has(name)) yield* ownBuiltinRows(view, name, lookup)
   if (name === 'pg_attribute') return yield* attributesOf(view, lookup)
   const source = DESCRIPTOR_ROWS[name]
@@ -112,12 +128,25 @@ function* madeRows(records: Iterable<RowRecord>, columns: readonly string[]): It
   }
 }
 
-/** Rows of descriptors by one column: kept as long as the version of the catalog that they were made from is in use. */
-interface UserIndexes {
+/** What was made of one version of the catalog, for as long as that is in use. */
+interface Kept {
   readonly version: number
-  readonly maps: Map<string, ReadonlyMap<Value, readonly Row[]>>
+  readonly tables: Map<Oid, readonly Row[]>
+  /** Rows of descriptors by one column. */
+  readonly indexes: Map<string, ReadonlyMap<Value, readonly Row[]>>
 }
-const userIndexes = new WeakMap<CatalogView, UserIndexes>()
+/** Of one table: some 15 MB. */
+const KEPT_ROWS_MAX = 50_000
+/** Rows hold printed expressions, so sessions with quote_all_identifiers have their own. */
+const KEPT = { plain: new WeakMap<CatalogView, Kept>(), quoted: new WeakMap<CatalogView, Kept>() }
+
+function keptOf(view: CatalogView): Kept {
+  const { version } = view
+  const byView = quotesAll() ? KEPT.quoted : KEPT.plain
+  if (byView.get(view)?.version !== version) byView.set(view, { version, tables: new Map(), indexes: new Map() })
+  return byView.get(view)!
+}
+
 function userLookup(
   view: CatalogView,
   name: string,
@@ -125,11 +154,10 @@ function userLookup(
   columns: readonly string[],
   { column, value }: VirtualLookup,
 ): readonly Row[] {
-  let kept = userIndexes.get(view)
-  if (kept?.version !== view.version) userIndexes.set(view, (kept = { version: view.version, maps: new Map() }))
+  const kept = keptOf(view)
   const key = `${name} ${column}`
-  let index = kept.maps.get(key)
-  if (index === undefined) kept.maps.set(key, (index = indexed(madeRows(source(view, undefined), columns), column)))
+  let index = kept.indexes.get(key)
+  if (index === undefined) kept.indexes.set(key, (index = indexed(madeRows(source(view, undefined), columns), column)))
   return index.get(value) ?? NO_ROWS
 }
 const NO_ROWS: readonly Row[] = []

@@ -2,6 +2,7 @@
  * Ways to read one relation: all of it, or a part through an index whose leading columns the conditions pin down (key-range.ts).
  * Values for the bounds may come from other relations (`available`): then the path is the inner side of a nested loop.
  */
+
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { systemColumn } from '../../catalog/builtin/system-columns.ts'
 import type { Catalog, IndexRow, RelationRow } from '../../catalog/catalog.ts'
@@ -17,6 +18,7 @@ import type { Level } from '../level.ts'
 import { type Order, type Path, pathOf, type WantedOrder } from '../path.ts'
 import { bitmapPaths } from './bitmap.ts'
 import { columnCondition, indexesByKey, keyRange } from './key-range.ts'
+import { rowsOfLookup } from './system-tables.ts'
 
 export interface ScanRequest {
   readonly level: Level
@@ -60,7 +62,9 @@ export function tablePaths(r: ScanRequest): Path[] {
   if (row.virtual || row.kind === 'S' || row.foreign !== undefined) {
     const lookup = row.foreign === undefined ? virtualLookup(r, row) : undefined
     const filter = filterOf(r.conditions, r.guards, lower)
-    const rows = lookup === undefined ? kept : Math.min(kept, 10)
+    const rows =
+      lookup === undefined ? kept : Math.min(total * r.estimator.share(r.conditions, r.relations), lookup.rows)
+    const whole = pages + total * COST.row + (row.foreign === undefined ? 0 : ROUND_TRIP)
     return [
       pathOf(
         {
@@ -72,7 +76,7 @@ export function tablePaths(r: ScanRequest): Path[] {
         entries,
         rows,
         0,
-        lookup === undefined ? pages + total * COST.row + (row.foreign === undefined ? 0 : ROUND_TRIP) : 5,
+        lookup === undefined ? whole : COST.seek + lookup.rows * COST.row,
         inside,
       ),
     ]
@@ -129,35 +133,17 @@ export function entriesOf(relation: Relation, at: number, wanted: readonly numbe
 }
 
 /** An equality of one column with something known from outside, for system catalogs. */
-function virtualLookup(
-  r: ScanRequest,
-  row: RelationRow,
-): { readonly column: number; readonly value: Expression } | undefined {
-  let best: { readonly column: number; readonly value: Expression; readonly rank: number } | undefined
+function virtualLookup(r: ScanRequest, row: RelationRow) {
+  let best: { readonly column: number; readonly value: Expression; readonly rows: number } | undefined
   for (const e of r.conditions) {
     const match = columnCondition(r, e)
     if (match === undefined || match.strategy !== 3 || match.column.kind !== 'var') continue
     const { column } = match.column
-    const rank = LOOKUP_COLUMNS.findIndex((names) => names.has(row.columns[column - 1]?.name ?? ''))
-    if (rank >= 0 && (best === undefined || rank < best.rank)) best = { column, value: match.value, rank }
+    const rows = rowsOfLookup(row, column)
+    if (rows !== undefined && (best === undefined || rows < best.rows)) best = { column, value: match.value, rows }
   }
   return best
 }
-
-const words = (text: string): ReadonlySet<string> => new Set(text.split(' '))
-/** Columns of system catalogs with few rows a value, of types whose equal values are one number or text; the best first. */
-const LOOKUP_COLUMNS: readonly ReadonlySet<string>[] = [
-  words(
-    'oid attrelid indexrelid seqrelid enumtypid starelid aggfnoid rngtypid rngmultitypid partrelid typrelid typarray',
-  ),
-  words('indrelid conrelid contypid conindid confrelid adrelid ev_class tgrelid inhrelid inhparent polrelid stxrelid'),
-  words(
-    'objoid objid refobjid typelem opcfamily amopfamily amprocfamily amopopr castsource casttarget roleid member mapcfg',
-  ),
-  words(
-    'relname typname proname oprname collname nspname rolname datname amname lanname extname spcname conname opcname',
-  ),
-]
 
 function indexPaths(
   r: ScanRequest,

@@ -17,6 +17,8 @@ export function quoteAs(session: Quoting): Quoting {
   return before
 }
 
+export const quotesAll = (): boolean => present.quotesAll
+
 export const quoteIdent = (name: string): string =>
   !present.quotesAll && PLAIN_IDENTIFIER.test(name) && !KEYWORDS_THAT_NEED_QUOTES.has(name)
     ? name
