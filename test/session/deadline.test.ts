@@ -54,3 +54,12 @@ test('each statement of a query string has the timeout that holds when it begins
   const text = 'set statement_timeout = 1000; set statement_timeout = 0; select pg_sleep(1.1)'
   expect(await db.ask(text, 'migrating')).toMatch(/SELECT 1$/)
 })
+
+test.each(['ln(round(n + 2, 900))', 'exp(round(n, 900))', 'factorial(20000 + n)'])(
+  'it is heard between rows of %s',
+  async (call) => {
+    // The last row would fail, in the same batch.
+    const text = `select sum(${call} / (1000 - n)) from generate_series(1, 1000) n`
+    expect(await db.ask(text, 'hurried')).toContain('57014')
+  },
+)

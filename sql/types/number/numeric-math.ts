@@ -5,6 +5,7 @@
  *     ln x   = 2^k · 2 · artanh((r-1)/(r+1))   with r = x^(1/2^k) near 1
  *     e^x    = 10^n · (e^(f/2^8))^(2^8)         with x = n · ln 10 + f
  */
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { Numeric } from '../value.ts'
 import * as n from './numeric.ts'
@@ -19,6 +20,7 @@ function integerRoot(a: bigint): bigint {
   let x = 1n << BigInt((a.toString(16).length * 4 + 1) >> 1)
   x += 1n
   for (;;) {
+    passNode()
     const next = (x + a / x) >> 1n
     if (next >= x) return x
     x = next
@@ -60,6 +62,7 @@ function lnFixed(a: Numeric, scale: number): bigint {
   let term = z
   let sum = z
   for (let k = 3n; term !== 0n; k += 2n) {
+    passNode()
     term = (term * square) / one
     sum += term / k
   }
@@ -154,6 +157,7 @@ export function expAt(a: Numeric, scale: number): Numeric {
   let term = one
   let sum = one
   for (let k = 1n; term !== 0n; k++) {
+    passNode()
     term = (term * x) / (one * k)
     sum += term
   }
@@ -297,6 +301,7 @@ function productOf(low: number, high: number): bigint {
     for (let k = low + 1; k <= high; k++) product *= BigInt(k)
     return product
   }
+  passNode()
   const middle = (low + high) >> 1
   return productOf(low, middle) * productOf(middle + 1, high)
 }
