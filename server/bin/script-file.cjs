@@ -5,6 +5,7 @@
 'use strict'
 const fs = require('node:fs')
 const { dirname, join } = require('node:path')
+const { threadId } = require('node:worker_threads')
 const { crc32 } = require('node:zlib')
 const { addon } = require('./addon.cjs')
 
@@ -36,11 +37,11 @@ function lastJoined(entry) {
   return String(addon.stamp(list)) === stamp && fs.existsSync(script) ? script : undefined
 }
 
-/** Whole or not at all: several servers may start at once. */
+/** Whole or not at all: several servers, or threads, may start at once. */
 async function writeWhole(file, contents) {
   const { mkdir, open, rename, rm } = fs.promises
   await mkdir(dirname(file), { recursive: true })
-  const own = `${file}.${process.pid}`
+  const own = `${file}.${process.pid}-${threadId}`
   try {
     const handle = await open(own, 'w')
     try {
