@@ -142,7 +142,8 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
       if (parts !== undefined) continue
       // The table's share of a row is about 40 bytes.
       bytes += ((batchBytes(step) + step.length * 40) * (rows.length - before)) / step.length
-      if (bytes > hashMemoryBytes(x) && depth < DEPTH_MAX) {
+      // Rows of one key would all go to one part.
+      if (bytes > hashMemoryBytes(x) && depth < DEPTH_MAX && table.size > 1) {
         parts = Array.from({ length: PARTS }, () => new SpillFile(x, plan))
         for (let i = 0; i < rows.length; i++) {
           spill(rows[i]!, key(rows[i]!))
@@ -203,16 +204,22 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
     const matched = new Uint8Array(rows.length)
     /** Of each key, rows without a partner so far. */
     const open = Int32Array.from({ length: table.size }, (_, id) => (offsets ? offsets[id + 1]! - offsets[id]! : 1))
+    /** Their places come first among those of their key. */
+    const places = new Int32Array(rows.length).map((_, at) => at)
     let openKeys = table.size
     const markPartners = (row: Row): void => {
       const k = key(row)
       const id = outerKey.single ? table.findOne(k as Value) : table.find(k as Row)
       if (id < 0 || open[id] === 0) return
-      for (let at = offsets?.[id] ?? id, end = offsets?.[id + 1] ?? id + 1; at < end; at++) {
-        if (matched[at] === 1 || (matches !== undefined && !matches(row, rows[at]!))) continue
-        matched[at] = 1
-        if (--open[id]! === 0) openKeys--
+      const first = offsets?.[id] ?? id
+      let end = first
+      for (let i = first; i < first + open[id]!; i++) {
+        const at = places[i]!
+        if (matches === undefined || matches(row, rows[at]!)) matched[at] = 1
+        else places[end++] = at
       }
+      open[id] = end - first
+      if (end === first) openKeys--
     }
     for (const step of openKeys === 0 ? [] : outerSteps) {
       if (step instanceof Pause) {
