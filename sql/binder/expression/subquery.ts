@@ -1,6 +1,7 @@
 /** A query inside an expression: EXISTS, a single value, ARRAY(…), and comparisons with its rows. */
 import type { SubLink } from '@pgsql/types'
 import { oid } from '../../../storage/keys/brand.ts'
+import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
 import { raiseOuter } from '../../plan/walk.ts'
@@ -61,6 +62,7 @@ export function bindSubLink(b: BindContext, scope: Scope, node: SubLink): Expres
           index,
           type: target.expression.type,
           typmod: target.expression.typmod,
+          ...collationPart(target.expression),
         }),
       )
       if (node.subLinkType === 'ROWCOMPARE_SUBLINK') {
@@ -79,6 +81,7 @@ export function bindSubLink(b: BindContext, scope: Scope, node: SubLink): Expres
             name: target.name,
             type: target.expression.type,
             typmod: target.expression.typmod,
+            ...collationPart(target.expression),
           }),
         )
         return compareRows(b, op, fields, right, node.location)

@@ -10,7 +10,7 @@
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { comparison } from '../../plan/calls.ts'
-import { collationPart } from '../../plan/collation.ts'
+import { CONFLICT, collationPart, commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
 import {
@@ -521,10 +521,12 @@ function toJoin(
     const link = e.link
     if (link.left.some((left) => isVolatile(level, left))) return undefined
     const columns = moved.targets.filter((target) => !target.junk).map((target) => target.expression)
-    link.left.forEach((left, i) => {
+    for (const [i, left] of link.left.entries()) {
       const right = mapColumn(link.right[i]!, columns)
+      // COLLATE inside the subquery would count as much as one outside.
+      if (commonCollation([left, right]) === CONFLICT) return undefined
       on.push(comparison({ oid: link.operators[i]!, function: link.functions[i]! }, left, right))
-    })
+    }
   }
   return {
     query: { ...query, relations: [...query.relations, ...moved.relations] },
