@@ -21,7 +21,7 @@ export const RULES = [
   'having-before-groups', // a HAVING that reads only keys of GROUP BY → WHERE (pushdown.ts)
   'keys-into-subqueries', // a join's conditions go into a subquery too: a long view is run for each of a few outer rows (subquery.ts)
   'conditions-from-or', // (a.x = 1 AND b.y = 1) OR (a.x = 2 AND b.y = 2) → also a.x = 1 OR a.x = 2 (derived.ts)
-  'conditions-across-equality', // a.x = s.x AND a.x = 5 → also s.x = 5, for a subquery s (derived.ts)
+  'conditions-across-equality', // a.x = b.x AND a.x = 5 → also b.x = 5; a subquery b gets other comparisons too (equalities.ts)
   'ask-once', // WHERE $1 AND …: what reads no row is asked before any is read (join.ts)
   'cheap-conditions-first', // before those that run a subquery for each row (conditions.ts)
   'subquery-as-bound', // id = (SELECT max(id) …) is planned like id = $1 (answers.ts)

@@ -171,6 +171,15 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     expect(await wholeScans(() => expectSame(`select id from t where ${condition} order by id + 0`, values))).toBe(0)
   })
 
+  test.each(['lag(id)', 'rank()', 'sum(id)'])('serve the first partitions of %s', async (call) => {
+    const window = `${call} over (partition by tz order by id)`
+    expect(await wholeScans(() => expectSame(`select id, ${window} from t order by tz, id limit 9`))).toBe(0)
+    await expectSame(`select a, b, sum(id) over (partition by a order by b) from t order by a, b limit 31`)
+    await expectSame(
+      'select count(*) from (select row_number() over (partition by b order by id) n from t) s where n <= 2',
+    )
+  })
+
   test.each(['optional', 'optional_in_sql'])('serve a function whose argument may be NULL: %s', async (name) => {
     for (let i = 0; i < 8; i++) await expectSame(`select ${name}(null)`)
     expect(await wholeScans(() => expectSame(`select ${name}(5)`))).toBe(0)

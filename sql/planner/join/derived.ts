@@ -2,15 +2,16 @@
  * Conditions that follow from others and can be asked sooner, of one member of a join alone:
  *
  *     (a.k = b.k AND a.x = 1 AND b.y = 1) OR (a.k = b.k AND a.x = 2)      a.k = b.k, and a.x = 1 OR a.x = 2
- *     a.k = s.k AND a.k = 5                                               s.k = 5, which can go inside the subquery s
+ *     a.k = b.k AND a.k = 5                                               b.k = 5 (equalities.ts)
  *
  * What they follow from is still asked, and is expected to leave out fewer rows by as much.
  */
-import { collationOf } from '../../plan/collation.ts'
+
 import type { Expression } from '../../plan/expression.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjunction, conjuncts, isByValue, isVolatile, relationsIn } from '../conditions.ts'
+import { conjunction, conjuncts, isVolatile, relationsIn } from '../conditions.ts'
+import { acrossEqualities } from './equalities.ts'
 import { type JoinContext, type Member, within } from './join-pair.ts'
 
 export function withDerived(
@@ -20,7 +21,7 @@ export function withDerived(
 ): Expression[] {
   const split = conditions.flatMap((e) => fromOr(c, e, members))
   const isInside = (e: Expression): boolean => members.some((member) => within(e, member.relations))
-  return [...split, ...acrossEqualities(c, split).filter(isInside)]
+  return [...split, ...acrossEqualities(c, split, isInside)]
 }
 
 const disjunction = (arms: readonly (readonly Expression[])[]): Expression => ({
@@ -47,38 +48,4 @@ function fromOr(c: JoinContext, e: Expression, members: readonly Member[]): Expr
   })
   c.estimator.discount(rest, c.estimator.share(implied, c.relations))
   return [...common, rest, ...implied]
-}
-
-/** What is asked of a column, asked of a subquery's column that is equal to it. Tables get such values from the join itself. */
-export function acrossEqualities(c: JoinContext, conditions: readonly Expression[]): Expression[] {
-  const { catalog, applies } = c.level.shared
-  if (!c.relations.some((relation) => relation.kind === 'subquery') || !applies('conditions-across-equality')) return []
-  const comparisonOf = (e: Expression) =>
-    (e.kind === 'call' || e.kind === 'any-array') && e.operator !== undefined && isByValue(catalog.operator(e.operator))
-      ? catalog.btreeStrategy(e.operator)
-      : undefined
-  const found: Expression[] = []
-  for (const equality of conditions) {
-    const equal = comparisonOf(equality)
-    if (equality.kind !== 'call' || equal?.strategy !== 3) continue
-    for (const [from, to] of [equality.args, equality.args.toReversed()]) {
-      if (from?.kind !== 'var' || to?.kind !== 'var' || from.level > 0 || to.level > 0) continue
-      if (from.type !== to.type || collationOf(from) !== collationOf(to) || from.relation === to.relation) continue
-      if (c.relations[to.relation]!.kind !== 'subquery') continue
-      const moved = conditions.flatMap((e) => (comparisonOf(e)?.family === equal.family ? askedOf(c, e, from, to) : []))
-      if (moved.length > 0) c.estimator.discount(equality, c.estimator.share(moved, c.relations))
-      found.push(...moved)
-    }
-  }
-  return found
-}
-
-/** `from op value` as `to op value`; nothing for other conditions. */
-function askedOf(c: JoinContext, e: Expression, from: Expression, to: Expression): Expression[] {
-  const isValue = (value: Expression): boolean =>
-    relationsIn(value).size === 0 && !isVolatile(c.level, value) && value.collation === undefined
-  if (e.kind === 'any-array') return sameExpression(e.left, from) && isValue(e.right) ? [{ ...e, left: to }] : []
-  if (e.kind !== 'call') return []
-  const at = e.args.findIndex((arg) => sameExpression(arg, from))
-  return at >= 0 && isValue(e.args[1 - at]!) ? [{ ...e, args: e.args.with(at, to) }] : []
 }

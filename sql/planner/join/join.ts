@@ -22,7 +22,8 @@ import { COST } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import { type Path, pathOf, projected, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { acrossEqualities, withDerived } from './derived.ts'
+import { withDerived } from './derived.ts'
+import { acrossEqualities, ofMergedColumns } from './equalities.ts'
 import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, poolOf } from './join-order.ts'
 import {
   cheapest,
@@ -48,7 +49,7 @@ export function planFrom(
 ): Path[] {
   const members: Member[] = []
   const pooled = flattenAll(c, items, members, conditions)
-  const inners = semis.map((semi) => semiInner(c, semi))
+  const inners = semis.map((semi) => semiInner(c, semi, pooled))
   return joinWithSemis(c, members, pooled, inners)
 }
 
@@ -248,9 +249,13 @@ function outerJoin(
     e.kind === 'const' || (within(e, innerReach) && relationsIn(e).size > 0 && !isVolatile(c.level, e))
   const innerDown = type === 'left' ? on.filter(isOfInner) : []
   const match = on.filter((e) => !innerDown.includes(e))
-  const outers = planSide(c, outerItem, down, available, slotOf)
-  const implied = type === 'left' ? acrossEqualities(c, [...down, ...match]).filter((e) => within(e, innerSet)) : []
-  const inner = sideMember(c, innerItem, innerSet, [...innerDown, ...implied])
+  const isBetween = (e: Expression): boolean => within(e, union(left, right)) && !within(e, left) && !within(e, right)
+  const implied =
+    type === 'left'
+      ? acrossEqualities(c, [...down, ...on, ...holdingIn(outerItem)], (e) => within(e, innerSet))
+      : ofMergedColumns(c, above, on.filter(isBetween))
+  const outers = planSide(c, outerItem, [...down, ...implied.filter((e) => within(e, outerSet))], available, slotOf)
+  const inner = sideMember(c, innerItem, innerSet, [...innerDown, ...implied.filter((e) => within(e, innerSet))])
   const join = type === 'full' ? 'full' : unmatched === undefined ? 'left' : 'anti'
   const joined = (outer: Path, ordered: boolean): Path => {
     const path = joinPair(c, outer, inner, match, join, available, slotOf, false, ordered)
@@ -262,6 +267,13 @@ function outerJoin(
   return join === 'full'
     ? [plain]
     : [plain, ...outers.filter((outer) => isKept(c, outer)).map((outer) => joined(outer, true))]
+}
+
+/** The conditions of an item's inner joins that all of its rows meet. */
+function holdingIn(item: FromItem): Expression[] {
+  if (item.kind === 'relation' || item.type === 'full' || item.security === true) return []
+  if (item.type !== 'inner') return holdingIn(item[item.type])
+  return [...conjuncts(item.on), ...holdingIn(item.left), ...holdingIn(item.right)]
 }
 
 /** `b.x IS NULL` above a left join with the table b, where no row that has a partner can be NULL there. */
@@ -391,14 +403,15 @@ const locksRows = (e: Expression): boolean =>
 const isVolatileCall = (c: JoinContext, e: Expression): boolean =>
   some(e, (node) => node.kind === 'call' && c.level.shared.catalog.function(node.function)?.volatility === 'v')
 
-/** What stands inside EXISTS or IN, as one member. */
-function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
+/** What stands inside EXISTS or IN, as one member. `outside`: what the rows meet that it is asked for. */
+function semiInner(c: JoinContext, semi: SemiJoin, outside: readonly Expression[]): SemiInner {
   const inside = new Set<number>()
   for (const item of semi.inner) relationsOf(item, inside)
   const isOwn = (e: Expression): boolean => within(e, inside) && relationsIn(e).size > 0
   const own = semi.on.filter(isOwn)
   const members: Member[] = []
-  const ofJoins: Expression[] = []
+  const between = semi.on.filter((e) => !own.includes(e))
+  const ofJoins = semi.nullAware ? [] : acrossEqualities(c, [...outside, ...semi.on], isOwn)
   for (const item of semi.inner) flatten(c, item, members, ofJoins, own)
   const pooled = inOrderOfWork(own, ofJoins)
   /** Where all its rows are read. For the few that an outer row looks up, its subqueries stay conditions. */
@@ -408,7 +421,7 @@ function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
     // What runs a subquery for each row comes after the joins that leave rows out.
     const last = rest.filter(runsForEachRow)
     const first = [...rest.filter((e) => !last.includes(e)), ...ofJoins]
-    const inners = nested.semis.map((each) => semiInner(c, each))
+    const inners = nested.semis.map((each) => semiInner(c, each, first))
     return joinWithSemis(c, members, first, inners).map((path) => filtered(c, path, last))
   }
   let alone: Path[] | undefined
@@ -421,5 +434,5 @@ function semiInner(c: JoinContext, semi: SemiJoin): SemiInner {
         ? (alone ??= whole(semi))
         : joinPool(c, members, [...pooled, ...conditions], [], reachable, slots),
   }
-  return { join: semi.join, member, between: semi.on.filter((e) => !own.includes(e)), nullAware: semi.nullAware }
+  return { join: semi.join, member, between, nullAware: semi.nullAware }
 }

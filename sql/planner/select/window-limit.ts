@@ -26,9 +26,11 @@ export function rowsForWindows(level: Level, query: Query): FirstRows | undefine
   if (windows.length === 0 || query.withTies || !level.shared.applies('limit-below-windows')) return undefined
   if (query.distinct.kind !== 'none' || query.hasSetReturning || query.rowLocks.length > 0) return undefined
   const limit = withOffset(level, query)
-  const orders = [ordersOf(query), ...windows.map((window) => window.orderBy)]
+  const orders = [ordersOf(query), ...windows.map(keysOf)]
   const order = orders.reduce((longest, each) => (each.length > longest.length ? each : longest))
-  if (limit === undefined || windows.some(({ partitionBy }) => partitionBy.length > 0)) return undefined
+  // Without ORDER BY the limit may stand for a rank (below), which holds in each partition.
+  if (limit === undefined || (query.orderBy.length === 0 && windows.some(({ partitionBy }) => partitionBy.length > 0)))
+    return undefined
   if (!orders.every((each) => satisfies(order, each)) || order.some((key) => isVolatile(level, key.expression)))
     return undefined
   // An unordered window takes the rows as they come, before ORDER BY.
@@ -36,6 +38,11 @@ export function rowsForWindows(level: Level, query: Query): FirstRows | undefine
   const reaches = callsOf(query).map((call) => reachOf(level, query, call, order))
   return reaches.includes('further') ? undefined : { order, limit, withTies: reaches.includes('peers') }
 }
+
+const keysOf = ({ partitionBy, orderBy }: Query['windows'][number]): readonly Order[] => [
+  ...partitionBy.map((expression) => ({ expression, descending: false, nullsFirst: false })),
+  ...orderBy,
+]
 
 /** The enclosing query's `row_number <= 10` is a LIMIT, where that spares rows. */
 export function withRankAsLimit(level: Level, query: Query): Query {
@@ -63,9 +70,10 @@ function reachOf(level: Level, query: Query, call: WindowExpression, order: read
   if (RANKS.has(source)) return 'row'
   if (source.startsWith('window_lag'))
     return distance === undefined || numberIn(level.shared.fold(distance)) >= 0 ? 'row' : 'further'
-  const { mode, end, orderBy } = query.windows[call.window]!
+  const window = query.windows[call.window]!
+  const { mode, end } = window
   if (!call.aggregate || end.kind !== 'current-row') return 'further'
-  return mode === 'rows' ? 'row' : order.length > 0 && orderBy.length === order.length ? 'peers' : 'further'
+  return mode === 'rows' ? 'row' : order.length > 0 && keysOf(window).length === order.length ? 'peers' : 'further'
 }
 
 const sourceOf = ({ shared }: Level, call: WindowExpression): string =>

@@ -1,0 +1,113 @@
+/**
+ * What is asked of a column holds for the columns that a join makes equal to it:
+ *
+ *     a.tenant = b.tenant AND b.tenant = c.tenant AND a.tenant = 5      b.tenant = 5 and c.tenant = 5: indexes and partitions serve them
+ *     a.k = s.k AND a.k > 5                                             s.k > 5, which can go inside the subquery s
+ *
+ * The equalities are still asked, and are expected to leave out fewer rows by as much.
+ */
+import { comparison } from '../../plan/calls.ts'
+import { collationOf } from '../../plan/collation.ts'
+import type { Call, Expression } from '../../plan/expression.ts'
+import { sameExpression } from '../../plan/walk.ts'
+import { OID } from '../../types/oids.ts'
+import { isByValue, isVolatile, neverFails, relationsIn } from '../conditions.ts'
+import { INTEGERS, stripRelabel } from '../estimate.ts'
+import type { JoinContext } from './join-pair.ts'
+
+/** One way round. */
+interface Link {
+  readonly equality: Call
+  readonly from: Expression
+  readonly to: Expression
+}
+
+/** What follows from all of these together, for the columns that are wanted. */
+export function acrossEqualities(
+  c: JoinContext,
+  conditions: readonly Expression[],
+  isWanted: (column: Expression) => boolean,
+): Expression[] {
+  const links = conditions.flatMap((e) => linksOf(c, e))
+  if (links.length === 0 || !c.level.shared.applies('conditions-across-equality')) return []
+  const isPinning = (e: Expression): boolean => e.kind === 'call' && strategyOf(c, e)?.strategy === EQUAL
+  const pins = conditions.filter((e) => isPinning(e) && relationsIn(e).size === 1)
+  const crossed = new Set<Expression>()
+  const found: Expression[] = []
+  // The list grows meanwhile.
+  for (const pin of pins) {
+    for (const link of links) {
+      const moved = crossed.has(link.equality) ? undefined : askedOf(c, pin, link)
+      if (moved === undefined) continue
+      crossed.add(link.equality)
+      const isNew = pins.every((known) => askedOf(c, known, { ...link, from: link.to }) === undefined)
+      if (isNew) pins.push(moved)
+      if (!isWanted(link.to)) continue
+      c.estimator.discount(link.equality, 0)
+      if (isNew) found.push(moved)
+    }
+  }
+  // A table would ask the others of each row that a join looks up in it.
+  for (const link of links) {
+    const [relation] = relationsIn(link.to)
+    if (crossed.has(link.equality) || c.relations[relation!]!.kind !== 'subquery' || !isWanted(link.to)) continue
+    const moved = conditions.flatMap((e) => askedOf(c, e, link) ?? [])
+    if (moved.length > 0) c.estimator.discount(link.equality, c.estimator.share(moved, c.relations))
+    found.push(...moved)
+  }
+  return found
+}
+
+/** What is asked of a full join's USING column, asked of both sides: a row and its partners stay or go together. */
+export function ofMergedColumns(c: JoinContext, above: readonly Expression[], on: readonly Expression[]): Expression[] {
+  if (!c.level.shared.applies('conditions-across-equality')) return []
+  return on
+    .flatMap((e) => linksOf(c, e))
+    .flatMap(({ equality, from, to }) => {
+      if (from.type !== to.type) return []
+      const merged: Expression = { kind: 'coalesce', args: [from, to], type: to.type, typmod: -1 }
+      return [from, to].flatMap((side) =>
+        above.flatMap((e) => askedOf(c, e, { equality, from: merged, to: side }) ?? []),
+      )
+    })
+}
+
+const EQUAL = 3
+
+function strategyOf({ level }: JoinContext, e: Expression) {
+  const { catalog } = level.shared
+  const operator = e.kind === 'call' || e.kind === 'any-array' ? e.operator : undefined
+  return operator !== undefined && isByValue(catalog.operator(operator)) ? catalog.btreeStrategy(operator) : undefined
+}
+
+function linksOf(c: JoinContext, equality: Expression): Link[] {
+  if (equality.kind !== 'call' || strategyOf(c, equality)?.strategy !== EQUAL) return []
+  const [x, y] = [equality.args[0]!, equality.args[1]!]
+  const isAlike = (x.type === y.type && x.type !== OID.record) || (INTEGERS.has(x.type) && INTEGERS.has(y.type))
+  if (!isAlike || collationOf(x) !== collationOf(y) || relationsIn(equality).size < 2) return []
+  // A cast to a domain has checks, which other rows may fail.
+  const isColumn = (e: Expression): boolean => stripRelabel(e).kind === 'var' && neverFails(c.level.shared.catalog, e)
+  if (!isColumn(x) || !isColumn(y)) return []
+  return [
+    { equality, from: x, to: y },
+    { equality, from: y, to: x },
+  ]
+}
+
+/** `from op value` as `to op value`; undefined for other conditions. */
+function askedOf(c: JoinContext, e: Expression, { equality, from, to }: Link): Expression | undefined {
+  if (e.kind !== 'call' && e.kind !== 'any-array') return undefined
+  const args = e.kind === 'call' ? e.args : [e.left, e.right]
+  const at = args.findIndex((arg) => sameExpression(arg, from))
+  if (at < 0 || strategyOf(c, e)?.family !== strategyOf(c, equality)!.family) return undefined
+  const value = args[1 - at]!
+  if (relationsIn(value).size > 0 || isVolatile(c.level, value) || value.collation !== undefined) return undefined
+  if (e.kind === 'any-array') return at === 0 && from.type === to.type ? { ...e, left: to } : undefined
+  const moved = args.with(at, to)
+  if (from.type === to.type) return { ...e, args: moved }
+  const { catalog } = c.level.shared
+  const operator = catalog
+    .operatorsByName(catalog.operator(e.operator!)!.name)
+    .find((each) => each.left === moved[0]!.type && each.right === moved[1]!.type && isByValue(each))
+  return operator && comparison(operator, ...moved)
+}
