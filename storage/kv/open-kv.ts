@@ -20,6 +20,7 @@ import type { CommitMark } from '../range/errors.ts'
 import type { Follower } from '../range/feed.ts'
 import type { OpenLog } from '../range/log.ts'
 import { kvError, openRange, type Range } from '../range/range.ts'
+import { lastTryOf } from '../range/retries.ts'
 import { ChangeReader, Holds } from './changes.ts'
 import { hasDirectory, LocalCuts } from './cuts.ts'
 import { enterDraft } from './enter.ts'
@@ -153,6 +154,10 @@ export class LocalKv implements Kv {
     this.otherThreads?.committed()
   }
 
+  leftInDoubt(id: TxnId): void {
+    this.#outcomes.leftInDoubt(id)
+  }
+
   // ---- numbers of transactions
 
   get lastTxnId(): number {
@@ -169,7 +174,8 @@ export class LocalKv implements Kv {
     return isCommitted === undefined ? undefined : isCommitted ? 'committed' : 'aborted'
   }
 
-  isCommitted({ key: written, at }: CommitMark): boolean | undefined {
+  isCommitted({ key: written, at: named }: CommitMark): boolean | undefined {
+    const at = lastTryOf(this.engine, named)
     const scanner = this.engine.scan({ from: written, to: key(`${written}\0`), at, versions: true })
     try {
       const page = scanner.next(1)

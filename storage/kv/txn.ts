@@ -777,6 +777,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const finish = (error: Error | undefined, at: Timestamp): void => {
       if (error !== undefined) {
         store.state.failed(stateWritten)
+        if (isInDoubt(error)) store.leftInDoubt(this.id)
       } else {
         if (stateWritten > 0) store.state.written(stateWritten)
         // It stood behind the commit that had its state, and that one was refused.

@@ -18,6 +18,7 @@ export class Outcomes {
   readonly #pages = new Map<number, Uint8Array>()
   #recent: { readonly id: TxnId; readonly at: Timestamp }[] = []
   #recentMax = RECENT_MIN
+  readonly #inDoubt = new Set<number>()
 
   constructor(first: number) {
     this.#first = first
@@ -31,6 +32,10 @@ export class Outcomes {
     if (this.#recent.length < this.#recentMax) return
     this.#recent = this.#recent.filter((each) => each.at > oldest)
     this.#recentMax = Math.max(RECENT_MIN, this.#recent.length * 2)
+  }
+
+  leftInDoubt(id: TxnId): void {
+    this.#inDoubt.add(id)
   }
 
   #pageOf(id: number): Uint8Array {
@@ -49,7 +54,7 @@ export class Outcomes {
 
   /** Of a transaction that is over; undefined when nothing is known of it. */
   isCommitted(id: number): boolean | undefined {
-    if (id < this.#first) return undefined
+    if (id < this.#first || this.#inDoubt.has(id)) return undefined
     const page = this.#pages.get(Math.floor(id / PAGE_BITS))
     return page !== undefined && (page[(id % PAGE_BITS) >> 3]! & (1 << (id & 7))) !== 0
   }

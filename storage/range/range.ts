@@ -23,6 +23,7 @@ import { tellApplied } from './follower.ts'
 import { type Load, putPage, removePages } from './load.ts'
 import type { OpenLog, RangeLog } from './log.ts'
 import { openMachine } from './machine.ts'
+import { putRetry, removeOldRetries } from './retries.ts'
 
 /**
  * The clock's high-water mark is written so far ahead: one more put in a few commits a second. Timestamps go on from it after a restart,
@@ -59,6 +60,8 @@ export interface Commit {
   readonly makesRoom?: boolean
   /** Called when a commit with writes has its timestamp, before the log has it. */
   readonly stamped?: ((mark: CommitMark) => void) | undefined
+  /** The timestamps of its tries that were called off. */
+  readonly earlier?: readonly Timestamp[]
 }
 
 class InFlight {
@@ -131,6 +134,8 @@ export class Range {
   #queued: (() => void)[] = []
   /** Loads whose rows are on their way. */
   readonly #loads = new Set<Promise<void>>()
+  /** Timestamps of commits that are being tried again, or whose outcome only the next leader learns. */
+  readonly #undecided = new Set<Timestamp>()
 
   constructor({ id, engine, clock }: RangeOptions) {
     this.id = id
@@ -203,6 +208,7 @@ export class Range {
 
   /** A commit of that timestamp may be on its way here. */
   mayArrive(at: Timestamp): boolean {
+    if (this.#undecided.has(at)) return true
     if (at <= this.#visible) return false
     return this.#isBusy || this.#oldestInFlight !== undefined || this.#openLog().role().kind !== 'leader'
   }
@@ -243,7 +249,7 @@ export class Range {
       return
     }
     if (this.#log?.untilTaken !== undefined) {
-      this.#commitWhenTaken(commit, done, 1)
+      this.#commitWhenTaken(commit, done)
       return
     }
     if (writes === undefined || !isLarge(writes) || this.#openLog().takesLoads?.() !== true) {
@@ -255,12 +261,12 @@ export class Range {
   }
 
   /** It waits without a timestamp, which would hold all later commits up. One that was called off gets another. */
-  #commitWhenTaken(commit: Commit, done: InFlight['done'], tries: number): void {
+  #commitWhenTaken(commit: Commit, done: InFlight['done']): void {
     const again: InFlight['done'] = (error, at) => {
       if (!isAway(error)) done(error, at)
       // Its place in the serial order was that of its first timestamp.
       else if (commit.check !== undefined) done(new KvError({ ...error.reason, mayPass: true }, error.message), at)
-      else if (tries < TRIES_MAX) this.#commitWhenTaken(commit, done, tries + 1)
+      else if ((commit.earlier?.length ?? 0) + 1 < TRIES_MAX) this.#tryAgain(commit, done, at)
       else done(error, at)
     }
     const waiting = commit.writes && this.#openLog().untilTaken?.(commit.writes)
@@ -270,6 +276,14 @@ export class Range {
         () => this.#commit(commit, again, undefined),
         (error: Error) => done(kvError(error), this.#visible),
       )
+  }
+
+  #tryAgain(commit: Commit, done: InFlight['done'], calledOff: Timestamp): void {
+    this.#undecided.add(calledOff)
+    this.#commitWhenTaken({ ...commit, earlier: [...(commit.earlier ?? []), calledOff] }, (error, at) => {
+      if (error?.reason.kind !== 'commit-unknown') this.#undecided.delete(calledOff)
+      done(error, at)
+    })
   }
 
   /** Sends the rows ahead while others go on committing (load.ts), then commits. */
@@ -317,7 +331,13 @@ export class Range {
     if (this.#openLog().isReplicated) batch.putRaw('state', this.#commitKey, doubles(at))
     const entry = new InFlight(at, writes, done)
     const mark = commit.stamped && markOf(entry)
-    if (mark !== undefined) commit.stamped?.(mark)
+    if (mark !== undefined) {
+      commit.stamped?.(mark)
+      if (commit.earlier !== undefined) {
+        removeOldRetries(batch, this.#engine)
+        putRetry(batch, commit.earlier, at)
+      }
+    }
     if (writes === undefined) {
       this.#append(batch, entry)
     } else if (isLoad && this.#openLog().ingest) {
@@ -435,9 +455,12 @@ export class Range {
 
   #settle(entry: InFlight, error: Error | undefined): void {
     entry.isSettled = true
-    entry.error = error === undefined ? undefined : named(kvError(error), entry)
-    // The marks may have been in it: the next commit writes them again.
-    if (error !== undefined) this.#clockHigh = this.#idsHigh = 0
+    if (error !== undefined) {
+      entry.error = named(kvError(error), entry)
+      if (entry.error.reason.kind === 'commit-unknown') this.#undecided.add(entry.at)
+      // The marks may have been in it: the next commit writes them again.
+      this.#clockHigh = this.#idsHigh = 0
+    }
     for (let head = this.#oldestInFlight; head?.isSettled; head = this.#oldestInFlight) {
       this.#oldestInFlight = head.next
       if (head.next === undefined) this.#newestInFlight = undefined
