@@ -51,9 +51,10 @@ export class UnversionedState {
     return this.#waiting.size > 0
   }
 
-  /** Adds what waits to a batch; give the result to `written` when the batch is durable. */
-  addTo(batch: Batch): number {
-    for (const key of this.#waiting) {
+  /** Adds what waits to a batch; give the result to `written` when the batch is durable. `isApart`: what other batches have, too. */
+  addTo(batch: Batch, isApart = false): number {
+    if (!isApart && !this.hasWaiting) return 0
+    for (const key of isApart ? this.#recent.keys() : this.#waiting) {
       const { value } = this.#recent.get(key)!
       if (value === undefined) batch.deleteRaw('state', key)
       else batch.putRaw('state', key, value)

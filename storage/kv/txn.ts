@@ -770,10 +770,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
           }
     const spans = hasRemovals ? removals.map(({ span }) => span) : []
     const removed = hasRemovals ? store.vacuum.recordRemovals(writes!, spans, this.id) : undefined
-    const addState = (batch: Batch): void => {
-      stateWritten = store.state.addTo(batch)
+    const addTo = (batch: Batch, isApart: boolean): void => {
+      // Another try may have had some.
+      stateWritten = Math.max(stateWritten, store.state.addTo(batch, isApart))
     }
-    const addTo = store.state.hasWaiting ? addState : undefined
     const finish = (error: Error | undefined, at: Timestamp): void => {
       if (error !== undefined) {
         store.state.failed(stateWritten)
@@ -782,7 +782,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
         if (stateWritten > 0) store.state.written(stateWritten)
         // It stood behind the commit that had its state, and that one was refused.
         if (!isWriter && this.awaitsState) {
-          store.range.commit({ writes: undefined, addTo: addState }, finish)
+          store.range.commit({ writes: undefined, addTo }, finish)
           return
         }
         if (removed !== undefined) store.vacuum.removalsCommitted(removed, at)

@@ -54,8 +54,8 @@ export interface Commit {
   readonly writes: WriteBuffer | undefined
   /** SERIALIZABLE: called once the timestamp is taken, in the order of commits; an error it gives ends the commit. */
   readonly check?: ((at: Timestamp) => KvError | undefined) | undefined
-  /** Unversioned puts that go with it, or before it. */
-  readonly addTo?: ((batch: Batch) => void) | undefined
+  /** Unversioned puts that go with it, or before it. `isApart`: it may be written although batches that are on their way are not. */
+  readonly addTo?: ((batch: Batch, isApart: boolean) => void) | undefined
   /** It drops what has room: the store takes it on a full disk too. */
   readonly makesRoom?: boolean
   /** Called when a commit with writes has its timestamp, before the log has it. */
@@ -127,6 +127,8 @@ export class Range {
   #nextId: number
   #oldestInFlight: InFlight | undefined
   #newestInFlight: InFlight | undefined
+  /** Of those in flight: they are answered in their turn. */
+  #untoldRefusals = 0
   readonly #idle: (() => void)[] = []
   /** A large commit is being turned into a batch, or the log exchanged; what else wants to be appended waits in order. */
   #isBusy = false
@@ -322,10 +324,11 @@ export class Range {
     }
     const batch = this.#batch
     batch.clear()
-    commit.addTo?.(batch)
     const isLoad = writes !== undefined && isLarge(writes)
     // Some are written though one before them was refused, which may have had the clock's mark.
-    const isApart = commit.makesRoom === true || isLoad
+    const isApart =
+      commit.makesRoom === true || isLoad || (writes?.count ?? 0) > SLICE_WRITES || this.#untoldRefusals > 0
+    commit.addTo?.(batch, isApart)
     const isAtMark = Math.max(at, this.lastNumber()) >= this.#clockHigh || this.#nextId >= this.#idsHigh
     if (isApart || isAtMark) this.#raiseClock(batch, at)
     if (this.#openLog().isReplicated) batch.putRaw('state', this.#commitKey, doubles(at))
@@ -456,6 +459,7 @@ export class Range {
   #settle(entry: InFlight, error: Error | undefined): void {
     entry.isSettled = true
     if (error !== undefined) {
+      this.#untoldRefusals++
       entry.error = named(kvError(error), entry)
       if (entry.error.reason.kind === 'commit-unknown') this.#undecided.add(entry.at)
       // The marks may have been in it: the next commit writes them again.
@@ -467,7 +471,7 @@ export class Range {
       if (head.error === undefined) {
         if (head.writes !== undefined) this.feed.committed(head.at, head.writes)
         this.#visible = head.at
-      }
+      } else this.#untoldRefusals--
       head.done(head.error, head.at)
       if (head.waiters !== undefined) for (const waiter of head.waiters) waiter()
     }

@@ -683,3 +683,29 @@ test('state that went with a refused commit is written before another one that r
   expect(await outcome).not.toBe('none')
   await kv.close()
 })
+
+test.each(['makes room', 'is large', 'waits behind a large one', 'follows a refusal that is not told yet'])(
+  'rows are not written without the state that a refused commit had: their commit %s',
+  async (way) => {
+    const engine = openMemoryEngine()
+    // State is not written in the background meanwhile.
+    const after: typeof systemClock.after = (ms, run) => (ms === 0 ? systemClock.after(ms, run) : () => {})
+    const kv = await open(engine, { clock: { ...systemClock, after } })
+    const [refused, relying, other] = [begin(kv), begin(kv, { pid: 2 }), begin(kv, { pid: 3 })]
+    const isAtOnce = way.startsWith('follows')
+    write(refused, 1, 'refused')
+    write(relying, 2, 'relying')
+    write(other, 3, 'other')
+    if (way.includes('large')) for (let n = 4; n < 5000; n++) write(way === 'is large' ? relying : other, n, 'more')
+    if (way === 'makes room') kv.scheduleRemoval(relying, tableSpan(5, 16385))
+    const earlier = isAtOnce ? other.commit() : undefined
+    kv.putState(sequenceKey(5, 1), Uint8Array.of(32))
+    relying.relyOnState()
+    vi.spyOn(engine, 'writeThen').mockImplementationOnce((_batch, _durability, done) =>
+      isAtOnce ? done(new Error('refused')) : queueMicrotask(() => done(new Error('refused'))),
+    )
+    await Promise.all([reasonOf(refused.commit()), earlier ?? other.commit(), relying.commit()])
+    expect(engine.getRaw('state', sequenceKey(5, 1))).toEqual(Buffer.of(32))
+    await kv.close()
+  },
+)
