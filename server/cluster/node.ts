@@ -586,6 +586,7 @@ export class Node implements Cluster {
   async catchUp(): Promise<void> {
     const asked = performance.now()
     await this.#group.readBarrier()
+    while (this.#ranges === undefined && this.untilReadable() !== undefined) await this.untilReadable()
     this.caughtUpAt = Math.max(this.caughtUpAt, asked)
   }
   untilReadable(): Promise<void> | undefined {

@@ -189,6 +189,10 @@ export class Serving {
     now: () => this.kv?.now(),
     before: (at) => this.kv?.readersBefore(at) ?? [],
     end: (pid) => this.database?.endReader(pid),
+    refuse: (isRefused) => {
+      // Replicas of a distributed cluster answer with no rows of their own.
+      if (this.kv !== undefined) this.kv.isLosingRows = isRefused && this.#roster.ranges === undefined
+    },
     afterApplying: (run) => this.#roster.group.afterApplying(run),
   })
 

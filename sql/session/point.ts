@@ -19,6 +19,7 @@ import type { CallContext } from '../types/function.ts'
 import type { Value } from '../types/value.ts'
 import type { VectorSettings } from '../vector/settings.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
+import { losingRows } from './sqlstate-of.ts'
 
 export type PointRead = (x: Execution, get: GetKey) => MutableRow | undefined
 
@@ -71,7 +72,10 @@ export class PointExecution implements Execution {
   constructor(host: PointHost) {
     this.#host = host
     const { kv } = host
-    this.get = (key: Key): Found | undefined => kv.get(key)
+    this.get = (key: Key): Found | undefined => {
+      if (kv.isLosingRows) throw losingRows()
+      return kv.get(key)
+    }
   }
 
   refuseMoved(catalog: Catalog, table: Oid): void {

@@ -34,6 +34,12 @@ export function readCommit(text: string): CommitMark | undefined {
   return { at: timestamp(Number(at)), key: key(Buffer.from(written!, 'base64url').toString('latin1')) }
 }
 
+/** For whoever would take a snapshot while `Kv.isLosingRows`. */
+export const losingRows = (): SqlError =>
+  sqlError('40001', 'canceling statement due to conflict with recovery', {
+    detail: 'User query might have needed to see row versions that must be removed.',
+  })
+
 const WORDS = {
   'write-conflict': (reason: KvReason & { kind: 'write-conflict' }) =>
     sqlError('40001', `could not serialize access due to concurrent ${reason.deleted ? 'delete' : 'update'}`),

@@ -15,7 +15,7 @@ import type { CatalogView } from '../catalog/store/view.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { LastingEffects } from './lasting.ts'
 import type { SessionSettings } from './settings/settings.ts'
-import { toSqlError } from './sqlstate-of.ts'
+import { losingRows, toSqlError } from './sqlstate-of.ts'
 import { CatalogAtSnapshot, type YoungIndexes } from './young-indexes.ts'
 
 export type BlockState = 'idle' | 'implicit' | 'block' | 'failed'
@@ -99,6 +99,7 @@ export class Transaction {
   ensure(): Txn {
     if (this.txn !== undefined) return this.txn
     const { kv, pid, settings } = this.#host
+    if (kv.isLosingRows) throw losingRows()
     this.txn = kv.begin({
       isolation: this.isolation,
       readOnly: this.readOnly,

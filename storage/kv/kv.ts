@@ -162,6 +162,8 @@ export interface Kv {
   watermark(): Timestamp
   /** Processes whose transactions read at an older snapshot. */
   readersBefore(at: Timestamp): readonly number[]
+  /** Set by a replica during a write that removes what its newest snapshot sees: no session may begin to read. */
+  isLosingRows: boolean
   /** Garbage collection spares what the oldest snapshot of other nodes sees, too; Infinity: there is none. */
   oldestElsewhere: () => number
   /** While there are some. */

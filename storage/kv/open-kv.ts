@@ -95,6 +95,7 @@ export class LocalKv implements Kv {
   /** Owners of session-level locks by process id, and how often each lock was taken. */
   readonly #sessions = new Map<number, { readonly owner: LockOwner; readonly counts: Map<string, number> }>()
   oldestElsewhere = unlimited
+  isLosingRows = false
   otherThreads: OtherThreads | undefined
   /** What was visible when a lock was last given up that writers of a table have to wait for. */
   writersExcludedUntil = 0

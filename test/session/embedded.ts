@@ -132,7 +132,7 @@ export const connectWith = (database: Database, user: string, parameters: Record
   })
 
 /** Rows as lines with | between columns, one column as it is; NULL is ∅. */
-function printing(
+export function printing(
   lines: string[],
   copied: () => readonly (string | Uint8Array)[],
 ): { readonly sink: Sink; use(session: Session): void } {

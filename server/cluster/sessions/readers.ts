@@ -69,6 +69,8 @@ export interface LocalReaders {
   /** Process ids of the sessions whose snapshots are older. */
   before(at: Timestamp): readonly number[]
   end(pid: number): void
+  /** Meanwhile sessions get no snapshot. */
+  refuse(isRefused: boolean): void
   afterApplying(run: () => void): void
 }
 
@@ -77,7 +79,7 @@ export interface LocalReaders {
  * over it has no snapshot to give: the old one is losing its rows, and the new one is not there yet.
  */
 export class Purging {
-  /** What new statements wait for. */
+  /** What new messages wait for. A statement in the midst of one is refused. */
   over: Promise<void> | undefined
   readonly #readers: LocalReaders
 
@@ -105,9 +107,9 @@ export class Purging {
     if ((readers.now() ?? mark) >= mark) return
     let resolve!: () => void
     this.over = new Promise<void>((done) => (resolve = done))
+    readers.refuse(true)
     readers.afterApplying(() => {
-      // A session that was in the midst of a message may have taken the old snapshot.
-      this.#endBefore(timestamp(Math.min(mark, readers.now() ?? 0)))
+      readers.refuse(false)
       this.over = undefined
       resolve()
     })
