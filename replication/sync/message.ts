@@ -97,21 +97,34 @@ export function readMessage(text: string): Message {
   return message as Message
 }
 
-/** [[[writer, seen], …], [[column, kind, value, writer's place, serial, rank, time, (place and serial of what it resets or restates)], …]] */
-export function printHistory({ seen, writes }: History): string {
+/**
+ * [[[writer, seen], …], [[column, kind, value, writer's place, serial, rank, time, (place and serial of what it resets or restates)], …], ([blanks, …])]
+ *
+ * The trailing blanks of `padded` columns come last, one string for each write. Earlier releases read such a column without them, and
+ * would refuse a value that they do not find again.
+ */
+export function printHistory({ seen, writes }: History, padded: readonly string[] = []): string {
   const writers = [...seen].sort(([a], [b]) => (a < b ? -1 : 1))
   const places = new Map(writers.map(([writer], place) => [writer, place]))
-  const printed = writes.map(({ column, kind, value, writer, serial, rank, at, restates, of = restates }) => [
-    ...[column, kind, value, places.get(writer), serial, rank, at],
+  const blanks = writes.map(({ column, value }) => (value !== null && padded.includes(column) ? blanksOf(value) : ''))
+  const printed = writes.map(({ column, kind, value, writer, serial, rank, at, restates, of = restates }, i) => [
+    ...[column, kind, value?.slice(0, value.length - blanks[i]!.length) ?? null, places.get(writer), serial, rank, at],
     ...(of === undefined ? [] : [places.get(of.writer), of.serial]),
   ])
-  return JSON.stringify([writers, printed])
+  return JSON.stringify(blanks.some((each) => each !== '') ? [writers, printed, blanks] : [writers, printed])
+}
+
+function blanksOf(text: string): string {
+  let end = text.length
+  while (text[end - 1] === ' ') end--
+  return text.slice(end)
 }
 
 /** Of the parsed JSON. Throws when it is none. */
 export function readHistory(json: unknown): History {
   check(Array.isArray(json) && Array.isArray(json[0]) && Array.isArray(json[1]), 'history')
-  const [writers, printed] = json as [[string, number][], unknown[]]
+  const [writers, printed, blanks = []] = json as [[string, number][], unknown[], unknown?]
+  check(Array.isArray(blanks) && blanks.every((each) => isText(each) && blanksOf(each) === each), 'history')
   check(
     writers.every((each) => Array.isArray(each) && isWriter(each[0]) && isCount(each[1]) && each[1] <= TIME_MAX),
     'history',
@@ -122,9 +135,10 @@ export function readHistory(json: unknown): History {
     check(serial <= writers[place]![1], 'write')
     return { writer: writers[place]![0], serial }
   }
-  const writes = printed.map((fields): Write => {
+  const writes = printed.map((fields, i): Write => {
     check(Array.isArray(fields), 'write')
-    const [column, kind, value, place, serial, rank, at, ofPlace, ofSerial] = fields
+    const [column, kind, bare, place, serial, rank, at, ofPlace, ofSerial] = fields
+    const value = typeof bare === 'string' ? bare + (blanks[i] ?? '') : bare
     check(isText(column) && Number.isInteger(rank) && Number.isInteger(at) && Math.abs(at) <= TIME_MAX, 'write')
     check(fits(column, kind, value), 'write')
     const of = kind === 'reset' ? { of: named(ofPlace, ofSerial) } : {}

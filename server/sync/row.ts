@@ -202,7 +202,7 @@ export class SyncedRow {
     const name = { table: this.#name[0], key: this.key }
     const { history, shown } = this.#copy
     const isNoted = this.#notes.some(({ operation }) => operation !== 'check')
-    const text = printHistory(history)
+    const text = printHistory(history, this.table?.padded)
     const bytes = Buffer.byteLength(text) + Buffer.byteLength(JSON.stringify(this.#name))
     const shownText = areSame(shown, history.writes) ? null : printHistory({ ...history, writes: shown })
     if (isNoted || !isSame(history, this.#before.history)) {

@@ -4,10 +4,11 @@
  */
 import type { Rules } from '../../replication/sync/copy.ts'
 import type { Rule, Values } from '../../replication/sync/values.ts'
-import { type Declaration, SYNC_TRIGGER } from '../../sql/ddl/tables/sync-schema.ts'
+import { type Declaration, outputText, SYNC_TRIGGER } from '../../sql/ddl/tables/sync-schema.ts'
 import type { Runner } from '../library/runner.ts'
 import { SyncError } from './result.ts'
 
+const FIRST_USER_OID = 16384
 const RANKS = { keep_local: 1, last_write_wins: 0, keep_remote: -1 } as const
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
@@ -20,12 +21,23 @@ export const KEEP_PROGRAMS_PATH = "pg_catalog.set_config('alopex_sync.path', $1,
 const BEFORE_WRITING = `SELECT pg_catalog.set_config('alopex_sync.applying', $1, true),
   pg_catalog.set_config('search_path', pg_catalog.current_setting('alopex_sync.path'), true)`
 
+/** How a column becomes text. A cast would take the blanks of a bpchar without a length ('padded'), or may be a user's ('output'). */
+type Form = 'cast' | 'padded' | 'output'
+const formOf = (type: string, typmod: string): string =>
+  `CASE WHEN ${type} >= ${FIRST_USER_OID} THEN 'output' WHEN ${type} = 'bpchar'::regtype AND ${typmod} < 0 THEN 'padded' ELSE 'cast' END`
+/** Of the column `a`, through its domains. */
+const FORM = `CASE WHEN a.atttypid < ${FIRST_USER_OID} THEN ${formOf('a.atttypid', 'a.atttypmod')} ELSE (
+  WITH RECURSIVE bases (type, typmod, depth) AS (SELECT a.atttypid, a.atttypmod, 0 UNION ALL
+    SELECT typbasetype, typtypmod, depth + 1 FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'd')
+  SELECT ${formOf('type', 'typmod')} FROM bases ORDER BY depth DESC LIMIT 1) END`
+
 interface Described {
   readonly relation: string
   readonly trigger: number
   readonly args: Buffer
   readonly columns: string[]
   readonly types: string[]
+  readonly forms: Form[]
   readonly referenced: string[]
   /** For each column, the schema of its type's "=". */
   readonly schemas: string[]
@@ -37,6 +49,7 @@ const TABLES = `
   SELECT format('%I.%I', n.nspname, c.relname) AS relation, t.oid AS trigger, t.tgargs AS args,
     array_agg(a.attname::text ORDER BY a.attnum) AS columns,
     array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
+    array_agg(${FORM} ORDER BY a.attnum) AS forms,
     array_agg(coalesce((SELECT min(s.nspname::text) FROM pg_catalog.pg_type y
       JOIN pg_catalog.pg_opclass o ON o.opcintype IN (y.oid, y.typbasetype) AND o.opcdefault
       JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND y.typnamespace <> 'pg_catalog'::regnamespace), 'pg_catalog') ORDER BY a.attnum) AS schemas,
@@ -79,6 +92,8 @@ export class Table {
   readonly except: readonly string[]
   /** Columns that foreign keys refer to. */
   readonly referenced: readonly string[]
+  /** Columns of bpchar without a length. */
+  readonly padded: readonly string[]
   /** Changes with its columns and its declaration. */
   readonly shape: string
   readonly #work: Work
@@ -93,7 +108,10 @@ export class Table {
   readonly #where: string
   readonly #mayHoldNames: boolean
 
-  constructor(work: Work, { relation, trigger, args, columns, types, referenced, schemas, mayHoldNames }: Described) {
+  constructor(
+    work: Work,
+    { relation, trigger, args, columns, types, forms, referenced, schemas, mayHoldNames }: Described,
+  ) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
     const ruleOf = (column: string): Rule =>
@@ -110,11 +128,16 @@ export class Table {
     this.rank = RANKS[policy]
     this.except = except
     this.referenced = referenced
-    this.shape = JSON.stringify([trigger, json, columns, types])
+    const formIn = (column: string): Form => forms[columns.indexOf(column)]!
+    this.padded = this.#columns.filter((column) => formIn(column) === 'padded')
+    // With those, rows that an earlier release has recorded without their blanks are looked at again.
+    this.shape = JSON.stringify([trigger, json, columns, types, ...this.padded])
+    const textOf = (column: string): string =>
+      formIn(column) === 'cast' ? `${quoted(column)}::pg_catalog.text` : outputText(quoted(column))
     const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`)
     const equals = (column: string): string => `OPERATOR(${quoted(schemas[columns.indexOf(column)] ?? 'pg_catalog')}.=)`
     this.#keyText = `pg_catalog.to_jsonb(ARRAY[${parts.join(', ')}])::pg_catalog.text`
-    this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map((column) => `${quoted(column)}::pg_catalog.text`)].join(', ')}] AS texts`
+    this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map(textOf)].join(', ')}] AS texts`
     this.#where = key.map((column, i) => `${quoted(column)} ${equals(column)} $${i + 1}`).join(' AND ')
   }
 

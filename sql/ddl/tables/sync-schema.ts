@@ -34,6 +34,10 @@ export const TEXT_FORMS: ReadonlyMap<string, string> = new Map([
   ['xmloption', 'content'],
 ])
 
+/** SQL for a value as its type prints it, past any cast to text. */
+export const outputText = (value: string): string =>
+  `CASE WHEN pg_catalog.num_nulls(${value}) OPERATOR(pg_catalog.=) 0 THEN pg_catalog.format('%s', ${value}) END`
+
 /** `table` and `args` are SQL. ALWAYS: what is loaded in the role replica syncs too. */
 export const syncTriggers = (table: string, args: string): string => `
 CREATE OR REPLACE TRIGGER alopex_sync AFTER INSERT OR UPDATE OR DELETE ON ${table}

@@ -18,6 +18,7 @@ import { silentSink } from '../../routines/silent-sink.ts'
 import { splitIdentifiers } from '../../session/search-path.ts'
 import { makeStatement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { requireColumn } from '../alter-target.ts'
 import { current, type Ddl, itemsOf, lockName, lockRelation, warning } from '../context.ts'
@@ -25,6 +26,7 @@ import { fullName, quoted } from '../query.ts'
 import { optionName, textOf } from './options.ts'
 import {
   type Declaration,
+  outputText,
   PLAIN,
   POLICIES,
   SYNC_SCHEMA,
@@ -214,9 +216,12 @@ export const keyText = (key: readonly string[]): string =>
   `pg_catalog.to_jsonb(${textArray(key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) #>> '{}'`))})::text`
 
 /** SQL for a column's value as text. It runs with more rights than the table's owner has, so it passes by casts that users have made. */
-export function valueText({ editor }: Ddl, { name, type }: ColumnRow): string {
-  if (editor.baseType(type) < FIRST_USER_OID) return `${quoted(name)}::text`
-  return `CASE WHEN num_nulls(${quoted(name)}) = 0 THEN format('%s', ${quoted(name)}) END`
+export function valueText({ editor }: Ddl, { name, type, typmod }: ColumnRow): string {
+  const base = editor.baseType(type)
+  let length = typmod
+  for (let each = type; each !== base; each = editor.typeRow(each)!.baseType) length = editor.typeRow(each)!.typmod
+  const isPadded = base === OID.bpchar && length < 0
+  return base < FIRST_USER_OID && !isPadded ? `${quoted(name)}::text` : outputText(quoted(name))
 }
 
 /** The rows that are there go into the outbox with their values, which counters start from. Of a table that syncs. */

@@ -1,0 +1,67 @@
+/** Values arrive as they were written, whatever a cast to text makes of them. */
+import { expect, test } from 'vitest'
+import { agreed, inSync, pair } from './nodes.ts'
+
+/** A type, and two values that differ as little as they can. */
+const CASES = [
+  ['bpchar', 'a  ', 'a '],
+  ['bpchar', ' ', ''],
+  ['padded', 'a  ', 'a'],
+  ['deeper', 'a', 'a  '],
+  ['fixed', 'a', 'b '],
+  ['char(3)', 'a', 'b '],
+  ['bpchar[]', '{"a "}', '{a}'],
+  ['varchar', 'a ', 'a'],
+  ['name', 'a ', 'a'],
+  ['"char"', ' ', '\\200'],
+  ['inet', '10.0.0.1', '10.0.0.1/8'],
+  ['cidr', '10.0.0.1', '10/8'],
+  ['xml', '<?xml version="1.1"?><a/> ', '<a />'],
+  ['json', '{"a":1, "a":2} ', '{"a":2}'],
+  ['jsonb', '1.0', '1.00'],
+  ['numeric', '1.0', '1.00'],
+  ['float4', '0', '-0'],
+  ['float8', 'NaN', '5e-324'],
+  ['interval', '1 day', '24 hours'],
+  ['timetz', '01:00+01:02:03', '24:00+00'],
+  ['timestamptz', '0001-01-01 BC', '-infinity'],
+  ['money', '-1.01', '1000'],
+  ['"bit"', '010', '0100'],
+  ['varbit', '', '0'],
+  ['int[]', '[0:0]={1}', '{1}'],
+  ['numrange', '[1.0,)', '[1.00,)'],
+  ['tsvector', 'a:1A', 'a:1'],
+  ['tsquery', 'a <-> (b <-> c)', 'a <-> b <-> c'],
+  ['point', '(0.1,-0)', '(0.1,0)'],
+  ['couple', '(,)', '(,"a ")'],
+  ['mood', 'good', 'bad'],
+] as const
+
+test('as found, inserted and updated', async () => {
+  const schema = `CREATE DOMAIN padded AS bpchar; CREATE DOMAIN deeper AS padded; CREATE DOMAIN fixed AS char(3);
+    CREATE TYPE couple AS (x int, y bpchar); CREATE TYPE mood AS ENUM ('good', 'bad');
+    CREATE FUNCTION said(mood) RETURNS text RETURN 'some mood'; CREATE CAST (mood AS text) WITH FUNCTION said;
+    CREATE TABLE t (id bpchar PRIMARY KEY, ${CASES.map(([type], i) => `c${i} ${type}`)})`
+  const values = (which: 1 | 2): string => CASES.map((each) => `'${each[which]}'`).join()
+  const sync = 'ALTER TABLE t SET (alopex.sync = on)'
+  const [a, b] = await pair(`${schema}; INSERT INTO t VALUES ('found ', ${values(1)}); ${sync}`, `${schema}; ${sync}`)
+  for (const change of [
+    `INSERT INTO t VALUES ('new ', ${values(1)}); INSERT INTO t VALUES ('nulls')`,
+    `UPDATE t SET (${CASES.map((_, i) => `c${i}`)}) = (${values(2)})`,
+  ]) {
+    await a.sql(change)
+    const written = await agreed([a], 'SELECT t::text FROM t ORDER BY id')
+    await inSync(a)
+    expect(await agreed([a, b], 'SELECT t::text FROM t ORDER BY id')).toEqual(written)
+  }
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test('blanks travel beside their value, which earlier releases take without them', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, c bpchar, f char(3), x text) WITH (alopex.sync = on)')
+  await a.sql("INSERT INTO t VALUES (1, 'c  ', 'f', 'x ')")
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT c FROM t')).toEqual([['c  ']])
+  const values = "SELECT jsonb_path_query_array(history::jsonb, 'strict $[1][*][2]') FROM alopex_sync.rows"
+  expect(await agreed([a, b], values)).toEqual([[['c', 'f', 'x ', 'there']]])
+})
