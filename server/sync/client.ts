@@ -17,7 +17,7 @@ import { Claim } from './claim.ts'
 import { Discovery } from './discovery.ts'
 import { Exchange } from './exchange.ts'
 import { Ledger } from './ledger.ts'
-import { recordLocal, retryAll } from './merging.ts'
+import { recordCounts, recordLocal, retryAll } from './merging.ts'
 import { type ClientOptions, checkOptions, checkPeer, demand, demandNodeId, demandWhole, type Peer } from './options.ts'
 import type { Conflict, DeadLetter, PeerState, SyncState, TickResult } from './reports.ts'
 import { asSyncError, type Result, resultOf, SyncError } from './result.ts'
@@ -101,8 +101,11 @@ export class Client {
       await Promise.all(parts.calls)
       await parts.discovery?.close()
       await parts.exchange.close()
+      const recorded = this.isCommand ? undefined : await resultOf(() => recordCounts(parts.ledger))
       await parts.claim?.release()
       await parts.database.close()
+      // Nothing is lost: the entries wait for the next tick.
+      if (recorded?.isErr() === true) parts.options.onError(recorded.error())
     })
   }
 

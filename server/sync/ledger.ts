@@ -208,7 +208,7 @@ export class Ledger {
   }
 }
 
-export const hasSchema = async (sql: Runner): Promise<boolean> =>
+export const hasSchema = async (sql: Pick<Runner, 'query'>): Promise<boolean> =>
   (await sql.query('SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1', [SYNC_SCHEMA])).length > 0
 
 /** Or brings the function of an earlier release up to date. */

@@ -6,7 +6,7 @@ import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
 import { Entries, idOf, type RowName } from './books.ts'
 import { untie } from './knots.ts'
-import type { Ledger, Step } from './ledger.ts'
+import { hasSchema, type Ledger, type Step } from './ledger.ts'
 import { SyncError } from './result.ts'
 import { BUSY, SyncedRow } from './row.ts'
 import { OWN_PATH } from './table.ts'
@@ -25,24 +25,45 @@ export async function recordLocal(ledger: Ledger): Promise<boolean> {
   const begin = async (step: Step): Promise<number> => {
     await noteReshaped(step)
     if (hasDecided) await carryOutDecisions(step)
-    const [newest] = await step.sql.query<{ id: string }>(
-      "SELECT id FROM alopex_sync.outbox WHERE stage = 'new' ORDER BY id DESC LIMIT 1",
-    )
-    return Number(newest?.id ?? 0)
+    return await lastEntry(step)
   }
   const last = await (hasDecided ? ledger.stepWithRows(begin) : ledger.step(begin))
+  await recordUpTo(ledger, last)
+  return last > 0 || hasDecided
+}
+
+/** Before a folder is closed. A count gets its writer when it is recorded: a copy and its original would each take it for their own. */
+export async function recordCounts(ledger: Ledger): Promise<void> {
+  // A program may have dropped the schema.
+  if (!(await hasSchema(ledger.database)) || !(await hasAny(ledger, "outbox WHERE stage = 'new'"))) return
+  const [names, last] = await ledger.step(async (step) => {
+    const counting = [...(await step.tables()).values()].filter(({ rules }) => [...rules.values()].includes('counter'))
+    return [counting.map(({ name }) => name), await lastEntry(step)] as const
+  })
+  if (names.length > 0) await recordUpTo(ledger, last, names)
+}
+
+async function lastEntry({ sql }: Step): Promise<number> {
+  const [newest] = await sql.query<{ id: string }>(
+    "SELECT id FROM alopex_sync.outbox WHERE stage = 'new' ORDER BY id DESC LIMIT 1",
+  )
+  return Number(newest?.id ?? 0)
+}
+
+/** Without `tables`: of all. */
+async function recordUpTo(ledger: Ledger, last: number, tables?: readonly string[]): Promise<void> {
+  const [among, names] = tables === undefined ? ['', []] : ['AND table_name = ANY ($2)', [tables]]
   for (let after = 0; after < last; ) {
     const from = after
     after = await ledger.stepWithRows(async (step) => {
       const entries = await step.sql.query<RowName & { id: string }>(
-        `SELECT ${NAME}, id FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 ORDER BY id LIMIT ${STEP_ROWS}`,
-        [from],
+        `SELECT ${NAME}, id FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 ${among} ORDER BY id LIMIT ${STEP_ROWS}`,
+        [from, ...names],
       )
       await settleAll(step, [...new Map(entries.map((entry) => [idOf(entry), entry])).values()])
       return Number(entries.at(-1)?.id ?? last)
     })
   }
-  return last > 0 || hasDecided
 }
 
 const hasAny = async (ledger: Ledger, rows: string): Promise<boolean> =>

@@ -281,3 +281,16 @@ async function freeUdpPort(): Promise<number> {
   await once(socket.close(), 'close')
   return port
 }
+
+test('what was counted before a folder was closed and copied counts once, also without a tick', async () => {
+  const folder = temporaryFolder()
+  const [path, copy] = [join(folder, 'a'), join(folder, 'copy')]
+  const schema = 'CREATE TABLE t (id int PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = n)'
+  await ok((await startNode('a', { path }, `${schema}; INSERT INTO t VALUES (1, 1)`)).close())
+  cpSync(path, copy, { recursive: true })
+  const a = await startNode('a', { path }, 'UPDATE t SET n = n + 10')
+  const b = await startNode('b', { path: copy }, 'UPDATE t SET n = n + 100')
+  await ok(a.connect(b.peer))
+  await inSync(a)
+  for (const node of [a, b]) expect(await node.sql('SELECT n FROM t')).toEqual([{ n: 111 }])
+})
