@@ -103,13 +103,18 @@ BEGIN
     RAISE wrong_object_type USING MESSAGE = format('%s is a partitioned table', relation), HINT = 'Track its partitions.';
   END IF;
   IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = relation AND tgname = 'alopex_ledger') THEN RETURN 0; END IF;
-  IF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
-    RAISE WARNING 'changes that others have made to % since the snapshot of this transaction get no record', relation
-      USING HINT = 'Begin to track a table at READ COMMITTED, or LOCK it before the first query.';
-  END IF;
   EXECUTE format('CREATE CONSTRAINT TRIGGER alopex_ledger AFTER INSERT OR UPDATE OR DELETE ON %s INITIALLY DEFERRED
     FOR EACH ROW EXECUTE FUNCTION alopex.ledger_tracking()', relation);
   EXECUTE format('CREATE OR REPLACE TRIGGER alopex_ledger_truncate AFTER TRUNCATE ON %s EXECUTE FUNCTION alopex.ledger_tracking()', relation);
+  IF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
+    -- A node of an earlier release may run this.
+    IF to_regprocedure('alopex_changed_since_snapshot(regclass)') IS NULL THEN
+      RAISE WARNING 'changes that others have made to % since the snapshot of this transaction get no record', relation;
+    ELSIF alopex_changed_since_snapshot(relation) THEN
+      RAISE serialization_failure USING MESSAGE = format('could not serialize access due to a concurrent change of %s', relation),
+        HINT = 'Begin to track a table at READ COMMITTED, or LOCK it before the first query.';
+    END IF;
+  END IF;
   EXECUTE format('SELECT count(alopex.ledger_note($1, $2, NULL, to_json(kept.*))) FROM ONLY %s kept', relation) INTO noted USING relation, 'insert';
   RETURN noted;
 END $f$;

@@ -402,6 +402,7 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
   { oid: RANGE_FUNCTION_OIDS.drain, name: 'alopex_drain', arguments: [['node', 'text']], result: BOOL },
   { oid: RANGE_FUNCTION_OIDS.undrain, name: 'alopex_undrain', arguments: [['node', 'text']], result: BOOL },
   { oid: BACKUP_FUNCTION_OIDS.end, name: 'alopex_backup_end' },
+  { oid: 15_979, name: 'alopex_changed_since_snapshot', arguments: [['relation', 'regclass']], result: BOOL },
   { oid: 15_935, name: 'alopex_follow', arguments: [['statement', 'text']] },
   { oid: 15_964, name: 'pg_stat_statements_reset', acl: '{postgres=X/postgres}' },
   {

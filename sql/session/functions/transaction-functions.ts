@@ -2,7 +2,11 @@
  * Numbers of transactions and snapshots over them (manual 9.27, "Transaction ID and Snapshot Information"). Programs that read
  * a table as a queue rely on one thing: what is below a snapshot's xmin is over, and its rows are seen.
  */
+
+import { oid } from '../../../storage/keys/brand.ts'
 import type { Txn } from '../../../storage/kv/kv.ts'
+import { rowSpan } from '../../access/keys.ts'
+import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Int64, Value } from '../../types/value.ts'
@@ -53,7 +57,17 @@ function outcome(session: Backend, id: Int64): Value {
   return kv.outcomeOf(Number(id)) ?? null
 }
 
+/** Others have written rows that the snapshot does not show. For those who may put a trigger there, and so learn of all changes. */
+function isChangedSinceSnapshot({ catalog, userOid, transaction }: Backend, relation: number | null): Value {
+  const table = relation === null ? undefined : catalog.relation(oid(relation))
+  if (table?.kind !== 'r' || table.virtual === true) return null
+  if (!allows(catalog, userOid, securable(catalog, 'relation', table.oid)!, 't'))
+    throw sqlError('42501', `permission denied for table ${table.name}`)
+  return transaction.ensure().isSpanChanged(rowSpan(catalog.databaseOid, table))
+}
+
 export const TRANSACTION_FUNCTIONS: FunctionTable = {
+  alopex_changed_since_snapshot: ofSession(isChangedSinceSnapshot),
   alopex_txn_outcome: ofSession((session, id: string) => {
     const commit = readCommit(id)
     if (commit === undefined)
