@@ -72,6 +72,8 @@ import { beginBehind, foundLog, loadRangeGroups, machineOf, openStoredLog, syncS
 
 /** A replica that starts waits so long to have everything before it answers with what it has. */
 const CATCH_UP_MS = 5000
+/** A primary that stops waits so long for its successor. */
+const STEP_DOWN_MS = 1000
 const REMOVED = 'this node was removed from its cluster'
 
 export const credentialsOf = ({ network, address }: NodeOptions, secret: Buffer): Credentials | undefined =>
@@ -652,6 +654,25 @@ export class Node implements Cluster {
     return syncStore(this.#state.engine)
   }
 
+  /**
+   * Between its last session and `close`, which may take long: the others elect nobody while this node sends heartbeats. An only
+   * voter stays the primary.
+   */
+  async stepDown(): Promise<void> {
+    if (this.#options.isProgram || this.#group.logRole.kind !== 'leader') return
+    const roster = this.#roster
+    const isReady = (node: NodeId): boolean => node !== this.#self && roster.isThere(node) && roster.hasCaughtUp(node)
+    const successor = this.#membership.successorAmong([...roster.holders.voters].filter(isReady))
+    if (successor === undefined) return
+    this.#options.log.info(`handing over to ${roster.nameOf(successor)}`)
+    // No database is opened for its new role.
+    this.#state.isClosing = true
+    clearInterval(this.#looking)
+    this.#group.transfer(successor)
+    const isDone = (): boolean => (this.#group.leader ?? this.#self) !== this.#self
+    for (const end = performance.now() + STEP_DOWN_MS; !isDone() && performance.now() < end; ) await sleep(10)
+  }
+
   async close(graceMs: number): Promise<void> {
     this.#state.isClosing = true
     this.#ranges?.stopWaiting()
@@ -662,8 +683,8 @@ export class Node implements Cluster {
     this.#lines.close()
     await this.#serving.close()
     this.#roster.closeGroups()
-    await this.#graphs.close()
-    await this.#mesh.close()
+    // The ranges that it has led elect at once when its connections end.
+    await Promise.all([this.#mesh.close(), this.#graphs.close()])
     await this.#state.courier?.close()
     await this.#state.engine.close()
   }

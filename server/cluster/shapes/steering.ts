@@ -64,6 +64,7 @@ export class Steering implements ForSessions {
 
   async close(graceMs: number): Promise<void> {
     await (await this.#helm)?.close()
+    await this.shape.node?.stepDown()
     await this.shape.close(graceMs)
   }
 }
