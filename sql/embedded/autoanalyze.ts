@@ -137,11 +137,14 @@ const isExpected = (error: unknown): boolean => error instanceof SqlError && EXP
 
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
+/** Options are kept as they were written, and are valid: false, no, off or 0, perhaps cut short. */
+const SWITCHED_OFF = /^autovacuum_enabled=(f|n|of|0)/i
+
 function isDue(server: AnalyzedServer, settings: SessionSettings, database: Oid, table: RelationRow): boolean {
   if ((table.kind !== 'r' && table.kind !== 'm') || table.storageId === 0 || table.session !== undefined) return false
   const option = (name: string): string =>
     table.options?.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) ?? settings.get(name)
-  if (table.options?.includes('autovacuum_enabled=false') === true) return false
+  if (table.options?.some((each) => SWITCHED_OFF.test(each)) === true) return false
   const catalog = server.catalogs.catalog(database)
   const analyzedOf = ({ oid }: RelationRow): number => catalog.statistics(oid)?.rows ?? 0
   const analyzed = analyzedOf(table)
