@@ -29,9 +29,11 @@ import {
 import type { CallAnswer } from '../executor/exchange/messages.ts'
 import { countsOf, NOTHING_ELSE } from '../executor/exchange/pieces.ts'
 import { compileEnv, runPlan } from '../executor/executor.ts'
+import { givenConstants, givenError } from '../executor/expression/evaluate.ts'
 import type { DeferredChecks } from '../executor/modify/deferred.ts'
 import { type Execution, type Operator, Pause } from '../executor/operator.ts'
 import { compilePoint } from '../executor/scan/scan.ts'
+import type { Expression } from '../plan/expression.ts'
 import { microsAt, SessionContext } from '../session/call-context.ts'
 import type { Field, Format } from '../session/session.ts'
 import { fixedText, shapeOf, valuesAt } from '../session/shape.ts'
@@ -49,6 +51,8 @@ export interface Borrowed {
   readonly types: readonly Type[]
   readonly operator: Operator
   readonly point: ReturnType<typeof compilePoint>
+  /** What its parameters make constant, and may refuse although no row gets it. */
+  readonly given: readonly Expression[]
 }
 
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] }
@@ -309,6 +313,7 @@ export class StandIn implements Asker {
       types: offer.parameterTypes.map((type) => catalog.type(type)),
       operator,
       point: points.get(operator),
+      given: offer.parameterTypes.length === 0 ? [] : givenConstants(nodes[0]!, catalog),
     }
   }
 
@@ -328,6 +333,7 @@ export class StandIn implements Asker {
     const { offer, point } = statement
     const began = performance.now()
     this.#x.parameters = parameters
+    if (givenError(statement.given, this.#catalog, this.context, parameters) !== undefined) needsSession()
     this.#beginStatement(offer)
     let rows = 0
     if (offer.writes.length > 0) rows = this.#write(statement, give)
@@ -342,7 +348,6 @@ export class StandIn implements Asker {
     const isSuspended = maxRows > 0 && rows >= maxRows && offer.columns !== undefined
     // Such a portal outlasts the Sync.
     if (isSuspended && (this.isInBlock || this.#needsEntering)) needsSession()
-    if (rows === 0 && offer.needsRow) needsSession()
     if (!isSuspended) this.#ran.push({ number: offer.number, ms: performance.now() - began, rows })
     return rows
   }

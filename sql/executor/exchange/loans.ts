@@ -100,8 +100,6 @@ export interface Offer {
   /** Tables whose rows it changes or locks. */
   readonly writes: readonly Oid[]
   readonly scans: boolean
-  /** Its parameters may make it fail although it finds no row; only the session looks for that. */
-  readonly needsRow: boolean
   readonly parameterTypes: readonly Oid[]
   /** undefined: it gives no rows. */
   readonly columns: readonly Column[] | undefined

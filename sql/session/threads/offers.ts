@@ -90,7 +90,6 @@ export class Offers {
       locks: planned.locks,
       writes: planned.writes,
       scans: plan.nodes.some(({ kind }) => kind.endsWith('-scan')),
-      needsRow: prepared.given.length > 0,
       parameterTypes,
       columns: fields?.map(({ type: _, ...column }) => column),
       places: places && { fixed: places.fixed, lifted: places.lifted },

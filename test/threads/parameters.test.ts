@@ -1,0 +1,23 @@
+/** What the values of parameters decide in a session, they decide on a connection that is lent. */
+import { expect, test } from 'vitest'
+import { ask, connect, onThread, rig, rows, rowsOf, unnamed, withTables } from './lent.ts'
+
+withTables(
+  `create table short (id int primary key, name varchar(3));
+  create table whole (id int) partition by list (id);
+  create table one partition of whole for values in (1); create table two partition of whole for values in (2);
+  create table wide (id int primary key, v int); insert into wide select i, -i from generate_series(1, 20000) i;
+  create index on wide (v); analyze wide`,
+)
+
+test('a value that cannot be assigned is refused, although no row gets it', async () => {
+  const client = await connect()
+  for (const sql of [
+    'update short set name = $2 where id = $1',
+    'insert into short values ($1) on conflict (id) do update set name = $2',
+  ]) {
+    await rows(rig.admin, 'insert into short values (1) on conflict do nothing')
+    await onThread(client, ...unnamed(sql, ['1', 'a']))
+    expect(rowsOf(await ask(client, ...unnamed(sql, ['2', 'long']))), sql).toEqual([expect.stringContaining('22001')])
+  }
+})
