@@ -35,6 +35,7 @@ import { type Execution, type Operator, Pause } from '../executor/operator.ts'
 import { compilePoint } from '../executor/scan/scan.ts'
 import type { Expression } from '../plan/expression.ts'
 import { microsAt, SessionContext } from '../session/call-context.ts'
+import { type LocksFor, partitionLocks } from '../session/partition-locks.ts'
 import type { Field, Format } from '../session/session.ts'
 import { fixedText, shapeOf, valuesAt } from '../session/shape.ts'
 import { setDeadline } from '../types/deadline.ts'
@@ -53,6 +54,7 @@ export interface Borrowed {
   readonly point: ReturnType<typeof compilePoint>
   /** What its parameters make constant, and may refuse although no row gets it. */
   readonly given: readonly Expression[]
+  readonly locksFor: LocksFor | undefined
 }
 
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] }
@@ -307,6 +309,7 @@ export class StandIn implements Asker {
     const { nodes, operator } = this.#mirrors.compiled(offer.plan, catalog, true)
     if (offer.isPoint && !points.has(operator))
       points.set(operator, compilePoint(nodes[0]!, compileEnv(catalog, 'often')))
+    const { pruned } = offer
     return {
       offer,
       fields: offer.columns?.map((column) => ({ ...column, type: catalog.type(column.typeOid) })),
@@ -314,6 +317,7 @@ export class StandIn implements Asker {
       operator,
       point: points.get(operator),
       given: offer.parameterTypes.length === 0 ? [] : givenConstants(nodes[0]!, catalog),
+      locksFor: pruned && partitionLocks(catalog, { ...pruned.planned, plan: nodes[0]! }, new Set(pruned.named)),
     }
   }
 
@@ -334,7 +338,7 @@ export class StandIn implements Asker {
     const began = performance.now()
     this.#x.parameters = parameters
     if (givenError(statement.given, this.#catalog, this.context, parameters) !== undefined) needsSession()
-    this.#beginStatement(offer)
+    this.#beginStatement(statement, parameters)
     let rows = 0
     if (offer.writes.length > 0) rows = this.#write(statement, give)
     else if (point === undefined) rows = this.#runPlan(statement, maxRows, give)
@@ -353,13 +357,15 @@ export class StandIn implements Asker {
   }
 
   /** Outside of a block a read is in nobody's way. In one, its tables stay locked. */
-  #beginStatement({ writes, locks, scans }: Offer): void {
+  #beginStatement({ offer, locksFor }: Borrowed, parameters: readonly Value[]): void {
+    const { writes, scans } = offer
     const [may, block] = this.#standing
     // It has to see all that those have committed who had the locks before.
     if (scans && this.#txn.locksRows) needsSession()
     this.#txn.beginStatement()
     if (writes.length === 0 && block === undefined) return
     if (writes.length > 0 && may !== MAY.write) needsSession()
+    const locks = locksFor?.(parameters, this.context) ?? offer.locks
     for (const { target, mode } of locks) this.#txn.lockTarget(target, mode)
     this.#needsEntering ||= writes.length > 0 || !this.#txn.isEmpty || !this.#hasBegun || block?.[1] === true
   }

@@ -1,5 +1,6 @@
 /** What the values of parameters decide in a session, they decide on a connection that is lent. */
 import { expect, test } from 'vitest'
+import { query } from '../server/raw-client.ts'
 import { ask, connect, onThread, rig, rows, rowsOf, unnamed, withTables } from './lent.ts'
 
 withTables(
@@ -20,4 +21,17 @@ test('a value that cannot be assigned is refused, although no row gets it', asyn
     await onThread(client, ...unnamed(sql, ['1', 'a']))
     expect(rowsOf(await ask(client, ...unnamed(sql, ['2', 'long']))), sql).toEqual([expect.stringContaining('22001')])
   }
+})
+
+test('a block locks only the partitions that it reaches', async () => {
+  const client = await connect()
+  const read = (id: string) => unnamed('select id from whole where id = $1', [id])
+  const LOCKED =
+    "select relname from pg_locks join pg_class c on c.oid = relation where relname !~ '^pg_' order by relname"
+  await onThread(client, ...read('1'))
+  await ask(client, query('begin'))
+  await onThread(client, ...read('1'))
+  expect(await rows(rig.admin, LOCKED)).toEqual(['one', 'whole'])
+  await onThread(client, ...read('2'))
+  expect(await rows(rig.admin, LOCKED)).toEqual(['one', 'two', 'whole'])
 })

@@ -14,7 +14,7 @@
  */
 import type { Oid, Timestamp } from '../../../storage/keys/brand.ts'
 import type { Draft, OwnWrites } from '../../../storage/kv/kv.ts'
-import type { TableLock } from '../../plan/plan.ts'
+import type { PlannedStatement, TableLock } from '../../plan/plan.ts'
 import type { SessionFacts } from './messages.ts'
 import type { PackedPlan } from './packing.ts'
 import type { Counts } from './pieces.ts'
@@ -97,6 +97,8 @@ export interface Offer {
   /** Of its command, up to the count. */
   readonly tag: string
   readonly locks: readonly TableLock[]
+  /** Where a run needs fewer of them: what session/partition-locks.ts finds them by. */
+  readonly pruned: { readonly planned: Omit<PlannedStatement, 'plan'>; readonly named: readonly Oid[] } | undefined
   /** Tables whose rows it changes or locks. */
   readonly writes: readonly Oid[]
   readonly scans: boolean

@@ -80,6 +80,7 @@ export class Offers {
     const plan = shortPlan(prepared, session)
     if (plan === undefined || !this.#isAllowed(prepared)) return 'never'
     if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
+    const { plan: _, ...aroundPlan } = planned
     return {
       number: this.made.push({ statement: { ...statement }, fields }) - 1,
       text: statement.text,
@@ -88,6 +89,7 @@ export class Offers {
       isPoint: prepared.point !== undefined,
       tag: planned.command === 'insert' ? 'INSERT 0' : planned.command.toUpperCase(),
       locks: planned.locks,
+      pruned: prepared.locksFor && { planned: aroundPlan, named: [...prepared.relationsUsed] },
       writes: planned.writes,
       scans: plan.nodes.some(({ kind }) => kind.endsWith('-scan')),
       parameterTypes,
