@@ -35,3 +35,18 @@ test('a block locks only the partitions that it reaches', async () => {
   await onThread(client, ...read('2'))
   expect(await rows(rig.admin, LOCKED)).toEqual(['one', 'two', 'whole'])
 })
+
+test('values that lead to an index go on doing so', async () => {
+  const client = await connect()
+  await onThread(client, query('select 1'))
+  // The order is that of the index.
+  for (let run = 0; run < 20; run++) {
+    const lines = await ask(client, ...unnamed('select id from wide where $1::int is null or v < $1', ['-19998']))
+    expect(rowsOf(lines)).toEqual(['20000', '19999'])
+  }
+})
+
+test('a scan that no value shortens runs on the thread', async () => {
+  const client = await connect()
+  expect(rowsOf(await onThread(client, ...unnamed('select id from wide where v + 0 = $1', ['-7'])))).toEqual(['7'])
+})

@@ -107,6 +107,7 @@ export class Loan implements Away {
   answered(answer: string, isBetween: boolean): void {
     const { loan, isEntered } = this.#asked!
     this.#asked = undefined
+    if (!isEntered) this.#offers.noteRun()
     this.#isOver = !(isBetween && this.#holds && (isEntered || this.#offers.areValid))
     const standing = this.#isOver ? 'over' : isEntered ? 'same' : standingOf(this.#session)
     this.#host.reply([loan, isEntered, answer, standing])

@@ -2,11 +2,14 @@
 import type { Offer, Places, Wanted } from '../../executor/exchange/loans.ts'
 import { type PackedPlan, packPlan } from '../../executor/exchange/packing.ts'
 import { longNamesOf } from '../../parser/long-names.ts'
+import type { PlannedStatement } from '../../plan/plan.ts'
+import type { Query } from '../../plan/query.ts'
 import { costOf } from '../../planner/exchange/gather.ts'
 import { isPortable } from '../../planner/exchange/portable.ts'
 import { SqlError } from '../../types/error.ts'
 import { checkAccess } from '../access.ts'
 import type { Backend } from '../backend.ts'
+import { Fitting } from '../fitted-plans.ts'
 import { readsLiteralByColumn } from '../lift.ts'
 import type { Named } from '../runs.ts'
 import type { Field } from '../session.ts'
@@ -50,9 +53,17 @@ export class Offers {
   readonly made: { readonly statement: Statement; readonly fields: readonly Field[] | undefined }[] = []
   readonly #session: Backend
   readonly #named = new Map<string, Named>()
+  readonly #lastPlans = new WeakMap<Query, PlannedStatement>()
 
   constructor(session: Backend) {
     this.#session = session
+    this.noteRun()
+  }
+
+  /** When the session has answered. */
+  noteRun(): void {
+    const { lastQuery } = this.#session
+    if (lastQuery !== undefined) this.#lastPlans.set(lastQuery.query, lastQuery.planned)
   }
 
   /** No name that the thread knows has been taken away, or given anew. */
@@ -79,6 +90,11 @@ export class Offers {
       return 'never'
     const plan = shortPlan(prepared, session)
     if (plan === undefined || !this.#isAllowed(prepared)) return 'never'
+    // The thread cannot fit a plan to values. Whether this client's values need one, a run in the session shows.
+    if (parameterTypes.length > 0 && Fitting.of(planned) !== undefined) {
+      const last = this.#lastPlans.get(prepared.query)
+      if (last !== planned) return last === undefined ? undefined : 'never'
+    }
     if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
     const { plan: _, ...aroundPlan } = planned
     return {
