@@ -180,6 +180,19 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     )
   })
 
+  test.each([
+    'select a, state, count(*) from t group by 1, 2 order by 1, 2 desc limit 9',
+    'select a, done, id % 3 as third, sum(id) from t where a > 990 group by 3, 2, 1 order by 1 desc, 4 limit 9 offset 2',
+    'select tz, done, count(*) from t group by 1, 2 having count(*) < 99 order by 1 desc, 2 limit 3',
+    'select x.id, y.s, sum(z.id) from t x join t y on y.id = x.b left join t z on z.a = x.id group by 1, 2 order by 1 desc limit 5',
+  ])('serve the first groups by the first key: %s', async (query) => {
+    expect(await wholeScans(() => expectSame(query))).toBe(0)
+  })
+
+  test.each(['b::text::xid', 'array[b::text::xid]'])('leave groups by %s hashed', (key) =>
+    expectSame(`select a from t group by a, ${key} order by a limit 20`),
+  )
+
   test.each(['optional', 'optional_in_sql'])('serve a function whose argument may be NULL: %s', async (name) => {
     for (let i = 0; i < 8; i++) await expectSame(`select ${name}(null)`)
     expect(await wholeScans(() => expectSame(`select ${name}(5)`))).toBe(0)

@@ -3,12 +3,14 @@
 import type { AggregateCall, Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { ExpressionList, raiseExpression, sameExpression } from '../../plan/walk.ts'
+import { isVolatile } from '../conditions.ts'
 import { COST } from '../estimate.ts'
 import { cheapest, type JoinContext } from '../join/join-pair.ts'
-import type { Shared } from '../level.ts'
+import type { Level, Shared } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf } from '../path.ts'
 import { extremeRows } from '../scan/extremes.ts'
 import { ComputedBelow } from './computed-below.ts'
+import { limitOf, ordersOf, withTiesSorted } from './order.ts'
 
 type Aggregate = Expression & { kind: 'aggregate' }
 
@@ -147,14 +149,37 @@ export function groupedPaths(c: JoinContext, paths: readonly Path[], query: Quer
     const ends = extremeRows(c, paths, query, aboveGroups(query, keys).aggregates.all as Aggregate[])
     return [aggregatePath(c, cheapest([...paths, ...ends]), query)]
   }
+  const first = orderOfFirstGroups(c.level, query, keys)
+  const together = (path: Path): Path | undefined =>
+    groupOrder(path.order, keys) ? path : first && withTiesSorted(c.level, path, first)
   const inOrder =
     query.groupingSets !== undefined || !c.level.shared.applies('groups-in-order')
       ? []
-      : paths.filter((path) => groupOrder(path.order, keys))
+      : paths.flatMap((path) => together(path) ?? [])
   return [
     aggregatePath(c, cheapest(paths), query, undefined),
     ...inOrder.map((path) => aggregatePath(c, path, query, groupOrder(path.order, keys))),
   ]
+}
+
+/** Arrays, rows and pseudo-types may hold what can be grouped but not sorted. */
+const HOLDING_CATEGORIES = 'ACP'
+
+/** With LIMIT, and an ORDER BY that begins with keys: those, and then the other keys. */
+export function orderOfFirstGroups(level: Level, query: Query, keys: readonly Expression[]): Order[] | undefined {
+  const { catalog } = level.shared
+  if (limitOf(level, query) === undefined) return undefined
+  const order = ordersOf(query)
+  const end = order.findIndex(({ expression }) => !keys.some((key) => sameExpression(key, expression)))
+  const leading = end < 0 ? order : order.slice(0, end)
+  const canSort = (key: Expression): boolean =>
+    catalog.btree(key.type) !== undefined &&
+    !HOLDING_CATEGORIES.includes(catalog.typeRow(key.type)!.category) &&
+    !isVolatile(level, key)
+  if (leading.length === 0 || !keys.every(canSort)) return undefined
+  const others = keys.filter((key) => !leading.some(({ expression }) => sameExpression(key, expression)))
+  const all = [...leading, ...others.map((expression) => ({ expression, descending: false, nullsFirst: false }))]
+  return all.filter(({ expression }) => expression.kind !== 'const')
 }
 
 /** `order`: of the groups, when rows of one lie together; undefined: they are hashed. */

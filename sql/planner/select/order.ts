@@ -122,6 +122,17 @@ export function sortPath(
   return { ...path, plan: { ...plan, estimate }, order: needed }
 }
 
+/** The same for a reader of the first rows, where only ties have to be sorted. Undefined: all rows would. */
+export function withTiesSorted(level: Level, path: Path, order: readonly Order[]): Path | undefined {
+  const tied = tiedRows(level, path, order, true)
+  if (tied === undefined || isNearest(path)) return undefined
+  const { plan } = sortPath(level, path, order, undefined, undefined, true)
+  const { startupCost, totalCost, rows } = plan.estimate
+  const estimate = { ...plan.estimate, startupCost: startupCost + (totalCost - startupCost) * Math.min(1, tied / rows) }
+  const last = presortedKeys(path, order) - 1
+  return { ...path, plan: { ...plan, estimate }, order: order.with(last, { ...order[last]!, tied }) }
+}
+
 export function sortPlan(
   input: Plan,
   keys: readonly PlanSortKey[],

@@ -35,7 +35,15 @@ import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
-import { addOnce, aggregatePath, groupedPaths, groupKeys, groupOrder, withKeysApart } from './grouping.ts'
+import {
+  addOnce,
+  aggregatePath,
+  groupedPaths,
+  groupKeys,
+  groupOrder,
+  orderOfFirstGroups,
+  withKeysApart,
+} from './grouping.ts'
 import { sortLateRows } from './late-rows.ts'
 import {
   cheapestFor,
@@ -431,6 +439,8 @@ function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
   if (isGrouped(query)) {
     const keys = groupKeys(level.shared, query)
     if (keys.length === 0 || query.groupingSets !== undefined || query.distinct.kind !== 'none') return undefined
+    if (level.shared.applies('sort-ties-only') && orderOfFirstGroups(level, query, keys) !== undefined)
+      return (given) => satisfies(given, order.slice(0, 1))
     return (given) => {
       const groups = groupOrder(given, keys)
       return groups !== undefined && satisfies(groups, order)
