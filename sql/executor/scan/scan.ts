@@ -87,6 +87,8 @@ type BitmapScan = Extract<Plan, { kind: 'bitmap-scan' }>
 
 /** Rows of the first page: a LIMIT above may want no more. */
 const FIRST_ROWS = 128
+/** Of a loop over a table, before it knows how long a row takes: nobody else is served meanwhile. */
+const UNTIMED_ROWS = 8
 /** Of a page whose rows are only counted: under a millisecond of the engine's, where it has kept none of them. */
 const COUNTED_ROWS = 8 * BATCH_ROWS
 /** Rows a walked scan reads before it has code made. */
@@ -289,7 +291,7 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
   const feed = bind(x)
   const pages = source.index === undefined ? source.tablePages(x, countOnly) : source.indexPages(x, countOnly)
   try {
-    for (let want = isLong ? 1 : FIRST_ROWS; ; ) {
+    for (let want = isLong ? 1 : source.index === undefined ? UNTIMED_ROWS : FIRST_ROWS; ; ) {
       const page = pages.next(countOnly ? COUNTED_ROWS : want)
       if (page === undefined) return
       if (page instanceof Pause) {
