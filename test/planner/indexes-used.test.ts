@@ -181,6 +181,9 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
   })
 
   test.each([
+    'select distinct x.*, array[x.s] from t x join t y on y.a = x.b order by x.id desc limit 5',
+    'select distinct a, state, 1 as one from t order by 1, 2 desc limit 9',
+    'select distinct on (a) a, id from t order by a, id % 7 desc, id limit 9 offset 1',
     'select a, state, count(*) from t group by 1, 2 order by 1, 2 desc limit 9',
     'select a, done, id % 3 as third, sum(id) from t where a > 990 group by 3, 2, 1 order by 1 desc, 4 limit 9 offset 2',
     'select tz, done, count(*) from t group by 1, 2 having count(*) < 99 order by 1 desc, 2 limit 3',

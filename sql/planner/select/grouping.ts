@@ -162,8 +162,11 @@ export function groupedPaths(c: JoinContext, paths: readonly Path[], query: Quer
   ]
 }
 
-/** Arrays, rows and pseudo-types may hold what can be grouped but not sorted. */
-const HOLDING_CATEGORIES = 'ACP'
+/** Some types can be grouped but not sorted, and a row may hold one. */
+function hasOrder(catalog: Shared['catalog'], type: Expression['type']): boolean {
+  const { isArray, element, kind } = catalog.typeRow(catalog.baseType(type))!
+  return isArray ? hasOrder(catalog, element) : kind !== 'c' && kind !== 'p' && catalog.btree(type) !== undefined
+}
 
 /** With LIMIT, and an ORDER BY that begins with keys: those, and then the other keys. */
 export function orderOfFirstGroups(level: Level, query: Query, keys: readonly Expression[]): Order[] | undefined {
@@ -172,10 +175,7 @@ export function orderOfFirstGroups(level: Level, query: Query, keys: readonly Ex
   const order = ordersOf(query)
   const end = order.findIndex(({ expression }) => !keys.some((key) => sameExpression(key, expression)))
   const leading = end < 0 ? order : order.slice(0, end)
-  const canSort = (key: Expression): boolean =>
-    catalog.btree(key.type) !== undefined &&
-    !HOLDING_CATEGORIES.includes(catalog.typeRow(key.type)!.category) &&
-    !isVolatile(level, key)
+  const canSort = (key: Expression): boolean => hasOrder(catalog, key.type) && !isVolatile(level, key)
   if (leading.length === 0 || !keys.every(canSort)) return undefined
   const others = keys.filter((key) => !leading.some(({ expression }) => sameExpression(key, expression)))
   const all = [...leading, ...others.map((expression) => ({ expression, descending: false, nullsFirst: false }))]

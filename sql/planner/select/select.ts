@@ -56,6 +56,7 @@ import {
   ordersOf,
   sortKeys,
   sortPath,
+  withTiesSorted,
 } from './order.ts'
 import { planSetQuery } from './set-operation.ts'
 import { numberVolatileCalls } from './volatile-calls.ts'
@@ -324,7 +325,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     const compared = query.distinct.kind === 'all' ? visible : query.targets
     const distinct = (from: Path): Path =>
       distinctPath(context, targetPath(level, from, compared, query.hasSetReturning), query)
-    const ways = grouped || query.windows.length > 0 || query.hasSetReturning ? [] : distinctWays(paths, query)
+    const ways = grouped || query.windows.length > 0 || query.hasSetReturning ? [] : distinctWays(level, paths, query)
     path = cheapestFor(level, [path, ...ways].map(distinct), order, count)
     path = sortPath(level, path, order, ties ? undefined : limit, offset, count !== undefined)
     path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
@@ -436,18 +437,20 @@ function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
     return undefined
   if (query.windows.length > 0 || query.hasSetReturning || !level.shared.applies('order-below-joins')) return undefined
   const order = ordersOf(query)
+  const sortsTies = level.shared.applies('sort-ties-only')
   if (isGrouped(query)) {
     const keys = groupKeys(level.shared, query)
     if (keys.length === 0 || query.groupingSets !== undefined || query.distinct.kind !== 'none') return undefined
-    if (level.shared.applies('sort-ties-only') && orderOfFirstGroups(level, query, keys) !== undefined)
+    if (sortsTies && orderOfFirstGroups(level, query, keys) !== undefined)
       return (given) => satisfies(given, order.slice(0, 1))
     return (given) => {
       const groups = groupOrder(given, keys)
       return groups !== undefined && satisfies(groups, order)
     }
   }
-  if (query.distinct.kind !== 'none') return (given) => distinctOrder(given, query) !== undefined
-  const needed = level.shared.applies('sort-ties-only') ? order.slice(0, 1) : order
+  if (query.distinct.kind !== 'none' && !(sortsTies && orderOfFirstDistinct(level, query)))
+    return (given) => distinctOrder(given, query) !== undefined
+  const needed = sortsTies ? order.slice(0, 1) : order
   return order.length === 0 ? undefined : (given) => satisfies(given, needed)
 }
 
@@ -464,8 +467,23 @@ function distinctOrder(given: readonly Order[], query: Query): readonly Order[] 
   )
 }
 
-const distinctWays = (paths: readonly Path[], query: Query): Path[] =>
-  paths.filter((path) => distinctOrder(path.order, query) !== undefined)
+/** With LIMIT: the order that brings equal rows together, and the first of them first. */
+function orderOfFirstDistinct(level: Level, query: Query): readonly Order[] | undefined {
+  const targets = query.targets.map(({ expression }) => expression)
+  if (query.distinct.kind !== 'on') return orderOfFirstGroups(level, query, targets)
+  return orderOfFirstGroups(
+    level,
+    query,
+    distinctOnOrder(query, query.distinct.targets).map((key) => key.expression),
+  )
+}
+
+function distinctWays(level: Level, paths: readonly Path[], query: Query): Path[] {
+  const first = orderOfFirstDistinct(level, query)
+  return paths.flatMap((path) =>
+    distinctOrder(path.order, query) === undefined ? ((first && withTiesSorted(level, path, first)) ?? []) : path,
+  )
+}
 
 const isGrouped = (query: Query): boolean =>
   query.hasAggregates || query.groupBy.length > 0 || query.groupingSets !== undefined
