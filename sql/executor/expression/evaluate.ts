@@ -16,13 +16,13 @@ import { SqlError, sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
-import { typesOf } from '../../types/record/declared-fields.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { valueBytes } from '../memory/memory.ts'
 import type { Execution } from '../operator.ts'
 import { ArrayTest, arraySite } from './any-array.ts'
 import { domainRules, obey } from './domain.ts'
+import { fieldTypes } from './field-types.ts'
 import { bindNullSafe, type Callable, callSite, siteOfCall } from './functions.ts'
 import {
   convertIo,
@@ -145,7 +145,7 @@ function walk(e: Expression, w: Walk): Value {
     case 'row':
       return new RecordValue(
         e.fields.map((field) => walk(field, w)),
-        typesOf(e.fields),
+        fieldTypes(w.env.catalog, e),
         e.names,
         fieldCollations(e),
       )

@@ -20,13 +20,13 @@ import { withoutTextLabel } from '../../plan/walk.ts'
 import { helpers } from '../../types/function.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
-import { typesOf } from '../../types/record/declared-fields.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import type { Execution } from '../operator.ts'
 import { ArrayTest, arraySite } from './any-array.ts'
 import { type DomainRules, domainRules, obey } from './domain.ts'
 import { evaluate, unplanned } from './evaluate.ts'
+import { fieldTypes } from './field-types.ts'
 import { bindCall, bindNullSafe, type CallSite, callSite, notImplemented, siteOfCall } from './functions.ts'
 import * as runtime from './runtime.ts'
 import { sqlValue } from './sql-value.ts'
@@ -219,7 +219,7 @@ export class CodeWriter {
         )
       case 'row': {
         const fields = e.fields.map((field) => this.value(field))
-        const types = this.bind(typesOf(e.fields))
+        const types = this.bind(fieldTypes(this.#env.catalog, e))
         return this.#solid(
           `new ${this.#bound('RecordValue', RecordValue)}([${fields.join(', ')}], ${types}, ${this.bind(e.names)}, ${this.bind(fieldCollations(e))})`,
         )

@@ -21,3 +21,6 @@ do $$declare r record; begin select 'a' collate ci as n, 1 as i into r; r.i := 2
 do $$declare r record; begin for r in select n from t union all select 1.234 loop r.n := r.n + 0.001; raise notice '%', r; end loop; end$$;
 do $$declare r record; begin for r in values (1::numeric(3,1)), (1.234) loop r.column1 := r.column1 + 0.001; raise notice '%', r; end loop; end$$;
 do $$declare r record; begin select max(n) m, sum(n) s, -min(n) o into r from t; r.m := 1.26; r.s := 1.26; r.o := 1.26; raise notice '%', r; end$$;
+create type wide as (n numeric, v varchar);
+do $$declare r record; begin r := (select row(n, v)::wide from t where v = 'a'); r.n := 1.26; r.v := 'longer'; raise notice '%', r; end$$;
+do $$declare r record; w wide; begin w := (select row(n, v)::wide from t where v = 'a'); w.v := 'longer'; r := w; insert into t (v) values (r.v); end$$;
