@@ -83,7 +83,7 @@ export function inOrderOfWork(outside: readonly Expression[], inside: readonly E
 }
 
 /** In calls of built-in functions. */
-function workOf(e: Expression): number {
+export function workOf(e: Expression): number {
   let work = e.kind === 'coerce-io' ? 2 : e.kind !== 'call' ? 0 : e.function < FIRST_USER_OID ? 1 : USERS_CALL
   forEachChild(e, (child) => {
     work += workOf(child)

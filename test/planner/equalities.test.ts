@@ -97,6 +97,19 @@ describe.skipIf(postgresBin() === undefined)('values across equalities', { timeo
     expect(plan).not.toMatch(/Seq Scan|Index Cond: \((tenant|code) = \(?[pq]\./)
   })
 
+  test.each(['me()', "(current_setting('my.claims', true)::jsonb ->> 'id')::int"])(
+    'a costly value is not computed for each row of the other table: %s',
+    async (value) => {
+      await clients[1]!.query(
+        "create or replace function me() returns int stable language plpgsql as 'begin return 7; end'",
+      )
+      const { rows } = await clients[1]!.query(
+        `explain select from people p join events e on e.person = p.id where p.id = ${value}`,
+      )
+      expect(JSON.stringify(rows).match(/me\(|current_setting/g)).toHaveLength(1)
+    },
+  )
+
   test.each([
     's in (select l from t where id = 1)',
     's in (select l from t where id = 1 and o.id > 0)',

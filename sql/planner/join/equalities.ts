@@ -11,7 +11,7 @@ import { collationOf } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { isByValue, isVolatile, neverFails, relationsIn } from '../conditions.ts'
+import { isByValue, isVolatile, neverFails, relationsIn, workOf } from '../conditions.ts'
 import { INTEGERS, stripRelabel } from '../estimate.ts'
 import type { JoinContext } from './join-pair.ts'
 
@@ -31,7 +31,7 @@ export function acrossEqualities(
   const links = conditions.flatMap((e) => linksOf(c, e))
   if (links.length === 0 || !c.level.shared.applies('conditions-across-equality')) return []
   const isPinning = (e: Expression): boolean => e.kind === 'call' && strategyOf(c, e)?.strategy === EQUAL
-  const pins = conditions.filter((e) => isPinning(e) && relationsIn(e).size === 1)
+  const pins = conditions.filter((e) => isPinning(e) && relationsIn(e).size === 1 && workOf(e) <= PIN_WORK_MAX)
   const crossed = new Set<Expression>()
   const found: Expression[] = []
   // The list grows meanwhile.
@@ -73,6 +73,8 @@ export function ofMergedColumns(c: JoinContext, above: readonly Expression[], on
 }
 
 const EQUAL = 3
+/** That of `k = current_setting('…')::int`. Where no index serves it, a value is computed for each row. */
+const PIN_WORK_MAX = 4
 
 function strategyOf({ level }: JoinContext, e: Expression) {
   const { catalog } = level.shared
