@@ -43,7 +43,7 @@ export const RULES = [
   'order-of-lists', // … and the order of a, b where a IN (1, 2) (scan.ts)
   'order-from-subquery', // a subquery's order is known outside of it (subquery.ts)
   'order-into-subqueries', // with LIMIT, a subquery is asked for the order, and the branches of a UNION ALL are merged (subquery.ts)
-  'sort-ties-only', // with LIMIT, an index gives the first keys, and only rows equal in them are sorted (order.ts)
+  'sort-ties-only', // with LIMIT, an index gives the first keys, and only rows equal in them are sorted, also below groups (order.ts)
   'limit-below-windows', // ranks, lag and running sums get only the rows that LIMIT takes (window-limit.ts)
   'groups-in-order', // GROUP BY and DISTINCT over rows in order need no table (grouping.ts)
   // Groups.

@@ -86,6 +86,7 @@ describe.skipIf(postgresBin() === undefined)('values across equalities', { timeo
     "left join events e on e.code = p.code and e.person = p.id where p.code = 't5'",
     'join people q on q.tenant = p.tenant left join events e on e.tenant = q.tenant and e.person = q.id where p.tenant = 5',
     'full join events e using (id) where id = 5',
+    'join events e on e.tenant = p.tenant and e.person = p.id where p.tenant = (select length(version()) * 0 + 5)',
     'full join events e using (id) where id between 9999 and 10002',
     'where tenant = 5 and exists (select from events e where e.tenant = p.tenant and e.person = p.id)',
     'where tenant = 5 and not exists (select from events e where e.tenant = p.tenant and e.person = p.id + 1)',
