@@ -1,5 +1,5 @@
 /**
- * ORDER BY, LIMIT and DISTINCT: which order is wanted, whether a path has it, and what is put above a path that does
+ * ORDER BY and LIMIT: which order is wanted, whether a path has it, and what is put above a path that does
  * not. A limit that is known makes paths that begin soon the better ones.
  */
 import { collationPart } from '../../plan/collation.ts'
@@ -7,13 +7,11 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan, PlanSortKey } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
 import { COST, DISABLED } from '../estimate.ts'
-import { isNearest, type JoinContext } from '../join/join-pair.ts'
+import { isNearest } from '../join/join-pair.ts'
 import { layoutOf } from '../layout.ts'
 import type { Level } from '../level.ts'
-import { costOf, isFixedIn, type Order, type Path, pathOf, rowsOf, satisfies } from '../path.ts'
+import { costOf, isFixedIn, type Order, type Path, rowsOf, satisfies } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { groupTop } from './group-top.ts'
-import { groupCount, groupOrder } from './grouping.ts'
 
 export const ordersOf = (query: Query): Order[] =>
   query.orderBy.map(
@@ -204,65 +202,4 @@ function keepsCount({ shared: { catalog } }: Level, plan: Plan): plan is Extract
   const { inner, params, on } = plan
   const isOne = inner.unique && catalog.relation(inner.index)?.index?.immediate === true
   return isOne && isRepeatable(catalog, [inner.filter, inner.bounds, params, on])
-}
-
-export function distinctPath(c: JoinContext, path: Path, query: Query): Path {
-  if (query.distinct.kind === 'none') return path
-  const { level } = c
-  const entries = path.layout.entries
-  if (query.distinct.kind === 'all') {
-    const keys = entries.map(
-      (e, index): Expression => ({
-        kind: 'column',
-        index,
-        type: e.type,
-        typmod: e.typmod,
-        ...collationPart(e),
-      }),
-    )
-    const order = level.shared.applies('groups-in-order') ? groupOrder(path.order, entries) : undefined
-    const strategy = order === undefined ? 'hash' : 'sorted'
-    const work = rowsOf(path) * COST.operator * (order === undefined ? 2 : 1)
-    const rows = groupCount(c, entries, rowsOf(path))
-    return pathOf(
-      { kind: 'aggregate', strategy, input: path.plan, keys, sets: undefined, aggregates: [], groupings: [] },
-      entries,
-      rows,
-      order === undefined ? costOf(path) + work : path.plan.estimate.startupCost,
-      costOf(path) + work + rows * COST.row,
-      path.relations,
-      order ?? [],
-    )
-  }
-  const on = query.distinct.targets
-  const order = distinctOnOrder(query, on)
-  const group = on.map((target) => query.targets[target]!.expression)
-  const within = order.filter((key) => !group.includes(key.expression))
-  const firsts = groupTop(c, path, group, within, 1, false)
-  const sorted = sortPath(level, firsts, order, undefined, undefined)
-  return pathOf(
-    { kind: 'unique', input: sorted.plan, by: on },
-    entries,
-    groupCount(c, group, rowsOf(path)),
-    sorted.plan.estimate.startupCost,
-    costOf(sorted) + rowsOf(path) * COST.operator,
-    path.relations,
-    order,
-  )
-}
-
-/** DISTINCT ON: by its expressions, as ORDER BY has them, then the rest of ORDER BY; the first row of each counts. */
-export function distinctOnOrder(query: Query, on: readonly number[]): Order[] {
-  const leading = query.orderBy.filter((key) => on.includes(key.target))
-  const missing = on
-    .filter((target) => !leading.some((key) => key.target === target))
-    .map((target) => ({ target, descending: false, nullsFirst: false }))
-  const rest = query.orderBy.filter((key) => !on.includes(key.target))
-  return [...leading, ...missing, ...rest].map(
-    (key): Order => ({
-      expression: query.targets[key.target]!.expression,
-      descending: key.descending,
-      nullsFirst: key.nullsFirst,
-    }),
-  )
 }

@@ -35,6 +35,7 @@ import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
+import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct } from './distinct.ts'
 import {
   addOnce,
   aggregatePath,
@@ -45,19 +46,7 @@ import {
   withKeysApart,
 } from './grouping.ts'
 import { sortLateRows } from './late-rows.ts'
-import {
-  cheapestFor,
-  distinctOnOrder,
-  distinctPath,
-  limitOf,
-  limitPlan,
-  lowerLimit,
-  offsetBelowJoins,
-  ordersOf,
-  sortKeys,
-  sortPath,
-  withTiesSorted,
-} from './order.ts'
+import { cheapestFor, limitOf, limitPlan, lowerLimit, offsetBelowJoins, ordersOf, sortKeys, sortPath } from './order.ts'
 import { planSetQuery } from './set-operation.ts'
 import { numberVolatileCalls } from './volatile-calls.ts'
 import { windowPath } from './window.ts'
@@ -452,37 +441,6 @@ function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
     return (given) => distinctOrder(given, query) !== undefined
   const needed = sortsTies ? order.slice(0, 1) : order
   return order.length === 0 ? undefined : (given) => satisfies(given, needed)
-}
-
-/** Of rows that come in this order, that of the different ones; undefined: it does not bring equal ones together. */
-function distinctOrder(given: readonly Order[], query: Query): readonly Order[] | undefined {
-  if (query.distinct.kind === 'on') {
-    const order = distinctOnOrder(query, query.distinct.targets)
-    return satisfies(given, order) ? order : undefined
-  }
-  const visible = query.targets.filter((target) => !target.junk)
-  return groupOrder(
-    given,
-    visible.map((target) => target.expression),
-  )
-}
-
-/** With LIMIT: the order that brings equal rows together, and the first of them first. */
-function orderOfFirstDistinct(level: Level, query: Query): readonly Order[] | undefined {
-  const targets = query.targets.map(({ expression }) => expression)
-  if (query.distinct.kind !== 'on') return orderOfFirstGroups(level, query, targets)
-  return orderOfFirstGroups(
-    level,
-    query,
-    distinctOnOrder(query, query.distinct.targets).map((key) => key.expression),
-  )
-}
-
-function distinctWays(level: Level, paths: readonly Path[], query: Query): Path[] {
-  const first = orderOfFirstDistinct(level, query)
-  return paths.flatMap((path) =>
-    distinctOrder(path.order, query) === undefined ? ((first && withTiesSorted(level, path, first)) ?? []) : path,
-  )
 }
 
 const isGrouped = (query: Query): boolean =>
