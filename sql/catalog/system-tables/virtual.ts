@@ -4,12 +4,14 @@
  *
  * A lookup by one column reads only what can match: built-in rows through an index on that column, made on first use;
  * descriptors by their oid or name where the column is one, else also through an index, of one version of the catalog.
+ * A table that has been read whole is kept for that version too.
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { quotesAll } from '../../types/text/quote.ts'
 import type { Value } from '../../types/value.ts'
 import { dataTable, decodeRow } from '../builtin/tsv.ts'
 import type { DescriptorKind, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
+import { Derived } from '../derived.ts'
 import { extensionOf, HOMED_TABLES } from '../extensions/extension-home.ts'
 import type { CatalogView } from '../store/view.ts'
 import { DEPENDENCY_ROWS } from './virtual-depend.ts'
@@ -78,18 +80,18 @@ export function virtualRows(
     return [[value, 0, called]]
   }
   if (lookup !== undefined) return rowsOf(view, target, lookup)
-  return keptOf(view).tables.get(relation) ?? keeping(view, target)
+  return wholeTables.under(view).get(keptAs(target.name)) ?? keeping(view, target)
 }
 
 /** The rows come as they are made: a scan may pause between them, or want no more. */
 function* keeping(view: CatalogView, table: RelationRow): Iterable<Row> {
-  const { tables } = keptOf(view)
+  const [tables, key] = [wholeTables.under(view), keptAs(table.name)]
   const rows: Row[] = []
   for (const row of rowsOf(view, table, undefined)) {
     if (rows.length < KEPT_ROWS_MAX) rows.push(row)
     yield row
   }
-  if (rows.length < KEPT_ROWS_MAX) tables.set(table.oid, rows)
+  if (rows.length < KEPT_ROWS_MAX && key === keptAs(table.name)) tables.set(key, rows)
 }
 
 function* rowsOf(view: CatalogView, target: RelationRow, lookup: VirtualLookup | undefined): Iterable<Row> {
@@ -128,24 +130,13 @@ function* madeRows(records: Iterable<RowRecord>, columns: readonly string[]): It
   }
 }
 
-/** What was made of one version of the catalog, for as long as that is in use. */
-interface Kept {
-  readonly version: number
-  readonly tables: Map<Oid, readonly Row[]>
-  /** Rows of descriptors by one column. */
-  readonly indexes: Map<string, ReadonlyMap<Value, readonly Row[]>>
-}
-/** Of one table: some 15 MB. */
+const wholeTables = new Derived<string, readonly Row[]>()
+/** Of one table. */
 const KEPT_ROWS_MAX = 50_000
+/** Rows of descriptors by one column. */
+const userIndexes = new Derived<string, ReadonlyMap<Value, readonly Row[]>>()
 /** Rows hold printed expressions, so sessions with quote_all_identifiers have their own. */
-const KEPT = { plain: new WeakMap<CatalogView, Kept>(), quoted: new WeakMap<CatalogView, Kept>() }
-
-function keptOf(view: CatalogView): Kept {
-  const { version } = view
-  const byView = quotesAll() ? KEPT.quoted : KEPT.plain
-  if (byView.get(view)?.version !== version) byView.set(view, { version, tables: new Map(), indexes: new Map() })
-  return byView.get(view)!
-}
+const keptAs = (name: string): string => (quotesAll() ? `"${name}"` : name)
 
 function userLookup(
   view: CatalogView,
@@ -154,10 +145,10 @@ function userLookup(
   columns: readonly string[],
   { column, value }: VirtualLookup,
 ): readonly Row[] {
-  const kept = keptOf(view)
-  const key = `${name} ${column}`
-  let index = kept.indexes.get(key)
-  if (index === undefined) kept.indexes.set(key, (index = indexed(madeRows(source(view, undefined), columns), column)))
+  const kept = userIndexes.under(view)
+  const key = `${keptAs(name)} ${column}`
+  let index = kept.get(key)
+  if (index === undefined) kept.set(key, (index = indexed(madeRows(source(view, undefined), columns), column)))
   return index.get(value) ?? NO_ROWS
 }
 const NO_ROWS: readonly Row[] = []
