@@ -88,7 +88,11 @@ export function withTables(script: string): void {
           return { ...started, order, workedMs: () => 0 }
         },
       }),
-      [['max_prepared_transactions', '1']],
+      // An ANALYZE would take all loans back.
+      [
+        ['max_prepared_transactions', '1'],
+        ['autovacuum', 'off'],
+      ],
     )
     listener = createListener({ database: rig.opened.database, log: createLog('silent'), hba: defaultRules(false) })
     ;({ port } = (await listener.listen({ host: '127.0.0.1', port: 0 })) as { port: number })
