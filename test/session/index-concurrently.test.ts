@@ -130,7 +130,7 @@ test('REINDEX CONCURRENTLY: a unique index stays one, what fails leaves an index
   const session = await db.session()
   const reindexed = db.ask('reindex index concurrently t_v')
   const isWaiting = `select 1 from pg_stat_activity where cardinality(pg_blocking_pids(pid)) > 0`
-  while (!(await db.ask(isWaiting, 'observer')).startsWith('1')) {}
+  while (!(await db.ask(isWaiting, 'observer')).startsWith('1')) await new Promise(setImmediate)
   session.cancel()
   expect(await reindexed).toContain('57014')
   expect(await db.ask(VALID)).toBe('t_pkey|t\nt_v|t\nt_v_ccnew|f\nSELECT 3')

@@ -1,4 +1,5 @@
 /** The pg_stat views count what statements did: the same statements in PostgreSQL 15 gave these figures. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { allSettings } from '../../sql/session/settings/definitions.ts'
 import { collect } from './collect.ts'
@@ -148,6 +149,7 @@ test('how far a COPY has come, and an index', async () => {
       done = true
     })
     await look('pg_stat_progress_create_index')
+    await nextTurn()
   }
   await made
   expect(shown.join('\n')).toMatch(/CREATE INDEX\|building index: scanning table\|/)
@@ -163,7 +165,7 @@ test('how far a VACUUM has come', async () => {
   const vacuumed = db.ask('vacuum emptied').finally(() => {
     isDone = true
   })
-  while (!isDone)
+  for (; !isDone; await nextTurn())
     shown.push(
       await db.ask(
         `select phase, heap_blks_total > 0, heap_blks_scanned <= heap_blks_total, num_dead_tuples > 0
