@@ -25,9 +25,10 @@ import {
 } from './config/warnings.ts'
 import { openDoors } from './doors/doors.ts'
 import { listenAll, listenForMetrics } from './listening/addresses.ts'
-import { createListener, type ListenAddress, type Listener, type TlsFiles } from './listening/listener.ts'
+import { createListener, type ListenAddress, type Listener } from './listening/listener.ts'
 import { type Host, receiveVisitors, takeOver } from './listening/visitors.ts'
 import { beginLinesWith, createLog, type Log } from './monitoring/log.ts'
+import type { TlsFiles } from './pgwire/tls-channel.ts'
 import { watchSubscriptions } from './transfer/changes/watch.ts'
 
 /** How long running statements have to finish. */

@@ -1,5 +1,5 @@
 /**
- * Reads and writes of all plain sockets, natively (native/pump.cc): one call from the event loop a turn instead of one for
+ * Reads and writes of all sockets, natively (native/pump.cc): one call from the event loop a turn instead of one for
  * each socket, one buffer for what they send, one outbox for what they are answered. A connection has its socket pumped from
  * the end of start-up until its input ends or it closes; before and after, and where the addon is missing, it is Node's.
  *
@@ -8,12 +8,10 @@
  * What the kernel does not take at once goes to the socket's own `write`. While that holds something all that follows has
  * to go there too (`send` is for a socket that holds nothing), so the order stays.
  */
-import { createRequire } from 'node:module'
 import type { Socket } from 'node:net'
-import { join } from 'node:path'
 import { TLSSocket } from 'node:tls'
 import { setTextMemory, type TextMemory } from '../sql/types/text/whole.ts'
-import { addonFile } from '../storage/engine/addon-file.ts'
+import { loadAddon } from './addon.ts'
 
 /** What a pumped socket does for its connection. */
 export interface Pumped {
@@ -86,6 +84,8 @@ const CONTROL_WORDS = OUT_AT + 3 * 256
 export interface Pumping extends Pick<PumpedSocket, 'pause' | 'resume' | 'send' | 'hurry' | 'detach'> {
   /** undefined: no other thread can take it over. */
   readonly descriptor: number | undefined
+  /** Another thread has the socket and its TLS: what is sent is only kept. */
+  readonly isAway?: true
 }
 
 /** A socket that the pump reads and writes. */
@@ -311,8 +311,7 @@ let pump: SocketPump | null | undefined
 /** This thread's pump; undefined where the addon is not built. */
 function loadPump(): SocketPump | undefined {
   if (pump !== undefined) return pump ?? undefined
-  const file = addonFile(join(import.meta.dirname, 'native'), 'pump')
-  const module = file === undefined ? undefined : (createRequire(import.meta.url)(file) as NativeModule)
+  const module = loadAddon() as NativeModule | undefined
   pump = module === undefined ? null : new SocketPump(module)
   // An addon that was compiled before there was such memory has none.
   const { memory, text } = module ?? {}
@@ -344,7 +343,7 @@ export const senderIdleMs = (): number => pump?.native.senderIdleMs?.() ?? 0
 /** From now on the process gets none: not for its heap, nor for the store (native/heap_pages.cc). */
 export const avoidHugePages = (): void => loadPump()?.native.avoidHugePages?.()
 
-/** Takes over the reading and writing of a plain socket, which must be paused; undefined where that cannot be. */
+/** Takes over the reading and writing of a socket, which must be paused; undefined where that cannot be, as with Node's TLS. */
 export function pumpSocket(socket: Socket, connection: Pumped): PumpedSocket | undefined {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null }
   if (socket instanceof TLSSocket || handle?.fd === undefined || handle.fd < 0) return undefined

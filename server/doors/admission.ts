@@ -17,7 +17,7 @@ import { certifiedName } from '../auth/certificate.ts'
 import { type HbaRule, matchHba, plainAddress } from '../auth/hba.ts'
 import { isTokenOf, roleOfToken } from '../auth/token.ts'
 import { isLoopback } from '../config/config.ts'
-import { encryptionOf } from '../listening/listener.ts'
+import { encryptionOf } from '../pgwire/handshake.ts'
 import type { DoorOptions } from './doors.ts'
 import type { Caller } from './pool.ts'
 

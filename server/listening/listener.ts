@@ -8,7 +8,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { createSecureContext, TLSSocket } from 'node:tls'
+import { createSecureContext } from 'node:tls'
 import { NODE_SUBJECT } from '../../replication/transport/certificate.ts'
 import type { ConnectOptions, Database, LoggedSession, Role, Session } from '../../sql/session/session.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
@@ -17,12 +17,14 @@ import { authenticate } from '../auth/authenticate.ts'
 import { certifiedName, endPointHash, readAuthorities } from '../auth/certificate.ts'
 import { type HbaRule, matchHba, plainAddress } from '../auth/hba.ts'
 import type { Log } from '../monitoring/log.ts'
-import { BUNDLE, Bundle } from '../pgwire/bundle.ts'
+import { BUNDLE, Bundle, type Opened, type Opening } from '../pgwire/bundle.ts'
 import { Connection, type Wire } from '../pgwire/connection.ts'
 import { ClientGone, Handshake, type Keys } from '../pgwire/handshake.ts'
 import * as messages from '../pgwire/messages.ts'
 import { FrameReader } from '../pgwire/reader.ts'
 import { PROTOCOL_VERSION, readStartupPacket, type StartupPacket } from '../pgwire/startup-packet.ts'
+import type { Strand } from '../pgwire/strand.ts'
+import { channelsFor, type TlsFiles } from '../pgwire/tls-channel.ts'
 import { Output } from '../pgwire/writer.ts'
 import { pumpIsBuilt } from '../socket-pump.ts'
 
@@ -31,13 +33,6 @@ const UNKNOWN_CLIENTS_MAX = 1000
 /** How long sockets may take to close once everything has been said. */
 const CLOSE_MS = 1000
 const PASSWORD_MESSAGE = 0x70
-
-export interface TlsFiles {
-  readonly certificate: string | Buffer
-  readonly key: string | Buffer
-  /** Whose certificates clients may show. */
-  readonly authorities?: string | Buffer | undefined
-}
 
 export interface ListenerOptions {
   readonly database: Database
@@ -110,7 +105,7 @@ class PgListener implements Listener {
     if (!this.#isBackground && options.pump !== false && !this.#pump)
       this.#log.warn(`the socket pump is not built: ${howToCompile()}`)
     this.#hba = options.hba
-    this.#identity = identityOf(options.tls)
+    this.#identity = identityOf(options.tls, this.#pump)
   }
 
   get connections(): number {
@@ -171,7 +166,7 @@ class PgListener implements Listener {
   }
 
   reload(hba: readonly HbaRule[], tls: TlsFiles | undefined): void {
-    this.#identity = identityOf(tls)
+    this.#identity = identityOf(tls, this.#pump)
     this.#hba = hba
   }
 
@@ -198,8 +193,7 @@ class PgListener implements Listener {
     if (this.#sockets.size >= maximum + UNKNOWN_CLIENTS_MAX) {
       const output = new Output(socket)
       messages.errorResponse(output.to, tooMany())
-      output.flush()
-      endSoon(socket)
+      endSoon({ socket, output })
       return
     }
     this.#sockets.add(socket)
@@ -219,7 +213,7 @@ class PgListener implements Listener {
     try {
       const start = await this.#startupPacket(client)
       if (start === undefined) {
-        endSoon(handshake.socket)
+        endSoon(handshake)
         return
       }
       await this.#startSession(client, start)
@@ -238,10 +232,9 @@ class PgListener implements Listener {
       error = sqlError('XX000', `internal error: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
     }
     this.#log.fatal({ session: client.logged, detail: error.fields.detail, address: client.address }, error.message)
-    const { output, socket } = client.handshake
+    const { output } = client.handshake
     messages.errorResponse(output.to, sqlError(error.code, error.message, { ...error.fields, severity: 'FATAL' }))
-    output.flush()
-    endSoon(socket)
+    endSoon(client.handshake)
   }
 
   /** Answers requests for encryption and cancel; undefined when there is nothing more to do. */
@@ -299,7 +292,7 @@ class PgListener implements Listener {
       clientAddress: client.address,
       clientPort: socket.remotePort,
       serverAddress,
-      ...encryptionOf(socket),
+      ...handshake.encryption,
     }
     const { connection, session } = await this.#connect(
       handshake,
@@ -328,8 +321,8 @@ class PgListener implements Listener {
     client.slot &&= socket.destroyed
     messages.readyForQuery(output.to, 'I')
     output.flush()
-    const where = { user, clientAddress: client.address, clientPort: socket.remotePort, ...encryptionOf(socket) }
-    new Bundle(socket, this.#pump, async (strand, { database, parameters, client: from }) => {
+    const where = { user, clientAddress: client.address, clientPort: socket.remotePort, ...client.handshake.encryption }
+    const accept = async (strand: Strand, { database, parameters, client: from }: Opening): Promise<Opened> => {
       const own = strand as Duplex as Socket
       const wire = { socket: own, reader: new FrameReader(this.#messageBytesMax), output: new Output(own) }
       try {
@@ -347,7 +340,8 @@ class PgListener implements Listener {
         strand.destroy()
         return { refusal: (error as Error).message }
       }
-    })
+    }
+    new Bundle(socket, this.#pump, accept, output.tls)
   }
 
   async #connect(
@@ -401,8 +395,7 @@ class PgListener implements Listener {
     }
     // Without a file of rules, a certificate is as good as a password.
     if (rule.method === 'cert' || rule.line === 0) {
-      const certificate = encrypted ? (handshake.socket as TLSSocket).getPeerX509Certificate() : undefined
-      const name = certifiedName(certificate, this.#identity?.authorities ?? [])
+      const name = certifiedName(handshake.certificate, this.#identity?.authorities ?? [])
       if (name === user) return
       if (rule.method === 'cert') {
         const why = name === undefined ? 'connection requires a valid client certificate' : undefined
@@ -482,14 +475,15 @@ class Client {
 const tooMany = () => sqlError('53300', 'sorry, too many clients already', { severity: 'FATAL' })
 
 /** Half-closes, so that the client can read what was said, and then does not wait for ever. */
-function endSoon(socket: Socket): void {
+function endSoon({ socket, output }: Pick<Wire, 'socket' | 'output'>): void {
+  output.finish()
   socket.resume()
   socket.end()
   const timer = setTimeout(() => socket.destroy(), CLOSE_MS)
   socket.once('close', () => clearTimeout(timer))
 }
 
-function identityOf(tls: TlsFiles | undefined): Identity | undefined {
+function identityOf(tls: TlsFiles | undefined, isPumped: boolean): Identity | undefined {
   if (tls === undefined) return undefined
   // OpenSSL takes a key of another kind beside the certificate without a word, and every handshake then fails.
   if (!new X509Certificate(tls.certificate).checkPrivateKey(createPrivateKey(tls.key))) {
@@ -499,18 +493,10 @@ function identityOf(tls: TlsFiles | undefined): Identity | undefined {
   return {
     // Clients are told whose certificates are asked for.
     context: createSecureContext({ cert, key, ...(ca === undefined ? {} : { ca }), minVersion: 'TLSv1.2' }),
+    newChannel: isPumped ? channelsFor(tls) : undefined,
     authorities: ca === undefined ? [] : readAuthorities(ca),
     endPointHash: endPointHash(tls.certificate),
   }
-}
-
-/** What pg_stat_ssl says of a connection; nothing for one that is not encrypted. */
-export function encryptionOf(socket: Socket): Pick<ConnectOptions, 'encryption'> {
-  if (!(socket instanceof TLSSocket)) return {}
-  const { name, standardName } = socket.getCipher()
-  // AES_256, AES256 or CHACHA20, whose keys have 256 bits.
-  const bits = Number(/AES_?(\d+)/.exec(standardName)?.[1] ?? 256)
-  return { encryption: { version: socket.getProtocol() ?? '', cipher: name, bits } }
 }
 
 const addressOf = (bound: AddressInfo): ListenAddress => ({ host: bound.address, port: bound.port })

@@ -36,6 +36,7 @@
 #include "sender.h"
 #include "submission.h"
 #include "text.h"
+#include "tls.h"
 
 namespace {
 
@@ -528,6 +529,7 @@ napi_value Init(napi_env env, napi_value exports) {
   napi_set_named_property(env, exports, "controlWords", words);
   AddTexts(env, exports);
   AddScripts(env, exports);
+  AddTls(env, exports);
   return exports;
 }
 

@@ -9,6 +9,7 @@ import type { Output } from './writer.ts'
 
 export class Absence implements Pumping {
   readonly descriptor = undefined
+  readonly isAway = true
   readonly away: Away
   readonly held: Buffer[] = []
   readonly #output: Output

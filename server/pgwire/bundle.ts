@@ -12,6 +12,7 @@
  */
 import type { Socket } from 'node:net'
 import { Strand, type StrandFrame } from './strand.ts'
+import type { TlsChannel } from './tls-channel.ts'
 import { Trunk } from './trunk.ts'
 
 /** In a start-up packet: a node wants a bundle instead of a session. */
@@ -59,11 +60,16 @@ export class Bundle {
   #end = 0
   #isDue = false
 
-  /** `accept`: on the side that is called. */
-  constructor(socket: Socket, isPumped: boolean, accept?: (strand: Strand, opening: Opening) => Promise<Opened>) {
+  /** `accept`, `tls`: on the side that is called. */
+  constructor(
+    socket: Socket,
+    isPumped: boolean,
+    accept?: (strand: Strand, opening: Opening) => Promise<Opened>,
+    tls?: TlsChannel,
+  ) {
     this.socket = socket
     this.#accept = accept
-    this.#trunk = new Trunk(socket, isPumped, (chunk, start, end) => this.#received(chunk, start, end))
+    this.#trunk = new Trunk(socket, isPumped, (chunk, start, end) => this.#received(chunk, start, end), tls)
     socket.on('end', () => socket.destroy())
     socket.on('close', () => {
       for (const strand of [...this.#strands.values()]) strand.heard('reset', 0)

@@ -11,6 +11,7 @@
  */
 
 import type { Socket } from 'node:net'
+import type { LentSocket } from '../../sql/executor/exchange/loans.ts'
 import type { Passage } from '../../sql/session/nodes/passage.ts'
 import {
   type Away,
@@ -136,7 +137,10 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.sink.attach(session)
     this.#reader.framing = 'query'
     // What the stream holds because it was paused would never be told to `readInto`.
-    for (let chunk = this.#socket.read(); chunk !== null; chunk = this.#socket.read()) this.#reader.push(chunk)
+    const { tls } = this.#output
+    for (let chunk: Buffer | null = this.#socket.read(); chunk !== null; chunk = this.#socket.read())
+      this.#reader.push(tls?.decrypt(chunk, 0, chunk.length) ?? chunk)
+    if (tls !== undefined && tls.state !== 'open') this.#ended = true
     const received = (chunk: Buffer): void => this.received(chunk, 0, chunk.length)
     const kept = readInto(this.#socket, received)
     if (!kept) this.#socket.on('data', received)
@@ -158,6 +162,23 @@ export class Connection implements CopyHost, Lendable, Pumped {
   // -- bytes in ------------------------------------------------------------------------------------------------
 
   received(chunk: Buffer, start: number, end: number): void {
+    const { tls } = this.#output
+    if (tls === undefined) {
+      this.#take(chunk, start, end)
+      return
+    }
+    const plain = tls.decrypt(chunk, start, end)
+    if (plain.length > 0) this.#take(plain, 0, plain.length)
+    if (tls.state === 'open' || this.#state === 'closed') return
+    if (tls.state === 'ended') this.#inputEnded()
+    else {
+      this.#output.flushTls()
+      this.#unpump()
+      this.#socket.destroy()
+    }
+  }
+
+  #take(chunk: Buffer, start: number, end: number): void {
     if (this.#state === 'closed') return
     this.#reader.push(chunk, start, end)
     if (!this.#busy) {
@@ -502,7 +523,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     return (this.#message === SYNC || this.#message === QUERY) && this.#relay?.isUnused !== false
   }
 
-  leave(away: Away): number | undefined {
+  leave(away: Away): LentSocket | undefined {
     const isBetween = !this.#busy && !this.#skipping && this.#reader.backlog === 0 && this.#state === 'open'
     const isAnswered = this.#isAnswered && this.#socket.writableLength === 0
     if (this.#pumped?.descriptor === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined)
@@ -513,7 +534,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     const { descriptor } = this.#pumped
     this.#unpump()
     this.#output.pumped = this.#absence = new Absence(away, this.#output)
-    return descriptor
+    return { descriptor, tls: this.#output.tls?.number }
   }
 
   pass(messages: string): void {
@@ -524,7 +545,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   }
   #passed(messages: Buffer): void {
     if (this.#state === 'closed') this.#absence!.answer(false)
-    else this.received(messages, 0, messages.length)
+    else this.#take(messages, 0, messages.length)
   }
 
   comeBack(unread: Uint8Array, unsent: Uint8Array): void {
@@ -536,6 +557,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
       this.#copy?.wake()
     }
     if (!this.#busy) this.#goOn()
+    // TLS may have ended on the other thread.
+    if (this.#output.tls !== undefined) this.received(Buffer.alloc(0), 0, 0)
   }
 
   lose(error: Error): void {
@@ -546,9 +569,11 @@ export class Connection implements CopyHost, Lendable, Pumped {
   }
 
   #returnWith(unsent: Uint8Array): void {
-    const bytes = Buffer.concat([unsent, ...this.#absence!.held])
+    const held = Buffer.concat(this.#absence!.held)
     this.#absence = this.#output.pumped = undefined
-    if (this.#state !== 'closed' && bytes.length > 0) this.#socket.write(bytes)
+    if (this.#state === 'closed') return
+    if (unsent.length > 0) this.#socket.write(unsent)
+    this.#output.sendAhead(held)
   }
 
   // -- errors and endings --------------------------------------------------------------------------------------
@@ -633,7 +658,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       return
     }
     this.#state = 'closed'
-    this.#output.flush()
+    this.#output.finish()
     this.#unpump()
     this.#socket.resume()
     this.#socket.end()

@@ -7,6 +7,7 @@ import { TLSSocket } from 'node:tls'
 import { type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
 import { readInto } from './read-buffer.ts'
 import { Strand } from './strand.ts'
+import type { TlsChannel } from './tls-channel.ts'
 import { Output } from './writer.ts'
 
 export class Trunk implements Pumped {
@@ -15,11 +16,19 @@ export class Trunk implements Pumped {
   readonly #output: Output
   #pumped: Pumping | undefined
 
-  constructor(socket: Socket, isPumped: boolean, received: Pumped['received']) {
-    this.received = received
+  constructor(socket: Socket, isPumped: boolean, received: Pumped['received'], tls?: TlsChannel) {
+    this.received =
+      tls === undefined
+        ? received
+        : (chunk, start, end) => {
+            const plain = tls.decrypt(chunk, start, end)
+            received(plain, 0, plain.length)
+            if (tls.state !== 'open') this.destroy()
+          }
     this.#socket = socket
     this.#output = new Output(socket)
-    const whole = (chunk: Buffer): void => received(chunk, 0, chunk.length)
+    this.#output.tls = tls
+    const whole = (chunk: Buffer): void => this.received(chunk, 0, chunk.length)
     const isKept = isPumped && !(socket instanceof TLSSocket) && readInto(socket, whole)
     socket.on('close', () => this.#unpump())
     if (!isKept) socket.on('data', whole)

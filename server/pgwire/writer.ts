@@ -9,6 +9,7 @@ import type { Socket } from 'node:net'
 import { createByteWriter, type ResettableByteWriter } from '../../sql/types/bytes.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import type { Pumping } from '../socket-pump.ts'
+import type { TlsChannel } from './tls-channel.ts'
 
 /** A buffer that has grown to this is written out in the middle of a result. */
 const FLUSH_BYTES = 64 * 1024
@@ -17,7 +18,7 @@ export const FLOW_BYTES = 256 * 1024
 const INITIAL_BYTES = 16 * 1024
 const KEEP_BYTES = 256 * 1024
 const POOL_MAX = 64
-/** Over TLS a small write is copied, so that its buffer can be used again at once. */
+/** Node's TLS never takes a write at once: a small one is copied, so that its buffer can be used again. */
 const COPY_BYTES = 4096
 
 const pool: ResettableByteWriter[] = []
@@ -31,12 +32,14 @@ export class Output {
   #encode: ResettableByteWriter['encode']
   /** While the pump has the socket. */
   pumped: Pumping | undefined
+  /** What leaves goes through it, and so must what comes. */
+  tls: TlsChannel | undefined
 
   constructor(socket: Socket) {
     this.#socket = socket
   }
 
-  /** From here on the bytes go through TLS. */
+  /** From here on the bytes go through Node's TLS. */
   encrypt(socket: Socket): void {
     this.#socket = socket
     this.#encrypted = true
@@ -75,12 +78,26 @@ export class Output {
     this.#due = false
     const writer = this.#writer
     if (writer === undefined) return
-    const socket = this.#socket
-    if (writer.length > 0 && !socket.destroyed && socket.writable && !this.#sent(socket, writer)) {
-      this.#writer = undefined
-      return
-    }
-    this.#giveBack(writer)
+    if (this.#sent(writer.buffer, writer.length)) this.#giveBack(writer)
+    else this.#writer = undefined
+  }
+
+  /** Messages that are older than those in the buffer. */
+  sendAhead(messages: Buffer): void {
+    this.#sent(messages, messages.length)
+  }
+
+  /** What TLS itself has to say. */
+  flushTls(): void {
+    const records = this.tls?.encrypt()
+    if (records !== undefined) this.#written(records, records.length)
+  }
+
+  /** Before the socket is ended. */
+  finish(): void {
+    this.flush()
+    this.tls?.close()
+    this.flushTls()
   }
 
   /** What was not flushed, for another thread to send; one character a byte. */
@@ -103,10 +120,21 @@ export class Output {
   }
 
   /** False: the socket needs the buffer for some time yet. */
-  #sent(socket: Socket, writer: ResettableByteWriter): boolean {
+  #sent(messages: Buffer, length: number): boolean {
+    const { tls, pumped } = this
+    if (tls === undefined || length === 0) return this.#written(messages, length)
+    if (pumped?.isAway === true) return pumped.send(messages, length)
+    const records = tls.encrypt(messages, length)
+    this.#written(records, records.length)
+    return true
+  }
+
+  #written(buffer: Buffer, length: number): boolean {
     const { pumped } = this
-    if (pumped !== undefined && socket.writableLength === 0) return pumped.send(writer.buffer, writer.length)
-    const bytes = writer.buffer.subarray(0, writer.length)
+    const socket = this.#socket
+    if (length === 0 || socket.destroyed || !socket.writable) return true
+    if (pumped !== undefined && socket.writableLength === 0) return pumped.send(buffer, length)
+    const bytes = buffer.subarray(0, length)
     const copied = this.#encrypted && bytes.length <= COPY_BYTES
     socket.write(copied ? Buffer.from(bytes) : bytes)
     return copied || socket.writableLength === 0

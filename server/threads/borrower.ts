@@ -12,6 +12,7 @@ import type { LoanOrder, Reply, Request, Terms, Work } from '../../sql/executor/
 import type { Report } from '../../sql/executor/exchange/messages.ts'
 import { NeedsSession } from '../../sql/executor/exchange/pieces.ts'
 import { SqlError } from '../../sql/types/error.ts'
+import { findChannel, type TlsChannel } from '../pgwire/tls-channel.ts'
 import { type Outlet, type Pumped, type PumpedSocket, pumpDescriptor } from '../socket-pump.ts'
 import { Answers, isComplete } from './answers.ts'
 
@@ -59,7 +60,7 @@ export function serveLoans(mirrors: Mirrors): (order: LoanOrder) => void {
     else {
       const loan = new BorrowedConnection(order.loan, order.terms, host)
       loans.set(order.loan, loan)
-      loan.start(order.terms.descriptor)
+      loan.start(order.terms.socket.descriptor)
       if (!isTallying) setTimeout(tally, TALLY_MS)
       isTallying = true
     }
@@ -71,6 +72,7 @@ class BorrowedConnection implements Pumped, Outlet {
   readonly #standIn: StandIn
   readonly #answers: Answers
   readonly #isAmple: boolean
+  readonly #tls: TlsChannel | undefined
   #pumped: PumpedSocket | undefined
   /** What the socket has not taken. */
   #unsent: Uint8Array = NOTHING
@@ -88,6 +90,7 @@ class BorrowedConnection implements Pumped, Outlet {
   constructor(id: number, terms: Terms, host: BorrowerHost) {
     this.#host = host
     this.#isAmple = terms.isAmple
+    this.#tls = terms.socket.tls === undefined ? undefined : findChannel(terms.socket.tls)
     this.#standIn = new StandIn(id, terms, host.mirrors)
     this.#answers = new Answers(this.#standIn)
   }
@@ -107,6 +110,7 @@ class BorrowedConnection implements Pumped, Outlet {
   }
 
   inputOver(): void {
+    this.#pumped?.detach()
     this.#pumped = undefined
     // Behind its request, which may not have left yet.
     if (this.#kept !== undefined) queueMicrotask(() => this.#report({ kind: 'deserted', loan: this.#standIn.id }))
@@ -145,6 +149,19 @@ class BorrowedConnection implements Pumped, Outlet {
   }
 
   received(chunk: Buffer, start: number, end: number): void {
+    const tls = this.#tls
+    if (tls === undefined) {
+      this.#take(chunk, start, end)
+      return
+    }
+    const plain = tls.decrypt(chunk, start, end)
+    if (tls.state !== 'open') {
+      this.#unread = joined(this.#unread, plain)
+      this.inputOver()
+    } else if (plain.length > 0) this.#take(plain, 0, plain.length)
+  }
+
+  #take(chunk: Buffer, start: number, end: number): void {
     if (this.#kept !== undefined || this.#isOver || !isComplete(chunk, start, end)) {
       this.#unread = joined(this.#unread, chunk.subarray(start, end))
       if (this.#kept === undefined) this.#return()
@@ -163,7 +180,7 @@ class BorrowedConnection implements Pumped, Outlet {
     if (outcome === true) {
       this.#standIn.accept()
       this.#gainful++
-      this.#pumped!.send(answers!.buffer, answers!.length)
+      this.#send(answers!.buffer, answers!.length)
     } else if (outcome !== false)
       this.#request(chunk.latin1Slice(start, end), outcome, answers!.buffer.latin1Slice(0, this.#answers.beforeReady))
     else if (trouble === undefined && !this.#standIn.isRecalled) this.#request(chunk.latin1Slice(start, end))
@@ -190,13 +207,13 @@ class BorrowedConnection implements Pumped, Outlet {
       if (answer === '' || hasError(answer)) own = own.slice(0, this.#answers.beforeCommit)
       this.#standIn.accept()
     } else this.#standIn.goOnFrom(typeof standing === 'string' ? undefined : standing)
-    this.#send(own + answer)
+    this.#send(Buffer.from(own + answer, 'latin1'))
     if (standing === 'over' || this.#isOver) this.#returnAfterTurn()
     else if (this.#unread.length > 0) {
       const unread = Buffer.from(this.#unread)
       this.#unread = NOTHING
       this.#pumped!.resume()
-      this.received(unread, 0, unread.length)
+      this.#take(unread, 0, unread.length)
     }
   }
 
@@ -212,11 +229,12 @@ class BorrowedConnection implements Pumped, Outlet {
     this.#gainful = this.#vain = 0
   }
 
-  #send(text: string): void {
-    if (text === '') return
-    const bytes = Buffer.from(text, 'latin1')
-    if (this.#pumped === undefined || this.#unsent.length > 0) this.#unsent = joined(this.#unsent, bytes)
-    else this.#pumped.send(bytes, bytes.length)
+  #send(messages: Buffer, messageBytes = messages.length): void {
+    const bytes = this.#tls?.encrypt(messages, messageBytes) ?? messages
+    const length = this.#tls === undefined ? messageBytes : bytes.length
+    if (length === 0) return
+    if (this.#pumped !== undefined && this.#unsent.length === 0) this.#pumped.send(bytes, length)
+    else this.#unsent = joined(this.#unsent, bytes.subarray(0, length))
   }
 }
 

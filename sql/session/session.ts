@@ -7,7 +7,9 @@
  * has already put its transaction in order ('E' inside a block, rolled back outside); the server sends the error and, in
  * the extended protocol, skips to Sync.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
+import type { LentSocket } from '../executor/exchange/loans.ts'
 import type { Notice } from '../types/error.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row } from '../types/value.ts'
@@ -125,8 +127,8 @@ export interface Away {
 
 /** A connection whose socket another thread can read and write. */
 export interface Lendable {
-  /** From a timer: lets the socket be, and gives its descriptor. undefined: it is in the middle of something, or cannot. */
-  leave(away: Away): number | undefined
+  /** From a timer: lets the socket be, and says which it is. undefined: it is in the middle of something, or cannot. */
+  leave(away: Away): LentSocket | undefined
   /** Messages that the other thread has read, up to a Sync or a Query; one character a byte. */
   pass(messages: string): void
   /** A Sync behind what the other thread has answered. */

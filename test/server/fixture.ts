@@ -4,8 +4,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defaultRules, type HbaRule } from '../../server/auth/hba.ts'
-import { createListener, type Listener, type TlsFiles } from '../../server/listening/listener.ts'
+import { createListener, type Listener } from '../../server/listening/listener.ts'
 import { createLog } from '../../server/monitoring/log.ts'
+import type { TlsFiles } from '../../server/pgwire/tls-channel.ts'
 import { FakeDatabase } from './fake-session.ts'
 
 export interface Served {

@@ -4,9 +4,11 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { pumpIsBuilt, useSpareCore } from '../../server/socket-pump.ts'
-import { eventually, type Served, serveFake } from './fixture.ts'
+import { eventually, makeCertificate, type Served, serveFake } from './fixture.ts'
 import * as raw from './raw-client.ts'
 import { RawClient } from './raw-client.ts'
+
+const KEYS = makeCertificate()
 
 test('the pump is built', () => expect(pumpIsBuilt()).toBe(true))
 
@@ -14,8 +16,8 @@ test('the pump is built', () => expect(pumpIsBuilt()).toBe(true))
 const asked = (text: string): Buffer => Buffer.concat([raw.bind('', 'e', [text]), raw.execute(), raw.sync])
 const answered = (text: string): string[] => [`2`, `D ${text}`, 'C SELECT 1', 'Z I']
 
-async function echoClient(port: number): Promise<RawClient> {
-  const client = await RawClient.start(port)
+async function echoClient(port: number, tls?: object): Promise<RawClient> {
+  const client = await RawClient.start(port, undefined, tls)
   client.send(raw.parse('e', 'echo $1'), raw.sync)
   await client.until('Z')
   return client
@@ -57,11 +59,15 @@ async function crowd(): Promise<() => Promise<void>> {
 describe.each([
   { pump: true, isCrowded: false },
   { pump: false, isCrowded: false },
+  { pump: true, isCrowded: false, hasTls: true },
+  { pump: false, isCrowded: false, hasTls: true },
   { pump: true, isCrowded: true },
-])('pump: $pump, crowded: $isCrowded', ({ pump, isCrowded }) => {
+  { pump: true, isCrowded: true, hasTls: true },
+])('pump: $pump, crowded: $isCrowded, TLS: $hasTls', ({ pump, isCrowded, hasTls }) => {
+  const tls = hasTls === true ? {} : undefined
   let served: Served
   beforeAll(async () => {
-    served = await serveFake({ pump })
+    served = await serveFake({ pump, tls: KEYS })
     return isCrowded ? crowd() : undefined
   })
   afterAll(() => served.listener.close(0))
@@ -70,7 +76,7 @@ describe.each([
     'what a client sends together with its start-up packet, when that takes time: %s',
     async (takesTime) => {
       served.database.asynchronous = takesTime
-      const client = await RawClient.open(served.port)
+      const client = await RawClient.open(served.port, tls)
       const count = 20_000
       client.send(raw.startup(), ...Array.from({ length: count }, () => raw.query('select 1')))
       await client.until('Z')
@@ -85,7 +91,7 @@ describe.each([
   )
 
   test('many clients in one turn, in pieces of any size', async () => {
-    const clients = await Promise.all(Array.from({ length: 60 }, () => echoClient(served.port)))
+    const clients = await Promise.all(Array.from({ length: 60 }, () => echoClient(served.port, tls)))
     for (const size of [1, 100, 1000, 4000, 5000, 70_000]) {
       const texts = clients.map((_, i) => String.fromCharCode(97 + (i % 26)).repeat(size + i))
       for (const [i, client] of clients.entries()) {
@@ -101,7 +107,7 @@ describe.each([
   })
 
   test('answers that the kernel does not take stay in order', async () => {
-    const [slow, other] = await Promise.all([echoClient(served.port), echoClient(served.port)])
+    const [slow, other] = await Promise.all([echoClient(served.port, tls), echoClient(served.port, tls)])
     slow.socket.pause()
     const sizes = Array.from({ length: 3000 }, (_, i) => [10, 300, 3000, 4090, 20_000, 0][i % 6]!)
     const texts = sizes.map((size, i) => `${i}:`.padEnd(size, 'x'))
@@ -124,7 +130,7 @@ describe.each([
   })
 
   test('so do short ones, when it fills up one by one', async () => {
-    const slow = await echoClient(served.port)
+    const slow = await echoClient(served.port, tls)
     slow.socket.pause()
     const texts = Array.from({ length: 3000 }, (_, i) => `${i}:`.padEnd(3900, 'x'))
     for (const text of texts) {
@@ -137,7 +143,7 @@ describe.each([
   })
 
   test('several answers to one client in one turn', async () => {
-    const client = await RawClient.start(served.port)
+    const client = await RawClient.start(served.port, undefined, tls)
     client.send(
       raw.query('notify'),
       raw.query('select 1'),
@@ -168,7 +174,7 @@ describe.each([
   })
 
   test('what comes while nothing is asked', async () => {
-    const client = await RawClient.start(served.port)
+    const client = await RawClient.start(served.port, undefined, tls)
     client.send(raw.query('idle'))
     await client.until('Z')
     expect(await client.until('A')).toEqual(['A 1 idle late'])
@@ -179,7 +185,7 @@ describe.each([
   })
 
   test('a client that ends its sending side is answered', async () => {
-    const client = await RawClient.start(served.port)
+    const client = await RawClient.start(served.port, undefined, tls)
     client.send(raw.query('slow 50'), raw.query('select 1'))
     client.socket.end()
     const seen = await client.rest()
@@ -189,8 +195,8 @@ describe.each([
   })
 
   test('what was sent before the server stops is answered, and a goodbye is taken', async () => {
-    const stopping = await serveFake({ pump })
-    const client = await RawClient.start(stopping.port)
+    const stopping = await serveFake({ pump, tls: KEYS })
+    const client = await RawClient.start(stopping.port, undefined, tls)
     client.send(raw.query('select 1'), raw.terminate)
     const closed = stopping.listener.close(1000)
     expect(await client.rest()).toEqual(['T ?column?:23/0', 'D 1', 'C SELECT 1', 'Z I', 'closed'])
@@ -198,18 +204,18 @@ describe.each([
   })
 
   test('a client that is cut off ends its statement, also one that was not listened to', async () => {
-    const waiting = await RawClient.start(served.port)
+    const waiting = await RawClient.start(served.port, undefined, tls)
     waiting.send(raw.query('wait'))
     await pause(100)
     expect(served.database.sessions).toBe(1)
-    waiting.socket.resetAndDestroy()
+    waiting.tcp.resetAndDestroy()
     await eventually(() => served.listener.connections === 0 && served.database.sessions === 0)
 
-    const greedy = await RawClient.start(served.port)
+    const greedy = await RawClient.start(served.port, undefined, tls)
     greedy.socket.pause()
     greedy.send(...Array.from({ length: 3000 }, () => raw.query('big 100')))
     await pause(200)
-    greedy.socket.resetAndDestroy()
+    greedy.tcp.resetAndDestroy()
     await eventually(() => served.listener.connections === 0 && served.database.sessions === 0)
   })
 })

@@ -1,6 +1,7 @@
 /** A client that says exactly what it is told, message by message, and shows what comes back as text lines. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { type ConnectionOptions, connect as tlsConnect } from 'node:tls'
 
 const int32 = (n: number): Buffer => {
   const bytes = Buffer.alloc(4)
@@ -123,11 +124,14 @@ export function errorFields(body: Buffer): Record<string, string> {
 
 export class RawClient {
   readonly socket: Socket
+  /** What lies below TLS. */
+  readonly tcp: Socket
   #bytes = Buffer.alloc(0)
   #closed = false
   #wake: () => void = () => {}
 
-  constructor(socket: Socket) {
+  constructor(socket: Socket, tcp = socket) {
+    this.tcp = tcp
     this.socket = socket
     socket.on('data', (chunk: Buffer) => {
       this.#bytes = Buffer.concat([this.#bytes, chunk])
@@ -144,16 +148,22 @@ export class RawClient {
     })
   }
 
-  static async open(port: number): Promise<RawClient> {
+  /** With `tls` it asks for that first. */
+  static async open(port: number, tls?: ConnectionOptions): Promise<RawClient> {
     const socket = connect(port, '127.0.0.1')
     socket.setNoDelay(true)
     await once(socket, 'connect')
-    return new RawClient(socket)
+    if (tls === undefined) return new RawClient(socket)
+    socket.write(sslRequest)
+    await once(socket, 'data')
+    const secure = tlsConnect({ socket, rejectUnauthorized: false, ...tls })
+    await once(secure, 'secureConnect')
+    return new RawClient(secure, socket)
   }
 
   /** Connects and reads up to the first ReadyForQuery. */
-  static async start(port: number, parameters?: Record<string, string>): Promise<RawClient> {
-    const client = await RawClient.open(port)
+  static async start(port: number, parameters?: Record<string, string>, tls?: ConnectionOptions): Promise<RawClient> {
+    const client = await RawClient.open(port, tls)
     client.send(startup(parameters))
     await client.until('Z')
     return client

@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, expect } from 'vitest'
 import { defaultRules } from '../../server/auth/hba.ts'
 import { createListener, type Listener } from '../../server/listening/listener.ts'
 import { createLog } from '../../server/monitoring/log.ts'
+import type { TlsFiles } from '../../server/pgwire/tls-channel.ts'
 import type { Link } from '../../sql/executor/exchange/threads.ts'
 import { bind, describe_, execute, parse, query, RawClient, sync } from '../server/raw-client.ts'
 import { openWithThread } from './in-process.ts'
@@ -24,7 +25,7 @@ export const rig = {
   held: undefined as (() => void)[] | undefined,
 }
 let listener: Listener
-let port: number
+export let port: number
 const clients: RawClient[] = []
 
 export const LENT = '-c force_parallel_mode=on'
@@ -61,7 +62,7 @@ export async function onThread(client: RawClient, ...messages: Buffer[]): Promis
   return lines
 }
 
-export function withTables(script: string): void {
+export function withTables(script: string, tls?: TlsFiles): void {
   beforeAll(async () => {
     rig.opened = await openWithThread(
       (real) => ({
@@ -94,7 +95,12 @@ export function withTables(script: string): void {
         ['autovacuum', 'off'],
       ],
     )
-    listener = createListener({ database: rig.opened.database, log: createLog('silent'), hba: defaultRules(false) })
+    listener = createListener({
+      database: rig.opened.database,
+      log: createLog('silent'),
+      hba: defaultRules(false),
+      tls,
+    })
     ;({ port } = (await listener.listen({ host: '127.0.0.1', port: 0 })) as { port: number })
     rig.admin = await RawClient.start(port, { user: 'postgres', database: 'alopex', options: NEVER_LENT })
     expect(await rows(rig.admin, script)).toEqual([])

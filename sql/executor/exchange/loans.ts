@@ -22,9 +22,14 @@ import type { Counts } from './pieces.ts'
 /** What takes longer is left to the session, which can be cancelled, times out and logs. */
 export const ANSWER_MS_MAX = 20
 
-export interface Terms {
-  /** Of the socket. */
+export interface LentSocket {
   readonly descriptor: number
+  /** The number of its TLS channel. */
+  readonly tls: number | undefined
+}
+
+export interface Terms {
+  readonly socket: LentSocket
   readonly gate: SharedArrayBuffer
   readonly epoch: number
   readonly thread: number
@@ -156,6 +161,7 @@ export type LoanReport =
   | {
       readonly kind: 'returned'
       readonly loan: number
+      /** Decrypted, while `unsent` is encrypted. */
       readonly unread: Uint8Array
       readonly unsent: Uint8Array
       readonly unnamed: Unnamed

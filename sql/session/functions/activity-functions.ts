@@ -51,6 +51,9 @@ const QUERY = 5
 const STATE_CHANGE = 11
 /** State, query, wait, the times of the transaction and the query, and the transaction's id. */
 const OF_STATEMENT: ReadonlySet<number> = new Set([STATE, QUERY, 6, 7, 8, 9, STATE_CHANGE, 15])
+const SSL = 18
+/** Its address and port, and what its TLS is like. */
+const OF_CLIENT: ReadonlySet<number> = new Set([12, 14, 19, 20, 21])
 
 export const activityOf = (backend: Backend): Activity => ({
   row: rowOf(backend),
@@ -134,7 +137,7 @@ function* workersOf({ threads, backends }: Server): Iterable<Activity> {
     const backend = backends.get(leader)
     if (backend === undefined) continue
     const pid = THREAD_PIDS + thread
-    const row = [...rowOf(backend)]
+    const row = rowOf(backend).map((value, at) => (at === SSL ? false : OF_CLIENT.has(at) ? null : value))
     ;[row[1], row[6], row[7], row[17], row[LEADER]] = [pid, null, null, 'parallel worker', leader]
     yield { ...activityOf(backend), row, pid }
   }

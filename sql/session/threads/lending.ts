@@ -121,8 +121,8 @@ export class Lending implements Lender, OtherThreads {
       reply: (reply) => thread.reply(reply),
       recall: () => this.recall(),
     })
-    const descriptor = connection.leave(loan)
-    if (descriptor === undefined) return
+    const socket = connection.leave(loan)
+    if (socket === undefined) return
     this.#gate.openFor(this.#leadsForMs)
     const forced = Number(session.settings.quick.forcesGather)
     this.#loans++
@@ -137,7 +137,7 @@ export class Lending implements Lender, OtherThreads {
       this.#patience.set(session, loan.answers < WORTHWHILE ? Math.min(patience, PATIENCE_MAX) : PATIENCE_MIN)
     }
     const terms = {
-      descriptor,
+      socket,
       gate: this.#gate.memory,
       epoch,
       thread: thread.number,
