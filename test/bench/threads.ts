@@ -5,10 +5,13 @@
  * The engine keeps what large scans have found, but for the rows around a write (storage/engine/native/stretches.h). So every
  * aggregate has two rows: over a table that stays as it is, and over one that is written all over before each query.
  */
+import { chownSync, statSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { makeCertificate } from '../server/fixture.ts'
 import { DiscardClient } from '../support/discard-client.ts'
-import { pgbench } from '../support/psql.ts'
+import { pgbench, WITH_TLS } from '../support/psql.ts'
 import { startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { median } from './contest.ts'
 import { firstThreadTable, MANY_ROWS } from './first-thread.ts'
@@ -117,6 +120,8 @@ const WORKS: readonly Work[] = [
   againstOneThread('pgbench -S', [8, 32], '-S'),
   // The clients have little to do for these: a core is left even where there are two.
   benched({ name: 'sums of 300 rows, 8 clients' }, 8, '-f', SHORT_SUMS),
+  { ...benched({ name: 'with TLS: pgbench -S, 8 clients' }, 8, '-S', WITH_TLS), warmsUp: true },
+  benched({ name: 'with TLS: sums of 300 rows, 8 clients' }, 8, '-f', SHORT_SUMS, WITH_TLS),
   repeated({ name: 'full sort', floor: 0.8, aim: 1.2 }, { query: SORT, count: 1, changes: false }),
   repeated({ name: 'a filter that computes' }, { query: FILTER, count: 1, changes: false }),
   ...aggregates(false),
@@ -177,7 +182,8 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
   let costs = ''
   try {
     servers.push(await startPostgres())
-    for (const count of [1, threads]) servers.push(await startAlopex({ args: ['--threads', `${count}`] }))
+    const tls = await offerTls(servers[0]!)
+    for (const count of [1, threads]) servers.push(await startAlopex({ args: ['--threads', `${count}`, ...tls] }))
     for (const server of servers) {
       const ran = await pgbench(server, ['-i', '-q', '-s', '10'], 600_000)
       if (ran.code !== 0) throw new Error(ran.err)
@@ -200,6 +206,21 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
   const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(CLOSE_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
+}
+
+/** Gives the flags by which Alopex uses the same keys. */
+async function offerTls(postgres: TestServer): Promise<string[]> {
+  const { uid, gid } = statSync(postgres.folder)
+  const written = (name: string, content: string | Buffer): string => {
+    const file = join(postgres.folder, name)
+    writeFileSync(file, content, { mode: 0o600 })
+    chownSync(file, uid, gid)
+    return file
+  }
+  const { certificate, key } = makeCertificate()
+  const flags = ['--tls-cert', written('server.crt', certificate), '--tls-key', written('server.key', key)]
+  await sql(postgres, 'alter system set ssl = on', 'select pg_reload_conf()')
+  return flags
 }
 
 /** By server, the figures of each round. */

@@ -29,9 +29,14 @@ export function psql(
   return runProgram('psql', [...at, ...args], options)
 }
 
+/** Among pgbench's arguments. Without it there is no TLS, whatever the server offers. */
+export const WITH_TLS = 'sslmode=require'
+
 export function pgbench(server: TestServer, args: readonly string[], timeoutMs?: number): Promise<Ran> {
+  const database = `dbname=alopex ${args.includes(WITH_TLS) ? WITH_TLS : 'sslmode=disable'}`
+  const flags = args.filter((word) => word !== WITH_TLS)
   const at = ['-h', server.host, '-p', String(server.port), '-U', 'postgres']
-  return runProgram('pgbench', [...at, ...args, 'alopex'], timeoutMs === undefined ? {} : { timeoutMs })
+  return runProgram('pgbench', [...at, ...flags, database], timeoutMs === undefined ? {} : { timeoutMs })
 }
 
 function runProgram(name: 'psql' | 'pgbench', args: readonly string[], options: RunOptions): Promise<Ran> {
