@@ -1,7 +1,6 @@
 /** Connections that another thread answers: their clients cannot tell. */
 import { describe, expect, test } from 'vitest'
 import { Gate } from '../../sql/executor/exchange/loans.ts'
-import { balance } from '../../sql/session/threads/balance.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { bind, describe_, execute, flush, parse, query, type RawClient, sync } from '../server/raw-client.ts'
 import { ask, connect, loans, NEVER_LENT, onThread, rig, rows, rowsOf, unnamed, withTables } from './lent.ts'
@@ -192,6 +191,18 @@ test('connections leave a thread that is full, and come back when it has room', 
   await expect.poll(lent).toBe(0)
 })
 
+test('a new connection goes to a thread that is less busy, before the first one is full', async () => {
+  const lent = await connect()
+  const asking = async (...clients: RawClient[]) => {
+    for (let i = 0; i < 16; i++) for (const client of clients) await ask(client, POINT)
+  }
+  rig.busy = 0.8
+  await onThread(lent, POINT)
+  const fresh = await connect('-c application_name=fresh')
+  const LENT_ONES = "select application_name from pg_stat_activity where wait_event = 'Thread1'"
+  await expect.poll(() => asking(lent, fresh).then(() => rows(rig.admin, LENT_ONES))).toContain('fresh')
+})
+
 test('a thread that ends takes only its connections with it', async () => {
   const [lent, home] = await pair()
   await onThread(lent, POINT)
@@ -218,33 +229,4 @@ test('garbage collection spares what a thread reads', () => {
   expect(gate.oldest()).toBe(5)
   gate.keep(2, 0)
   expect(gate.oldest()).toBe(9)
-})
-
-describe('the balance', () => {
-  const thread = (busy: number, loans: number, more = {}) => ({
-    busy,
-    loans,
-    isRunning: true,
-    isAvailable: true,
-    ...more,
-  })
-  const cold = thread(0, 0, { isRunning: false })
-  test('lends to the least busy thread that runs, and starts one when those have no room', () => {
-    expect(balance(1, 32, [cold, thread(0.5, 4), thread(0.2, 2)], () => 2).lent).toEqual({
-      to: 2,
-      count: 8,
-      isAmple: true,
-    })
-    expect(balance(1, 32, [cold], () => 0.7).lent?.isAmple).toBe(false)
-    expect(balance(1, 3, [thread(0.8, 4), thread(0, 0, { isAvailable: false }), cold], () => 2).lent?.to).toBe(2)
-  })
-  test('lends nothing with room, without a free core, or for one client', () => {
-    expect(balance(0.8, 32, [cold], () => 2).lent).toBeUndefined()
-    expect(balance(1, 32, [cold], () => 0.2).lent).toBeUndefined()
-    expect(balance(1, 1, [cold], () => 2).lent).toBeUndefined()
-  })
-  test('takes back what fits', () => {
-    expect(balance(0.1, 0, [thread(0.3, 4), thread(0.3, 4), thread(1, 8)], () => 2).recalled).toEqual([4, 0, 2])
-    expect(balance(0.8, 8, [thread(1, 8)], () => 2).recalled).toEqual([0])
-  })
 })

@@ -160,9 +160,6 @@ export class Thread {
   get loans(): number {
     return this.#kept.size
   }
-  get isRunning(): boolean {
-    return this.#link !== undefined
-  }
   /** For loans, whose queries would wait for the turns of jobs. */
   get isAvailable(): boolean {
     return this.jobs.size === 0 && performance.now() >= this.#startsFrom

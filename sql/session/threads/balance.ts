@@ -1,6 +1,10 @@
 /**
  * When connections move between threads. A thread that has all sessions answers many in one turn, which is cheapest; so they leave it
- * only while it is full and a core is free, a part of them at a time, and come back when it has room.
+ * only while it is full and a core is free, a part of them at a time, and come back when it has room. Every way leads through it:
+ *
+ *     the sessions' thread is full   a part of its connections go to the least busy threads: to as many as are full, so their number doubles
+ *     another one is full            it gives a part back, if some thread has room for them
+ *     a connection is new, or back   it goes to the least busy thread, if others have connections and the sessions' own has no room
  */
 
 /** From here on a thread's clients wait for it. */
@@ -13,11 +17,19 @@ const AMPLE_CORES = 1
 /** Of a thread's connections, those that move at once. */
 const MOVED = 1 / 4
 
-export interface ThreadLoad {
+/** That of the sessions' thread. */
+export interface OwnLoad {
   /** The share of the time in which it has worked. */
   readonly busy: number
+  /** Its connections that keep sending, and those of them that have just come. */
+  readonly asking: number
+  readonly arrived: number
+}
+
+export interface ThreadLoad {
+  readonly busy: number
   readonly loans: number
-  readonly isRunning: boolean
+  readonly isReady: boolean
   /** It has no long queries, and can be started. */
   readonly isAvailable: boolean
 }
@@ -25,25 +37,55 @@ export interface ThreadLoad {
 export interface Moves {
   /** How many connections each thread gives back. */
   readonly recalled: readonly number[]
-  /** The thread's place in the list, and how many it gets at most. `isAmple`: also those that send many requests. */
-  readonly lent: { readonly to: number; readonly count: number; readonly isAmple: boolean } | undefined
+  /** How many it gets at most. */
+  readonly lent: readonly number[]
+  /** It is to start, for the connections of another that is full. */
+  readonly started: readonly boolean[]
+  /** Those that send many requests are lent too. */
+  readonly isAmple: boolean
 }
 
-/** `own`: how busy the sessions' thread is; `asking`: its connections that keep sending. `freeCores` is asked only while it is full. */
-export function balance(own: number, asking: number, threads: readonly ThreadLoad[], freeCores: () => number): Moves {
+/** `freeCores` is asked only where something depends on it. */
+export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores: () => number): Moves {
+  const isFull = own.busy >= FULL && own.asking > 1
+  const crowded = threads.filter(({ busy, loans }) => busy > FULL && loans > 1).sort((a, b) => b.loans - a.loans)
+  const overflowing = crowded.length + Number(isFull)
+  const passesOn = own.busy >= ROOMY && threads.some(({ loans }) => loans > 0)
+  const free = overflowing > 0 || passesOn ? freeCores() : 0
+  const takers = threads
+    .filter(({ busy, isAvailable, isReady }) => isAvailable && busy < ROOMY && (isReady || overflowing > 0))
+    .sort((a, b) => Number(b.isReady) - Number(a.isReady) || a.busy - b.busy)
+    .slice(0, free < FREE_CORES_MIN ? 0 : Math.min(Math.max(1, overflowing), Math.ceil(free)))
+
+  // The sessions' thread is served first.
+  const spare = takers.slice(Number(isFull))
+  const relieved = crowded.filter((thread, i) => spare[i]?.isReady === true && isRelief(thread, spare[i]))
+  const share = isFull ? own.asking * Math.min(MOVED, 1 / (takers.length + 1)) : 0
+  const leaving = Math.max(Math.min(Math.ceil(share * takers.length), own.asking - 1), passesOn ? own.arrived : 0)
+  // What does not divide goes to the least busy ones.
+  const partAt = (rank: number): number =>
+    rank < 0 || rank >= leaving ? 0 : Math.ceil((leaving - rank) / takers.length)
+  return {
+    recalled: recalledOf(own.busy, threads, relieved),
+    lent: threads.map((thread) => partAt(takers.indexOf(thread))),
+    started: threads.map((thread) => !thread.isReady && spare.includes(thread)),
+    isAmple: free >= AMPLE_CORES,
+  }
+}
+
+/** Otherwise the two would only trade places. */
+const isRelief = (full: ThreadLoad, taker: ThreadLoad): boolean =>
+  full.loans > taker.loans + 1 || taker.busy + full.busy / full.loans < ROOMY
+
+function recalledOf(own: number, threads: readonly ThreadLoad[], relieved: readonly ThreadLoad[]): number[] {
   let expected = own
-  const recalled = threads.map(({ busy, loans }) => {
-    const count = expected + busy < ROOMY ? loans : busy > FULL && expected < ROOMY ? Math.floor(loans * MOVED) : 0
+  return threads.map((thread) => {
+    const { busy, loans } = thread
+    let count = 0
+    if (expected + busy < ROOMY) count = loans
+    else if (relieved.includes(thread)) count = Math.ceil(loans * MOVED)
+    else if (busy > FULL && expected < ROOMY) count = Math.floor(loans * MOVED)
     if (count > 0) expected += (busy * count) / loans
     return count
   })
-  const free = own < FULL || asking < 2 ? 0 : freeCores()
-  if (free < FREE_CORES_MIN) return { recalled, lent: undefined }
-  const [least] = threads
-    .filter(({ busy, isAvailable }) => isAvailable && busy < ROOMY)
-    .sort((a, b) => Number(b.isRunning) - Number(a.isRunning) || a.busy - b.busy)
-  return {
-    recalled,
-    lent: least && { to: threads.indexOf(least), count: Math.ceil(asking * MOVED), isAmple: free >= AMPLE_CORES },
-  }
 }

@@ -35,6 +35,8 @@ export class Lending implements Lender, OtherThreads {
   readonly #leadsForMs: () => number | undefined
   readonly #offers = new Map<Backend, Lendable>()
   readonly #patience = new WeakMap<Backend, number>()
+  /** Those that a look has seen since they came, new or from a thread that they kept busy. */
+  readonly #placed = new WeakSet<Backend>()
   #loans = 0
   /** Those of them that force_parallel_mode has made: while there are some, loads bring none back. */
   #forced = 0
@@ -80,27 +82,33 @@ export class Lending implements Lender, OtherThreads {
     this.#timer = undefined
     this.#gate.openFor(this.#leadsForMs)
     const threads = this.#threads.all
-    const loads = threads.map(({ loans, isRunning, isAvailable }, i) => ({
+    const loads = threads.map(({ loans, isReady, isAvailable }, i) => ({
       busy: others[i]!,
       loans,
-      isRunning,
+      isReady,
       isAvailable,
     }))
-    const { recalled, lent } = balance(own!, this.#offers.size, loads, this.#threads.freeCores)
+    const asking = [...this.#offers]
+    const arrived = asking.filter(([session]) => !this.#placed.has(session) && this.#isLendable(session, true))
+    for (const [session] of arrived) this.#placed.add(session)
+    const load = { busy: own!, asking: asking.length, arrived: arrived.length }
+    const { recalled, lent, started, isAmple } = balance(load, loads, this.#threads.freeCores)
     threads.forEach((thread, i) => {
       thread.isAnswering = others[i]! > ANSWERING
       if (this.#forced === 0) thread.recall(recalled[i]!)
+      if (started[i]!) thread.wake()
+      if (lent[i]! > 0) this.#lendSome([...arrived, ...asking], thread, lent[i]!, isAmple)
     })
-    if (lent !== undefined) this.#lendSome(threads[lent.to]!, lent.count, lent.isAmple)
     this.#offers.clear()
     if (this.#loans > 0) this.#lookSoon()
   }
 
-  #lendSome(thread: Thread, count: number, isAmple: boolean): void {
-    const offers = [...this.#offers].filter(([session]) => this.#isLendable(session, isAmple))
-    if (offers.length === 0 || !thread.wake() || this.#kv.excludesReaders()) return
+  /** The first of `offers` that can go. */
+  #lendSome(offers: readonly [Backend, Lendable][], thread: Thread, count: number, isAmple: boolean): void {
+    const lendable = offers.filter(([session]) => this.#isLendable(session, isAmple))
+    if (lendable.length === 0 || !thread.wake() || this.#kv.excludesReaders()) return
     const wanted = this.#loans + count
-    for (const [session, connection] of offers)
+    for (const [session, connection] of lendable)
       if (this.#loans < wanted) this.#lend(session, connection, thread, isAmple)
   }
 
@@ -133,6 +141,7 @@ export class Lending implements Lender, OtherThreads {
       session.lentTo = undefined
       this.#forced -= forced
       if (--this.#loans === 0) this.#kv.otherThreads = undefined
+      if (loan.answers >= WORTHWHILE) this.#placed.delete(session)
       const patience = 2 * (this.#patience.get(session) ?? PATIENCE_MIN)
       this.#patience.set(session, loan.answers < WORTHWHILE ? Math.min(patience, PATIENCE_MAX) : PATIENCE_MIN)
     }
