@@ -5,6 +5,7 @@
  *     Certificate ::= SEQUENCE { tbsCertificate SEQUENCE, signatureAlgorithm SEQUENCE { OID, … }, … }
  */
 import { createHash, X509Certificate } from 'node:crypto'
+import type { ConnectOptions } from '../../sql/session/session.ts'
 
 /** Signature algorithms by the DER of their OID, in hex. */
 const HASHES: Readonly<Record<string, string>> = {
@@ -21,21 +22,36 @@ const HASHES: Readonly<Record<string, string>> = {
   '2a8648ce3d040304': 'sha512',
 }
 
-/**
- * Whom a client's certificate names, when one of these authorities has signed it and its time is now. That the client has its
- * key, TLS has seen to.
- */
+/** One of these authorities has signed a client's certificate, and its time is now. That the client has its key, TLS has seen to. */
+function isTrusted(certificate: X509Certificate, authorities: readonly X509Certificate[]): boolean {
+  const isSigned = authorities.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey))
+  const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
+  return !certificate.ca && isSigned && from <= Date.now() && Date.now() <= to
+}
+
+/** Whom it names, if it is trusted. */
 export function certifiedName(
   certificate: X509Certificate | undefined,
   authorities: readonly X509Certificate[],
 ): string | undefined {
-  if (certificate === undefined || certificate.ca) return undefined
-  const isSigned = authorities.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey))
-  const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
-  if (!isSigned || !(from <= Date.now() && Date.now() <= to)) return undefined
+  if (certificate === undefined || !isTrusted(certificate, authorities)) return undefined
   const name = certificate.toLegacyObject().subject.CN as string | readonly string[] | undefined
   return typeof name === 'string' ? name : undefined
 }
+
+/** What pg_stat_ssl says of it, if it is trusted. */
+export function describeCertificate(
+  certificate: X509Certificate | undefined,
+  authorities: readonly X509Certificate[],
+): ConnectOptions['certificate'] {
+  if (certificate === undefined || !isTrusted(certificate, authorities)) return undefined
+  const serial = certificate.serialNumber.replace(/[0-9A-F]+/i, (digits) => BigInt(`0x${digits}`).toString())
+  return { subject: withSlashes(certificate.subject), serial, issuer: withSlashes(certificate.issuer) }
+}
+
+/** `/O=Shop/CN=app`. Node gives the parts in lines, and nothing for a name without any. */
+const withSlashes = (name: string | undefined): string =>
+  name === undefined ? '' : `/${name.replaceAll(/\n| \+ /g, '/')}`
 
 /** A file may hold several. Throws Node's error for what is none. */
 export const readAuthorities = (pem: string | Buffer): readonly X509Certificate[] =>

@@ -14,7 +14,7 @@ import type { ConnectOptions, Database, LoggedSession, Role, Session } from '../
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { howToCompile } from '../../storage/engine/addon-file.ts'
 import { authenticate } from '../auth/authenticate.ts'
-import { certifiedName, endPointHash, readAuthorities } from '../auth/certificate.ts'
+import { certifiedName, describeCertificate, endPointHash, readAuthorities } from '../auth/certificate.ts'
 import { type HbaRule, matchHba, plainAddress } from '../auth/hba.ts'
 import type { Log } from '../monitoring/log.ts'
 import { BUNDLE, Bundle, type Opened, type Opening } from '../pgwire/bundle.ts'
@@ -293,6 +293,7 @@ class PgListener implements Listener {
       clientPort: socket.remotePort,
       serverAddress,
       ...handshake.encryption,
+      certificate: describeCertificate(handshake.certificate, this.#identity?.authorities ?? []),
     }
     const { connection, session } = await this.#connect(
       handshake,

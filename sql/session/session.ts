@@ -195,6 +195,8 @@ export interface ConnectOptions {
   readonly serverAddress?: string | undefined
   /** For pg_stat_ssl, when the connection is encrypted. */
   readonly encryption?: { readonly version: string; readonly cipher: string; readonly bits: number }
+  /** And the client has shown a certificate that is trusted. `serial` is in decimal digits. */
+  readonly certificate?: { readonly subject: string; readonly serial: string; readonly issuer: string } | undefined
   /** Another node's session stands between this one and its client, and has decided what is answered where. */
   readonly isPassedOn?: boolean
   /** The server's own, while it changes its part in a cluster: it commits where clients cannot. */

@@ -1,4 +1,5 @@
 /** Certificates of an authority that the user keeps: for servers, for clients in a password's place, for nodes in a token's. */
+import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -83,6 +84,13 @@ test(
     })
     await reader.connect()
     expect((await reader.query('select a from kept')).rows).toEqual([{ a: 1 }])
+    const { serialNumber, issuer } = new X509Certificate(keysOf(own, 'app').cert)
+    const shown = await reader.query(
+      'select client_dn, client_serial, issuer_dn from pg_stat_ssl where pid = pg_backend_pid()',
+    )
+    expect(shown.rows).toEqual([
+      { client_dn: '/CN=app', client_serial: `${BigInt(`0x${serialNumber}`)}`, issuer_dn: `/${issuer}` },
+    ])
     await reader.end()
   },
   LIMIT_MS,

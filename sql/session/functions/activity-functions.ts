@@ -5,6 +5,7 @@ import { memberships } from '../../catalog/privileges/privileges.ts'
 import { Suspend } from '../../executor/suspend.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
+import { parseNumeric } from '../../types/number/numeric-type.ts'
 import type { Int64, Value } from '../../types/value.ts'
 import type { Backend, Server } from '../backend.ts'
 import { type Activity, type Notified, PREPARATION, type Signal } from '../nodes/cluster.ts'
@@ -52,11 +53,13 @@ const STATE_CHANGE = 11
 /** State, query, wait, the times of the transaction and the query, and the transaction's id. */
 const OF_STATEMENT: ReadonlySet<number> = new Set([STATE, QUERY, 6, 7, 8, 9, STATE_CHANGE, 15])
 const SSL = 18
+const SERIAL = 23
 /** Its address and port, and what its TLS is like. */
-const OF_CLIENT: ReadonlySet<number> = new Set([12, 14, 19, 20, 21])
+const OF_CLIENT: ReadonlySet<number> = new Set([12, 14, 19, 20, 21, 22, 24])
 
 export const activityOf = (backend: Backend): Activity => ({
   row: rowOf(backend),
+  serial: backend.identity.options.certificate?.serial ?? null,
   pid: backend.pid,
   login: loginOf(backend),
   isPassedOn: backend.identity.options.isPassedOn === true,
@@ -66,7 +69,7 @@ function rowOf(backend: Backend): Activity['row'] {
   const { transaction, settings } = backend
   const wait = waitOf(backend)
   const address = addressOf(backend)
-  const { encryption } = backend.identity.options
+  const { encryption, certificate } = backend.identity.options
   const local = backend.identity.options.clientAddress?.startsWith('/') === true
   return [
     backend.databaseOid,
@@ -91,9 +94,9 @@ function rowOf(backend: Backend): Activity['row'] {
     encryption?.version ?? null,
     encryption?.cipher ?? null,
     encryption?.bits ?? null,
+    certificate?.subject ?? null,
     null,
-    null,
-    null,
+    certificate?.issuer ?? null,
     false,
     null,
     false,
@@ -101,6 +104,9 @@ function rowOf(backend: Backend): Activity['row'] {
     null,
   ] // prettier-ignore
 }
+
+const whole = ({ row, serial }: Activity): readonly Value[] =>
+  serial == null ? row : row.map((value, at) => (at === SERIAL ? parseNumeric(serial) : value))
 
 function hidden({ row, pid, login }: Activity): readonly Value[] {
   const shown: Value[] = new Array<Value>(COLUMNS).fill(null)
@@ -151,7 +157,7 @@ function* activityRows(session: Backend, pid: number | null): Iterable<readonly 
     const other = all.get(each.pid)
     if (pid === null || each.pid === pid) all.set(each.pid, other === undefined ? each : merged(other, each))
   }
-  for (const each of all.values()) yield maySee(session, each.login) ? each.row : hidden(each)
+  for (const each of all.values()) yield maySee(session, each.login) ? whole(each) : hidden(each)
   for (const each of workersOf(session.server))
     if (pid === null || each.pid === pid) yield maySee(session, each.login) ? each.row : hidden(each)
   for (const { pid: sender, node } of sendersOf(session)) {

@@ -53,6 +53,8 @@ export const PIDS_PER_NODE = 10_000_000
 export interface Activity {
   /** As pg_stat_get_activity gives it to a superuser. */
   readonly row: readonly (string | number | boolean | null)[]
+  /** That of its client's certificate: a numeric, which the row cannot carry. */
+  readonly serial?: string | null
   readonly pid: number
   /** The role that logged in. */
   readonly login: Oid
