@@ -42,6 +42,7 @@ test('a full thread gives some up once another is ready for them', () => {
     started: [false, true],
   })
   expect(balance(own(0.8, 8), [thread(1, 8), thread(0, 0)], ample).recalled).toEqual([2, 0])
+  expect(balance(own(0.8, 8), [thread(1, 8), thread(0, 0)], () => 0.7).recalled).toEqual([0, 0])
 })
 
 const LOOKS_TO_START = 3

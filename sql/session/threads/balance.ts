@@ -57,8 +57,9 @@ export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores:
     .sort((a, b) => Number(b.isReady) - Number(a.isReady) || a.busy - b.busy)
     .slice(0, free < FREE_CORES_MIN ? 0 : Math.min(Math.max(1, overflowing), Math.ceil(free)))
 
-  // The sessions' thread is served first.
-  const spare = takers.slice(Number(isFull))
+  // The sessions' thread is served first. Without ample cores, writers that are given back would stay on it.
+  const isAmple = free >= AMPLE_CORES
+  const spare = isAmple ? takers.slice(Number(isFull)) : []
   const relieved = crowded.filter((thread, i) => spare[i]?.isReady === true && isRelief(thread, spare[i]))
   const share = isFull ? own.asking * Math.min(MOVED, 1 / (takers.length + 1)) : 0
   const leaving = Math.max(Math.min(Math.ceil(share * takers.length), own.asking - 1), passesOn ? own.arrived : 0)
@@ -69,7 +70,7 @@ export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores:
     recalled: recalledOf(own.busy, threads, relieved),
     lent: threads.map((thread) => partAt(takers.indexOf(thread))),
     started: threads.map((thread) => !thread.isReady && spare.includes(thread)),
-    isAmple: free >= AMPLE_CORES,
+    isAmple,
   }
 }
 
