@@ -106,6 +106,10 @@ class PgListener implements Listener {
       this.#log.warn(`the socket pump is not built: ${howToCompile()}`)
     this.#hba = options.hba
     this.#identity = identityOf(options.tls, this.#pump)
+    if (this.#pump && this.#identity !== undefined && this.#identity.newChannel === undefined)
+      this.#log.warn(
+        "the socket pump was not compiled for this Node.js's OpenSSL: connections with TLS stay on one thread",
+      )
   }
 
   get connections(): number {
@@ -491,11 +495,12 @@ function identityOf(tls: TlsFiles | undefined, isPumped: boolean): Identity | un
     throw new Error('the key does not belong to the certificate')
   }
   const { certificate: cert, key, authorities: ca } = tls
+  const authorities = ca === undefined ? [] : readAuthorities(ca)
   return {
     // Clients are told whose certificates are asked for.
     context: createSecureContext({ cert, key, ...(ca === undefined ? {} : { ca }), minVersion: 'TLSv1.2' }),
-    newChannel: isPumped ? channelsFor(tls) : undefined,
-    authorities: ca === undefined ? [] : readAuthorities(ca),
+    newChannel: isPumped ? channelsFor({ ...tls, authorities: authorities.join('') }) : undefined,
+    authorities,
     endPointHash: endPointHash(tls.certificate),
   }
 }

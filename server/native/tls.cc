@@ -17,7 +17,7 @@
 #if OPENSSL_VERSION_MAJOR >= 3
 #include <algorithm>
 #include <cstdint>
-#include <cstring>
+#include <cstdlib>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -136,6 +136,15 @@ bool UseAuthorities(SSL_CTX* context, const std::string& authorities) {
   });
 }
 
+// As Node does, a certificate that comes alone gets its chain from these, unless there are authorities. Node has warned of a bad file.
+void UseExtraCertificates(SSL_CTX* context) {
+  const char* file = getenv("NODE_EXTRA_CA_CERTS");
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  if (file && !chain && SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) SSL_CTX_load_verify_file(context, file);
+  ERR_clear_error();
+}
+
 // As Node takes them: without ciphers TLS 1.2 is not spoken, and 1.3 has OpenSSL's.
 bool UseCiphers(SSL_CTX* context, const std::string& of_12, const std::string& of_13, bool speaks_13) {
   return SSL_CTX_set_min_proto_version(context, of_12.empty() ? TLS1_3_VERSION : TLS1_2_VERSION) == 1 &&
@@ -238,6 +247,7 @@ napi_value NewContext(napi_env env, napi_callback_info info) {
     SSL_CTX_free(context);
     return Throw(env);
   }
+  UseExtraCertificates(context);
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -301,7 +311,7 @@ napi_value Decrypt(napi_env env, napi_callback_info info) {
   return call.Answer(result.size() * kStates + channel->state);
 }
 
-// encrypt(channel, buffer, start, end): the result's bytes. A broken channel gives only its alert.
+// encrypt(channel, buffer, start, end): the same. A broken channel gives only its alert.
 napi_value Encrypt(napi_env env, napi_callback_info info) {
   const ChannelCall call(env, info);
   Channel* channel = call.channel;
@@ -309,7 +319,7 @@ napi_value Encrypt(napi_env env, napi_callback_info info) {
   std::string().swap(channel->unsaid);
   const std::string_view plain = call.Stretch(1);
   if (channel->state != kBroken && !plain.empty()) WriteRecords(channel, plain);
-  return call.Answer(result.size());
+  return call.Answer(result.size() * kStates + channel->state);
 }
 
 // take(buffer)

@@ -52,7 +52,7 @@ function loadTls(): NativeTls | undefined {
   return native?.openssl === Number.parseInt(process.versions.openssl, 10) ? native : undefined
 }
 
-/** What makes channels with these keys, and Node's ciphers; undefined where the addon has none for this Node.js. Throws OpenSSL's reason. */
+/** What makes channels with these keys, all PEM, and Node's ciphers; undefined where the addon has none for this Node.js. Throws OpenSSL's reason. */
 export function channelsFor({ certificate, key, authorities = '' }: TlsFiles): (() => TlsChannel) | undefined {
   const ciphers = (areOf13: boolean): Buffer => {
     const names = tls.DEFAULT_CIPHERS.split(':').filter((name) => name !== '' && /^!?TLS_/.test(name) === areOf13)
@@ -68,7 +68,7 @@ export function channelsFor({ certificate, key, authorities = '' }: TlsFiles): (
 export const findChannel = (number: number): TlsChannel => new TlsChannel(loadTls()!.find(number))
 
 export class TlsChannel {
-  /** As of this thread's last `decrypt`. */
+  /** As of this thread's last `decrypt` or `encrypt`. */
   state: (typeof STATES)[number] = 'open'
   readonly #handle: object
 
@@ -87,25 +87,25 @@ export class TlsChannel {
 
   /** A record that is not whole stays in the channel, for whichever thread reads on. */
   decrypt(records: Buffer, start: number, end: number): Buffer {
-    const outcome = native!.decrypt(this.#handle, records, start, end)
-    this.state = STATES[outcome % STATES.length]!
-    return taken(Math.floor(outcome / STATES.length))
+    return this.#taken(native!.decrypt(this.#handle, records, start, end))
   }
 
   /** Behind what TLS itself has to say; without arguments, only that. */
   encrypt(plain = NOTHING, length = plain.length): Buffer {
-    return taken(native!.encrypt(this.#handle, plain, 0, length))
+    return this.#taken(native!.encrypt(this.#handle, plain, 0, length))
+  }
+
+  #taken(outcome: number): Buffer {
+    this.state = STATES[outcome % STATES.length]!
+    const length = Math.floor(outcome / STATES.length)
+    if (length === 0) return NOTHING
+    const bytes = Buffer.allocUnsafe(length)
+    native!.take(bytes)
+    return bytes
   }
 
   /** Frees it for all threads; `encrypt` then gives its goodbye. May be called again. */
   close(): void {
     native!.close(this.#handle)
   }
-}
-
-function taken(length: number): Buffer {
-  if (length === 0) return NOTHING
-  const bytes = Buffer.allocUnsafe(length)
-  native!.take(bytes)
-  return bytes
 }

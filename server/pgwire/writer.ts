@@ -126,6 +126,7 @@ export class Output {
     if (pumped?.isAway === true) return pumped.send(messages, length)
     const records = tls.encrypt(messages, length)
     this.#written(records, records.length)
+    if (tls.state === 'broken' && this.#socket.writable) this.#socket.destroy()
     return true
   }
 

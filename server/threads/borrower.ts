@@ -232,6 +232,7 @@ class BorrowedConnection implements Pumped, Outlet {
   #send(messages: Buffer, messageBytes = messages.length): void {
     const bytes = this.#tls?.encrypt(messages, messageBytes) ?? messages
     const length = this.#tls === undefined ? messageBytes : bytes.length
+    if (this.#tls?.state === 'broken') this.returnSoon()
     if (length === 0) return
     if (this.#pumped !== undefined && this.#unsent.length === 0) this.#pumped.send(bytes, length)
     else this.#unsent = joined(this.#unsent, bytes.subarray(0, length))
