@@ -57,6 +57,8 @@ export interface Estimator {
   isKnown(e: Expression, relations: readonly Relation[]): boolean
   /** How far the order of a column's values is that of its table's rows, 0 to 1. */
   correlation(e: Expression, relations: readonly Relation[]): number
+  /** Share of the rows in which it is NULL; 0 without statistics. */
+  nulls(e: Expression, relations: readonly Relation[]): number
   /** Number of distinct values of an expression among `rows` rows. */
   distinct(e: Expression, relations: readonly Relation[], rows: number): number
 }
@@ -417,6 +419,7 @@ export function createEstimator(
     rowsOf,
     selectivity,
     distinct,
+    nulls,
     share: combineRanges,
     isKnown: (e, relations) => columnStatistics(e, relations) !== undefined,
     discount: (e, share) => void discounts.set(e, Math.max(share, 1e-9)),

@@ -29,6 +29,8 @@ const TABLES = `
   create function optional(wanted int) returns bigint language plpgsql as 'begin return (select count(*) from t where wanted is null or id = wanted); end';
   create function optional_in_sql(wanted int) returns bigint language sql as 'select count(*) from t where wanted is null or id = wanted';
   create index on t using gist (int8range(big, big + 3));
+  create table sparse as select id, id as plain, case when id % 50 = 0 then id end as rare from t;
+  create index on sparse (rare);
   analyze`
 
 const SERVED: readonly (readonly [string, ...unknown[]])[] = [
@@ -190,6 +192,14 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     'select x.id, y.s, sum(z.id) from t x join t y on y.id = x.b left join t z on z.a = x.id group by 1, 2 order by 1 desc limit 5',
   ])('serve the first groups by the first key: %s', async (query) => {
     expect(await wholeScans(() => expectSame(query))).toBe(0)
+  })
+
+  test.each([
+    'select distinct x.id, y.id from t x join sparse y on y.plain = x.id order by 1, 2 limit 1',
+    'select rare, plain, count(*) from sparse group by 1, 2 order by 1 desc, 2 limit 3',
+  ])('are not asked for the first groups where those may take long: %s', async (query) => {
+    const { rows } = await clients[1]!.query(`explain ${query}`)
+    expect(JSON.stringify(rows)).not.toContain('Incremental Sort')
   })
 
   test.each(['b::text::xid', 'array[b::text::xid]'])('leave groups by %s hashed', (key) =>

@@ -79,31 +79,53 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
     const rest = keys.columns.slice(plan.presorted)
     const restOrder = rowOrder(env.catalog, rest)
     const plain: SortColumns = { ...extended, columns: rest }
-    let run: MutableRow[] = []
-    let given = 0
+    const pieces = cutBetweenTies(steps, extend, same)
+    let isOver = false
+    function* ties(): Steps {
+      for (;;) {
+        const { value, done } = pieces.next()
+        isOver = done === true
+        if (value === undefined) return
+        yield value
+      }
+    }
     note(x, 'incremental')
-    function* flush(): Steps {
-      for (const step of sortAll([run].values(), plain, restOrder, env.catalog, x, () => undefined)) {
-        if (!(step instanceof Pause)) given += step.length
-        yield step
-      }
-      run = []
-    }
-    for (const step of steps) {
-      if (step instanceof Pause) {
-        yield step
-        continue
-      }
-      extend(step)
-      for (const row of step) {
-        if (run.length > 0 && same(run[0]!, row) !== 0) {
-          yield* flush()
-          if (given >= wanted) return
+    try {
+      for (let given = 0; !isOver && given < wanted; ) {
+        for (const step of sortAll(ties(), plain, restOrder, env.catalog, x, () => undefined)) {
+          if (!(step instanceof Pause)) given += step.length
+          yield step
         }
-        run.push(row)
       }
+    } finally {
+      pieces.return(undefined)
     }
-    if (run.length > 0) yield* flush()
+  }
+}
+
+/** The same rows, with undefined wherever one differs from the one before. */
+function* cutBetweenTies(
+  steps: Steps,
+  extend: (batch: RowBatch) => void,
+  order: RowOrder,
+): Generator<RowBatch | Pause | undefined, undefined, undefined> {
+  let first: MutableRow | undefined
+  for (const step of steps) {
+    if (step instanceof Pause) {
+      yield step
+      continue
+    }
+    extend(step)
+    let from = 0
+    for (let at = 0; at < step.length; at++) {
+      first ??= step[at]!
+      if (order(first, step[at]!) === 0) continue
+      if (at > from) yield step.slice(from, at)
+      yield undefined
+      first = step[at]!
+      from = at
+    }
+    yield step.slice(from)
   }
 }
 

@@ -192,11 +192,16 @@ function indexPaths(
   const closeness = inOrder.length === 0 ? 0 : r.estimator.correlation(inOrder[0]!.expression, r.relations) ** 2
   const perRow =
     info.clustered || isCounted ? COST.row : COST.row + COST.indexRow + COST.seek * (0.8 - 0.35 * closeness)
+  const tiedIn = ({ expression, nullsFirst }: Order): number => {
+    const beginsWithNulls = nullsFirst && used.size === 0 && info.predicate === undefined
+    const nulls = beginsWithNulls ? total * r.estimator.nulls(expression, r.relations) : 0
+    return Math.max(nulls, total / r.estimator.distinct(expression, r.relations, total))
+  }
   const orderOf = (reverse: boolean): Order[] =>
     indexOrder(catalog, info, r.relation, relation, reverse).map((key, at) =>
       at < equal.length && equal[at]!.kind !== 'any' && applies('order-after-equality')
         ? { ...key, isFixed: true }
-        : { ...key, tied: total / r.estimator.distinct(key.expression, r.relations, total) },
+        : { ...key, tied: tiedIn(key) },
     )
   // Backwards, and without bounds, an index is never preferred for reading everything.
   const pages = used.size === 0 ? Math.max(1, (total * held) / 80) * COST.page * 1.5 : 0

@@ -54,7 +54,7 @@ export function cheapestFor(
   return paths.reduce((best, path) => (costWith(path) < costWith(best) ? path : best))
 }
 
-/** Rows that agree in the first keys are sorted in memory. */
+/** Rows that agree in the first keys are all read before the first of them is given. */
 const TIED_ROWS_MAX = 10_000
 
 /** How many of the order's keys the rows come by already. */
@@ -123,12 +123,22 @@ export function sortPath(
 /** The same for a reader of the first rows, where only ties have to be sorted. Undefined: all rows would. */
 export function withTiesSorted(level: Level, path: Path, order: readonly Order[]): Path | undefined {
   const tied = tiedRows(level, path, order, true)
-  if (tied === undefined || isNearest(path)) return undefined
+  if (tied === undefined || isNearest(path) || comparesManyPairs(path.plan)) return undefined
   const { plan } = sortPath(level, path, order, undefined, undefined, true)
   const { startupCost, totalCost, rows } = plan.estimate
   const estimate = { ...plan.estimate, startupCost: startupCost + (totalCost - startupCost) * Math.min(1, tied / rows) }
   const last = presortedKeys(path, order) - 1
   return { ...path, plan: { ...plan, estimate }, order: order.with(last, { ...order[last]!, tied }) }
+}
+
+/** Comparing a row with so many others takes about as long as looking it up. */
+const COMPARED_ROWS_MAX = 200
+
+/** Such a join keeps an order, but where the first rows come later than expected it takes minutes for a hash join's second. */
+function comparesManyPairs(plan: Plan): boolean {
+  if (plan.kind === 'filter' || plan.kind === 'project') return comparesManyPairs(plan.input)
+  if (plan.kind !== 'nested-loop') return false
+  return (plan.on !== undefined && plan.inner.estimate.rows > COMPARED_ROWS_MAX) || comparesManyPairs(plan.outer)
 }
 
 export function sortPlan(
