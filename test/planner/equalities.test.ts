@@ -19,6 +19,7 @@ const TABLES = `
   create table parted (like t) partition by list (i);
   create table ones partition of parted for values in (1); create table others partition of parted default;
   insert into parted table t;
+  create table nobody (x int);
   analyze`
 
 const oneOf = fc.constantFrom
@@ -98,17 +99,34 @@ describe.skipIf(postgresBin() === undefined)('values across equalities', { timeo
     expect(plan).not.toMatch(/Seq Scan|Index Cond: \((tenant|code) = \(?[pq]\./)
   })
 
-  test.each(['me()', "(current_setting('my.claims', true)::jsonb ->> 'id')::int"])(
-    'a costly value is not computed for each row of the other table: %s',
-    async (value) => {
-      await clients[1]!.query(
-        "create or replace function me() returns int stable language plpgsql as 'begin return 7; end'",
-      )
-      const { rows } = await clients[1]!.query(
-        `explain select from people p join events e on e.person = p.id where p.id = ${value}`,
-      )
-      expect(JSON.stringify(rows).match(/me\(|current_setting/g)).toHaveLength(1)
-    },
+  test.each([
+    'me()',
+    "current_setting('extra_float_digits')::int",
+    "(current_setting('my.claims', true)::jsonb ->> 'id')::int",
+  ])('a costly value is not computed for each row of the other table: %s', async (value) => {
+    await clients[1]!.query(
+      "create or replace function me() returns int stable language plpgsql as 'begin return 7; end'",
+    )
+    const { rows } = await clients[1]!.query(
+      `explain select from people p join events e on e.person = p.id where p.id = ${value}`,
+    )
+    expect(JSON.stringify(rows).match(/me\(|current_setting/g)).toHaveLength(1)
+  })
+
+  test('a subquery is not asked for each row of a table that has no index for it', async () => {
+    const { rows } =
+      await clients[1]!.query(`explain select (select count(*) from people p join events e on e.person = p.id
+      where p.id = (select max(i) from t where t.id = o.id)) from t o`)
+    expect(JSON.stringify(rows)).not.toMatch(/Filter: [^"]*SubPlan/)
+  })
+
+  test.each([
+    'join t on t.i = x where',
+    'join people p on p.id = x where',
+    'left join people p on p.id = x where',
+    'where not exists (select from people where id = x) and',
+  ])('a failing value is not reached where its table is empty: %s', (rest) =>
+    expectSame(`select x from nobody ${rest} x = 1 / (select 0)`),
   )
 
   test.each([

@@ -9,14 +9,14 @@
 import { comparison } from '../../plan/calls.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import { sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { isByValue, isVolatile, neverFails, relationsIn, workOf } from '../conditions.ts'
 import { INTEGERS, stripRelabel } from '../estimate.ts'
 import type { JoinContext } from './join-pair.ts'
 
 /** One way round. */
-interface Link {
+export interface Link {
   readonly equality: Call
   readonly from: Expression
   readonly to: Expression
@@ -42,7 +42,7 @@ export function acrossEqualities(
       crossed.add(link.equality)
       const isNew = pins.every((known) => askedOf(c, known, { ...link, from: link.to }) === undefined)
       if (isNew) pins.push(moved)
-      if (!isWanted(link.to)) continue
+      if (!isWanted(link.to) || (isNew && isComputedInVain(c, pin, moved, link.to))) continue
       c.estimator.discount(link.equality, 0)
       if (isNew) found.push(moved)
     }
@@ -76,13 +76,41 @@ const EQUAL = 3
 /** That of `k = current_setting('…')::int`. Where no index serves it, a value is computed for each row. */
 const PIN_WORK_MAX = 4
 
-function strategyOf({ level }: JoinContext, e: Expression) {
+/** A value that takes work, and so may fail, is not computed for a table that the join's equality serves as well. */
+function isComputedInVain(c: JoinContext, pin: Expression, moved: Expression, column: Expression): boolean {
+  const isAnswer = (e: Expression): boolean => e.kind === 'outer' && c.level.shared.answers.has(e.slot)
+  if (workOf(pin) <= 1 && !some(pin, isAnswer)) return false
+  return !maySpareRows(c, column) || (keepsOneRow(c, pin) && keepsOneRow(c, moved))
+}
+
+/** Whether a table is expected to have one row at most that meets it. */
+function keepsOneRow({ level, estimator, relations }: JoinContext, pin: Expression): boolean {
+  const { catalog, sizes } = level.shared
+  const [at] = relationsIn(pin)
+  const relation = relations[at!]!
+  if (relation.kind !== 'table' || catalog.children(relation.oid).length > 0) return false
+  return Math.round(sizes.rows(relation.oid) * estimator.selectivity(pin, relations)) <= 1
+}
+
+/** False where a condition on the column would only be asked of each row. */
+function maySpareRows({ level, relations }: JoinContext, e: Expression): boolean {
+  const { catalog } = level.shared
+  const column = stripRelabel(e)
+  if (column.kind !== 'var') return false
+  const relation = relations[column.relation]!
+  if (relation.kind !== 'table') return relation.kind === 'subquery'
+  const { virtual, foreign, indexes } = catalog.relation(relation.oid)!
+  if (virtual || foreign !== undefined || catalog.children(relation.oid).length > 0) return true
+  return indexes.some((index) => catalog.relation(index)?.index?.keys.some((key) => key.column === column.column))
+}
+
+export function strategyOf({ level }: JoinContext, e: Expression) {
   const { catalog } = level.shared
   const operator = e.kind === 'call' || e.kind === 'any-array' ? e.operator : undefined
   return operator !== undefined && isByValue(catalog.operator(operator)) ? catalog.btreeStrategy(operator) : undefined
 }
 
-function linksOf(c: JoinContext, equality: Expression): Link[] {
+export function linksOf(c: JoinContext, equality: Expression): Link[] {
   if (equality.kind !== 'call' || strategyOf(c, equality)?.strategy !== EQUAL) return []
   const [x, y] = [equality.args[0]!, equality.args[1]!]
   const isAlike = (x.type === y.type && x.type !== OID.record) || (INTEGERS.has(x.type) && INTEGERS.has(y.type))
@@ -105,11 +133,15 @@ function askedOf(c: JoinContext, e: Expression, { equality, from, to }: Link): E
   const value = args[1 - at]!
   if (relationsIn(value).size > 0 || isVolatile(c.level, value) || value.collation !== undefined) return undefined
   if (e.kind === 'any-array') return at === 0 && from.type === to.type ? { ...e, left: to } : undefined
-  const moved = args.with(at, to)
-  if (from.type === to.type) return { ...e, args: moved }
+  return withOperands(c, e, args.with(at, to))
+}
+
+/** The same comparison of other operands, which may be integers of other widths. */
+export function withOperands(c: JoinContext, e: Call, args: readonly Expression[]): Call | undefined {
+  if (args.every((arg, at) => arg.type === e.args[at]!.type)) return { ...e, args }
   const { catalog } = c.level.shared
   const operator = catalog
     .operatorsByName(catalog.operator(e.operator!)!.name)
-    .find((each) => each.left === moved[0]!.type && each.right === moved[1]!.type && isByValue(each))
-  return operator && comparison(operator, ...moved)
+    .find((each) => each.left === args[0]!.type && each.right === args[1]!.type && isByValue(each))
+  return operator && comparison(operator, ...args)
 }
