@@ -33,6 +33,7 @@ import {
 import { isRunInVain } from '../rescan.ts'
 import { inBatches } from '../simple.ts'
 import { areAsSeen, seenOf, surroundingsOf } from '../surroundings.ts'
+import { DifferingValues, differingColumns } from './differing.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner, KeptInner, Partners } from './kept.ts'
 import { nulls, unmatched } from './nested-loop.ts'
@@ -65,6 +66,7 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
   const outerOnly = join === 'semi' || join === 'anti'
   /** Whether there is a partner is all that is asked: one row a key is enough. */
   const onePerKey = outerOnly && on === undefined
+  const differing = differingColumns(plan, env.catalog)
   const keepsOuter = join === 'left' || join === 'full' || join === 'anti'
   const keepsInner = join === 'right' || join === 'full' || join === 'right-anti'
   const innerOnly = join === 'right-semi' || join === 'right-anti'
@@ -90,8 +92,9 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
 
   function* keep(x: Execution, innerSteps: Iterable<Step>, depth: number): Generator<Pause, KeptInner, undefined> {
     const built = yield* build(x, innerSteps, depth)
-    const { parts, sawNull } = built
-    if (parts !== undefined) return { partners: undefined, join: (outer) => joinParts(x, parts, sawNull, outer, depth) }
+    const { parts, sawNull, values } = built
+    if (parts !== undefined)
+      return { partners: undefined, join: (outer) => joinParts(x, parts, values, sawNull, outer, depth) }
     const partners = byKey(built)
     return { partners, join: (outer) => (innerOnly ? mark(x, partners, outer) : probe(x, partners, sawNull, outer)) }
   }
@@ -107,8 +110,11 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
     let sawNull = false
     let [least, greatest]: Value[] = [null, null]
     let parts: SpillFile[] | undefined
+    let values: DifferingValues | undefined
     const part = partOf(env, keys, depth)
-    const spill = (row: MutableRow, k: Value | Row) => parts![part(k)]!.write(row)
+    const spill = (row: MutableRow, k: Value | Row): void => {
+      if (values?.add(k, row) !== true) parts![part(k)]!.write(row)
+    }
     for (const step of steps) {
       if (step instanceof Pause) {
         yield step
@@ -145,6 +151,7 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
       // Rows of one key would all go to one part.
       if (bytes > hashMemoryBytes(x) && depth < DEPTH_MAX && table.size > 1) {
         parts = Array.from({ length: PARTS }, () => new SpillFile(x, plan))
+        values = differing && new DifferingValues(differing, keyTable(env.catalog, keys, true), hashMemoryBytes(x))
         for (let i = 0; i < rows.length; i++) {
           spill(rows[i]!, key(rows[i]!))
           if (i % BATCH_ROWS === 0 && x.sliceOver()) yield SLICE_OVER
@@ -157,12 +164,13 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
       x.outer[plan.range.least] = least!
       x.outer[plan.range.greatest] = greatest!
     }
-    return { table, rows, ids, sawNull, parts }
+    return { table, rows, ids, sawNull, parts, values }
   }
 
   function* joinParts(
     x: Execution,
     innerParts: readonly SpillFile[],
+    values: DifferingValues | undefined,
     sawNull: boolean,
     outerSteps: Iterable<Step>,
     depth: number,
@@ -180,9 +188,12 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
         const out: RowBatch = []
         for (const row of step) {
           const k = key(row)
-          if (outerKey.single ? k !== null : !(k as Row).includes(null)) outerParts[part(k)]!.write(row)
+          const isNull = outerKey.single ? k === null : (k as Row).includes(null)
+          const found = isNull ? false : values?.hasPartner(k, row)
+          if (found === undefined) outerParts[part(k)]!.write(row)
           // The inner side is not empty, so NOT IN does not hold for a NULL.
-          else if (keepsOuter && !nullAware) out.push(outerOnly ? row : joined(row, innerNulls))
+          else if (found ? join === 'semi' : keepsOuter && !nullAware)
+            out.push(outerOnly ? row : joined(row, innerNulls))
         }
         if (out.length > 0) yield out
         if (x.sliceOver()) yield SLICE_OVER
@@ -301,6 +312,8 @@ interface Built {
   readonly ids: Int32Array
   readonly sawNull: boolean
   readonly parts: readonly SpillFile[] | undefined
+  /** Stands for the rows that are not in `parts`. */
+  readonly values: DifferingValues | undefined
 }
 
 type Hashed = Partners & { readonly table: KeyTable }

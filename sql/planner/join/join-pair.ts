@@ -80,6 +80,16 @@ export function within(e: Expression, set: ReadonlySet<number>): boolean {
 }
 export const union = (x: ReadonlySet<number>, y: ReadonlySet<number>): Set<number> => new Set([...x, ...y])
 
+/** Fewer rows are joined in no time, in whatever order. */
+const LARGE_ROWS = 5000
+
+export const hasLargeTable = (c: JoinContext, relations = c.relations): boolean =>
+  relations.some((relation) =>
+    relation.kind === 'subquery'
+      ? hasLargeTable(c, relation.query.relations)
+      : relation.kind === 'table' && c.estimator.rowsOf(relation.oid) >= LARGE_ROWS,
+  )
+
 /** Rows that come by distance, through joins that keep the order of their outer side. */
 export const isNearest = (path: Path): boolean => path.order.length > 0 && isByDistance(path.plan)
 
@@ -342,9 +352,20 @@ function swappedOptions(pair: JoinedPair): JoinOption[] {
   const join = SWAPPED[pair.join]
   if (join === undefined || pair.nullAware || !c.level.shared.applies('keep-smaller-side')) return []
   if (rowsOf(inner) < Math.max(SWAPPED_ROWS_MIN, 2 * rowsOf(outer))) return []
+  // Where neither side fits into memory, little has to be kept of the inner one (executor/join/differing.ts).
+  if (outgrowsMemory(outer) && asksForAnother(pair)) return []
   const swapped = { ...pair, join, outer: inner, inner: outer, keys: { ...keys, outer: keys.inner, inner: keys.outer } }
   if (keys.outer.length > 0) return hashOptions(swapped)
   return join === 'inner' || join === 'right' ? [loopOption(swapped, false)] : []
+}
+
+const outgrowsMemory = (path: Path): boolean => rowsOf(path) * (80 + 2 * path.plan.estimate.width) > HASHED_BYTES
+
+/** EXISTS with one `<>` beside its keys. */
+function asksForAnother({ c, join, keys }: JoinedPair): boolean {
+  const [only, more] = keys.rest
+  if ((join !== 'semi' && join !== 'anti') || only?.kind !== 'call' || more !== undefined) return false
+  return only.operator !== undefined && c.level.shared.catalog.operator(only.operator)?.name === '<>'
 }
 
 function keyedJoin(
@@ -372,13 +393,12 @@ function keyedJoin(
 
 function hashOptions(pair: JoinedPair): JoinOption[] {
   const { c, outer, inner, keys, rows } = pair
-  const spills = rowsOf(inner) * (80 + 2 * inner.plan.estimate.width) > HASHED_BYTES
   const narrow = narrowing(c, pair.join, outer, keys.outer[0]!, inner, keys.inner[0]!)
   const cost =
     (costOf(outer) + rowsOf(outer) * COST.operator * keys.outer.length) * (narrow?.share ?? 1) +
     costOf(inner) +
     rowsOf(inner) * COST.row * 1.5 +
-    (spills ? (rowsOf(inner) + rowsOf(outer)) * COST.row * 4 : 0) +
+    (outgrowsMemory(inner) ? (rowsOf(inner) + rowsOf(outer)) * COST.row * 4 : 0) +
     rows * COST.row +
     penalty(c, 'enable_hashjoin')
   const build = (): Path => {

@@ -7,7 +7,7 @@
 import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { FromItem, Relation } from '../../plan/query.ts'
+import type { FromItem } from '../../plan/query.ts'
 import { withoutTextLabel } from '../../plan/walk.ts'
 import { relationsIn } from '../conditions.ts'
 import { COST } from '../estimate.ts'
@@ -17,6 +17,7 @@ import { groupCount } from '../select/grouping.ts'
 import {
   cheapest,
   hashKeys,
+  hasLargeTable,
   isKept,
   type JoinContext,
   joinPair,
@@ -66,18 +67,11 @@ export function semiJoin(
   return { ...path, relations: outer.relations }
 }
 
-/** Fewer rows are joined in no time, in whatever order. */
-const ROWS_MIN = 5000
-
 /** The members, each joined with the subqueries that ask about it alone, and the other subqueries. Undefined: there are no such. */
 export function semisFirst(c: JoinContext, members: readonly Member[], semis: readonly SemiInner[]) {
   const { catalog, applies } = c.level.shared
   if (semis.length === 0 || !applies('semijoin-first')) return undefined
-  const isLarge = (relation: Relation): boolean =>
-    relation.kind === 'subquery'
-      ? relation.query.relations.some(isLarge)
-      : relation.kind === 'table' && c.estimator.rowsOf(relation.oid) >= ROWS_MIN
-  if (!c.relations.some(isLarge)) return undefined
+  if (!hasLargeTable(c)) return undefined
   const rest = new Set(semis)
   const joined = members.map((member) => {
     const own = [...rest].filter(
