@@ -31,6 +31,7 @@ export const RULES = [
   // Joins.
   'reduce-outer-joins', // a condition that rejects NULLs makes an inner join of an outer one (join.ts)
   'null-test-to-antijoin', // LEFT JOIN b … WHERE b.id IS NULL (join.ts)
+  'join-equal-columns', // a.x = b.x AND b.x = c.x: a may be joined with c first (equal-columns.ts)
   'keys-into-joins', // an outer join, or the joins on its padded side, are run for each of a few rows (join-pair.ts)
   'keep-smaller-side', // the side with fewer rows is hashed or kept, also of outer, semi- and antijoins (join-pair.ts)
   'semijoin-first', // EXISTS and IN before the other joins, or as the values to look up (semijoin.ts)
@@ -48,6 +49,7 @@ export const RULES = [
   'groups-in-order', // GROUP BY and DISTINCT over rows in order need no table (grouping.ts)
   // Groups.
   'drop-dependent-keys', // GROUP BY a primary key says all of its row (grouping.ts)
+  'groups-by-dependent-order', // … so with LIMIT, an index of another column of that row gives the first groups (grouping.ts)
   'count-index-entries', // rows of which nothing is read are not fetched (scan.ts)
   'extremes-from-index', // min and max read an index's ends (extremes.ts)
   'top-of-groups', // DISTINCT ON and rank() <= n sort only the first rows of each group (group-top.ts)

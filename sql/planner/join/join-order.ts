@@ -5,7 +5,16 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { relationsIn } from '../conditions.ts'
 import { type Path, rowsOf } from '../path.ts'
-import { cheapest, isKept, type JoinContext, type JoinOption, joinOption, type Member } from './join-pair.ts'
+import { type EqualColumns, equalColumns, equalityBetween } from './equal-columns.ts'
+import {
+  cheapest,
+  hasLargeTable,
+  isKept,
+  type JoinContext,
+  type JoinOption,
+  joinOption,
+  type Member,
+} from './join-pair.ts'
 
 /** Sets of members are bits of one number. */
 export const POOL_MEMBERS_MAX = 28
@@ -40,7 +49,10 @@ export function connectedFirst(
 
 /** Paths of a pool of two members or more: the cheapest order found, and those that keep an order of use above. */
 export function orderedPaths(pool: Pool): Path[] {
-  return [pool.members.length <= DP_RELATIONS ? bySubsets(pool) : greedily(pool), ...orderKeeping(pool)]
+  const written = pool.members.length <= DP_RELATIONS ? bySubsets(pool, isConnected) : greedily(pool)
+  // Chains of equalities allow many more orders, which would take longer to try than a short join takes to run.
+  const triesChains = pool.chains.length > 0 && pool.c.level.mayPlanAgain(written.plan)
+  return [triesChains ? cheapest([written, bySubsets(pool, isChained)]) : written, ...orderKeeping(pool)]
 }
 
 /** A pool with its conditions as sets of members: bit i stands for member i. */
@@ -48,6 +60,7 @@ export interface Pool {
   readonly c: JoinContext
   readonly members: readonly PoolMember[]
   readonly conditions: readonly { readonly e: Expression; readonly set: number }[]
+  readonly chains: readonly EqualColumns[]
   readonly available: ReadonlySet<number>
   readonly slotOf: (e: Expression) => Expression
 }
@@ -74,8 +87,14 @@ export function poolOf(
     for (const relation of relations) if (!available.has(relation)) set |= bitOf.get(relation) ?? 0
     return set
   }
+  const triesChains =
+    members.length > 2 &&
+    members.length <= DP_RELATIONS &&
+    c.level.shared.applies('join-equal-columns') &&
+    hasLargeTable(c)
   return {
     c,
+    chains: triesChains ? equalColumns(c, conditions, (column) => bitsOf(relationsIn(column))) : [],
     available,
     slotOf,
     members: members.map((member, i): PoolMember => {
@@ -96,15 +115,21 @@ export function poolOf(
 }
 
 /** The conditions that can be asked first when a member joins these others. */
-function conditionsBetween(pool: Pool, outer: number, bit: number): Expression[] {
-  const found: Expression[] = []
+function conditionsBetween(pool: Pool, path: Path, outer: number, bit: number): Expression[] {
+  let found: Expression[] = []
   for (const { e, set } of pool.conditions) if ((set & bit) !== 0 && (set & ~(outer | bit)) === 0) found.push(e)
+  for (const chain of pool.chains) {
+    const equality = equalityBetween(chain, path, outer, bit)
+    if (equality === undefined) continue
+    found = found.filter((e) => e === equality || !chain.written.has(e))
+    if (!chain.written.has(equality)) found.unshift(equality)
+  }
   return found
 }
 
 /** What a member joined to others costs; the plan is made for the cheapest only. */
 function bestJoin(pool: Pool, outer: Path, outerSet: number, member: PoolMember, ordered = false): JoinOption {
-  const between = conditionsBetween(pool, outerSet, member.bit)
+  const between = conditionsBetween(pool, outer, outerSet, member.bit)
   return joinOption(pool.c, outer, member, between, 'inner', pool.available, pool.slotOf, false, ordered)
 }
 
@@ -121,7 +146,7 @@ function orderKeeping(pool: Pool): Path[] {
     })
 }
 
-function bySubsets(pool: Pool): Path {
+function bySubsets(pool: Pool, isJoined: typeof isConnected): Path {
   const { members } = pool
   const n = members.length
   const all = (1 << n) - 1
@@ -141,7 +166,7 @@ function bySubsets(pool: Pool): Path {
         const rest = set & ~member.bit
         const outer = best[rest]
         if (outer === undefined || (member.neededBits & ~rest) !== 0) continue
-        if (!products && (member.neededBits & rest) === 0 && !isConnected(pool, rest, member.bit)) continue
+        if (!products && (member.neededBits & rest) === 0 && !isJoined(pool, rest, member.bit)) continue
         const option = bestJoin(pool, outer, rest, member)
         if (found === undefined || option.cost < found.cost * (1 - COST_TIE)) found = option
       }
@@ -159,6 +184,11 @@ function isConnected(pool: Pool, outer: number, bit: number): boolean {
     if ((set & bit) !== 0 && (set & outer) !== 0 && (set & ~(outer | bit)) === 0) return true
   return false
 }
+
+/** The same, or by a chain of equalities. Not for a greedy search, which would join two tables by nothing but their tenant. */
+const isChained = (pool: Pool, outer: number, bit: number): boolean =>
+  isConnected(pool, outer, bit) ||
+  pool.chains.some(({ links }) => links.some(({ fromBit, toBit }) => toBit === bit && (fromBit & outer) !== 0))
 
 /** From the smallest member on, each time the one that joins most cheaply; those without a condition last. */
 function greedily(pool: Pool): Path {

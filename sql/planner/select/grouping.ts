@@ -1,7 +1,7 @@
 /** GROUP BY, grouping sets and aggregates: what is computed below the groups, and how groups are found. */
 
 import type { AggregateCall, Expression } from '../../plan/expression.ts'
-import type { Query } from '../../plan/query.ts'
+import type { Query, Relation } from '../../plan/query.ts'
 import { ExpressionList, raiseExpression, sameExpression } from '../../plan/walk.ts'
 import { isVolatile } from '../conditions.ts'
 import { COST } from '../estimate.ts'
@@ -94,17 +94,7 @@ export function groupKeys({ catalog, applies }: Shared, query: Query): Expressio
     if (key.kind === 'var' && key.level === 0)
       columns.set(key.relation, (columns.get(key.relation) ?? new Set()).add(key.column))
   for (const [at, named] of columns) {
-    const relation = query.relations[at]
-    const table = relation?.kind === 'table' ? catalog.relation(relation.oid) : undefined
-    // A key does not hold for the rows of those that inherit from its table.
-    const isInherited =
-      relation?.kind === 'table' &&
-      !relation.only &&
-      table?.partitioning === undefined &&
-      catalog.children(relation.oid).length > 0
-    const primary = isInherited
-      ? undefined
-      : table?.constraints.find((each) => each.type === 'p' && !each.deferrable)?.columns
+    const primary = primaryKeyOf(catalog, query.relations[at])
     if (primary === undefined || named.size === primary.length || !primary.every((column) => named.has(column)))
       columns.delete(at)
     else columns.set(at, new Set(primary))
@@ -112,6 +102,31 @@ export function groupKeys({ catalog, applies }: Shared, query: Query): Expressio
   return keys.filter(
     (key) => key.kind !== 'var' || key.level > 0 || columns.get(key.relation)?.has(key.column) !== false,
   )
+}
+
+function primaryKeyOf(catalog: Shared['catalog'], relation: Relation | undefined): readonly number[] | undefined {
+  if (relation?.kind !== 'table') return undefined
+  const table = catalog.relation(relation.oid)
+  // A key does not hold for the rows of those that inherit from its table.
+  if (!relation.only && table?.partitioning === undefined && catalog.children(relation.oid).length > 0) return undefined
+  return table?.constraints.find((each) => each.type === 'p' && !each.deferrable)?.columns
+}
+
+/** The keys, and the columns of ORDER BY that a primary key among them decides: sorting by these too keeps a group together. */
+export function withDependentOrder(
+  { catalog, applies }: Shared,
+  query: Query,
+  keys: readonly Expression[],
+): Expression[] {
+  const isKey = (relation: number, column: number): boolean =>
+    keys.some((key) => key.kind === 'var' && key.level === 0 && key.relation === relation && key.column === column)
+  const all = [...keys]
+  for (const { expression: e } of applies('groups-by-dependent-order') ? ordersOf(query) : []) {
+    if (e.kind !== 'var' || e.level > 0) continue
+    if (primaryKeyOf(catalog, query.relations[e.relation])?.every((column) => isKey(e.relation, column)))
+      addOnce(all, e)
+  }
+  return all
 }
 
 /**
@@ -149,16 +164,18 @@ export function groupedPaths(c: JoinContext, paths: readonly Path[], query: Quer
     const ends = extremeRows(c, paths, query, aboveGroups(query, keys).aggregates.all as Aggregate[])
     return [aggregatePath(c, cheapest([...paths, ...ends]), query)]
   }
-  const first = orderOfFirstGroups(c.level, query, keys)
+  const sortedBy = withDependentOrder(c.level.shared, query, keys)
+  const first = orderOfFirstGroups(c.level, query, sortedBy)
+  const orderOf = ({ order }: Path) => groupOrder(order, sortedBy) ?? groupOrder(order, keys)
   const together = (path: Path): Path | undefined =>
-    groupOrder(path.order, keys) ? path : first && withTiesSorted(c.level, path, first)
+    orderOf(path) ? path : first && withTiesSorted(c.level, path, first)
   const inOrder =
     query.groupingSets !== undefined || !c.level.shared.applies('groups-in-order')
       ? []
       : paths.flatMap((path) => together(path) ?? [])
   return [
     aggregatePath(c, cheapest(paths), query, undefined),
-    ...inOrder.map((path) => aggregatePath(c, path, query, groupOrder(path.order, keys))),
+    ...inOrder.map((path) => aggregatePath(c, path, query, orderOf(path))),
   ]
 }
 

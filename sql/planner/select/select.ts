@@ -43,6 +43,7 @@ import {
   groupKeys,
   groupOrder,
   orderOfFirstGroups,
+  withDependentOrder,
   withKeysApart,
 } from './grouping.ts'
 import { sortLateRows } from './late-rows.ts'
@@ -430,7 +431,7 @@ function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
   if (isGrouped(query)) {
     const keys = groupKeys(level.shared, query)
     if (keys.length === 0 || query.groupingSets !== undefined || query.distinct.kind !== 'none') return undefined
-    if (sortsTies && orderOfFirstGroups(level, query, keys) !== undefined)
+    if (sortsTies && orderOfFirstGroups(level, query, withDependentOrder(level.shared, query, keys)) !== undefined)
       return (given) => satisfies(given, order.slice(0, 1))
     return (given) => {
       const groups = groupOrder(given, keys)
