@@ -8,6 +8,7 @@ import { type Embedded, openEmbedded } from './embedded.ts'
 let db: Embedded
 beforeAll(async () => {
   db = await openEmbedded()
+  await db.ask('create extension pg_trgm')
   await db.ask("set statement_timeout = '400ms'")
 })
 afterAll(() => db.close())
@@ -28,6 +29,11 @@ const ENDED = [
   "select length(regexp_replace(repeat('ab', 5000000), 'a', 'xyz', 'g'))",
   "select (repeat('a', 400001) || 'b') ~ '^(a+)\\1b'",
   "select jsonb_array_length(('[' || repeat('1,', 10000000) || '1]')::jsonb)",
+  "select repeat('a', 60000) like '%' || repeat('a', 30000) || '_b%'",
+  "select word_similarity(t, t) from (select string_agg(md5(i::text), ' ') t from generate_series(1, 2000) i) s",
+  "select p @> p from polygon(10000, circle '<(0,0),5>') p",
+  "select polygon(10000, circle '<(0,0),5>') && polygon(10000, circle '<(0,0),4>')",
+  "select polygon(10000, circle '<(0,0),5>') <-> polygon(10000, circle '<(20,0),5>')",
   "select length(initcap(repeat('ab ', 20000000)))",
   'select length(array_fill(1, array[10000000])::text)',
   "select array_length(regexp_split_to_array(repeat('a,', 5000000), ','), 1)",

@@ -7,6 +7,7 @@
  * Each is three bytes: of ASCII characters as they are, else of the checksum of its UTF-8 bytes.
  */
 
+import { passNode } from '../deadline.ts'
 import { lower } from '../text/case.ts'
 import { lexemeCrc } from '../tsearch/query-tree.ts'
 
@@ -125,6 +126,7 @@ export function wordSimilarity(word: string, text: string, strict: boolean): num
       last.set(trigram, i)
     }
     if (!isEnd(i)) continue
+    passNode()
     if (lowest < 0) {
       lowest = i
       size = 1

@@ -1,4 +1,5 @@
 /** What encloses an area: boxes, closed paths, polygons and circles; and open paths, which are measured in the same way. */
+import { mapMany, passNode } from '../deadline.ts'
 import type { CallContext } from '../function.ts'
 import {
   distance,
@@ -99,7 +100,10 @@ export function pathArea(points: Points): number {
 export function pathsCross(a: Points, aClosed: boolean, b: Points, bClosed: boolean): boolean {
   if (!boxesOverlap(boundingBox(a), boundingBox(b))) return false
   const others = edges(b, bClosed)
-  return edges(a, aClosed).some((edge) => others.some((other) => segmentsCross(edge, other) !== undefined))
+  return edges(a, aClosed).some((edge) => {
+    passNode()
+    return others.some((other) => segmentsCross(edge, other) !== undefined)
+  })
 }
 
 /** A polygon's side is on it, however often a ray from the point crosses the others. */
@@ -151,13 +155,14 @@ export function polygonsOverlap(a: Points, b: Points): boolean {
 }
 const isAnyInside = (a: Points, b: Points): boolean => isInside(a[0]!, b) || isInside(b[0]!, a)
 
-export function polygonDistance(a: Points, b: Points): number {
-  if (polygonsOverlap(a, b)) return 0
-  const others = edges(b, true)
-  return edges(a, true)
-    .flatMap((edge) => others.map((other) => nearestOfSegments(edge, other).distance))
-    .reduce(smaller)
-}
+/** Neither list is empty. */
+export const nearestOfEdges = (some: readonly Segment[], others: readonly Segment[]): number =>
+  mapMany(some, (edge) => others.map((other) => nearestOfSegments(edge, other).distance).reduce(smaller)).reduce(
+    smaller,
+  )
+
+export const polygonDistance = (a: Points, b: Points): number =>
+  polygonsOverlap(a, b) ? 0 : nearestOfEdges(edges(a, true), edges(b, true))
 
 export function polygonContains(outer: Points, inner: Points, context: CallContext): boolean {
   if (!boxContains(boundingBox(outer), boundingBox(inner))) return false
@@ -167,6 +172,7 @@ export function polygonContains(outer: Points, inner: Points, context: CallConte
 /** Asks of the sides from `start` on: those before it have been asked when a segment is cut in two. */
 function isSegmentInside([p, q]: Segment, points: Points, start: number, context: CallContext): boolean {
   context.checkInterrupts()
+  passNode()
   let isCut = false
   for (let i = start; i < points.length; i++) {
     const side: Segment = [points.at(i - 1)!, points[i]!]

@@ -22,6 +22,7 @@ import {
   isInside,
   lineCrossesBox,
   nearestEdge,
+  nearestOfEdges,
   nearestOnBox,
   nearestOnBoxToSegment,
   type Points,
@@ -216,8 +217,8 @@ const DISTANCES: FunctionTable = {
   poly_distance: two(ps, ps, polygonDistance),
   path_distance: scalar((a: Figure, other: Figure) => {
     const others = edges(ps(other), isClosed(other))
-    const all = edges(ps(a), isClosed(a)).flatMap((edge) => others.map((to) => nearestOfSegments(edge, to).distance))
-    return all.length === 0 ? null : all.reduce(smaller)
+    const own = edges(ps(a), isClosed(a))
+    return own.length === 0 || others.length === 0 ? null : nearestOfEdges(own, others)
   }),
 }
 function pathToPoint(path: Figure, to: Point): number {

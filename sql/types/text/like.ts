@@ -16,6 +16,8 @@ type Matcher = (s: string) => boolean
 type Run = readonly (string | undefined)[]
 
 const CACHE_MAX = 512
+/** Characters, at most, before a match looks up. */
+const COMPARED_MAX = 1 << 18
 
 /** Remembers what was compiled, forgetting the oldest. */
 export function remember<T>(compile: (key: string) => T): (key: string) => T {
@@ -73,9 +75,15 @@ function general(runs: readonly Run[]): Matcher {
     if (runs.length === 1) return s.length === least && matchesAt(first, s, 0)
     if (!matchesAt(first, s, 0) || !matchesAt(last, s, s.length - last.length)) return false
     let at = first.length
+    let compared = 0
     const end = s.length - last.length
     for (const run of middle) {
-      while (at + run.length <= end && !matchesAt(run, s, at)) if ((++at & 0xffff) === 0) lookUp()
+      for (; at + run.length <= end && !matchesAt(run, s, at); at++) {
+        compared += run.length
+        if (compared < COMPARED_MAX) continue
+        compared = 0
+        lookUp()
+      }
       if (at + run.length > end) return false
       at += run.length
     }
