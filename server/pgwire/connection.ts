@@ -563,7 +563,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   lose(error: Error): void {
     this.#returnWith(new Uint8Array(0))
-    this.terminate(error)
+    this.terminate(this.#farewell ?? error)
     if (this.#busy) this.interrupt()
     else this.#goOn()
   }

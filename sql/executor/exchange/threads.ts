@@ -66,6 +66,8 @@ export interface Owner {
 const RETRY_MS = 10_000
 /** A job that was stopped has ended by then, unless it is inside of a function that does not look up. */
 const ENDING_MS = 100
+/** How long a thread that is closed may take to give its connections back. */
+const RETURNING_MS = 1000
 
 export class Threads {
   /** Gathers that the sessions' thread works on itself. */
@@ -327,6 +329,10 @@ export class Thread {
 
   async close(): Promise<void> {
     this.#startsFrom = Number.POSITIVE_INFINITY
+    // It may still hold the answer to a commit, and its clients are to hear why their sessions end.
+    this.recall(this.loans)
+    for (let waited = 0; this.#owners.size > 0 && waited < RETURNING_MS; waited += 2)
+      await new Promise((resolve) => setTimeout(resolve, 2))
     await Promise.all([this.#retiring, this.#link?.close()])
     clearTimeout(this.#idleTimer)
   }
