@@ -6,6 +6,7 @@
  */
 
 import pg from 'pg'
+import { connectTo } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { addressOf } from '../replication/replication.ts'
@@ -36,15 +37,16 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
   /** Where a replica has said that the primary is: for the next try alone. */
   let primary: pg.ClientConfig | undefined
   for (let isAway = false; ; ) {
-    const client = new pg.Client({ ...connection, ...primary, application_name: 'alopex-cli backup --follow' })
+    const config = { ...connection, ...primary, application_name: 'alopex-cli backup --follow' }
+    let client: pg.Client | undefined
     // When the connection breaks between two queries, the second says only that it cannot be sent.
     let broken: Error | undefined
-    client.on('error', (error) => {
-      broken ??= error
-    })
     try {
       primary = undefined
-      await client.connect()
+      client = await connectTo(config)
+      client.on('error', (error) => {
+        broken ??= error
+      })
       wasThere = true
       await follow(archive, client, (line) => {
         isAway = false
@@ -55,14 +57,14 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       const isReplica = error instanceof pg.DatabaseError && error.code === '0A000' && error.message.includes('replica')
       wasThere ||= error instanceof pg.DatabaseError
       if (!isReplica && (!wasThere || !isPassing(error))) throw error
-      if (isReplica) primary = await primaryOf(client)
+      if (isReplica && client !== undefined) primary = await primaryOf(client)
       if (!isAway)
         say(
           isReplica ? 'that is a replica: going to its primary' : `waiting for the server: ${(error as Error).message}`,
         )
       isAway = true
     } finally {
-      await client.end().catch(() => {}) // it may never have begun
+      await client?.end().catch(() => {}) // it may have broken
     }
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }

@@ -4,6 +4,7 @@
  */
 
 import pg from 'pg'
+import { connectTo } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
@@ -36,14 +37,11 @@ export async function takeBackup(
   connection: pg.ClientConfig,
   progress: Progress = QUIET,
 ): Promise<Taken> {
-  const client = await inMaintenanceDatabase(async (database) => {
-    const client = new pg.Client({ ...connection, database, application_name: 'alopex-cli backup' })
-    // What breaks the connection is also thrown by the query that runs.
-    client.on('error', () => {})
-    client.on('notice', ({ message }) => process.stderr.write(`alopex-cli: ${message}\n`))
-    await client.connect()
-    return client
-  }, connection.database)
+  const client = await inMaintenanceDatabase(
+    (database) => connectTo({ ...connection, database, application_name: 'alopex-cli backup' }),
+    connection.database,
+  )
+  client.on('notice', ({ message }) => process.stderr.write(`alopex-cli: ${message}\n`))
   try {
     return await takeFrom(archive, client, progress)
   } finally {

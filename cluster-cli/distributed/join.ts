@@ -6,8 +6,9 @@ import { basename, resolve } from 'node:path'
 import { readIdentity } from '../../server/cluster/members/identity.ts'
 import { sqlPortAt } from '../../server/cluster/store/seed.ts'
 import { readConfig } from '../../server/config/config.ts'
+import { isHere } from '../../server/connect.ts'
 import { freePortFrom } from '../free-port.ts'
-import { addressOf, isHere, replicationStatus } from '../replication/replication.ts'
+import { addressOf, replicationStatus } from '../replication/replication.ts'
 
 export async function joinArguments(seed: string, given: readonly string[]): Promise<readonly string[]> {
   const args = ['--mode', 'replica', '--primary', seed, ...given]

@@ -7,8 +7,9 @@ import { spawn } from 'node:child_process'
 import { existsSync, openSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
+import { isHere } from '../../server/connect.ts'
 import { freePortFrom } from '../free-port.ts'
-import { addNode, addressOf, isHere, statusOfPrimary } from './replication.ts'
+import { addNode, addressOf, statusOfPrimary } from './replication.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 /** A large store takes its time to be copied; a process that ends is noticed at once. */

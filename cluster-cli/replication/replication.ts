@@ -1,6 +1,7 @@
 /** What `alopex-cli replication` asks of a node: who is in the cluster, and who is to lead it. */
 
 import pg from 'pg'
+import { connectTo, isHere } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { freePortFrom } from '../free-port.ts'
 import { printTable } from '../printing.ts'
@@ -35,23 +36,10 @@ export async function connected<T>(connection: pg.ClientConfig, use: (client: pg
 
 /** Without a database: for matters of the whole server. */
 export const opened = (connection: pg.ClientConfig): Promise<pg.Client> =>
-  inMaintenanceDatabase((database) => openedIn({ ...connection, database }), connection.database)
-
-function openedIn(connection: pg.ClientConfig): Promise<pg.Client> {
-  const open = async (options: pg.ClientConfig): Promise<pg.Client> => {
-    const client = new pg.Client({ application_name: 'alopex-cli replication', ...connection, ...options })
-    client.on('error', () => {}) // the query that runs throws it too
-    await client.connect()
-    return client
-  }
-  // As psql does: over TLS where there is some. On this machine nobody listens in.
-  const prefersTls = (connection.ssl ?? process.env.PGSSLMODE) === undefined && !isHere(connection.host ?? 'localhost')
-  if (!prefersTls) return open({})
-  return open({ ssl: { rejectUnauthorized: false }, enableChannelBinding: true }).catch((error: Error) => {
-    if (!error.message.includes('does not support SSL')) throw error
-    return open({})
-  })
-}
+  inMaintenanceDatabase(
+    (database) => connectTo({ application_name: 'alopex-cli replication', ...connection, database }),
+    connection.database,
+  )
 
 /** From the primary, where it can be reached: only it knows how far the others are. */
 export async function replicationStatus(connection: pg.ClientConfig): Promise<Status> {
@@ -93,10 +81,6 @@ export async function readStatus(client: pg.Client): Promise<Status> {
     throw new Error('this server is on its own: alopex-cli replication enable gives it replicas')
   return { ...rows[0], term: Number(rows[0].term), nodes: nodes.rows }
 }
-
-/** A host or a socket's folder of this machine. */
-export const isHere = (host: string): boolean =>
-  host === 'localhost' || host === '::1' || host.startsWith('127.') || host.startsWith('/')
 
 export const addressOf = (text: string): { host: string; port: number } => {
   const at = text.lastIndexOf(':')
@@ -235,7 +219,7 @@ export async function lostChanges(
  * psql takes a name with = in it for a connection string, which may lead to another server, and ends a command with its line: what
  * is no plain name goes as a string of one's own, whose line ends single quotes can escape. Double quotes are taken off even there.
  */
-function connectTo(database: string): string {
+function connectCommand(database: string): string {
   if (/^[\w.-]+$/.test(database)) return `\\connect "${database}"`
   const escaped = (text: string) => text.replace(/[\\']/g, '\\$&')
   const target = `"${`dbname='${escaped(database)}'`.replaceAll('"', '""')}"`
@@ -256,7 +240,7 @@ export function printLost(lost: readonly LostRow[]): string {
   for (const commit of commits) {
     const { database } = commit[0]!
     // What is said of the whole server is said wherever psql is: no database is sure to be there.
-    if (database !== '' && database !== current) lines.push(connectTo((current = database)))
+    if (database !== '' && database !== current) lines.push(connectCommand((current = database)))
     lines.push(printCommit(commit))
   }
   return lines.join('\n')

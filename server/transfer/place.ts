@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
 import { ConfigError } from '../config/config.ts'
+import { connectTo } from '../connect.ts'
 import { Config, Database } from '../library/alopex.ts'
 import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { quoted } from './formats.ts'
@@ -49,10 +50,7 @@ const connected = <T>(where: Where, work: (client: pg.ClientBase) => Promise<T>)
 
 async function reached<T>(where: Where, work: (client: pg.ClientBase) => Promise<T>): Promise<T> {
   if ('server' in where) {
-    const client = new pg.Client({ ...where.server, application_name: 'alopex-cli' })
-    // What breaks the connection is also thrown by the query that runs.
-    client.on('error', () => {})
-    await client.connect()
+    const client = await connectTo({ ...where.server, application_name: 'alopex-cli' })
     try {
       return await work(client)
     } finally {

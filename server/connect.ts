@@ -1,0 +1,64 @@
+/**
+ * How a command connects to a server: with TLS as psql would, by PGSSLMODE, PGSSLROOTCERT, PGSSLCERT and PGSSLKEY. The driver knows only
+ * the first of them, and gives its values other meanings.
+ */
+import { existsSync } from 'node:fs'
+import pg from 'pg'
+import { ConfigError } from './config/config.ts'
+import { lacksTls, tlsOf } from './foreign-link.ts'
+
+/** By sslmode: whether its tries have TLS. */
+const TRIES = new Map<string, readonly [boolean, boolean?]>([
+  ['disable', [false]],
+  ['allow', [false, true]],
+  ['prefer', [true, false]],
+  ['require', [true]],
+  ['no-verify', [true]],
+  ['verify-ca', [true]],
+  ['verify-full', [true]],
+])
+/** No rule lets it in this way. */
+const NOT_ADMITTED = '28000'
+
+/** A host or a socket's folder of this machine. */
+export const isHere = (host: string): boolean =>
+  host === 'localhost' || host === '::1' || host.startsWith('127.') || host.startsWith('/')
+
+/** `config.ssl`, where it is given, decides. What breaks the connection later is thrown by the query that runs. */
+export async function connectTo(config: pg.ClientConfig, env = process.env): Promise<pg.Client> {
+  const host = config.host ?? (env.PGHOST || 'localhost')
+  if (config.ssl !== undefined || host.startsWith('/')) return await connected({ ...config, ssl: config.ssl ?? false })
+  // On this machine nobody listens in.
+  const mode = env.PGSSLMODE || (isHere(host) && !env.PGSSLCERT ? 'allow' : 'prefer')
+  const [first, second] = TRIES.get(mode) ?? []
+  if (first === undefined) throw new ConfigError(`invalid PGSSLMODE value: "${mode}"`)
+  const tried = (hasTls: boolean) =>
+    connected({ ...config, ssl: hasTls && tlsOf(mode, filesOf(mode, env)), enableChannelBinding: hasTls })
+  try {
+    return await tried(first)
+  } catch (error) {
+    const isRefused = (error as pg.DatabaseError).code === NOT_ADMITTED
+    if (second === undefined || !(isRefused || lacksTls(error, mode))) throw error
+    return await tried(second).catch((again: unknown) => {
+      // The first refusal says why, unless the second try has come further.
+      throw isRefused && (lacksTls(again, mode) || (again as pg.DatabaseError).code === NOT_ADMITTED) ? error : again
+    })
+  }
+}
+
+/** By the names of libpq's options. Those that are not there are done without, but for a root certificate that the mode asks for. */
+function filesOf(mode: string, env: NodeJS.ProcessEnv): Map<string, string> {
+  const { PGSSLROOTCERT: root, PGSSLCERT: certificate, PGSSLKEY: key } = env
+  const options = new Map<string, string>()
+  if (root && root !== 'system' && (mode.startsWith('verify') || (mode === 'require' && existsSync(root))))
+    options.set('sslrootcert', root)
+  if (certificate && key && existsSync(certificate)) options.set('sslcert', certificate).set('sslkey', key)
+  return options
+}
+
+async function connected(config: pg.ClientConfig): Promise<pg.Client> {
+  const client = new pg.Client(config)
+  client.on('error', () => {})
+  await client.connect()
+  return client
+}
