@@ -292,8 +292,12 @@ export class Group {
     if (this.#leads && !this.#copying.has(node)) this.#copying.set(node, this.#store.applied)
   }
 
-  /** Alone in its group, a node need not wait for anybody. */
+  /**
+   * Stands for election without waiting for the timeout, unless one is under way. Votes wait for disks: a caller that came back
+   * sooner than they do would cancel every election before its end.
+   */
   campaign(): void {
+    if (this.#raft.awaitsElection) return
     this.#raft.campaign()
     this.#schedule()
   }
@@ -317,8 +321,9 @@ export class Group {
     const { clock, isWitness } = this.#options
     clock.after(isWitness === true ? WITNESS_WAITS_MS : (attempt - 1 + clock.random()) * BEAT_MS * 2, () => {
       if (this.#isClosed || this.#raft.leader !== undefined) return
+      const next = this.#raft.awaitsElection ? attempt : attempt + 1
       this.campaign()
-      if (attempt < CAMPAIGNS) this.#campaignSoon(attempt + 1)
+      if (next <= CAMPAIGNS) this.#campaignSoon(next)
     })
   }
 

@@ -102,6 +102,7 @@ export class Raft {
   progress: ReadonlyMap<NodeId, Progress> = new Map()
 
   #votes = new Map<NodeId, boolean>()
+  #awaitsElection = false
   #transferTo: NodeId | undefined
   /** A change of members may be proposed when everything up to here is applied. */
   #membersIndex = 0
@@ -177,6 +178,11 @@ export class Raft {
     this.#patience = ticks
   }
 
+  /** It has voted, for itself or another, and has seen neither a winner nor a sign that there may be none. */
+  get awaitsElection(): boolean {
+    return this.#awaitsElection
+  }
+
   campaign(): void {
     this.#stand(this.#options.preVote ? 'trial' : 'election')
   }
@@ -237,6 +243,7 @@ export class Raft {
   unreachable(node: NodeId): void {
     const progress = this.progress.get(node)
     if (this.role === 'leader' && progress?.state === 'replicate') progress.probe()
+    if (this.role === 'candidate' || node === this.votedFor) this.#awaitsElection = false
   }
 
   /** The transport says how the sending of a snapshot ended. */
@@ -375,6 +382,7 @@ export class Raft {
     this.#patience = electionTicks + Math.floor(random() * electionTicks)
     this.#transferTo = undefined
     this.#votes = new Map()
+    this.#awaitsElection = false
     const progress = new Map<NodeId, Progress>()
     for (const [node, { isLearner }] of this.progress) {
       const fresh = new Progress(this.log.lastIndex + 1, window, false)
@@ -420,6 +428,7 @@ export class Raft {
       this.votedFor = this.id
       this.role = 'candidate'
     }
+    this.#awaitsElection = !isTrial
     const term = isTrial ? this.term + 1 : this.term
     const { last } = this.log
     const commit = this.log.at(this.log.committed)
@@ -543,6 +552,7 @@ export class Raft {
       if (!isTrial) {
         this.#electionElapsed = 0
         this.votedFor = from
+        this.#awaitsElection = this.leader === undefined
       }
     } else this.#answerVote(from, this.term, isTrial, false)
     this.#learnCommit(commit)
@@ -551,6 +561,7 @@ export class Raft {
   #countVote({ from, isTrial, isGranted, commit }: Message & { kind: 'vote-answer' }): void {
     if (this.role !== (isTrial ? 'trial-candidate' : 'candidate')) return
     if (!this.#votes.has(from)) this.#votes.set(from, isGranted)
+    if (!isGranted) this.#awaitsElection = false
     const result = countVotes(this.members, (node) => this.#votes.get(node))
     if (result === 'won') {
       if (isTrial) this.#stand('election')
@@ -574,6 +585,7 @@ export class Raft {
     const { from } = message
     if (this.role === 'follower') {
       this.#electionElapsed = 0
+      this.#awaitsElection = false
       this.leader = from
     } else this.#follow(message.term, from)
     if (message.kind === 'append') this.#take(message)
