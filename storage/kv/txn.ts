@@ -26,6 +26,7 @@ import type { WriteBuffer, WritesMark } from '../mvcc/write-buffer.ts'
 import { isOutOfReach, KvError, type KvReason } from '../range/errors.ts'
 import { eachWrite } from '../range/feed.ts'
 import { BulkLocks } from './bulk-locks.ts'
+import { KeptSnapshots, View } from './kept-snapshots.ts'
 import type {
   BeginOptions,
   Isolation,
@@ -46,14 +47,6 @@ import type { HeldLocks } from './prepared.ts'
 interface Mark extends Savepoint {
   readonly rowLocks: LocksMark
   readonly objectLocks: LocksMark
-}
-
-class View extends SnapshotHolder implements ReadView {
-  hiddenFrom: number | undefined
-  constructor(hiddenFrom: number | undefined) {
-    super()
-    this.hiddenFrom = hiddenFrom
-  }
 }
 
 type ReadConflict = KvReason & { readonly kind: 'read-conflict' }
@@ -91,13 +84,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #stateChanges = 0
   #isPrepared = false
   #many: MergedPage | undefined
-  /** Open scans at the present snapshot, and at those of earlier statements. */
-  #scans: Scans | undefined
-  #earlierScans: Set<Scans> | undefined
-  /** What statements read that others run inside of. */
-  readonly #views = new Set<View>()
-  /** Snapshots that it has given to others. */
-  #shared: Set<SnapshotHolder> | undefined
+  readonly #kept: KeptSnapshots
 
   constructor(store: LocalKv, options: BeginOptions) {
     super()
@@ -107,6 +94,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.id = txnId(store.range.nextTxnId())
     this.owner = new LockOwner(options.pid, this.id)
     this.#room = Math.min(FREE_BYTES, store.txnBytesMax)
+    this.#kept = new KeptSnapshots(store.snapshots, this)
     store.begun(this)
     store.snapshots.take(this, store.range.visible)
   }
@@ -239,32 +227,21 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   switchView(view?: ReadView, isBrief = false): ReadView {
     const kept = new View(this.#hidden)
-    const { range, snapshots } = this.#store
     // Nobody else commits until then: it stays the newest.
-    const stays = isBrief && view === undefined && this.snapshot === range.visible
-    if (this.isolation === 'read-committed' && !stays) {
-      snapshots.share(kept, this)
-      this.#views.add(kept)
-    }
+    const stays = isBrief && view === undefined && this.snapshot === this.#store.range.visible
+    if (this.isolation === 'read-committed' && !stays) this.#kept.keep(kept)
     if (view !== undefined) this.returnTo(view)
     return kept
   }
   returnTo(view: ReadView): void {
     invariant(view instanceof View, 'a view is kept by its transaction')
     this.#hidden = view.hiddenFrom
-    if (!this.#views.delete(view)) return
-    const { snapshots } = this.#store
-    if (view.snapshot !== this.snapshot) {
-      this.#leaveScans()
-      snapshots.share(this, view)
-    }
-    snapshots.release(view)
+    this.#kept.returnTo(view)
   }
 
   async atNewest<T>(work: () => Promise<T>): Promise<T> {
     const kept = new View(this.#hidden)
-    this.#store.snapshots.share(kept, this)
-    this.#views.add(kept)
+    this.#kept.keep(kept)
     this.#takeSnapshot()
     // These reads miss no commit, so they must not count as conflicts with those after the old snapshot.
     const reads = this.#reads
@@ -278,15 +255,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   shareSnapshot(): SharedSnapshot {
-    const { snapshots } = this.#store
-    const kept = new SnapshotHolder()
-    snapshots.share(kept, this)
-    const shared = (this.#shared ??= new Set()).add(kept)
-    const release = (): void => {
-      shared.delete(kept)
-      snapshots.release(kept)
-    }
-    return Object.assign(kept, { release })
+    return this.#kept.share()
   }
   adoptSnapshot(shared: SharedSnapshot): boolean {
     if (this.#hasBegunStatement) return false
@@ -299,24 +268,14 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   /** At READ COMMITTED, cursors and what it has shared are older than its last statement. */
   readsBefore(at: Timestamp): boolean {
-    const scans = [...(this.#earlierScans ?? [])].flatMap(({ holder }) => holder ?? [])
-    const holders: SnapshotHolder[] = [this, ...this.#views, ...scans, ...(this.#shared ?? [])]
-    return holders.some(({ isListed, snapshot }) => isListed && snapshot < at)
+    return this.#kept.anyBefore(at)
   }
 
   #takeSnapshot(): void {
     const { snapshots, range } = this.#store
     if (this.snapshot === range.visible) return
-    this.#leaveScans()
+    this.#kept.leaveScans()
     snapshots.take(this, range.visible)
-  }
-
-  /** A cursor goes on reading at the snapshot of its own statement. */
-  #leaveScans(): void {
-    if (this.#scans === undefined || this.#scans.open === 0) return
-    this.#scans.holder = this.#store.snapshots.leaveBehind(this)
-    ;(this.#earlierScans ??= new Set()).add(this.#scans)
-    this.#scans = undefined
   }
 
   undoWrites(mark: Savepoint): void {
@@ -463,18 +422,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
   /** `top`: own writes from that address on stay out. */
   #scan(options: ScanOptions, top: number | undefined, isRead = true): Scanner {
     const { from, to, reverse = false } = options
-    let scanner: Scanner = new OpenScan(this.#store.engine.scan(options), (this.#scans ??= new Scans(this)))
+    let scanner = this.#kept.watch(this.#store.engine.scan(options))
     if (isRead && this.#reads !== undefined) scanner = this.#reads.watch(scanner, from, to, reverse)
     if (!this.#hasEntries()) return scanner
     const isSeenBeneath = isRead && this.hasBeneath ? this.#isOverOther : undefined
     return scanWithOwnWrites(scanner, this.#writes!, from, to, reverse, top, isSeenBeneath)
-  }
-
-  /** The last scan of an earlier snapshot has ended: nobody reads at it any more. */
-  scanEnded(scans: Scans): void {
-    if (scans.open > 0 || scans.holder === undefined) return
-    this.#store.snapshots.release(scans.holder)
-    this.#earlierScans?.delete(scans)
   }
 
   anyIn(span: Span): boolean {
@@ -833,9 +785,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (this.#bulk !== undefined) store.lockTables.rows.removeBulk(this.owner)
     if (this.#serial !== undefined) store.dependencies.ended(this.#serial)
     store.snapshots.release(this)
-    for (const view of this.#views) store.snapshots.release(view)
-    if (this.#earlierScans !== undefined)
-      for (const { holder } of this.#earlierScans) if (holder !== undefined) store.snapshots.release(holder)
+    this.#kept.release()
     if (this.#excludesWriters) store.writersExcludedUntil = store.range.visible
     store.lockTables.releaseAll(this.owner)
     if (this.#writes !== undefined) store.giveBuffer(this.#writes)
@@ -857,48 +807,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
 }
 
 const isInDoubt = (error: Error): boolean => error instanceof KvError && error.reason.kind === 'commit-unknown'
-
-/** The open scans of one snapshot, and what keeps it once the transaction has moved on. */
-class Scans {
-  open = 0
-  holder: SnapshotHolder | undefined
-  readonly txn: KvTxn
-
-  constructor(txn: KvTxn) {
-    this.txn = txn
-  }
-}
-
-/** Counts a scan as open until it was read to its end or closed. */
-class OpenScan implements Scanner {
-  readonly #scanner: Scanner
-  #scans: Scans | undefined
-
-  constructor(scanner: Scanner, scans: Scans) {
-    this.#scanner = scanner
-    this.#scans = scans
-    scans.open++
-  }
-
-  next(rows: number): Page | undefined {
-    const page = this.#scanner.next(rows)
-    if (page === undefined) this.#end()
-    return page
-  }
-
-  close(): void {
-    this.#scanner.close()
-    this.#end()
-  }
-
-  #end(): void {
-    const scans = this.#scans
-    if (scans === undefined) return
-    this.#scans = undefined
-    scans.open--
-    scans.txn.scanEnded(scans)
-  }
-}
 
 /** Of so many locked rows the versions are remembered. */
 const NOTED_MAX = 32
