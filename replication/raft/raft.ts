@@ -244,6 +244,8 @@ export class Raft {
     const progress = this.progress.get(node)
     if (this.role === 'leader' && progress?.state === 'replicate') progress.probe()
     if (this.role === 'candidate' || node === this.votedFor) this.#awaitsElection = false
+    // Nothing would be written until the transfer times out.
+    if (node === this.#transferTo) this.#transferTo = undefined
   }
 
   /** The transport says how the sending of a snapshot ended. */

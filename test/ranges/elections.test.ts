@@ -5,9 +5,11 @@ import { Group } from '../../replication/log/group.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
 import { foundRanges, RangeGroups } from '../../replication/ranges/ranges.ts'
 import { VERSION } from '../../replication/transport/version.ts'
+import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { logIndex, type NodeId, nodeId, rangeId } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
+import { systemKey } from '../../storage/keys/map.ts'
 import { openMachine } from '../../storage/range/machine.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
 import { World } from '../sim/world.ts'
@@ -108,4 +110,20 @@ describe.each([1, 250, 600])('where a write takes %i ms', (writeMs) => {
   test('a dead coordinator is replaced', async () => {
     expect(await longestMs(writeMs, (cluster, leader) => cluster.kill(leader))).toBeLessThan(1500 + 8 * writeMs)
   })
+})
+
+test('a leader whose successor dies takes commits again at once', async () => {
+  const cluster = new Cluster(1)
+  const { world, nodes } = cluster
+  await world.run(() => false, 10_000)
+  const { system } = nodes.get(cluster.leaderOf()!)!
+  const successor = IDS.find((id) => id !== system.leader)!
+  const answers: (Error | undefined)[] = []
+  world.after(0, () => system.transfer(successor))
+  world.after(1, () => cluster.kill(successor))
+  const batch = new WriteBatch()
+  batch.putRaw('state', systemKey('any'), Buffer.from('value'))
+  world.after(50, () => system.append(batch, (error) => answers.push(error)))
+  await world.run(() => answers.length > 0, 500)
+  expect(answers).toEqual([undefined])
 })
