@@ -124,7 +124,7 @@ export class PreparedTransactions {
       })
     prepared.isEnding = true
     try {
-      await session.kv.endPrepared(prepared.txn, isCommit)
+      await session.kv.endPrepared(prepared.txn, isCommit, session.transaction.onCommitting)
       this.#byName.delete(name)
       session.reportToken()
     } catch (error) {

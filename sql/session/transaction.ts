@@ -94,6 +94,9 @@ export class Transaction {
   get inBlock(): boolean {
     return this.block === 'block' || this.block === 'failed'
   }
+  get onCommitting(): BeginOptions['onCommitting'] {
+    return this.#host.onCommitting
+  }
 
   /** The kv transaction, begun when first needed. */
   ensure(): Txn {

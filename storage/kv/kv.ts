@@ -190,8 +190,8 @@ export interface Kv {
    * nothing any more, and keeps its locks, also over a start. `name`: one character a byte, none of them 0.
    */
   prepare(txn: Txn, name: string, about: string): Promise<void>
-  /** Commits a prepared transaction, or takes back what it has done. */
-  endPrepared(txn: Txn, isCommit: boolean): Promise<void>
+  /** Commits a prepared transaction, or takes back what it has done. `onCommitting` is that of the session that ends it. */
+  endPrepared(txn: Txn, isCommit: boolean, onCommitting: BeginOptions['onCommitting']): Promise<void>
   /** After a start, before anything else is done: the transactions that were prepared and have not ended. */
   prepared(): readonly PreparedTxn[]
   /** What the store has of them now, by name, without taking them up. */

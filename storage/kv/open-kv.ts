@@ -397,7 +397,9 @@ export class LocalKv implements Kv {
     txn.leaveSession()
   }
 
-  async endPrepared(txn: Txn, isCommit: boolean): Promise<void> {
+  async endPrepared(txn: Txn, isCommit: boolean, onCommitting: BeginOptions['onCommitting']): Promise<void> {
+    invariant(txn instanceof KvTxn, 'a transaction of this store')
+    txn.onCommitting = onCommitting
     if (isCommit) await txn.commit()
     else {
       await removeRecord(this, txn)

@@ -61,6 +61,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   readonly id: TxnId
   isolation: Isolation
   readonly options: BeginOptions
+  /** Of the session that commits it: any session may end a prepared one. */
+  onCommitting: BeginOptions['onCommitting']
   readonly owner: LockOwner
   readonly #store: LocalKv
   #state: 'active' | 'committing' | 'over' = 'active'
@@ -90,6 +92,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     super()
     this.#store = store
     this.options = options
+    this.onCommitting = options.onCommitting
     this.isolation = options.isolation
     this.id = txnId(store.range.nextTxnId())
     this.owner = new LockOwner(options.pid, this.id)
@@ -751,7 +754,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       else this.#end()
       done(error, at)
     }
-    store.range.commit({ writes, check, addTo, makesRoom: hasRemovals, stamped: this.options.onCommitting }, finish)
+    store.range.commit({ writes, check, addTo, makesRoom: hasRemovals, stamped: this.onCommitting }, finish)
   }
 
   heldLocks(): HeldLocks {
