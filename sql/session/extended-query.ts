@@ -27,6 +27,7 @@ import {
   withParameterTypes,
 } from './statement.ts'
 import { aborted } from './transaction.ts'
+import { closeCursor } from './utilities/cursors.ts'
 import { rowSink } from './utilities/query.ts'
 import { utilityFor } from './utility.ts'
 
@@ -312,8 +313,7 @@ export class ExtendedQuery implements NamedQueries {
   }
   closePortal(name: string): void {
     const portal = this.#session.portals.get(name)
-    if (portal === undefined) return
-    this.closePortalNow(portal)
+    if (portal !== undefined) closeCursor(this.#session, portal)
   }
   closePortalNow(portal: Portal): void {
     portal.steps?.return(undefined)

@@ -17,7 +17,6 @@ import type { Kv } from '../../../storage/kv/kv.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { sqlError } from '../../types/error.ts'
-import type { Portal } from '../portal.ts'
 import type { MaybePromise } from '../session.ts'
 import type { Strings } from '../strings.ts'
 import { literal } from './ascii.ts'
@@ -32,7 +31,7 @@ interface PassageHost extends Block {
   beginBlock(): void
   giveUpBlock(): void
   fail(): void
-  readonly extended: { closePortalNow(portal: Portal): void }
+  readonly extended: { closePortal(name: string): void }
   readonly prepared: Map<string, { readonly fromSql: boolean }>
   readonly sequences: { readonly discards: number }
   readonly pid: number
@@ -114,7 +113,7 @@ export class Passage {
     const { portals, prepared, extended } = this.#host
     if (closes !== undefined)
       for (const portal of portals.values())
-        if (closes === 'all' || closes.includes(portal.name)) extended.closePortalNow(portal)
+        if (closes === 'all' || closes.includes(portal.name)) extended.closePortal(portal.name)
     if (deallocates !== undefined)
       for (const [name, { fromSql }] of prepared)
         if (fromSql && (deallocates === 'all' || deallocates.includes(name))) prepared.delete(name)
