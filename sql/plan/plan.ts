@@ -318,7 +318,7 @@ export const ASKED_FUNCTIONS: readonly string[] = [
 
 /** How a plan runs in pieces, in each of which `scans` read a part of their keys, and other scans all of theirs. */
 export interface Split {
-  /** In the order in which they run. Each reads one span of keys, forward, and is the only one of its table. */
+  /** In the order in which they run. Each reads one span of keys, forward, and no other reads a span of its table. */
   readonly scans: readonly Extract<Plan, { kind: 'seq-scan' | 'index-scan' }>[]
   /** Scans that are joined to the only one of `scans` by the first column of their keys, which has so many bytes there. */
   readonly aligned?: { readonly scans: Split['scans']; readonly keyBytes: number } | undefined

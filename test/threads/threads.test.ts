@@ -86,6 +86,8 @@ const IN_PIECES = [
   'select id, generate_series(1, customer % 3) from orders where id % 1000 = 1',
   "select count(*) from orders where to_tsvector('english', note || ' cats') @@ 'cat'::tsquery and tags @> '{\"n\": 1}'",
   'select count(*) from orders where customer > (select avg(id) from customers)',
+  'select count(*) from orders where note > (select note from orders where id = 49)',
+  'select count(*) from orders a join orders b on a.weight < b.weight where b.id = 100000000',
   'select count(*), sum(amount) from orders where id between 1000000 and 90000000',
   'select id, note from orders where customer = 7',
   'select count(*) from orders where customer between 3 and 5',

@@ -12,11 +12,12 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapInputs } from '../../plan/inputs.ts'
-import type { Plan, Split } from '../../plan/plan.ts'
+import type { IndexBounds, Plan, Split } from '../../plan/plan.ts'
 import { DISABLED } from '../estimate.ts'
 import { alignedIn, BY_OUTER_ROW } from './aligned.ts'
 import { inTwoSteps } from './partial-aggregate.ts'
 import { asksSession, everyPart, isPlan, isPortable, runsElsewhere } from './portable.ts'
+import { SEARCHED_BLOCK_COST, searchedBlocks } from './search-cost.ts'
 
 export interface GatherOptions {
   /** Other threads for one Gather, at most. */
@@ -54,12 +55,12 @@ export function withGathers(
   const inPieces = replaced(plan, (part) => {
     const split = splitOf(part, catalog, options)
     if (split === undefined) return undefined
-    splitCost += costOf(part)
+    splitCost += workOf(part, catalog)
     return gather(part, options.workers, split)
   })
   if (options.workers === 0 || (options.away.length > 0 && inPieces !== plan))
     return { plan: inPieces, isSplit: inPieces !== plan }
-  if (inPieces !== plan && splitCost >= costOf(plan) / 2) return { plan: inPieces, isSplit: true }
+  if (inPieces !== plan && splitCost >= workOf(plan, catalog) / 2) return { plan: inPieces, isSplit: true }
   const whole = (part: Plan): Plan | undefined => {
     const isWorth = costOf(part) > options.setupCost + options.rowCost * part.estimate.rows
     return (isWorth || options.isForced) && isPortable(part, catalog) ? gather(part, 1, undefined) : undefined
@@ -70,6 +71,10 @@ export function withGathers(
 
 /** Without what ways that are switched off add to it: they make no table larger. */
 export const costOf = (plan: Plan): number => plan.estimate.totalCost % DISABLED
+
+/** Its cost, with the vectors that it searches. */
+export const workOf = (plan: Plan, catalog: Catalog): number =>
+  costOf(plan) + SEARCHED_BLOCK_COST * searchedBlocks(plan, catalog)
 
 const gather = (input: Plan, workers: number, split: Split | undefined): Plan => ({
   kind: 'gather',
@@ -113,9 +118,15 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const cut = isAligned ? found.scans : scans
   const scanCost = cut.reduce((sum, scan) => sum + costOf(scan), 0)
   const isAway = options.nodes > 0 && scans.some(({ table }) => options.away.includes(table))
-  if (!isAway && scanCost * BLOCKS_SHARE < options.blocksMin) return undefined
-  if (!isPortable(plan, catalog) || !readsOnce(plan, scans)) return undefined
-  const common = asksSession(plan, catalog) ? undefined : commonOf(plan, cut, catalog)
+  // A single other core is as well spent on reading these blocks ahead.
+  const searched = options.workers > 1 ? searchedBlocks(plan, catalog) : 0
+  if (!isAway && scanCost * BLOCKS_SHARE + searched < options.blocksMin) return undefined
+  if (!isPortable(plan, catalog)) return undefined
+  // A thread finds any row by its key, whichever piece it has. Another node may not hold that row.
+  const readsAgain = !readsOnce(plan, scans)
+  if (readsAgain && (options.nodes > 0 || !readsOnce(plan, scans, (read) => getsOneRow(read, catalog))))
+    return undefined
+  const common = readsAgain || asksSession(plan, catalog) ? undefined : commonOf(plan, cut, catalog)
   const nodes = common === undefined ? 0 : options.nodes
   if (options.workers + nodes === 0) return undefined
 
@@ -136,7 +147,7 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const rowsOfEach = plan.kind === 'aggregate' && plan.strategy !== 'sorted' ? estimate.rows : isTop ? kept(plan) : 0
   const repeated = repeatedCost(plan, joins)
   const ofEach = repeated + options.rowCost * rowsOfEach + options.setupCost * PIECE_SHARE
-  const shared = costOf(plan) - repeated
+  const shared = costOf(plan) + SEARCHED_BLOCK_COST * searched - repeated
   const threads = options.workers + nodes + 1
   const rows = rowsOfEach > 0 ? rowsOfEach * threads : estimate.rows
   // Rows that lie elsewhere have to travel anyway.
@@ -194,15 +205,24 @@ function drivingScans(plan: Plan, aligned: readonly Plan[]): Split['scans'] | un
 /** Forward, and between bounds that are known without a subquery or a join's keys. */
 function readsOneSpan({ bounds, reverse, unique }: Extract<Plan, { kind: 'index-scan' }>): boolean {
   if (reverse || unique || bounds.equal.some(({ kind }) => kind === 'any')) return false
-  return everyPart(bounds, (part) => !isPlan(part) && (part as Expression).kind !== 'outer')
+  return areFixed(bounds)
 }
 
-/** A piece sees only its own keys of these tables, wherever it looks. */
-function readsOnce(plan: Plan, scans: Split['scans']): boolean {
+/** Always the same one, as in `ORDER BY v <-> (SELECT v FROM items WHERE id = 7)`. Look-ups of many keys may turn into a scan. */
+function getsOneRow(read: Plan, catalog: Catalog): boolean {
+  if (read.kind !== 'index-scan' || !read.unique) return false
+  return catalog.relation(read.index)!.index!.immediate && areFixed(read.bounds)
+}
+
+const areFixed = (bounds: IndexBounds): boolean =>
+  everyPart(bounds, (part) => !isPlan(part) && (part as Expression).kind !== 'outer')
+
+/** A piece sees only its own keys of these tables, wherever it scans. */
+function readsOnce(plan: Plan, scans: Split['scans'], isExempt?: (read: Plan) => boolean): boolean {
   const tables = scans.map(({ table }) => table)
   let reads = 0
   everyPart(plan, (part) => {
-    if (isPlan(part) && 'table' in part && tables.includes(part.table)) reads++
+    if (isPlan(part) && 'table' in part && tables.includes(part.table) && isExempt?.(part) !== true) reads++
     return true
   })
   return reads === new Set(tables).size

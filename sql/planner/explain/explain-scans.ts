@@ -191,7 +191,7 @@ export class Scans {
     ) => readonly Entry[] | undefined,
   ): Built {
     const node = newNode(plan, title, [['Node Type', title.replace(/ Backward| using .*$/g, '')]])
-    if (this.split.has(plan.table)) node.title = `Parallel ${title}`
+    if (this.split.has(plan.table) && !(plan.kind === 'index-scan' && plan.unique)) node.title = `Parallel ${title}`
     const row = this.#catalog.relation(plan.table)
     // What is updated or deleted from is scanned under its own name.
     const isTarget = this.#changed === plan.alias && plan.withKey

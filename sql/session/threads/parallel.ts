@@ -13,7 +13,7 @@ import { chooseMode, compileEnv, compilePlan } from '../../executor/executor.ts'
 import type { Instruments, Operator } from '../../executor/operator.ts'
 import { registerCompiler } from '../../executor/registry.ts'
 import type { Plan, PlannedStatement } from '../../plan/plan.ts'
-import { costOf, type GatherOptions, PIECE_SHARE, withGathers } from '../../planner/exchange/gather.ts'
+import { type GatherOptions, PIECE_SHARE, withGathers, workOf } from '../../planner/exchange/gather.ts'
 import type { Backend } from '../backend.ts'
 import { isBusy } from '../scheduler.ts'
 import type { PreparedQuery } from '../statement.ts'
@@ -74,9 +74,10 @@ function gatheringOf(session: Backend, prepared: PreparedQuery): Gathering | und
   const { plan } = prepared.planned
   const { gatherCost, forcesGather } = session.settings.quick
   const cost = forcesGather ? Number.POSITIVE_INFINITY : plan.estimate.totalCost
-  if (cost < gatherCost * (nodes === undefined ? 1 : PIECE_SHARE)) return undefined
+  if (cost < gatherCost * PIECE_SHARE) return undefined
+  const isCheap = cost < gatherCost && workOf(plan, session.catalog) < gatherCost
   const away = nodes === undefined ? [] : tablesAway(session, prepared, nodes)
-  if ((cost < gatherCost && away.length === 0) || !readsCommitted(session, prepared)) return undefined
+  if ((isCheap && away.length === 0) || !readsCommitted(session, prepared)) return undefined
   const options = optionsOf(session, away)
   if (options.workers + options.nodes === 0) return undefined
   const text = Object.values(options).join()
@@ -133,7 +134,7 @@ function optionsOf({ settings, server }: Backend, away: readonly Oid[]): GatherO
 function exchangeOf(session: Backend, { plan, lastMs }: Gathering): Exchange {
   const { settings } = session
   const { threads, cluster } = session.server
-  const isLong = costOf(plan) >= LONG_SETUPS * settings.quick.gatherCost
+  const isLong = workOf(plan, session.catalog) >= LONG_SETUPS * settings.quick.gatherCost
   return {
     threads,
     nodes: cluster?.fragments,
@@ -142,7 +143,9 @@ function exchangeOf(session: Backend, { plan, lastMs }: Gathering): Exchange {
     catalog: session.transaction.catalog,
     isForced: settings.quick.forcesGather,
     isLong,
-    isBrief: Number.isFinite(lastMs) ? lastMs < BRIEF_MS : costOf(plan) < BRIEF_SETUPS * settings.quick.gatherCost,
+    isBrief: Number.isFinite(lastMs)
+      ? lastMs < BRIEF_MS
+      : workOf(plan, session.catalog) < BRIEF_SETUPS * settings.quick.gatherCost,
     helps: settings.bool('parallel_leader_participation'),
     isBusy,
     notice: (notice) => session.notice(notice),
