@@ -126,6 +126,7 @@ export class Answers {
     const { fields } = statement
     if (!fits(resultFormats, fields?.length ?? 0)) needsSession()
     this.#portal = { statement, parameters, shape: fields && rowShape(fields, resultFormats) }
+    this.#standIn.madePortal(statement, resultFormats)
     messages.bindComplete(out)
   }
 

@@ -8,7 +8,6 @@ import { packRows, unpackRows } from '../executor/exchange/packing.ts'
 import { countsOf, NeedsSession, readerOf } from '../executor/exchange/pieces.ts'
 import { runPlan } from '../executor/executor.ts'
 import { type Execution, Instruments, Pause, SLICE_OVER } from '../executor/operator.ts'
-import { SessionContext } from '../session/call-context.ts'
 import { isTimeout, setDeadline } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import { checkHeap } from '../types/heap.ts'
@@ -19,6 +18,7 @@ import {
   contextHost,
   type Mirrors,
   needsSession,
+  ThreadContext,
   type ThreadExecution,
   type ThreadHost,
 } from './mirrors.ts'
@@ -133,7 +133,7 @@ class Worker {
     const own: ThreadExecution = {
       txn: readerOf(task.pieces[piece]!, this.#host.readerAt(task.snapshot, task.readsAhead), task.readsAhead),
       catalog,
-      context: new SessionContext(contextHost(task.session, catalog, told)),
+      context: new ThreadContext(contextHost(task.session, catalog, told)),
       parameters: unpackRows(task.parameters)[0]!,
       outer: new Array<Value>(task.outerSlots).fill(null),
       kept: new Map(),

@@ -21,7 +21,7 @@ import type { Execution, Operator } from '../executor/operator.ts'
 import { registerCompiler } from '../executor/registry.ts'
 import { compileScan, type ScanPlan } from '../executor/scan/scan.ts'
 import { ASKED_FUNCTIONS, type Plan } from '../plan/plan.ts'
-import type { ContextHost } from '../session/call-context.ts'
+import { type ContextHost, SessionContext } from '../session/call-context.ts'
 import { sqlError } from '../types/error.ts'
 import { bound, install } from '../types/function.ts'
 import { registerTypes } from '../types/types.ts'
@@ -134,6 +134,16 @@ function compileWriter(plan: Plan, env: CompileEnv): Operator {
 const NEEDS_SESSION = new NeedsSession()
 export function needsSession(): never {
   throw NEEDS_SESSION
+}
+
+/** The seed is the session's. No plan that is sent uses it, but the check of a table or a domain may. */
+export class ThreadContext extends SessionContext {
+  override random(): number {
+    return needsSession()
+  }
+  override setSeed(): void {
+    needsSession()
+  }
 }
 
 export function contextHost(

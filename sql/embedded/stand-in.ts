@@ -34,7 +34,7 @@ import type { DeferredChecks } from '../executor/modify/deferred.ts'
 import { type Execution, type Operator, Pause } from '../executor/operator.ts'
 import { compilePoint } from '../executor/scan/scan.ts'
 import type { Expression } from '../plan/expression.ts'
-import { microsAt, SessionContext } from '../session/call-context.ts'
+import { microsAt } from '../session/call-context.ts'
 import { type LocksFor, partitionLocks } from '../session/partition-locks.ts'
 import type { Field, Format } from '../session/session.ts'
 import { fixedText, shapeOf, valuesAt } from '../session/shape.ts'
@@ -43,7 +43,7 @@ import { decodeUtf8 } from '../types/text/chars.ts'
 import { quoteAs } from '../types/text/quote.ts'
 import type { Type } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
-import { type Asker, contextHost, type Mirrors, needsSession, type ThreadExecution } from './mirrors.ts'
+import { type Asker, contextHost, type Mirrors, needsSession, ThreadContext, type ThreadExecution } from './mirrors.ts'
 
 /** An offer, ready to run. */
 export interface Borrowed {
@@ -77,7 +77,7 @@ const underWay = new Map<StandIn, Timestamp>()
 export class StandIn implements Asker {
   readonly id: number
   readonly answers = new Map<string, CallAnswer>()
-  readonly context: SessionContext
+  readonly context: ThreadContext
   readonly #mirrors: Mirrors
   readonly #terms: Terms
   readonly #gate: Gate
@@ -105,9 +105,11 @@ export class StandIn implements Asker {
   #tookMs = 0
   #newText = ''
   #newUnnamed: Borrowed | 'none' | 'unchanged' = 'unchanged'
+  #newPortal: Unnamed[1] = 'unchanged'
   /** What was answered; of that, since the last tally. */
   #text = ''
   #unnamed: Borrowed | 'none' | 'unchanged' = 'unchanged'
+  #portal: Unnamed[1] = 'unchanged'
   #lastBegan = 0
   #lastMs = 0
   #answers = 0
@@ -122,7 +124,7 @@ export class StandIn implements Asker {
     this.#catalog = mirrors.catalog(terms.database, terms.catalogVersion)
     const host = contextHost(terms.session, this.#catalog, { notice: needsSession, checkInterrupts: NO_CHECK })
     this.#times = host
-    this.context = new SessionContext(host)
+    this.context = new ThreadContext(host)
     drawFrom(terms.rowNumbers)
     this.#txn = new DraftTxn(mirrors.host.readerAt(0 as Timestamp, false), needsSession)
     this.#x = {
@@ -160,7 +162,7 @@ export class StandIn implements Asker {
   }
   /** As of what was accepted last. */
   get unnamed(): Unnamed {
-    return typeof this.#unnamed === 'string' ? this.#unnamed : this.#unnamed.offer.number
+    return [typeof this.#unnamed === 'string' ? this.#unnamed : this.#unnamed.offer.number, this.#portal]
   }
 
   get isRecalled(): boolean {
@@ -204,6 +206,7 @@ export class StandIn implements Asker {
     this.#hasBegun ||= this.#needsEntering
     this.#text = this.#newText
     this.#unnamed = this.#newUnnamed
+    this.#portal = this.#newPortal
     this.#lastBegan = this.#times.statementStart
     this.#lastMs = this.#tookMs
     this.#forget()
@@ -215,6 +218,7 @@ export class StandIn implements Asker {
     this.#txn.startFrom(standing?.[1]?.[2] ?? [])
     this.#hasBegun = false
     this.#unnamed = this.#newUnnamed = 'unchanged'
+    this.#portal = this.#newPortal = 'unchanged'
     this.#named.delete('')
     this.#forget()
   }
@@ -272,9 +276,14 @@ export class StandIn implements Asker {
     return statement
   }
 
+  /** At the end of a Bind message. In a block the portal outlasts the Sync, and the session has to know of it. */
+  madePortal({ offer }: Borrowed, formats: readonly Format[]): void {
+    if (this.isInBlock) this.#newPortal = [offer.number, formats]
+  }
+
   /** Of a Query message. */
   query(sql: string): { readonly statement: Borrowed; readonly parameters: readonly Value[] } {
-    this.#newUnnamed = 'none'
+    this.#newUnnamed = this.#newPortal = 'none'
     this.#newText = sql
     const shape = shapeOf(sql)
     let known = shape && this.#shapes.get(shape.key)

@@ -178,6 +178,8 @@ export abstract class Backend implements ContextHost {
   lastQuery: PreparedQuery | undefined
   /** The thread that has its connection, if that is not this one. */
   lentTo: number | undefined
+  /** While it is lent: what the session sends is held until the connection is back. */
+  isWantedBack = false
   /** When the statement that runs is to end, by performance.now(). */
   deadline = Number.POSITIVE_INFINITY
   transactionStart = 0

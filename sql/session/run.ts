@@ -675,7 +675,7 @@ export class Runner implements Runs {
 
   /** Counts the rows changed, or those given since `before`: a portal that is read in portions says the last one's. */
   #tag(portal: Portal, before: number): string {
-    if (this.#session.transaction.block === 'block') portal.execution!.txn.checkSerializable()
+    if (this.#session.transaction.block === 'block') portal.execution?.txn.checkSerializable()
     const { command } = portal.prepared!.planned
     // Rows that a rule gives by a command of another kind are not counted.
     const isUncounted = portal.fields === undefined || portal.prepared!.query.replaces !== undefined

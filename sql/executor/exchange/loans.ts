@@ -52,8 +52,10 @@ export type Standing = readonly [may: (typeof MAY)[keyof typeof MAY], block: Blo
 /** `began`: microseconds since 2000. `isTimed`: the session has to hear of each statement, or it counts as idle. */
 export type Block = readonly [began: number, isTimed: boolean, writes: OwnWrites]
 
-/** The offer that is the unnamed statement now. */
-export type Unnamed = number | 'none' | 'unchanged'
+/** The offer that is the unnamed statement now, and the unnamed portal. */
+export type Unnamed = readonly [statement: number | 'none' | 'unchanged', portal: FinishedPortal | 'none' | 'unchanged']
+/** It has run to its end, but in a block it can still be described and executed. `formats`: of its columns. */
+export type FinishedPortal = readonly [offer: number, formats: readonly (0 | 1)[]]
 
 /** `messages`: what has come, up to a Sync or a Query; one character a byte. `unnamed`: before them. */
 export type Request = readonly [loan: number, messages: string, unnamed: Unnamed, work: Work | undefined]

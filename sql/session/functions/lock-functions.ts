@@ -168,8 +168,11 @@ export const LOCK_FUNCTIONS: FunctionTable = {
   }),
   pg_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(blockersOf(session, pid))),
   pg_safe_snapshot_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(awaitedForSafety(session, pid))),
-  pg_isolation_test_session_is_blocked: ofSession((session, pid: number, by: ArrayValue) =>
-    [...blockersOf(session, pid), ...awaitedForSafety(session, pid)].some((each) => by.elements.includes(each)),
-  ),
+  pg_isolation_test_session_is_blocked: ofSession((session, pid: number, by: ArrayValue) => {
+    // isolationtester relies on a blocked session having sent its notices.
+    const asked = session.server.backends.get(pid)
+    if (asked?.lentTo !== undefined && asked.isWantedBack) return false
+    return [...blockersOf(session, pid), ...awaitedForSafety(session, pid)].some((each) => by.elements.includes(each))
+  }),
   ...rowsOfSession('pg_lock_status', lockRows),
 }

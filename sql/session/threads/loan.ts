@@ -13,6 +13,7 @@ import type { Offer, Reply, Request, Tally, Unnamed, Wanted, Work } from '../../
 import type { SessionCall } from '../../executor/exchange/messages.ts'
 import { addCounts } from '../../executor/exchange/pieces.ts'
 import type { Backend } from '../backend.ts'
+import { newPortal } from '../portal.ts'
 import type { Away, Lendable } from '../session.ts'
 import { Offers } from './offers.ts'
 import { mayBeAway, standingOf } from './standing.ts'
@@ -40,7 +41,6 @@ export class Loan implements Away {
   #asked: { readonly loan: number; readonly isEntered: boolean } | undefined
   /** The thread has been told so, or will be with the reply. */
   #isOver = false
-  #isWantedBack = false
 
   constructor(session: Backend, connection: Lendable, host: LoanHost) {
     this.#session = session
@@ -49,6 +49,7 @@ export class Loan implements Away {
     this.#offers = new Offers(session)
     this.#settingsChanges = session.settings.changes
     this.catalog = session.transaction.catalog
+    session.isWantedBack = false
   }
 
   /** What the thread knows of the session is still so. */
@@ -81,7 +82,7 @@ export class Loan implements Away {
       this.leaveUnnamed(unnamed)
       this.#connection.pass(messages)
     }
-    if (this.#isWantedBack) this.wantBack()
+    if (this.#session.isWantedBack) this.wantBack()
   }
 
   #enter([draft, offer, rows]: Work): boolean {
@@ -120,7 +121,7 @@ export class Loan implements Away {
 
   /** The thread need not wait for an answer: the session will send it. Not so after a draft, whose answers the thread has. */
   wantBack(): void {
-    this.#isWantedBack = true
+    this.#session.isWantedBack = true
     if (this.#asked?.isEntered === true) this.#isOver = true
     else if (this.isAsked) this.answered('', false)
   }
@@ -142,12 +143,20 @@ export class Loan implements Away {
     session.stateChange = ended
   }
 
-  /** The same of Parse and Query messages. */
-  leaveUnnamed(unnamed: Unnamed): void {
+  /** The same of Parse, Bind and Query messages. */
+  leaveUnnamed([unnamed, portal]: Unnamed): void {
     if (unnamed === 'none') this.#session.prepared.delete('')
     else if (unnamed !== 'unchanged') {
       const { statement, fields } = this.#offers.made[unnamed]!
       this.#session.extended.keepPrepared('', statement, fields, false, statement.text)
     }
+    if (portal === 'unchanged' || this.#session.transaction.block !== 'block') return
+    this.#session.extended.closePortal('')
+    if (portal === 'none') return
+    const [offer, formats] = portal
+    const { statement } = this.#offers.made[offer]!
+    const finished = newPortal('', statement, [], formats, statement.prepared)
+    finished.done = true
+    this.#session.portals.set('', finished)
   }
 }
