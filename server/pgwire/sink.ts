@@ -61,6 +61,7 @@ export class WireSink implements Sink {
   #formats: readonly Format[] | undefined
   readonly #output: Output
   readonly #host: CopyHost
+  #noticesLeave: NodeJS.Immediate | undefined
 
   constructor(output: Output, host: CopyHost) {
     this.#output = output
@@ -141,6 +142,11 @@ export class WireSink implements Sink {
   notice(notice: Notice): void {
     messages.noticeResponse(this.#output.to, notice)
     this.#output.due()
+    // The connection sends what is due at a statement's first wait and at its end; it does not learn of the waits in between.
+    this.#noticesLeave ??= setImmediate(() => {
+      this.#noticesLeave = undefined
+      this.#output.flushDue()
+    })
   }
 
   parameterStatus(name: string, value: string): void {

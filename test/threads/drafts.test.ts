@@ -133,6 +133,38 @@ async function overtaken(client: RawClient, sql: string, others: string[]): Prom
 const ADD = 'update account set n = n + 1 where id = 1 returning n'
 const WAITS = 'select count(*) from pg_locks where not granted'
 
+test.each([LENT, NEVER_LENT])('a notice between two waits is sent before its statement ends (%s)', async (options) => {
+  const client = await connect(options)
+  await rows(rig.admin, 'select pg_advisory_lock(1)')
+  if (options === LENT) await onThread(client, ALIVE)
+  client.send(query("do $$ begin perform pg_sleep(0.01); raise notice 'between'; perform pg_advisory_lock(1); end $$"))
+  expect((await client.until('N')).join()).toContain('between')
+  await rows(rig.admin, 'select pg_advisory_unlock(1)')
+  await client.until('Z')
+})
+
+test('isolationtester sees a session blocked only when its notices have left', async () => {
+  const client = await connect()
+  const [pid] = await rows(client, 'select pg_backend_pid()')
+  const blocked = `select pg_isolation_test_session_is_blocked(${pid}, array[pg_backend_pid()])`
+  await rows(rig.admin, 'select pg_advisory_lock(1), pg_advisory_lock(2)')
+  await onThread(client, ALIVE)
+  const steps = "perform pg_advisory_lock(1); raise notice 'between'; perform pg_advisory_lock(2)"
+  client.send(query(`do $$ begin ${steps}; end $$`))
+  await expect.poll(() => rows(rig.admin, blocked)).toEqual(['t'])
+  // Holds up whatever the thread reports, and so the connection's return.
+  rig.held = [() => {}]
+  await rows(rig.admin, 'select pg_advisory_unlock(1)')
+  await expect.poll(() => rows(rig.admin, `${WAITS} and objid = 2`)).toEqual(['1'])
+  await expect.poll(() => rig.held!.length).toBeGreaterThan(1)
+  expect(await rows(rig.admin, blocked)).toEqual(['f'])
+  release()
+  expect((await client.until('N')).join()).toContain('between')
+  expect(await rows(rig.admin, blocked)).toEqual(['t'])
+  await rows(rig.admin, 'select pg_advisory_unlock(2)')
+  await client.until('Z')
+})
+
 describe('a draft that others have overtaken does not count', () => {
   test.each<[string, string, string[], string[]]>([
     ['a row is changed', ADD, ['update account set n = 10'], ['D 11', 'C UPDATE 1']],
