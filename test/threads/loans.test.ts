@@ -165,6 +165,16 @@ describe('what others do', () => {
   })
 })
 
+test('who only notifies, or is reset by its pool, is still lent', async () => {
+  const [lent, home] = await pair()
+  await rows(home, 'listen jobs')
+  await rows(lent, "unlisten *; begin; notify jobs, 'done'")
+  await onThread(lent, POINT)
+  await rows(lent, 'commit')
+  expect((await home.until('A')).join()).toContain('done')
+  expect(rowsOf(await onThread(lent, POINT))).toEqual(['1'])
+})
+
 test('statements are counted wherever they ran', async () => {
   const client = await connect()
   const counted = query('select name, m from t where id = 4')

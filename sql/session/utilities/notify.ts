@@ -36,6 +36,7 @@ class Notifications implements Marked {
   /** The notifications among them, by `keyOf`. */
   readonly #sent = new Set<string>()
   #hooked = false
+  #hasListened = false
   readonly #session: Backend
 
   constructor(session: Backend) {
@@ -61,6 +62,10 @@ class Notifications implements Marked {
       const key = keyOf(change.notification)
       if (this.#sent.has(key)) return
       this.#sent.add(key)
+    }
+    if (change.kind === 'listen' && !this.#hasListened) {
+      this.#hasListened = true
+      this.#session.onDiscard.push(() => this.channels.clear())
     }
     this.#changes.push(change)
     if (this.#hooked) return
@@ -114,11 +119,7 @@ class Notifications implements Marked {
 const listening = new WeakMap<Backend, Notifications>()
 function notificationsOf(session: Backend): Notifications {
   let found = listening.get(session)
-  if (found === undefined) {
-    listening.set(session, (found = new Notifications(session)))
-    const made = found
-    session.onDiscard.push(() => made.channels.clear())
-  }
+  if (found === undefined) listening.set(session, (found = new Notifications(session)))
   return found
 }
 
