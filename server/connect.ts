@@ -17,8 +17,9 @@ const TRIES = new Map<string, readonly [boolean, boolean?]>([
   ['verify-ca', [true]],
   ['verify-full', [true]],
 ])
-/** No rule lets it in this way. */
-const NOT_ADMITTED = '28000'
+
+/** No rule lets it in this way, or the two sides have not agreed on their TLS. */
+const isRefusal = (error: unknown): boolean => /^(28000$|EPROTO$|ERR_SSL_)/.test((error as pg.DatabaseError).code ?? '')
 
 /** A host or a socket's folder of this machine. */
 export const isHere = (host: string): boolean =>
@@ -28,8 +29,7 @@ export const isHere = (host: string): boolean =>
 export async function connectTo(config: pg.ClientConfig, env = process.env): Promise<pg.Client> {
   const host = config.host ?? (env.PGHOST || 'localhost')
   if (config.ssl !== undefined || host.startsWith('/')) return await connected({ ...config, ssl: config.ssl ?? false })
-  // On this machine nobody listens in.
-  const mode = env.PGSSLMODE || (isHere(host) && !env.PGSSLCERT ? 'allow' : 'prefer')
+  const mode = modeOf(host, env)
   const [first, second] = TRIES.get(mode) ?? []
   if (first === undefined) throw new ConfigError(`invalid PGSSLMODE value: "${mode}"`)
   const tried = (hasTls: boolean) =>
@@ -37,13 +37,22 @@ export async function connectTo(config: pg.ClientConfig, env = process.env): Pro
   try {
     return await tried(first)
   } catch (error) {
-    const isRefused = (error as pg.DatabaseError).code === NOT_ADMITTED
+    const isRefused = isRefusal(error)
     if (second === undefined || !(isRefused || lacksTls(error, mode))) throw error
     return await tried(second).catch((again: unknown) => {
       // The first refusal says why, unless the second try has come further.
-      throw isRefused && (lacksTls(again, mode) || (again as pg.DatabaseError).code === NOT_ADMITTED) ? error : again
+      throw isRefused && (lacksTls(again, mode) || isRefusal(again)) ? error : again
     })
   }
+}
+
+/** Node's authorities sign for anybody who has a name: their word is worth nothing unless that name is checked too. */
+function modeOf(host: string, { PGSSLMODE, PGSSLCERT, PGSSLROOTCERT: root }: NodeJS.ProcessEnv): string {
+  // On this machine nobody listens in.
+  const mode = PGSSLMODE || (isHere(host) && !PGSSLCERT ? 'allow' : 'prefer')
+  const trustsNode =
+    root === 'system' ? ['prefer', 'require', 'verify-ca'].includes(mode) : !root && mode === 'verify-ca'
+  return trustsNode ? 'verify-full' : mode
 }
 
 /** By the names of libpq's options. Those that are not there are done without, but for a root certificate that the mode asks for. */

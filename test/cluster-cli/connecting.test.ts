@@ -64,18 +64,29 @@ test.each<[string, string, Record<string, string>, string]>([
   expect([theirs.out.trim() || 'refused', ours]).toEqual([expected, expected])
 })
 
+const PROGRAM = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
+const backUp = (host: string, env: Record<string, string>) =>
+  promisify(execFile)(process.execPath, [PROGRAM, 'backup', '-h', host, '-p', `${server.port}`, file('backups')], {
+    env,
+  })
+
 test('a backup is taken of a server that wants TLS', async () => {
-  const program = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
-  await promisify(execFile)(process.execPath, [
-    program,
-    'backup',
-    '-U',
-    'postgres',
-    '-h',
-    server.host,
-    '-p',
-    `${server.port}`,
-    file('backups'),
-  ])
+  await backUp(server.host, {})
   expect(readdirSync(file('backups'))).not.toEqual([])
+})
+
+test.each([{ PGSSLMODE: 'verify-ca' }, { PGSSLMODE: 'require', PGSSLROOTCERT: 'system' }])(
+  "Node's authorities count only with the host's name: %j",
+  async (mode) => {
+    const env = { ...mode, NODE_EXTRA_CA_CERTS: file('ca.crt') }
+    await expect(backUp('localhost', env)).rejects.toThrow('does not match')
+    await expect(backUp('127.0.0.1', env)).resolves.toBeDefined()
+  },
+)
+
+test('prefer goes on without TLS where the handshake fails', async () => {
+  // The server's key does not go with this cipher. The role is refused only once it is connected.
+  const env = { PGUSER: 'plain', NODE_OPTIONS: '--tls-max-v1.2 --tls-cipher-list=DHE-RSA-AES128-SHA256' }
+  await expect(backUp(server.host, { ...env, PGSSLMODE: 'require' })).rejects.toThrow('handshake failure')
+  await expect(backUp(server.host, { ...env, PGSSLMODE: 'prefer' })).rejects.toThrow(/permission denied|superuser/)
 })
