@@ -59,8 +59,8 @@ export class Scans {
   #changed: string | undefined
   /** Names that scans have; the second of a name is name_1. */
   readonly #aliases = new Set<string>()
-  /** Below a Gather: the tables that are read in pieces. */
-  readonly split: Set<Oid> = new Set<Oid>()
+  /** Below a Gather: the tables that are read in pieces, and which of their reads are. */
+  readonly split: Map<Oid, 'spans' | 'all'> = new Map<Oid, 'spans' | 'all'>()
 
   /** `several`: the statement has more than one relation. */
   constructor(
@@ -191,7 +191,9 @@ export class Scans {
     ) => readonly Entry[] | undefined,
   ): Built {
     const node = newNode(plan, title, [['Node Type', title.replace(/ Backward| using .*$/g, '')]])
-    if (this.split.has(plan.table) && !(plan.kind === 'index-scan' && plan.unique)) node.title = `Parallel ${title}`
+    const split = this.split.get(plan.table)
+    if (split === 'all' || (split === 'spans' && !(plan.kind === 'index-scan' && plan.unique)))
+      node.title = `Parallel ${title}`
     const row = this.#catalog.relation(plan.table)
     // What is updated or deleted from is scanned under its own name.
     const isTarget = this.#changed === plan.alias && plan.withKey

@@ -416,7 +416,8 @@ class Builder {
 
   #gather(plan: Extract<Plan, { kind: 'gather' }>, slots: Slots, level: QueryLevel): Built {
     const { split, input } = plan
-    for (const { table } of [...(split?.scans ?? []), ...(split?.aligned?.scans ?? [])]) this.#scans.split.add(table)
+    for (const { table } of split?.scans ?? []) this.#scans.split.set(table, 'spans')
+    for (const { table } of split?.aligned?.scans ?? []) this.#scans.split.set(table, 'all')
     const below = this.#build(input, slots, level)
     this.#scans.split.clear()
     const node = newNode(split?.gathered ?? plan, split?.piece.kind === 'sort' ? 'Gather Merge' : 'Gather')
