@@ -189,6 +189,7 @@ export class Serving {
     now: () => this.kv?.now(),
     before: (at) => this.kv?.readersBefore(at) ?? [],
     end: (pid) => this.database?.endReader(pid),
+    otherThreads: () => this.kv?.otherThreads,
     refuse: (isRefused) => {
       // Replicas of a distributed cluster answer with no rows of their own.
       if (this.kv !== undefined) this.kv.isLosingRows = isRefused && this.#roster.ranges === undefined
@@ -221,6 +222,7 @@ export class Serving {
 
   /** The nodes have just agreed to be a distributed cluster. Sessions go on. */
   distribute(): void {
+    this.database?.recallConnections()
     const follow = async (): Promise<void> => {
       const [store, kv, database] = [this.#undistributed, this.kv, this.database]
       this.#undistributed = undefined

@@ -23,7 +23,7 @@ import {
   wrongCount,
 } from '../../sql/session/session.ts'
 import { SqlError, sqlError } from '../../sql/types/error.ts'
-import { oid } from '../../storage/keys/brand.ts'
+import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Log } from '../monitoring/log.ts'
 import { type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
 import { Absence } from './absence.ts'
@@ -520,7 +520,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   /** And nothing of it is on another node. */
   get #isAnswered(): boolean {
-    return (this.#message === SYNC || this.#message === QUERY) && this.#relay?.isUnused !== false
+    return (this.#message === SYNC || this.#message === QUERY) && this.#relay?.isAtRest !== false
   }
 
   leave(away: Away): LentSocket | undefined {
@@ -535,6 +535,13 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#unpump()
     this.#output.pumped = this.#absence = new Absence(away, this.#output)
     return { descriptor, tls: this.#output.tls?.number }
+  }
+
+  isElsewhere(statement: string): boolean {
+    return this.#relay?.isElsewhere(statement) === true
+  }
+  parsed(sql: string, types: readonly Oid[]): void {
+    this.#relay?.parsedHere(sql, types)
   }
 
   pass(messages: string): void {

@@ -27,7 +27,7 @@ import type { MaybePromise, Session } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { standardized, withBackslashesDoubled } from '../../sql/types/text/backslashes.ts'
-import { oid } from '../../storage/keys/brand.ts'
+import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { errorResponse, readyForQuery } from './messages.ts'
 import { Body } from './reader.ts'
 import type { WireSink } from './sink.ts'
@@ -160,9 +160,19 @@ export class Relay {
     }
   }
 
-  /** It keeps nothing that has to follow the client's messages. */
-  get isUnused(): boolean {
-    return !this.#hasCalled && this.#prepared.size === 0
+  /** It need not see the client's next queries: another thread may answer them. */
+  get isAtRest(): boolean {
+    if (this.#passage.isOfPrimary) return !this.#hasCalled && this.#prepared.size === 0
+    return !this.#isPassing && !this.#isForGood
+  }
+
+  isElsewhere(statement: string): boolean {
+    return this.#prepared.get(statement)?.isHere === false
+  }
+
+  /** The unnamed statement, of a Parse that it has not seen. */
+  parsedHere(sql: string, types: readonly Oid[]): void {
+    if (!this.#passage.isOfPrimary) this.#keep('', unnamedParse(sql, types), sql).isHere = true
   }
 
   get hasStateThere(): boolean {
@@ -723,8 +733,15 @@ function message(type: number, body: Buffer): Buffer {
   return Buffer.concat([header, body])
 }
 
+function unnamedParse(sql: string, types: readonly Oid[]): Buffer {
+  const list = Buffer.alloc(2 + 4 * types.length)
+  list.writeUInt16BE(types.length)
+  for (const [i, type] of types.entries()) list.writeUInt32BE(type, 2 + 4 * i)
+  return message(PARSE, Buffer.concat([Buffer.from(`\0${sql}\0`), list]))
+}
+
 /** The types that a Parse message gives its parameters. */
-function typesOf(parse: Buffer): ReturnType<typeof oid>[] {
+function typesOf(parse: Buffer): Oid[] {
   const at = parse.indexOf(0, parse.indexOf(0, HEADER) + 1) + 1
   return Array.from({ length: parse.readUInt16BE(at) }, (_, i) => oid(parse.readUInt32BE(at + 2 + 4 * i)))
 }

@@ -269,9 +269,13 @@ class Node implements EmbeddedDatabase, Server {
     this.#settings = settings
     this.#options = options
     this.backups = new Backups(kv, options.backups)
-    this.prepared = new PreparedTransactions(kv, options.cluster?.isReplica === true)
+    // A primary that is deposed calls itself a replica before its database is closed.
+    const isOfReplica = options.cluster?.isReplica === true
+    this.prepared = new PreparedTransactions(kv, isOfReplica)
     this.threads = options.threads && new Threads(options.threads, (message) => options.log.warn({}, message))
-    this.lender = this.threads && new Lending(this.threads, kv, catalogs, () => this.cluster?.leadsForMs)
+    this.lender =
+      this.threads &&
+      new Lending(this.threads, kv, catalogs, () => (isOfReplica ? undefined : this.cluster?.leadsForMs))
     this.cluster = options.cluster
     this.steering = options.steering
     this.isSnapshot = options.readOnly === true

@@ -52,7 +52,7 @@ export class ClientSession extends Backend implements Session {
   }
 
   offer(connection: Lendable): number {
-    return this.server.cluster?.isReplica === true ? 0 : (this.server.lender?.offer(this, connection) ?? 0)
+    return this.server.lender?.offer(this, connection) ?? 0
   }
 
   query(sql: string, sink: Sink): MaybePromise<void> {

@@ -131,6 +131,10 @@ export interface Lendable {
   leave(away: Away): LentSocket | undefined
   /** Messages that the other thread has read, up to a Sync or a Query; one character a byte. */
   pass(messages: string): void
+  /** The client has prepared it on another node: what the session has by that name is an older one. */
+  isElsewhere(statement: string): boolean
+  /** The other thread has made this the unnamed statement. */
+  parsed(sql: string, types: readonly Oid[]): void
   /** A Sync behind what the other thread has answered. */
   passSync(): void
   /** Ends it with this error, once its socket is back. */

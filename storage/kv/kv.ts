@@ -42,7 +42,7 @@ export type { PreparedTxn } from './prepared.ts'
 export interface OtherThreads {
   /** A commit has become visible, and nobody has been told yet. */
   committed(): void
-  /** Somebody is about to ask for a lock that readers have to wait for. */
+  /** Somebody is about to ask for a lock that readers have to wait for, or a replica to remove what they read. */
   recall(): void
   /** Garbage collection spares what this snapshot sees. */
   oldest(): number
@@ -168,7 +168,7 @@ export interface Kv {
   oldestElsewhere: () => number
   /** While there are some. */
   otherThreads: OtherThreads | undefined
-  /** Whether anyone holds or awaits a lock that a reader would have to wait for. */
+  /** Whether anyone holds or awaits a lock that a reader would have to wait for, or `isLosingRows`. */
   excludesReaders(): boolean
   /** Physically removes a span once no snapshot can see it (a dropped table's rows). Survives a restart. */
   scheduleRemoval(txn: Txn, span: Span): void

@@ -111,6 +111,7 @@ export class LocalKv implements Kv {
     this.#outcomes = new Outcomes(range.lastTxnId + 1)
     this.#clock = clock
     this.lockTables = new Locks(clock, () => this.otherThreads?.recall())
+    range.onFollowed = () => this.otherThreads?.committed()
     this.state = new UnversionedState(engine)
     this.#holds = new Holds(engine, range, clock)
     const others = (): number => Math.min(this.oldestElsewhere(), this.otherThreads?.oldest() ?? unlimited())
@@ -338,7 +339,7 @@ export class LocalKv implements Kv {
 
   excludesReaders(): boolean {
     for (const { mode } of this.lockTables.objects.rows()) if (mode === 'access-exclusive') return true
-    return false
+    return this.isLosingRows
   }
 
   isAwaited(target: LockTarget): boolean {

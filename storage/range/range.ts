@@ -111,6 +111,8 @@ export class Range {
   readonly feed = new Feed()
   /** See `Kv.beginAbove`. */
   lastNumber = (): number => 0
+  /** On a follower, when it has applied something. */
+  onFollowed = (): void => {}
   readonly #engine: Engine
   readonly #timestamps: Timestamps
   readonly #recent: RecentWrites
@@ -534,6 +536,7 @@ export class Range {
     this.#recent.recordMany(at)
     if (this.feed.isFollowed) tellApplied(this.feed, this.#engine, batches, load)
     if (at > this.#visible) this.#visible = at
+    this.onFollowed()
   }
 }
 

@@ -1,9 +1,10 @@
 /** A replica that catches up has no snapshot to give while one write replaces its rows and removes the old ones. */
 import { pino } from 'pino'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Purging } from '../../server/cluster/sessions/readers.ts'
 import { openDatabase } from '../../sql/embedded/database.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
+import { timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { GARBAGE_MARK, TABLES } from '../../storage/keys/map.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
@@ -33,6 +34,7 @@ test.each(['select count(*) from t', 'select id from t where id = 1'])(
       now: () => kv.now(),
       before: (at) => kv.readersBefore(at),
       end: (pid) => database.endReader(pid),
+      otherThreads: () => kv.otherThreads,
       refuse: (isRefused) => void (kv.isLosingRows = isRefused),
       afterApplying: (run) => void (applied = run),
     })
@@ -47,3 +49,24 @@ test.each(['select count(*) from t', 'select id from t where id = 1'])(
     expect(await ask(query)).toBe('1')
   },
 )
+
+test.each([
+  [4, 1],
+  [5, 0],
+])('another thread that reads at %i, before what is older than 5 goes', (oldest, recalls) => {
+  const recall = vi.fn()
+  const others = { oldest: () => oldest, recall, committed() {} }
+  const purging = new Purging({
+    now: () => timestamp(9),
+    before: () => [],
+    otherThreads: () => others,
+    end() {},
+    refuse() {},
+    afterApplying() {},
+  })
+  const batch = openMemoryEngine().createBatch()
+  batch.purgeRange(TABLES.from, TABLES.to)
+  batch.putRaw('state', GARBAGE_MARK, Buffer.from(Float64Array.of(5).buffer))
+  expect(purging.untilUnread([batch])).toBeUndefined()
+  expect(recall).toHaveBeenCalledTimes(recalls)
+})

@@ -8,6 +8,7 @@ import { asWriteBatch, forEachOperation } from '../../../storage/engine/batch.ts
 import type { Batch } from '../../../storage/engine/engine.ts'
 import { type NodeId, type Timestamp, timestamp } from '../../../storage/keys/brand.ts'
 import { GARBAGE_MARK } from '../../../storage/keys/map.ts'
+import type { OtherThreads } from '../../../storage/kv/kv.ts'
 import type { Roster } from '../members/roster.ts'
 
 /** Meanwhile the replica applies nothing, so this is short. */
@@ -69,6 +70,8 @@ export interface LocalReaders {
   /** Process ids of the sessions whose snapshots are older. */
   before(at: Timestamp): readonly number[]
   end(pid: number): void
+  /** They are not waited for: what they have not answered yet, their sessions do. */
+  otherThreads(): OtherThreads | undefined
   /** Meanwhile sessions get no snapshot. */
   refuse(isRefused: boolean): void
   afterApplying(run: () => void): void
@@ -104,6 +107,8 @@ export class Purging {
 
   #begin(mark: Timestamp): void {
     const readers = this.#readers
+    const others = readers.otherThreads()
+    if (others !== undefined && others.oldest() < mark) others.recall()
     if ((readers.now() ?? mark) >= mark) return
     let resolve!: () => void
     this.over = new Promise<void>((done) => (resolve = done))

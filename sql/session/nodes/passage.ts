@@ -89,6 +89,11 @@ export class Passage {
     return this.passesWrites && this.#readsFrom !== 'primary'
   }
 
+  /** On a replica: a query needs nothing of the primary, and will not until the session has run something else. */
+  get readsAsItIs(): boolean {
+    return this.#readsFrom !== 'primary' && !this.isBehind && this.#host.settings.number('alopex.max_staleness') < 0
+  }
+
   /** `isForGood`: something of the session is there that is not here. */
   leaves(reach: Reach, isForGood: boolean): boolean {
     const { transaction, tempNamespace } = this.#host

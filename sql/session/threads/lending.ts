@@ -46,7 +46,7 @@ export class Lending implements Lender, OtherThreads {
   #isPublishing = false
   #timer: NodeJS.Timeout | undefined
 
-  /** `leadsForMs`: of a cluster's primary; undefined on a server of its own. */
+  /** `leadsForMs`: of a cluster's primary; undefined on a replica, and on a server of its own. */
   constructor(threads: Threads, kv: Kv, catalogs: CatalogStore, leadsForMs: () => number | undefined) {
     this.#leadsForMs = leadsForMs
     this.#threads = threads

@@ -60,7 +60,10 @@ export class Loan implements Away {
   }
 
   answer(question: Question | SessionCall | Wanted): string | Offer | undefined {
-    if ('by' in question) return this.#session.catalog === this.catalog ? this.#offers.make(question) : undefined
+    if ('by' in question) {
+      const isElsewhere = question.by === 'name' && this.#connection.isElsewhere(question.name)
+      return this.#session.catalog === this.catalog && !isElsewhere ? this.#offers.make(question) : undefined
+    }
     if (!('source' in question)) return answerOf(this.catalog, question)
     // The thread keeps its answers, and such a setting changes by itself. After an error the session answers.
     const isComputed = this.#session.settings.computed.has(String(question.args[0]).toLowerCase())
@@ -147,8 +150,9 @@ export class Loan implements Away {
   leaveUnnamed([unnamed, portal]: Unnamed): void {
     if (unnamed === 'none') this.#session.prepared.delete('')
     else if (unnamed !== 'unchanged') {
-      const { statement, fields } = this.#offers.made[unnamed]!
+      const { statement, fields, wanted } = this.#offers.made[unnamed]!
       this.#session.extended.keepPrepared('', statement, fields, false, statement.text)
+      if (wanted.by === 'parse') this.#connection.parsed(wanted.sql, wanted.types)
     }
     if (portal === 'unchanged' || this.#session.transaction.block !== 'block') return
     this.#session.extended.closePortal('')

@@ -48,9 +48,15 @@ interface Found {
   readonly places?: Places
 }
 
+interface Made {
+  readonly wanted: Wanted
+  /** A copy: as it was prepared then. */
+  readonly statement: Statement
+  readonly fields: readonly Field[] | undefined
+}
+
 export class Offers {
-  /** Copies: as they were prepared then. */
-  readonly made: { readonly statement: Statement; readonly fields: readonly Field[] | undefined }[] = []
+  readonly made: Made[] = []
   readonly #session: Backend
   readonly #named = new Map<string, Named>()
   readonly #lastPlans = new WeakMap<Query, PlannedStatement>()
@@ -90,6 +96,10 @@ export class Offers {
       return 'never'
     const plan = shortPlan(prepared, session)
     if (plan === undefined || !this.#isAllowed(prepared)) return 'never'
+    if (session.passage?.isOfPrimary === false) {
+      const reach = session.passage.reach(wanted.by === 'name' ? statement.text : wanted.sql)
+      if (reach instanceof Promise || !reach.isQuery) return 'never'
+    }
     // The thread cannot fit a plan to values. Whether this client's values need one, a run in the session shows.
     if (parameterTypes.length > 0 && Fitting.of(planned) !== undefined) {
       const last = this.#lastPlans.get(prepared.query)
@@ -98,7 +108,7 @@ export class Offers {
     if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
     const { plan: _, ...aroundPlan } = planned
     return {
-      number: this.made.push({ statement: { ...statement }, fields }) - 1,
+      number: this.made.push({ wanted, statement: { ...statement }, fields }) - 1,
       text: statement.text,
       plan,
       outerSlots: planned.outerSlots,

@@ -39,14 +39,17 @@ export function isLendable(session: Backend, isAmple: boolean): boolean {
 
 /** That part of it which can change while its settings do not. */
 export function mayBeAway(session: Backend): boolean {
-  const { cluster } = session.server
-  if (cluster !== undefined) {
-    const answersAlone = !cluster.isReplica && cluster.distribution === undefined && session.passage?.isOpen !== true
-    if (!answersAlone || cluster.leadsForMs === 0) return false
-  }
+  if (!needsNoOtherNode(session)) return false
   // Who listens for notifications or changes is told of them here.
   const isListening = session.onDiscard.length > 0
   return !isListening && !session.running && !session.isInterrupted && session.transaction.block !== 'implicit'
+}
+
+function needsNoOtherNode({ server: { cluster }, passage }: Backend): boolean {
+  if (cluster === undefined) return true
+  if (cluster.distribution !== undefined) return false
+  if (passage?.isOfPrimary === false) return passage.readsAsItIs
+  return !cluster.isReplica && passage?.isOpen !== true && cluster.leadsForMs > 0
 }
 
 export function standingOf(session: Backend): Standing {
@@ -59,6 +62,8 @@ export function standingOf(session: Backend): Standing {
     (unnamed !== undefined && !(unnamed.done && unnamed.pendingAt >= unnamed.pending.length))
   )
     return NOTHING
+  // Any statement may move a replica's block to the primary.
+  if (session.passage?.isOfPrimary === false) return transaction.block === 'idle' ? [MAY.read, undefined] : NOTHING
   const mayWrite = (isReadOnly: boolean) => (isReadOnly || quick.logStatement === 'mod' ? MAY.read : MAY.write)
   if (transaction.block === 'idle')
     return [mayWrite(quick.defaultReadOnly || quick.defaultIsolation !== 'read committed'), undefined]
