@@ -26,8 +26,9 @@ const SORT = 'select aid, abalance from pgbench_accounts order by abalance desc,
 const FILTER = "select count(*) from pgbench_accounts where (aid::numeric / 7)::text like '%77%'"
 const SHORT_SUMS = new URL('short-sums.pgbench', import.meta.url).pathname
 const DELETED_OF = 3_000_000
-/** Times the usual number. */
+/** Times the usual number; the second where a floor depends on it. */
 const CLOSE_ROUNDS = 4
+const JUDGED_ROUNDS = 8
 /** Two processes of one program differ by some percent for as long as they run. So many rounds are taken of each. */
 const ROUNDS_OF_START = 2
 const WARMING_ROUNDS = 3
@@ -191,7 +192,8 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     }
     const megabytes = await megabytesOfThread(servers[2]!, threads)
     for (const work of chosen) {
-      const samples = await sampled(work, servers, work.isClose === true ? CLOSE_ROUNDS * rounds : rounds)
+      const times = work.lines[0]!.floor === undefined ? CLOSE_ROUNDS : JUDGED_ROUNDS
+      const samples = await sampled(work, servers, work.isClose === true ? times * rounds : rounds)
       for (const [at, line] of work.lines.entries()) {
         const figures = samples.map((runs) => runs.map((run) => run[at]!))
         add(cellsOf(line, figures))
@@ -203,7 +205,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(CLOSE_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
+  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone, ${JUDGED_ROUNDS * rounds} where it has a floor; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(JUDGED_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
