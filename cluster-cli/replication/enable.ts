@@ -4,18 +4,25 @@
  */
 
 import { spawn } from 'node:child_process'
-import { existsSync, openSync, readFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, openSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { isHere } from '../../server/connect.ts'
 import { freePortFrom } from '../free-port.ts'
-import { addNode, addressOf, statusOfPrimary } from './replication.ts'
+import { addNode, addressOf, connected, statusOfPrimary } from './replication.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 /** A large store takes its time to be copied; a process that ends is noticed at once. */
 const LOOK_MS = 250
 /** A member that has started is in touch with its primary by then. */
 const JOINED_MS = 10_000
+/** By the settings that show them: the files that say who gets in, and how. */
+const ENTRANCE_VARIABLES = new Map([
+  ['ssl_cert_file', 'ALOPEX_TLS_CERT'],
+  ['ssl_key_file', 'ALOPEX_TLS_KEY'],
+  ['ssl_ca_file', 'ALOPEX_TLS_CA'],
+  ['hba_file', 'ALOPEX_HBA'],
+])
 
 export async function enableReplicas(
   connection: pg.ClientConfig,
@@ -46,12 +53,30 @@ async function hasJoined(connection: pg.ClientConfig, port: number): Promise<boo
   return false
 }
 
+/** After a failover the same clients have to get in, and no others. */
+async function entranceOf(connection: pg.ClientConfig, say: (line: string) => void): Promise<NodeJS.ProcessEnv> {
+  const { rows } = await connected(connection, (client) =>
+    client.query<{ name: string; setting: string }>(
+      "select name, setting from pg_settings where name = any ($1) and setting <> ''",
+      [[...ENTRANCE_VARIABLES.keys()]],
+    ),
+  )
+  try {
+    for (const { setting } of rows) accessSync(setting, constants.R_OK)
+  } catch (error) {
+    say(`the replica gets neither the server's TLS nor its HBA file: ${(error as Error).message}`)
+    return {}
+  }
+  return Object.fromEntries(rows.map(({ name, setting }) => [ENTRANCE_VARIABLES.get(name)!, setting]))
+}
+
 async function startReplica(
   connection: pg.ClientConfig,
   primary: string,
   port: number,
   say: (line: string) => void,
 ): Promise<void> {
+  const entrance = await entranceOf(connection, say)
   const log = `data-${port}.log`
   const hadFolder = existsSync(`data-${port}`)
   const output = openSync(log, 'w')
@@ -59,7 +84,7 @@ async function startReplica(
   const child = spawn(process.execPath, args, {
     detached: true,
     stdio: ['ignore', output, output],
-    env: { ...process.env, PGUSER: connection.user },
+    env: { ...entrance, ...process.env, PGUSER: connection.user },
   })
   let isOver = false
   child.once('exit', () => {

@@ -1,11 +1,14 @@
 /** `replication enable` starts what is missing, and leaves it at that. */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePortFrom } from '../../cluster-cli/free-port.ts'
+import { addressOf } from '../../cluster-cli/replication/replication.ts'
+import { connectTo } from '../../server/connect.ts'
+import { makeCertificate } from '../server/fixture.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -16,7 +19,17 @@ test(
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'alopex-enable-'))
     const started: number[] = []
-    const primary = await startAlopex({ folder: join(folder, 'data'), args: ['--mode', 'primary'] })
+    const { certificate, key } = makeCertificate()
+    const files = {
+      'tls-cert': certificate,
+      'tls-key': key,
+      hba: 'host all alopex all reject\nhost all all all trust\n',
+    }
+    const flags = Object.entries(files).flatMap(([flag, content]) => {
+      writeFileSync(join(folder, flag), content, { mode: 0o600 })
+      return [`--${flag}`, join(folder, flag)]
+    })
+    const primary = await startAlopex({ folder: join(folder, 'data'), args: ['--mode', 'primary', ...flags] })
     onTestFinished(async () => {
       for (const pid of started) process.kill(pid, 'SIGKILL')
       await primary.dispose()
@@ -25,7 +38,7 @@ test(
     const cli = async (...args: string[]): Promise<string> => {
       const { stdout } = await promisify(execFile)(
         process.execPath,
-        [CLI, 'replication', ...args, '-h', '127.0.0.1', '-p', `${primary.port}`],
+        [CLI, 'replication', ...args, '-h', '127.0.0.1', '-p', `${primary.port}`, '-U', 'postgres'],
         { cwd: folder },
       )
       return stdout
@@ -40,8 +53,14 @@ test(
     expect(started).toHaveLength(2)
     expect(await enable(2)).toBe('there are enough already\n')
     expect(await cli('add')).toMatch(/^alopex-server --mode replica --primary 127\.0\.0\.1:\d+ --port \d+\n$/)
-    const status = JSON.parse(await cli('status', '--json')) as { nodes: { role: string }[] }
+    const status = JSON.parse(await cli('status', '--json')) as { nodes: { role: string; address: string }[] }
     expect(status.nodes.map(({ role }) => role).sort()).toEqual(['primary', 'replica', 'replica'])
+    for (const { address } of status.nodes) {
+      const asUser = (user: string) =>
+        connectTo({ ...addressOf(address), user, database: 'postgres' }, { PGSSLMODE: 'require' })
+      await (await asUser('postgres')).end()
+      await expect(asUser('alopex')).rejects.toMatchObject({ code: '28000' })
+    }
 
     // Where the next replica's folder would be lies that of another cluster's node.
     const port = await freePortFrom(primary.port + 1)
