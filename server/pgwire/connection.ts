@@ -540,6 +540,9 @@ export class Connection implements CopyHost, Lendable, Pumped {
   isElsewhere(statement: string): boolean {
     return this.#relay?.isElsewhere(statement) === true
   }
+  forgetUnnamed(): void {
+    this.#relay?.forgetUnnamed()
+  }
   parsed(sql: string, types: readonly Oid[]): void {
     this.#relay?.parsedHere(sql, types)
   }

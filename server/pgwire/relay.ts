@@ -175,6 +175,11 @@ export class Relay {
     if (!this.#passage.isOfPrimary) this.#keep('', unnamedParse(sql, types), sql).isHere = true
   }
 
+  /** A Query ends it, wherever either of them runs. */
+  forgetUnnamed(): void {
+    if (this.#prepared.delete('')) this.#host.session.closeStatement('')
+  }
+
   get hasStateThere(): boolean {
     return this.#hasStateThere
   }
@@ -190,6 +195,7 @@ export class Relay {
       this.#isInBatch = !ends
       return false
     }
+    if (type === QUERY) this.forgetUnnamed()
     this.#body.decode = decode
     // Nothing of these is kept, and where they go is decided.
     if (this.#isPassing && !this.#passage.isOfPrimary && type !== QUERY && type !== PARSE && type !== CLOSE)

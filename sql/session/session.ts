@@ -135,6 +135,8 @@ export interface Lendable {
   isElsewhere(statement: string): boolean
   /** The other thread has made this the unnamed statement. */
   parsed(sql: string, types: readonly Oid[]): void
+  /** It has answered a Query, which ends the unnamed statement. */
+  forgetUnnamed(): void
   /** A Sync behind what the other thread has answered. */
   passSync(): void
   /** Ends it with this error, once its socket is back. */

@@ -62,9 +62,33 @@ test(
     await rows(client, 'commit')
     expect(await cluster.ask(primary, 'select v from t where id = 2')).toEqual([[2]])
 
+    await answer(...unnamed('update t set v = v + 1 where id = $1', ['1']))
+    await untilLent()
+    await rows(client, 'select 1')
+    expect(await answer(...run('', '1'))).toEqual([expect.stringContaining('26000')])
+
     await untilLent()
     const block = [query('begin'), query('update t set v = 9'), ...run('read', '2'), query('rollback')]
     expect(await answer(...block, ...run('read', '2'))).toEqual(['9', '2'])
+  },
+  cluster.LIMIT_MS,
+)
+
+test(
+  'the replica outlives the database of a lent session',
+  async () => {
+    const { primary, replica } = await startPair()
+    await cluster.ask(primary, 'create database gone')
+    const client = await RawClient.start(replica.port, { user: 'postgres', database: 'gone', options: LENT })
+    onTestFinished(() => client.close())
+    const read = async () => rowsOf(await ask(client, ...unnamed('select $1::int', ['1'])))
+    const waitEvent = () => cluster.ask(replica, "select wait_event from pg_stat_activity where datname = 'gone'")
+    await expect.poll(() => read().then(waitEvent)).toEqual([['Thread1']])
+    await read()
+    await cluster.ask(primary, 'drop database gone')
+    await cluster.untilAnswer(replica, "select from pg_database where datname = 'gone'", [])
+    for (let i = 0; i < 20; i++) expect(await read()).toEqual([expect.stringContaining('3D000')])
+    expect(await cluster.ask(replica, 'select 1')).toEqual([[1]])
   },
   cluster.LIMIT_MS,
 )

@@ -16,7 +16,7 @@ import type { Backend } from '../backend.ts'
 import { newPortal } from '../portal.ts'
 import type { Away, Lendable } from '../session.ts'
 import { Offers } from './offers.ts'
-import { mayBeAway, standingOf } from './standing.ts'
+import { hasDatabase, mayBeAway, standingOf } from './standing.ts'
 
 /** The lender's side. */
 export interface LoanHost {
@@ -52,17 +52,21 @@ export class Loan implements Away {
     session.isWantedBack = false
   }
 
+  get #hasItsCatalog(): boolean {
+    return hasDatabase(this.#session) && this.#session.catalog === this.catalog
+  }
+
   /** What the thread knows of the session is still so. */
   get #holds(): boolean {
     const session = this.#session
-    const isSame = session.catalog === this.catalog && session.settings.changes === this.#settingsChanges
+    const isSame = this.#hasItsCatalog && session.settings.changes === this.#settingsChanges
     return isSame && !this.#isOver && this.#host.isValid() && mayBeAway(session)
   }
 
   answer(question: Question | SessionCall | Wanted): string | Offer | undefined {
     if ('by' in question) {
       const isElsewhere = question.by === 'name' && this.#connection.isElsewhere(question.name)
-      return this.#session.catalog === this.catalog && !isElsewhere ? this.#offers.make(question) : undefined
+      return this.#hasItsCatalog && !isElsewhere ? this.#offers.make(question) : undefined
     }
     if (!('source' in question)) return answerOf(this.catalog, question)
     // The thread keeps its answers, and such a setting changes by itself. After an error the session answers.
@@ -148,8 +152,10 @@ export class Loan implements Away {
 
   /** The same of Parse, Bind and Query messages. */
   leaveUnnamed([unnamed, portal]: Unnamed): void {
-    if (unnamed === 'none') this.#session.prepared.delete('')
-    else if (unnamed !== 'unchanged') {
+    if (unnamed === 'none' || !hasDatabase(this.#session)) {
+      this.#session.prepared.delete('')
+      this.#connection.forgetUnnamed()
+    } else if (unnamed !== 'unchanged') {
       const { statement, fields, wanted } = this.#offers.made[unnamed]!
       this.#session.extended.keepPrepared('', statement, fields, false, statement.text)
       if (wanted.by === 'parse') this.#connection.parsed(wanted.sql, wanted.types)

@@ -31,11 +31,16 @@ export function isLendable(session: Backend, isAmple: boolean): boolean {
   if (isWatched || quick.defaultIsolation === 'serializable' || workersOf(settings) === 0) return false
   // The thread reads texts as they come.
   if (!settings.live.standardStrings || !quick.allowsEscapedQuote) return false
+  if (!hasDatabase(session)) return false
   const newest = session.server.catalogs.catalog(session.databaseOid)
   if (!mayBeAway(session) || transaction.catalog !== newest || standingOf(session) === NOTHING) return false
   if (lastQuery?.catalogVersion !== newest.version || shortPlan(lastQuery, session) === undefined) return false
   return isAmple || (lastQuery.planned.writes.length === 0 && transaction.block === 'idle')
 }
+
+/** A replica's may be dropped under its sessions; whoever then asks for their catalog gets an error. */
+export const hasDatabase = ({ server, databaseOid }: Backend): boolean =>
+  server.catalogs.versionOf(databaseOid) !== undefined
 
 /** That part of it which can change while its settings do not. */
 export function mayBeAway(session: Backend): boolean {
