@@ -104,7 +104,8 @@ export class Migration {
     await this.source.release(this.#progress.name)
     await this.#to.query('BEGIN')
     for (const schema of await schemaNames(this.#to)) await this.#to.query(`DROP SCHEMA ${schema} CASCADE`)
-    await this.#to.query(`CREATE SCHEMA public AUTHORIZATION pg_database_owner; GRANT USAGE ON SCHEMA public TO PUBLIC`)
+    await this.#to.query(`CREATE SCHEMA public AUTHORIZATION pg_database_owner; GRANT USAGE ON SCHEMA public TO PUBLIC;
+      COMMENT ON SCHEMA public IS 'standard public schema'`)
     await this.#note({ phase: 'new' })
   }
 
@@ -160,7 +161,8 @@ export class Migration {
     } else {
       const changed = difference(this.#progress!.definitions, definitions)
       if (changed !== undefined) throw redefined(changed)
-      if (names.length > 0) await this.#to.query(`TRUNCATE ${names.join(', ')}`)
+      // Partitioned tables are not among them, and may refer to them.
+      if (names.length > 0) await this.#to.query(`TRUNCATE ${names.join(', ')} CASCADE`)
     }
     await this.tellLeftBehind()
     let rows = 0

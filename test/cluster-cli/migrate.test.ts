@@ -263,5 +263,23 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
 
     expect((await migrate('altered', '--anew').ended).code).toBe(0)
     expect(await run(target, 'altered', 'table t')).toBe('1|\n2|\n3|\n')
+    expect(await run(target, 'altered', "select obj_description('public'::regnamespace)")).toBe(
+      'standard public schema\n',
+    )
+  })
+
+  test('a first copy begins again where a partitioned table has a foreign key', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'again',
+      `create table a (id int primary key); create table b (id int primary key references a) partition by range (id);
+       create table b1 partition of b default; insert into a values (1); insert into b values (1)`,
+    )
+    const live = migrate('again', '--live')
+    await live.isCurrent()
+    live.child.kill('SIGKILL')
+    await live.ended
+    await run(target, 'again', "update alopex_migration.progress set phase = 'copying'")
+    expect(await migrate('again', '--switch').ended).toMatchObject({ code: 0 })
+    expect(await run(target, 'again', 'table a; table b')).toBe('1\n1\n')
   })
 })
