@@ -14,7 +14,7 @@ import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { showMoment, showTime } from './moment.ts'
 import { type Listed, ofMixedFolder, readSources } from './sources.ts'
-import { takeFrom } from './take.ts'
+import { clusterOf, takeFrom } from './take.ts'
 import { Timekeeper, type Timing } from './timing.ts'
 
 /** That nothing was committed is written down so often. */
@@ -164,12 +164,16 @@ async function goOn(
     )
     return undefined
   }
+  const source = sources.find((each) => storesOf(each).has(store))!
+  const cluster = await clusterOf(client)
+  // Only a backup tells that this store has joined the others.
+  let isDue = sources.some(
+    (each) => each !== source && each.some(({ backup }) => cluster !== undefined && backup.cluster === cluster),
+  )
   // Else the newest backup would be one whose changes have ended, and --keep might take away the one that these follow.
-  for (const other of storesOf(sources.find((source) => storesOf(source).has(store))!)) {
-    if (other === store || ((await lastMoment(archive.folder, other)) ?? last) <= last) continue
-    await backUp(archive, client, say)
-    break
-  }
+  for (const other of storesOf(source))
+    isDue ||= other !== store && ((await lastMoment(archive.folder, other)) ?? last) > last
+  if (isDue) await backUp(archive, client, say)
   return { store, first }
 }
 

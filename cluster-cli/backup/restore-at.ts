@@ -12,6 +12,7 @@ import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
+import { restoreFormer } from '../../storage/kv/former-state.ts'
 import { type Archive, BackupError } from './archive.ts'
 import { changesAfter, type Frame, followedPeriod, type Period, reachOf } from './changes.ts'
 import { type Base, locate } from './locate.ts'
@@ -151,6 +152,9 @@ async function replay(
       })
       if (batch.count > 0) await engine.write(batch, 'buffered')
     }
+    batch.clear()
+    restoreFormer(batch, engine, until)
+    if (batch.count > 0) await engine.write(batch, 'buffered')
     await engine.flush()
   } finally {
     await engine.close()

@@ -91,7 +91,7 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
 }
 
 /** undefined: the server is on its own, or does not tell this role. */
-async function clusterOf(client: pg.ClientBase): Promise<string | undefined> {
+export async function clusterOf(client: pg.ClientBase): Promise<string | undefined> {
   try {
     const { rows } = await client.query<{ cluster: string | null }>('select cluster from pg_catalog.alopex_replication')
     return rows[0]?.cluster || undefined

@@ -215,7 +215,9 @@ export class SequenceCache {
         '22003',
         `setval: value ${value} is out of bounds for sequence "${row.name}" (${sequence.min}..${sequence.max})`,
       )
-    Object.assign(this.#state(row), storedState(row, given, called))
+    const [state, wanted] = [this.#state(row), storedState(row, given, called)]
+    if ((wanted.reserved - BigInt(state.value)) * BigInt(sequence.increment) < 0n) this.#kv.keepState(this.#key(row))
+    Object.assign(state, wanted)
     this.#store(row, value, called)
     this.#cached.delete(row.oid)
     if (called) this.#current.set(row.oid, given)

@@ -21,6 +21,7 @@ import {
   VERSIONED_SPANS,
 } from '../keys/map.ts'
 import type { Range } from '../range/range.ts'
+import { forgetFormer } from './former-state.ts'
 
 /** A piece has about so many bytes, or those of its last row. */
 const PIECE_BYTES = 1 << 20
@@ -59,6 +60,10 @@ export class Holds {
     return oldest
   }
 
+  get isEmpty(): boolean {
+    return [...this.#present()].length === 0
+  }
+
   /** From where on every version is there for the copy of this name. */
   of(name: string): Timestamp | undefined {
     for (const hold of this.#present()) if (hold.key === holdKey(name)) return hold.at
@@ -72,7 +77,10 @@ export class Holds {
     value.writeDoubleLE(this.#clock.now(), 8)
     return new Promise((resolve, reject) => {
       this.#range.write(
-        (batch) => batch.putRaw('state', holdKey(name), value),
+        (batch) => {
+          batch.putRaw('state', holdKey(name), value)
+          forgetFormer(batch, this.#engine, this.atMost(at))
+        },
         (error) => {
           if (error !== undefined) return reject(error)
           this.#ends.set(holdKey(name), { renewed: value.readDoubleLE(8), end: performance.now() + HOLD_MS })
@@ -132,8 +140,8 @@ export class ChangeReader {
   #readingUpTo: Timestamp
   #lastKey: Key | undefined
   #woken: (() => void) | undefined
-  /** Unversioned state as it was given last. */
-  readonly #told = new Map<Key, Buffer>()
+  /** Unversioned state as it was in the last stretch, and whether it was the same in the one before. */
+  #told = new Map<Key, { readonly value: Buffer; readonly isRepeated: boolean }>()
 
   constructor(engine: Engine, range: Range, holds: Holds, name: string, after: Timestamp) {
     this.#engine = engine
@@ -233,8 +241,10 @@ export class ChangeReader {
       yield { batch: Buffer.from(kept.serialize()), upTo }
       return
     }
+    // A stretch without a moment of its own is not replayed.
+    const state = upTo > this.after ? this.#stateToTell() : []
     if (isKept) {
-      yield this.#lastPiece(kept, upTo)
+      yield this.#lastPiece(kept, state, upTo)
       return
     }
     const batch = this.#engine.createBatch()
@@ -242,23 +252,32 @@ export class ChangeReader {
       yield { batch: Buffer.from(batch.serialize()), upTo: undefined }
       batch.clear()
     }
-    yield this.#lastPiece(batch, upTo)
+    yield this.#lastPiece(batch, state, upTo)
   }
 
-  #lastPiece(batch: Batch, upTo: Timestamp): Piece {
-    this.#addState(batch)
+  #lastPiece(batch: Batch, state: readonly [Key, Buffer][], upTo: Timestamp): Piece {
+    for (const [key, value] of state) batch.putRaw('state', key, value)
     if (batch.count > 0) this.#filledUpTo = upTo
     return { batch: batch.serialize(), upTo }
   }
 
-  /** Sequences and counters as they are now: not behind any row that was given. */
-  #addState(batch: Batch): void {
+  /**
+   * Sequences and counters as they are now: not behind any row of this stretch. Each change is told in the next one too, since a backup
+   * that has all of this stretch's rows, and so goes without it, may be older than the change.
+   */
+  #stateToTell(): [Key, Buffer][] {
+    const before = this.#told
+    const state: [Key, Buffer][] = []
+    this.#told = new Map()
     for (const { from, to } of [systemSpan(''), sequenceSpan()])
       for (const [key, value] of this.#engine.scanRaw('state', from, to)) {
-        if (isOwn(key) || this.#told.get(key)?.equals(value)) continue
-        this.#told.set(key, value)
-        batch.putRaw('state', key, value)
+        if (isOwn(key)) continue
+        const told = before.get(key)
+        const isRepeated = told?.value.equals(value) === true
+        this.#told.set(key, { value, isRepeated })
+        if (!(isRepeated && told.isRepeated)) state.push([key, value])
       }
+    return state
   }
 
   close(): void {

@@ -136,6 +136,8 @@ export interface Kv {
   getState(key: Key): Uint8Array | undefined
   putState(key: Key, value: Uint8Array): void
   deleteState(key: Key): void
+  /** Before a put that goes back: a restore to an earlier moment needs what is there now (former-state.ts). */
+  keepState(key: Key): void
   /** Session-level advisory locks live outside of transactions, under an owner the session makes once. */
   lockSession(
     pid: number,

@@ -24,6 +24,7 @@ import { lastTryOf } from '../range/retries.ts'
 import { ChangeReader, Holds } from './changes.ts'
 import { hasDirectory, LocalCuts } from './cuts.ts'
 import { enterDraft } from './enter.ts'
+import { formerKey } from './former-state.ts'
 import type {
   BeginOptions,
   Draft,
@@ -228,7 +229,14 @@ export class LocalKv implements Kv {
   }
 
   deleteState(key: Key): void {
+    this.keepState(key)
     this.#setState(key, undefined)
+  }
+
+  keepState(key: Key): void {
+    const value = this.state.get(key)
+    if (value === undefined || this.#holds.isEmpty) return
+    this.#setState(formerKey(key, this.range.nextMoment()), value)
   }
 
   #setState(key: Key, value: Uint8Array | undefined): void {

@@ -217,6 +217,11 @@ export class Range {
     return this.#isBusy || this.#oldestInFlight !== undefined || this.#openLog().role().kind !== 'leader'
   }
 
+  /** After every commit that has its timestamp, and before all others. */
+  nextMoment(): Timestamp {
+    return this.#timestamps.next()
+  }
+
   /** Transaction ids grow, also over restarts. */
   nextTxnId(): number {
     return ++this.#nextId

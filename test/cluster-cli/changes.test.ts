@@ -10,6 +10,7 @@ import { verifyBackup } from '../../cluster-cli/backup/restore.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
+import { sequenceKey, statisticsKey, systemSpan } from '../../storage/keys/map.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 
@@ -133,4 +134,41 @@ test('a damaged length from before a backup does not hide the changes after it',
   writeFileSync(path, bytes)
   expect(await replayed(3, 4)).toBe('c')
   await expect(replayed(1, 4)).rejects.toThrow('is damaged')
+})
+
+test('a position is told in two stretches, and a former one is kept until the copy has it', async () => {
+  const engine = openMemoryEngine()
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  onTestFinished(() => kv.close())
+  const reader = (await kv.readChanges('copy', undefined))!
+  const isTold = async () => Buffer.from((await reader.next(0)).batch).includes('position')
+  const key = sequenceKey(1, 1)
+  kv.putState(key, Buffer.from('position'))
+  await expect.poll(isTold).toBe(true)
+  expect([await isTold(), await isTold()]).toEqual([true, false])
+
+  const { from, to } = systemSpan('former/')
+  const keptAt = (at: typeof reader.after) =>
+    kv.holdChanges('copy', at).then(() => [...engine.scanRaw('state', from, to)].length)
+  const before = reader.after
+  kv.deleteState(key)
+  await expect.poll(isTold).toBe(true)
+  expect([await keptAt(before), await keptAt(before)]).toEqual([1, 1])
+  await expect.poll(() => keptAt(reader.after)).toBe(0)
+})
+
+test('a position that changes in the midst of a stretch is told after it, for a backup that was taken meanwhile', async () => {
+  const engine = openMemoryEngine()
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  onTestFinished(() => kv.close())
+  const reader = (await kv.readChanges('copy', undefined))!
+  const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 1, lockTimeoutMs: () => 0 })
+  txn.beginStatement()
+  txn.put(statisticsKey(1, 1), Buffer.alloc(2 << 20))
+  await txn.commit()
+  expect((await reader.next(0)).upTo).toBeUndefined()
+  kv.putState(sequenceKey(1, 1), Buffer.from('position'))
+  await expect.poll(() => engine.getRaw('state', sequenceKey(1, 1))).toBeDefined()
+  expect((await reader.next(0)).upTo).toBeDefined()
+  expect(Buffer.from((await reader.next(0)).batch).includes('position')).toBe(true)
 })
