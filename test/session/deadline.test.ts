@@ -63,3 +63,19 @@ test.each(['ln(round(n + 2, 900))', 'exp(round(n, 900))', 'factorial(20000 + n)'
     expect(await db.ask(text, 'hurried')).toContain('57014')
   },
 )
+
+test.each([
+  ['strpos(text, part)', 990_001],
+  ['position(part::bytea in text::bytea)', 990_001],
+  ["length(replace(text, part, ''))", 990_000],
+  ['length(split_part(text, part, -2))', 990_000],
+  ['length((string_to_array(text, part))[1])', 990_000],
+  ["(text like '%' || part || '%')::int", 1],
+])('%s is not held up by near matches', async (call, expected) => {
+  const near = (count: number) => `repeat('a', ${count}) || 'b' || repeat('a', 10000)`
+  const sink = collect()
+  const before = process.cpuUsage()
+  await session.query(`select ${call} from (select ${near(1_000_000)}, ${near(10_000)}) given(text, part)`, sink)
+  expect(sink.rows).toEqual([[expected]])
+  expect(process.cpuUsage(before).user / 1000).toBeLessThan(2000)
+})

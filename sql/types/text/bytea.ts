@@ -2,6 +2,7 @@
  * bytea: the type, its text forms (hex, escape, base64), and its functions; hashes of bytes and texts.
  * Source: PostgreSQL manual, "Binary Data Types" and "Binary String Functions and Operators".
  */
+
 import { createHash } from 'node:crypto'
 import { oid } from '../../../storage/keys/brand.ts'
 import { lookUp } from '../deadline.ts'
@@ -13,6 +14,7 @@ import type { Type } from '../type.ts'
 import type { Int64 } from '../value.ts'
 import { charLength, utf8 } from './chars.ts'
 import { decodeFrom, encodeTo, encodingName, encodingNumber, encodingOfNumber } from './encodings.ts'
+import { findBytes } from './find.ts'
 import { joined, STRETCH, STRING_MAX, TEXT_MAX, tooLong } from './long.ts'
 import { whole } from './whole.ts'
 
@@ -307,7 +309,7 @@ export const BYTEA_FUNCTIONS: FunctionTable = {
   bytea_substr_no_len: scalar((b: Bytes, start: number) => b.slice(Math.max(start, 1) - 1)),
   byteaoverlay: scalar(overlay),
   byteaoverlay_no_len: scalar((b: Bytes, part: Bytes, start: number) => overlay(b, part, start, part.length)),
-  byteapos: scalar((b: Bytes, part: Bytes) => buffer(b).indexOf(part) + 1),
+  byteapos: scalar((b: Bytes, part: Bytes) => findBytes(buffer(b), buffer(part)) + 1),
   byteatrim: scalar((b: Bytes, set: Bytes) => trim(b, set, true, true)),
   bytealtrim: scalar((b: Bytes, set: Bytes) => trim(b, set, true, false)),
   byteartrim: scalar((b: Bytes, set: Bytes) => trim(b, set, false, true)),

@@ -3,11 +3,13 @@
  * characters and `_` between `%`s, each found at its leftmost place after the one before, which needs no backtracking.
  * Source: PostgreSQL manual, "LIKE".
  */
+
 import { lookUp } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { lower } from './case.ts'
 import { hasSurrogate } from './chars.ts'
+import { findText, SHORT_PART_MAX } from './find.ts'
 import { type Sought, storedLike } from './stored-like.ts'
 
 type Matcher = (s: string) => boolean
@@ -111,7 +113,7 @@ function compile(pattern: string): Matcher {
     if (first === '') return (s) => s.endsWith(second)
     return (s) => s.length >= first.length + second.length && s.startsWith(first) && s.endsWith(second)
   }
-  if (texts.length === 3 && first === '' && third === '' && second !== undefined) return (s) => s.includes(second)
+  if (texts.length === 3 && first === '' && third === '' && second !== undefined) return (s) => findText(s, second) >= 0
   return general(runs)
 }
 
@@ -130,7 +132,9 @@ function soughtOf(pattern: string): Sought | undefined {
   if (first) return sought(first, 'start', runs.length === 2 && second === '')
   const longest = runs.map((run) => literal(run) ?? '').reduce((a, b) => (b.length > a.length ? b : a))
   if (longest.length < SOUGHT_LENGTH_MIN) return undefined
-  return sought(longest, 'anywhere', runs.length === 3 && first === '' && third === '')
+  const whole = sought(longest, 'anywhere', runs.length === 3 && first === '' && third === '')
+  if (whole.bytes.length <= SHORT_PART_MAX) return whole
+  return { bytes: whole.bytes.subarray(0, SHORT_PART_MAX), where: 'anywhere', says: undefined }
 }
 
 const likeMatcher = remember(compile)

@@ -10,6 +10,7 @@ import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { initcap, lower, upper } from './case.ts'
 import { charIndex, charLength, hasSurrogate, sliceChars } from './chars.ts'
+import { findText, SHORT_PART_MAX } from './find.ts'
 import { mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
 import { whole } from './whole.ts'
@@ -31,7 +32,7 @@ function overlay(s: string, part: string, start: number, length: number): string
 }
 
 function position(s: string, part: string): number {
-  const at = s.indexOf(part)
+  const at = findText(s, part)
   return at < 0 ? 0 : hasSurrogate(s) ? charIndex(s, at) + 1 : at + 1
 }
 
@@ -65,7 +66,7 @@ function replace(s: string, from: string, to: string): string {
   if (s.length <= PIECE) return s.replaceAll(from, () => to)
   const out = new Pieces()
   let done = 0
-  for (let at = s.indexOf(from); at >= 0; at = s.indexOf(from, done)) {
+  for (let at = findText(s, from); at >= 0; at = findText(s, from, done)) {
     out.add(s.slice(done, at) + to)
     done = at + from.length
   }
@@ -133,17 +134,17 @@ function splitPart(s: string, separator: string, n: number): string {
   if (n < 0) {
     // Fields are told from the left, however they are counted.
     let fields = 1
-    for (let i = s.indexOf(separator); i >= 0; i = s.indexOf(separator, i + separator.length)) fields++
+    for (let i = findText(s, separator); i >= 0; i = findText(s, separator, i + separator.length)) fields++
     field = fields + n + 1
     if (field <= 0) return ''
   }
   let at = 0
   for (; field > 1; field--) {
-    const next = s.indexOf(separator, at)
+    const next = findText(s, separator, at)
     if (next < 0) return ''
     at = next + separator.length
   }
-  const end = s.indexOf(separator, at)
+  const end = findText(s, separator, at)
   return s.slice(at, end < 0 ? s.length : end)
 }
 
@@ -153,16 +154,28 @@ function characters(s: string): string[] {
 }
 
 function fieldsOf(s: string, separator: string): string[] {
+  if (separator.length > SHORT_PART_MAX) return fieldsBetweenLong(s, separator)
   // A longer separator may overlap with itself: where the text can be cut is only known from its beginning.
   if (s.length <= STRETCH || separator.length > 1) return s.split(separator, ITEMS_MAX + 1)
   const fields: string[] = []
   for (let from = 0; from <= s.length && fields.length <= ITEMS_MAX; ) {
-    const next = s.indexOf(separator, from + STRETCH)
+    const next = findText(s, separator, from + STRETCH)
     const to = next < 0 ? s.length : next
     for (const field of s.slice(from, to).split(separator)) fields.push(field)
     from = to + 1
     lookUp()
   }
+  return fields
+}
+
+function fieldsBetweenLong(s: string, separator: string): string[] {
+  const fields: string[] = []
+  let from = 0
+  for (let at = findText(s, separator); at >= 0; at = findText(s, separator, from)) {
+    fields.push(s.slice(from, at))
+    from = at + separator.length
+  }
+  fields.push(s.slice(from))
   return fields
 }
 
