@@ -108,7 +108,16 @@ export class ExtendedQuery implements NamedQueries {
     const { cache } = this.#session.path()
     const kept = name === '' ? statement : readOnce(this.#session, statement)
     const types = statement.prepared?.parameterTypes ?? statement.givenTypes
-    this.#session.prepared.set(name, { statement: kept, cache, fields, types, fromSql, at: clockMicros(), text })
+    this.#session.prepared.set(name, {
+      statement: kept,
+      cache,
+      fields,
+      types,
+      fromSql,
+      at: clockMicros(),
+      text,
+      runs: 0,
+    })
   }
 
   /** Throws 26000. A statement bound under another search_path is bound anew under the present one. */
@@ -179,6 +188,7 @@ export class ExtendedQuery implements NamedQueries {
           '08P01',
           `bind message has ${resultFormats.length} result formats but query has ${columns} columns`,
         )
+      named.runs++
       this.closePortal(portal)
       this.#session.portals.set(portal, newPortal(portal, statement, parameters, resultFormats, prepared))
     })

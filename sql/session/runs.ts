@@ -24,6 +24,8 @@ export interface Named {
   /** Microseconds since 2000-01-01 UTC. */
   readonly at: number
   readonly text: string
+  /** Times it was given its parameters, by Bind or EXECUTE. */
+  runs: number
 }
 
 /** Runs statements: run.ts. */

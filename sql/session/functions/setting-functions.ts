@@ -89,10 +89,10 @@ function* effectRows(session: Backend): Iterable<readonly Value[]> {
   }
 }
 
-/** Named ones; plans for one run's values are not counted. */
+/** Named ones. Each run counts as one of a generic plan, also where the plan was fitted to its values. */
 function* preparedRows(session: Backend): Iterable<readonly Value[]> {
-  for (const [name, { statement, types, fromSql, at, text }] of session.prepared) {
+  for (const [name, { types, fromSql, at, text, runs }] of session.prepared) {
     if (name === '') continue
-    yield [name, text, at, ArrayValue.of([...types]), fromSql, statement.uses, 0]
+    yield [name, text, at, ArrayValue.of([...types]), fromSql, runs, 0]
   }
 }

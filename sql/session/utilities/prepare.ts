@@ -106,6 +106,7 @@ export function executeParameters(
       detail: `Expected ${types.length} parameters but got ${params.length}.`,
     })
   }
+  countRun(session, node.name!)
   if (params.length === 0) return []
   const b: BindContext = bindContext(session, statement.source, statement.givenTypes, outer.length === 0)
   const txn = session.transaction.ensure()
@@ -127,4 +128,11 @@ export function executeParameters(
     }
     return evaluate(coerceTo(b, e, type, -1, 'assignment', 'implicit'), [], x, env)
   })
+}
+
+function countRun(session: Backend, name: string): void {
+  const named = session.prepared.get(name)
+  if (named === undefined) throw unknownStatement(name)
+  named.runs++
+  session.undoAtRestart(() => named.runs--)
 }
