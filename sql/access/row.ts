@@ -177,9 +177,9 @@ const readers = {
     if (high === -0x8000_0000 && low === 0) return Number.NEGATIVE_INFINITY
     return view.getBigInt64(at, true)
   },
-  /** `end`: a variable slot. */
-  text(bytes: Buffer, start: number, base: number, end: number): string {
-    return end >= ASCII ? readAscii(bytes, start, base + end - ASCII) : bytes.utf8Slice(start, base + end)
+  /** `end`: a variable slot, whose sign is the mark for ASCII. */
+  text(bytes: Buffer, view: DataView, start: number, base: number, end: number): string {
+    return end < 0 ? readAscii(bytes, view, start, base + (end & LENGTH)) : bytes.utf8Slice(start, base + end)
   },
 }
 
@@ -278,7 +278,7 @@ function slotSource(slot: Slot, bind: Bind): string {
     case 'timestamp':
       return `${bind(readers.instant)}(v, ${at})`
     case 'text':
-      return `${bind(readers.text)}(b, ${start}, vars, v.getUint32(${at}, true))`
+      return `${bind(readers.text)}(b, v, ${start}, vars, v.getInt32(${at}, true))`
     case 'bytes':
       return `${bind(slot.type!.storage)}.read(b, ${start}, ${end})`
   }

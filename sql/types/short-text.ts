@@ -27,14 +27,33 @@ export function readShortText(from: Buffer, start: number, end: number): string 
 
 /** Few enough that texts which never come again die young. */
 const recent = new Array<string>(1 << 10).fill('')
+/** Their bytes as three words filled up with zeros, and their length. */
+const recentWords = new Int32Array(4 * recent.length)
+/** For each length, the bits of the three words that belong to the text. */
+const MASKS = Int32Array.from({ length: 3 * (BYTES_MAX + 1) }, (_, at) => {
+  const bytes = Math.floor(at / 3) - 4 * (at % 3)
+  return bytes >= 4 ? -1 : (1 << (8 * Math.max(bytes, 0))) - 1
+})
 
-/** The same for columns, whose text is known to be ASCII: a status, a country. Groups are found sooner by a string that was hashed before. */
-export function readAscii(from: Buffer, start: number, end: number): string {
-  if (end - start > BYTES_MAX) return from.latin1Slice(start, end)
-  let hash = 0
-  for (let at = start; at < end; at++) hash = Math.imul(hash ^ from[at]!, 0x9e37_79b1)
-  const text = recent[hash >>> 22]!
-  let isSame = text.length === end - start
-  for (let i = 0; isSame && i < text.length; i++) isSame = text.charCodeAt(i) === from[start + i]
-  return isSame ? text : (recent[hash >>> 22] = from.latin1Slice(start, end))
+/**
+ * The same for columns, whose text is known to be ASCII: a status, a country. Groups are found sooner by a string that was hashed before.
+ * There is no loop over the bytes, whose end the processor would guess wrong from row to row. `view`: of the same bytes as `from`.
+ */
+export function readAscii(from: Buffer, view: DataView, start: number, end: number): string {
+  const length = end - start
+  if (length > BYTES_MAX || start + BYTES_MAX > from.length) return from.latin1Slice(start, end)
+  const first = view.getInt32(start, true) & MASKS[3 * length]!
+  const second = view.getInt32(start + 4, true) & MASKS[3 * length + 1]!
+  const third = view.getInt32(start + 8, true) & MASKS[3 * length + 2]!
+  const slot = (Math.imul(first, 0x9e37_79b1) ^ Math.imul(second, 0x85eb_ca6b) ^ Math.imul(third, 0xc2b2_ae35)) >>> 22
+  const words = recentWords
+  const at = 4 * slot
+  if (words[at] === first && words[at + 1] === second && words[at + 2] === third && words[at + 3] === length)
+    return recent[slot]!
+  recent[slot] = from.latin1Slice(start, end)
+  words[at] = first
+  words[at + 1] = second
+  words[at + 2] = third
+  words[at + 3] = length
+  return recent[slot]
 }
