@@ -150,7 +150,7 @@ function* joinedRows(loop: RowLoop<{ out: RowBatch }>, x: Execution): Steps {
 
 /** Source of the whole row, for a body over this plan's rows. */
 export const rowSource = (w: CodeWriter, { columns }: Plan): string =>
-  `[${columns.map(({ type, typmod }, index) => w.value({ kind: 'column', index, type, typmod })).join(', ')}]`
+  w.row(columns.map(({ type, typmod }, index) => w.value({ kind: 'column', index, type, typmod })))
 
 /** The filters and joins that can share a loop, the lowest first, and what lies below them. */
 function chainOf(plan: Plan, env: CompileEnv): { readonly bottom: Plan; readonly stages: readonly (Join | Filter)[] } {

@@ -75,3 +75,14 @@ test('a filter by distance, either way round, and a vector of another length', a
     expect(await database.ask('select id from t order by w <-> null::vector limit 2')).toMatch(/0\s+1/)
   }
 })
+
+test('a vector from a subquery or an outer row finds what its literal finds', async () => {
+  await database.ask(`create table sought as select ${vectorOf(100)}::vector as q`)
+  const nearest = (to: string) => `select id, w <-> ${to} as distance from t order by 2, id limit 20`
+  const expected = await database.ask(nearest(vectorOf(100)))
+  for (let n = 0; n < 3; n++) {
+    expect(await database.ask(nearest('(select q from sought)'))).toBe(expected)
+    expect(await database.ask(`select n.* from sought, lateral (${nearest('q')}) n`)).toBe(expected)
+    expect(await database.ask(nearest('(select w from t)'))).toContain('21000')
+  }
+})

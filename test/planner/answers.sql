@@ -195,6 +195,23 @@ select rank(200) within group (order by u desc), dense_rank(null::int) within gr
 select percentile_disc(0.5) within group (order by u) from big where u < 0
 begin; update big set u = -u where id % 3 = 0; delete from big where id % 7 = 0; select id, lag(id) over (partition by u order by id) from big; rollback
 
+-- The first rows by keys with subqueries: NULL, never asked, asked late, asked anew for each outer row, over own writes.
+select id from big order by abs(u - (select u from mid where id = 7)), id limit 9
+select id from big order by u - (select u from mid where id = -1), id desc limit 9
+select id from big where u + v < 0 order by u - (select u from mid), id limit 9
+select id from big order by case when id > 5000 then u - (select max(u) from mid) when id < 0 then (select u from mid) else u end, id limit 9
+select id from big order by case when id > 5000 then u - (select max(u) from mid) else u end desc nulls last, t = (select min(t) from mid where t > 'B'), id limit 9 offset 3
+select s.id, array(select id from big order by abs(u - (select m.u from mid m where m.id = s.k)), id limit 3) from small s
+with recursive r(n, at) as (select 1, 7 union all select n + 1, (select id from big order by abs(u - (select u + 9 from big where id = at)), id limit 1) from r where n < 5) select * from r
+begin; update big set u = -5 where id % 999 = 7; select id from big order by abs(u - (select u from big where id = 7)), id limit 12; rollback
+-- First keys that are not plain numbers: NaN, infinities, both zeros, NULLs, integers beyond 2^53.
+select array(select id from big order by f desc, id limit 3600), array(select id from big order by f * (v - 3) * 'inf', id limit 900)
+select array(select id from big order by 9007199254740990 + v desc nulls last, id limit 5000), array(select id from big order by v > 3, u desc, id limit 50)
+-- Stored texts beside a subquery's answer, an outer value or a long pattern.
+select count(*) from big where name = (select name from mid where id = 5) or t <> (select t from mid where id = 5) or name like (select '%123%')
+select s.id, (select sum(id) filter (where b.t = s.t) + count(*) filter (where b.name like s.name or s.t <> b.t) from big b) from small s
+begin; update big set t = 'x' || repeat('é', 120 + v * 3) || v; select count(*) from big where t like '%x' || repeat('é', 129) || '3%'; rollback
+begin; update big set u = 999 where id % 9 = 0; select distinct on (k) k, id, t, n from big order by k, u desc, id desc; select m.id, b.* from mid m, lateral (select id, t from big where k = m.k order by u desc, id limit 3) b; rollback
 -- The first partners of many rows by one pass: NULLs, equal values, values without partners, and what may not be shared.
 select m.id, b.* from mid m cross join lateral (select id, t, n from big where k = m.k order by u desc, id limit 3) b
 select m.id, b.* from mid m left join lateral (select id, u from big where k = m.v and t = 'a' order by u nulls first, id limit 2 offset 1) b on b.u > m.v

@@ -146,10 +146,10 @@ function writeGrouped(
   wanted.forEach((set, i) => {
     const [groups, label] = [`groups${i}`, w.fresh('S')]
     const values = positionsOf(plan, set).map((position) => all[position]!)
-    const key = values.length === 1 ? values[0]! : `[${values.join(', ')}]`
+    const key = (): string => (values.length === 1 ? values[0]! : w.row(values))
     const open = (): void => {
       const carried = (plan.carried ?? []).map((e) => w.value(e))
-      w.lines.push(`group = ${groups}.open(${key}${carried.length === 0 ? '' : `, [${carried.join(', ')}]`})`)
+      w.lines.push(`group = ${groups}.open(${key()}${carried.length === 0 ? '' : `, ${w.row(carried)}`})`)
     }
     before.push(`const ${groups} = state[${i}], hashed${i} = ${groups}.table, keys${i} = ${groups}.keys`)
     before.push(...sites.map((_, k) => `const states${i}_${k} = ${groups}.states[${k}]`))
@@ -166,7 +166,7 @@ function writeGrouped(
         w.block('if (group < 0)', () => {
           w.block(`if (${groups}.parts !== undefined)`, () => {
             const row = rowSource(w, plan.input)
-            w.lines.push(`${groups}.spill(${key}, ${row}); break ${label}`)
+            w.lines.push(`${groups}.spill(${key()}, ${row}); break ${label}`)
           })
           open()
         })

@@ -3,6 +3,7 @@
  * Code is made at the first use, kept as long as the plan.
  * `bind` is written as a method: a closure with a name of its own costs 0.3 us to make under a loader that keeps names.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -14,6 +15,7 @@ import type { Execution, MutableRow } from '../operator.ts'
 import { domainRules } from './domain.ts'
 import { evaluate } from './evaluate.ts'
 import { bindDomain, CodeWriter, type GenerateOptions } from './generate.ts'
+import { returnRow } from './row-source.ts'
 
 /** Makes it at the first `bind`. */
 function lazily<T>(make: () => (x: Execution) => (row: Row) => T): Compiled<T> {
@@ -68,7 +70,7 @@ export function compileRow(expressions: readonly Expression[], env: ExpressionEn
   return lazily(() => {
     const w = new CodeWriter(env)
     const results = expressions.map((e) => w.value(e))
-    return w.build(`(row) => { ${w.lines.join('\n')}\nreturn [${results.join(', ')}] }`)
+    return w.build(`(row) => { ${w.lines.join('\n')}\n${returnRow(results)} }`)
   })
 }
 

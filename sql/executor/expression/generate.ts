@@ -28,9 +28,10 @@ import { type DomainRules, domainRules, obey } from './domain.ts'
 import { evaluate, unplanned } from './evaluate.ts'
 import { fieldTypes } from './field-types.ts'
 import { bindCall, bindNullSafe, type CallSite, callSite, notImplemented, siteOfCall } from './functions.ts'
+import { declareRow } from './row-source.ts'
 import * as runtime from './runtime.ts'
 import { sqlValue } from './sql-value.ts'
-import { bindSubplan, subplanSite } from './subplan.ts'
+import { bindSubplan, isInitPlan, subplanSite } from './subplan.ts'
 
 export interface GenerateOptions {
   /** Source of an expression that reads column i of the input row; `row[i]` when absent. Read once a block. */
@@ -239,6 +240,13 @@ export class CodeWriter {
     }
   }
 
+  /** Writes statements that make a row of these values, and returns its name. */
+  row(values: readonly string[]): string {
+    const name = this.fresh('row')
+    this.lines.push(declareRow(name, values))
+    return name
+  }
+
   /** Writes statements that do `otherwise` (a jump: continue, break label, return …) unless the expression is true. */
   condition(e: Expression, otherwise: string): void {
     if (e.kind === 'and') {
@@ -350,7 +358,7 @@ export class CodeWriter {
     if (site.body?.kind !== 'scalar' || site.body.stored === undefined || !site.strict) return undefined
     const [first, second] = args.map(withoutTextLabel) as [Expression, Expression]
     const [column, other] = first.kind === 'column' ? [first, second] : [second, first]
-    if (column.kind !== 'column' || (other.kind !== 'const' && other.kind !== 'param')) return undefined
+    if (column.kind !== 'column' || !isSameForPage(other)) return undefined
     if (site.body.stored.isFirstOnly === true && column !== first) return undefined
     const place = this.#isRead(column.index) || this.#defined.has(column.index) ? undefined : this.#stored(column.index)
     if (place === undefined) return undefined
@@ -543,3 +551,7 @@ export class CodeWriter {
     return this.#let(`(${slot} ??= ${this.#bound('bindSubplan', bindSubplan)}(${site}, x))([${left.join(', ')}])`)
   }
 }
+
+/** Whether it has one value for all rows of a page, and costs next to nothing. */
+const isSameForPage = (e: Expression): boolean =>
+  e.kind === 'const' || e.kind === 'param' || e.kind === 'outer' || (e.kind === 'subplan' && isInitPlan(e))

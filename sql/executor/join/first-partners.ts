@@ -246,6 +246,7 @@ function compilePass({ sort, scan, key }: Search, late: LateColumns | undefined,
   const read = { ...((late?.scan ?? scan) as Of<'seq-scan'>), filter: undefined }
   const keys = sortColumns(sort.keys, read.columns.length, env)
   const order = rowOrder(env.catalog, keys.columns)
+  const isEven = keys.width === undefined && isNarrow(read, env)
   // The filter comes second: it is not to fail for a row that no search would have met.
   const loop = compileScanLoop<Heaps>(read, env, (w) => {
     w.lines.push(`const number = ${findSource('values', [w.value(key)])}; if (number < 0) continue`)
@@ -256,7 +257,7 @@ function compilePass({ sort, scan, key }: Search, late: LateColumns | undefined,
     return { before: 'const { values, tops } = state', after: '' }
   })!
   return function* (x, values, wanted) {
-    const heaps = new Heaps(values, () => new Top(keys, order, wanted))
+    const heaps = new Heaps(values, isEven, () => new Top(keys, order, wanted))
     for (const pause of loop.pages(x, heaps)) {
       if (pause !== undefined) yield pause
       if (heaps.bytes > hashMemoryBytes(x)) return undefined
@@ -271,9 +272,12 @@ function compilePass({ sort, scan, key }: Search, late: LateColumns | undefined,
 class Heaps {
   readonly values: KeyTable
   readonly tops: readonly Top[]
+  /** All rows weigh the same. */
+  readonly #isEven: boolean
   bytes = 0
 
-  constructor(values: KeyTable, make: () => Top) {
+  constructor(values: KeyTable, isEven: boolean, make: () => Top) {
+    this.#isEven = isEven
     this.values = values
     this.tops = Array.from({ length: values.size }, make)
   }
@@ -283,7 +287,7 @@ class Heaps {
     const { last } = top
     top.offer(row)
     if (last === undefined) this.bytes += rowBytes(row)
-    else if (top.last !== last) this.bytes += rowBytes(row) - rowBytes(last)
+    else if (!this.#isEven && top.last !== last) this.bytes += rowBytes(row) - rowBytes(last)
   }
 }
 

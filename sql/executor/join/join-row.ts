@@ -3,7 +3,9 @@
  * as concat; it is made once for each pair of widths and kept for the process. A join of many rows gets code of its own: V8 then
  * sees arrays of one kind in it, and whether they live long.
  */
+
 import type { Row, Value } from '../../types/value.ts'
+import { returnRow } from '../expression/row-source.ts'
 import type { MutableRow } from '../operator.ts'
 
 type Joiner = (outer: Row, inner: Row) => MutableRow
@@ -30,7 +32,7 @@ function writtenOut(outerWidth: number, innerWidth: number): Joiner {
     ...Array.from({ length: innerWidth }, (_, i) => `inner[${i}]`),
   ]
   // The number keeps V8 from sharing what it has learnt of the same text elsewhere.
-  return new Function('outer', 'inner', `return [${items.join(', ')}] // ${written++ % 256}`) as Joiner
+  return new Function('outer', 'inner', `${returnRow(items)} // ${written++ % 256}`) as Joiner
 }
 
 type Widener = (row: Row, columns: readonly (readonly Value[])[], at: number) => MutableRow
@@ -46,7 +48,7 @@ export function rowWidener(width: number, added: number): Widener {
       ...Array.from({ length: width }, (_, i) => `row[${i}]`),
       ...Array.from({ length: added }, (_, i) => `columns[${i}][at]`),
     ]
-    widener = new Function('row', 'columns', 'at', `return [${items.join(', ')}]`) as Widener
+    widener = new Function('row', 'columns', 'at', returnRow(items)) as Widener
     wideners.set(id, widener)
   }
   return widener

@@ -4,6 +4,7 @@
  *
  * A value is one tag byte and its content, self-describing, so that rows of any plan can be written without their types.
  */
+
 import { randomUUID } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -31,6 +32,7 @@ import {
   type Value,
 } from '../../types/value.ts'
 import type { Counters } from '../counters.ts'
+import { returnRow } from '../expression/row-source.ts'
 import { BATCH_ROWS, type Execution, type MutableRow, type RowBatch } from '../operator.ts'
 
 const TAG = {
@@ -228,7 +230,7 @@ export class Encoder {
 
 /** A literal is made at once; an array that is filled is copied whenever a value of another kind than those before goes into it. */
 const listReader = (count: number) =>
-  new Function('from', `return [${'from.value(), '.repeat(count)}]`) as (from: Decoder) => Value[]
+  new Function('from', returnRow(new Array<string>(count).fill('from.value()'))) as (from: Decoder) => Value[]
 const listReaders: ReturnType<typeof listReader>[] = []
 const WRITTEN_OUT_MAX = 32
 

@@ -158,15 +158,15 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
   return opening((x) => new RangeCursor(source, x))
 }
 
-/** The subqueries that have one value for all rows, where nothing else keeps a filter out of a page's loop. */
-function answersIn(filter: Expression | undefined, env: CompileEnv): SubplanExpression[] {
+/** The subqueries that have one value for all rows, where nothing else keeps an expression out of a page's loop. */
+export function answersIn(whole: Expression | undefined, env: CompileEnv): SubplanExpression[] {
   const found: SubplanExpression[] = []
   const without = (e: Expression): Expression => {
     if (e.kind !== 'subplan' || !isInitPlan(e)) return mapChildren(e, without)
     found.push(e)
     return { kind: 'const', value: null, type: e.type, typmod: e.typmod }
   }
-  return filter !== undefined && mayStop(filter, env.catalog) && fitsLoop(without(filter), env) ? found : []
+  return whole !== undefined && mayStop(whole, env.catalog) && fitsLoop(without(whole), env) ? found : []
 }
 
 /** Whole rows are made and asked one by one until they have had those subqueries run. The other pages are read in the loop. */
@@ -550,7 +550,7 @@ class ScanSource {
             ? { kind: 'column', index, type, typmod }
             : { kind: 'const', value: null, type, typmod },
       )
-    return `[${columns.map((target) => w.value(target)).join(', ')}]`
+    return w.row(columns.map((target) => w.value(target)))
   }
 
   #isReadAbove(index: number): boolean {

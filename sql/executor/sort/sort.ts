@@ -1,12 +1,11 @@
 /**
  * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs (sort-runs.ts). With a
- * limit a heap keeps the best rows (top.ts), and a scan below makes no row whose first key is beyond them. Input that is ordered by leading
+ * limit a heap keeps the best rows (top.ts), and a scan below makes no row whose first key is beyond them (scan-top.ts). Input that is ordered by leading
  * keys already is sorted run by run. Many rows whose keys are numbers are packed first (sort-packed.ts).
  */
 
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { some } from '../../plan/walk.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileLimits } from '../limit.ts'
 import { batchBytes } from '../memory/memory.ts'
@@ -22,13 +21,13 @@ import {
   type Steps,
 } from '../operator.ts'
 import { compileLateColumns } from '../scan/late-columns.ts'
-import { compileScanLoop, type ScanLoop } from '../scan/scan.ts'
 import { inBatches } from '../simple.ts'
-import { cut, isOrderedByNumber, type RowOrder, rowOrder, type SortColumns, sortColumns } from './order.ts'
+import { cut, type RowOrder, rowOrder, type SortColumns, sortColumns } from './order.ts'
+import { compileScanTop, type ScanTop } from './scan-top.ts'
 import { compilePackedSort } from './sort-packed.ts'
 import { sortRows } from './sort-rows.ts'
 import { moveBack, Runs } from './sort-runs.ts'
-import { Top, writeCandidate } from './top.ts'
+import { Top } from './top.ts'
 
 type SortPlan = Extract<Plan, { kind: 'sort' }>
 
@@ -63,8 +62,7 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
       // One batch: all of it is fetched before anything above can write.
       if (wanted <= BATCH_ROWS && lateTop !== undefined && x.instruments === undefined && !x.txn.hasBeneath)
         return lateTop(x, wanted)
-      if (wanted <= HEAP_MAX && scanTop !== undefined && x.instruments === undefined)
-        return scanned(scanTop, keys, order, wanted, x)
+      if (wanted <= HEAP_MAX && scanTop !== undefined && x.instruments === undefined) return scanTop(x, wanted)
       if (wanted <= HEAP_MAX) return topRows(input.run(x), keys, order, wanted, x, () => note(x, 'top-N heapsort'))
       const noted = (method: string) => note(x, method)
       if (packed === undefined) return sortAll(input.run(x), keys, order, env.catalog, x, noted)
@@ -154,35 +152,13 @@ function* topRows(
   yield* inBatches(top.sorted(), () => x.sliceOver())
 }
 
-/** The scan's loop with the test of the first key in it; undefined: the input is no scan, or that key is no number. */
-function compileScanTop(plan: SortPlan, env: CompileEnv): ScanLoop<Top> | undefined {
-  const [first] = plan.keys
-  const { input } = plan
-  if (plan.keys.some(({ expression }) => some(expression, (node) => node.kind === 'subplan'))) return undefined
-  if (env.mode === 'once' || first === undefined || !isOrderedByNumber(first.expression.type)) return undefined
-  if (input.kind !== 'seq-scan' && (input.kind !== 'index-scan' || input.unique)) return undefined
-  return compileScanLoop<Top>(input, env, (w) => {
-    const row = writeCandidate(w, plan.keys, input.columns)
-    w.lines.push(`bound = state.offer(${row})`)
-    return { before: 'let { bound } = state', after: '' }
-  })
-}
-
-/** The same over the columns that decide. */
-function compileLateTop(plan: SortPlan, env: CompileEnv): ((x: Execution, wanted: number) => Steps) | undefined {
+/** The first rows of a scan, chosen by the columns that decide. */
+function compileLateTop(plan: SortPlan, env: CompileEnv): ScanTop | undefined {
   const deciding = plan.keys.map((key) => key.expression)
   const late = compileLateColumns(plan.input, deciding, env)
-  const loop = late && compileScanTop({ ...plan, input: late.scan }, env)
-  if (late === undefined || loop === undefined) return undefined
-  const keys = sortColumns(plan.keys, late.scan.columns.length, env)
-  const order = rowOrder(env.catalog, keys.columns)
-  return (x, wanted) => late.whole(x, scanned(loop, keys, order, wanted, x))
-}
-
-function* scanned(loop: ScanLoop<Top>, keys: SortColumns, order: RowOrder, wanted: number, x: Execution): Steps {
-  const top = new Top(keys, order, wanted)
-  yield* loop.run(x, top)
-  yield* inBatches(top.sorted(), () => x.sliceOver())
+  const chosen = late && compileScanTop({ ...plan, input: late.scan }, env)
+  if (late === undefined || chosen === undefined) return undefined
+  return (x, wanted) => late.whole(x, chosen(x, wanted))
 }
 
 /** Everything, in memory or by runs in files. */

@@ -10,8 +10,9 @@ import { cut, isOrderedByNumber, type RowOrder, type SortColumns } from './order
 interface Offered {
   row: MutableRow
   number: number
+  /** Its first key, negated for a descending order; NaN if that is no number. Most often it decides without a look at the row. */
+  lead: number
 }
-type OfferedOrder = (a: Offered, b: Offered) => number
 
 /** The best rows so far. Of equal ones the earlier is the better, as in a whole sort: so it does not matter in what pieces they come. */
 export class Top {
@@ -19,7 +20,9 @@ export class Top {
   readonly #order: RowOrder
   readonly #wanted: number
   readonly #heap: Offered[] = []
-  readonly #placed: OfferedOrder
+  /** What makes a lead of the first key. */
+  readonly #sign: number
+  readonly #column: number
   #offered = 0
   /**
    * No row whose first key lies beyond it is wanted, nor one with this very key when there is no other: what that key, a
@@ -31,7 +34,9 @@ export class Top {
     this.#keys = keys
     this.#order = order
     this.#wanted = wanted
-    this.#placed = (a, b) => order(a.row, b.row) || a.number - b.number
+    const [first] = keys.columns
+    this.#column = first?.column ?? 0
+    this.#sign = first === undefined || !isOrderedByNumber(first.type) ? Number.NaN : first.descending ? -1 : 1
   }
 
   /** The row that a better one would push out. Undefined while there is room. */
@@ -42,23 +47,27 @@ export class Top {
   /** Takes the row if it is among the best; answers the new bound. */
   offer(row: MutableRow): Value {
     const heap = this.#heap
+    const key = row[this.#column]
+    const lead = typeof key === 'number' ? this.#sign * key : Number.NaN
     if (heap.length < this.#wanted) {
-      heap.push({ row, number: this.#offered++ })
+      heap.push({ row, number: this.#offered++, lead })
       if (heap.length < this.#wanted) return this.bound
-      for (let i = (heap.length >> 1) - 1; i >= 0; i--) sink(heap, i, this.#placed)
+      for (let i = (heap.length >> 1) - 1; i >= 0; i--) sink(heap, i, this.#order)
     } else {
       const last = heap[0]!
-      if (this.#order(row, last.row) >= 0) return this.bound
+      if ((lead - last.lead || this.#order(row, last.row)) >= 0) return this.bound
       last.row = row
+      last.lead = lead
       last.number = this.#offered++
-      sink(heap, 0, this.#placed)
+      sink(heap, 0, this.#order)
     }
-    this.bound = heap[0]!.row[this.#keys.columns[0]!.column] ?? Number.NaN
+    const worst = heap[0]!
+    this.bound = Number.isNaN(worst.lead) ? (worst.row[this.#column] ?? Number.NaN) : this.#sign * worst.lead
     return this.bound
   }
 
   sorted(): MutableRow[] {
-    const rows = this.#heap.sort(this.#placed).map(({ row }) => row)
+    const rows = this.#heap.sort((a, b) => placed(a, b, this.#order)).map(({ row }) => row)
     cut(rows, this.#keys.width)
     return rows
   }
@@ -75,17 +84,20 @@ export function writeCandidate(w: CodeWriter, keys: readonly PlanSortKey[], colu
     w.lines.push(`if (${key} !== null && ${beyond}) continue`)
   }
   const read = columns.map(({ type, typmod }, index): Expression => ({ kind: 'column', index, type, typmod }))
-  return `[${[...read.map((each) => w.value(each)), ...computed].join(', ')}]`
+  return w.row([...read.map((each) => w.value(each)), ...computed])
 }
 
-function sink(heap: Offered[], from: number, order: OfferedOrder): void {
+const placed = (a: Offered, b: Offered, order: RowOrder): number =>
+  a.lead - b.lead || order(a.row, b.row) || a.number - b.number
+
+function sink(heap: Offered[], from: number, order: RowOrder): void {
   const row = heap[from]!
   let at = from
   for (;;) {
     let child = 2 * at + 1
     if (child >= heap.length) break
-    if (child + 1 < heap.length && order(heap[child + 1]!, heap[child]!) > 0) child++
-    if (order(heap[child]!, row) <= 0) break
+    if (child + 1 < heap.length && placed(heap[child + 1]!, heap[child]!, order) > 0) child++
+    if (placed(heap[child]!, row, order) <= 0) break
     heap[at] = heap[child]!
     at = child
   }
