@@ -42,6 +42,12 @@ test(
     await cluster.ask(primary, 'truncate t; insert into t values (1, 77)')
     await cluster.untilAnswer(replica, 'select v from t', [[77]])
     expect(await read()).toEqual(['77'])
+
+    await ask(client, parse('counted', READ), sync)
+    await untilLent()
+    for (let i = 0; i < 9; i++) await ask(client, ...run('counted', '1'))
+    const runs = "select generic_plans + custom_plans from pg_prepared_statements where name = 'counted'"
+    await expect.poll(() => rows(client, runs)).toEqual(['9'])
   },
   cluster.LIMIT_MS,
 )

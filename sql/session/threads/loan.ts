@@ -140,7 +140,8 @@ export class Loan implements Away {
     session.counters.commits += transactions
     addCounts(session.tracked, counts, [])
     for (const [number, each] of runs) {
-      const { statement } = this.#offers.made[number]!
+      const { statement, named } = this.#offers.made[number]!
+      if (named !== undefined) named.runs += each.calls
       session.server.statements.of(statement.text, session.userOid, session.databaseOid).add(each)
       session.counters.activeMs += each.totalMs
     }

@@ -50,6 +50,7 @@ interface Found {
 
 interface Made {
   readonly wanted: Wanted
+  readonly named: Named | undefined
   /** A copy: as it was prepared then. */
   readonly statement: Statement
   readonly fields: readonly Field[] | undefined
@@ -108,7 +109,7 @@ export class Offers {
     if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
     const { plan: _, ...aroundPlan } = planned
     return {
-      number: this.made.push({ wanted, statement: { ...statement }, fields }) - 1,
+      number: this.made.push({ wanted, named, statement: { ...statement }, fields }) - 1,
       text: statement.text,
       plan,
       outerSlots: planned.outerSlots,
