@@ -63,13 +63,8 @@ const LOOP_BYTES_MAX = 192
  * this. Fewer: more changes between server and clients.
  */
 const TOGETHER_MAX = 8
-/** What the sender runs on, as in native/sender.h. */
-const CORE = { none: 0, own: 1, shared: 2 }
-/** Each from when so much of a core is free, until less than this is. Without any, the sender would cost a fifth. */
-const SENDER_CORES = [
-  { core: CORE.own, start: 0.7, stop: 0.4 },
-  { core: CORE.shared, start: 0.2, stop: 0.05 },
-]
+/** The sender starts when so much of a core is free, and stops below that: on a core that it shares with clients it costs a tenth instead of gaining it. */
+const SENDER_CORES = { start: 0.8, stop: 0.4 }
 const CORES_LOOK_MS = 200
 
 /** Words of the control buffer, as in native/pump.cc. */
@@ -80,7 +75,7 @@ const ENTRIES = 3
 const LEFT_OVER = 4
 const HANDED_OVER = 5
 const UNSENT = 6
-const SENDER_CORE = 7
+const HAS_CORE = 7
 const READS_AT = 8
 const OUT_AT = READS_AT + 3 * 256
 const CONTROL_WORDS = OUT_AT + 3 * 256
@@ -208,8 +203,8 @@ class SocketPump {
     words[entry + 2] = length
     words[OUTBOX_USED] = at + length
     words[ENTRIES] = entries + 1
-    const isSenderAwake = words[HANDED_OVER] !== 0 && words[SENDER_CORE] === CORE.own
-    if (entries + 1 >= this.#together || isSenderAwake) this.#sendSoon()
+    // The sender is awake: there is nothing to save by waiting for more.
+    if (entries + 1 >= this.#together || words[HANDED_OVER] !== 0) this.#sendSoon()
   }
 
   sendNow(pumped: PumpedSocket, bytes: Buffer, length: number): boolean {
@@ -241,12 +236,11 @@ class SocketPump {
     this.native.useSender?.(() => {
       const now = performance.now()
       if (now - lookedAt < CORES_LOOK_MS) return
+      const isFree = freeCores() >= SENDER_CORES[this.#words[HAS_CORE] === 0 ? 'start' : 'stop']
+      // Otherwise the reading includes a time without the crowd.
+      const isOfCrowd = now - lookedAt < 1.5 * CORES_LOOK_MS
       lookedAt = now
-      const free = freeCores()
-      const fitting = SENDER_CORES.find(
-        ({ core, start, stop }) => free >= (core === this.#words[SENDER_CORE] ? stop : start),
-      )
-      this.#words[SENDER_CORE] = fitting?.core ?? CORE.none
+      this.#words[HAS_CORE] = Number(isFree && isOfCrowd)
     })
   }
 

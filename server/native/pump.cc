@@ -13,7 +13,7 @@
 //
 //     control, u32 each:  0 slab bytes used   1 reads   2 outbox bytes used   3 outbox entries   4 entries left over
 //                         5 the sender has been given answers since it last finished   6 peers of which it has left bytes over
-//                         7 what is free for it (Sender::Core)
+//                         7 a core is free for it
 //     from kReadsAt       reads: peer, start in the slab, bytes (0: the end of its input, or an error)
 //     from kOutAt         outbox: peer, start, bytes; after sending the entries left over, from the first on
 #define NAPI_VERSION 8
@@ -42,9 +42,8 @@ namespace {
 
 using alopex::SendNow;
 using alopex::Submission;
-using Core = alopex::Sender::Core;
 
-enum Word { kSlabUsed, kReads, kOutboxUsed, kEntries, kLeftOver, kHandedOver, kUnsent, kCore };
+enum Word { kSlabUsed, kReads, kOutboxUsed, kEntries, kLeftOver, kHandedOver, kUnsent, kHasCore };
 constexpr uint32_t kReadsMax = 256, kEntriesMax = Submission::kWritesMax;
 constexpr uint32_t kReadsAt = 8, kOutAt = kReadsAt + 3 * kReadsMax;
 constexpr uint32_t kControlWords = kOutAt + 3 * kEntriesMax;
@@ -161,7 +160,7 @@ void Call(Pump* pump, napi_ref function) {
 // False: it is time to finish.
 bool HandOver(Pump* pump) {
   uint32_t* control = pump->control;
-  const bool has_room = pump->sender.Give(Core{control[kCore]}, control[kEntries], [&](uint32_t i) {
+  const bool has_room = pump->sender.Give(control[kEntries], [&](uint32_t i) {
     const uint32_t* entry = control + kOutAt + 3 * i;
     return alopex::Sender::Answer{entry[0], pump->peers[entry[0]]->fd, pump->outbox + entry[1], entry[2]};
   });
@@ -182,7 +181,7 @@ bool SendAll(Pump* pump) {
 
 // The same, or by the sender.
 bool SendSoon(Pump* pump) {
-  const bool is_for_sender = Core{pump->control[kCore]} != Core::kNone && pump->crowding.IsCrowded() && pump->sender.Start(&pump->has_unsent);
+  const bool is_for_sender = pump->control[kHasCore] != 0 && pump->crowding.IsCrowded() && pump->sender.Start(&pump->has_unsent);
   return is_for_sender && HandOver(pump) ? false : SendAll(pump);
 }
 
@@ -369,7 +368,7 @@ napi_value MaySendLater(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
-// useSender(onCrowded): from now on another thread may send (sender.h). The function says in `control` what is free for it.
+// useSender(onCrowded): from now on another thread may send (sender.h). The function says in `control` whether a core is free.
 napi_value UseSender(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   Keep(env, &in.pump->on_crowded, in.values[0]);

@@ -4,9 +4,8 @@
 //     the pump    Give, Give, …   Finish: sends what is still there by itself, and gets what the kernel has not taken
 //     the thread  takes all that was given, sends it, lingers, sleeps
 //
-// Waking it for each answer would cost the pump half of what it saves. So on a core of its own it lingers. On one that it shares, giving
-// way would put it behind the others for milliseconds: there it sleeps at once, is given several answers at a time, and keeps off the
-// pump's core, where the system likes to wake it.
+// Waking it would cost the pump half of what it saves, and make the answer late. So it lingers, and meanwhile leaves its core to whoever
+// wants it.
 //
 // Only one of them sends at a time, so answers leave in their order. Once the kernel has left some of a peer's bytes, all that
 // follow for that peer are kept too, and the pump is called to finish.
@@ -15,7 +14,6 @@
 #include <sys/prctl.h>
 #endif
 #include <sched.h>
-#include <unistd.h>
 #include <uv.h>
 
 #include <atomic>
@@ -32,8 +30,6 @@ namespace alopex {
 
 class Sender {
  public:
-  // What is free for it.
-  enum class Core : uint32_t { kNone, kOwn, kShared };
   struct Answer {
     uint32_t peer;
     int fd;
@@ -64,10 +60,8 @@ class Sender {
 
   // `answer_at(i)` gives each. Their descriptors have to stay open until Finish. False: so much waits that it is time to finish.
   template <typename AnswerAt>
-  bool Give(Core core, uint32_t count, AnswerAt answer_at) {
+  bool Give(uint32_t count, AnswerAt answer_at) {
     std::unique_lock lock(mutex_);
-    lingers_ = core == Core::kOwn;
-    given_.avoided = core == Core::kShared ? CurrentCore() : kNoCore;
     for (uint32_t i = 0; i < count; i++) {
       const Answer answer = answer_at(i);
       given_.entries.push_back({answer.peer, answer.fd, answer.size});
@@ -101,7 +95,6 @@ class Sender {
   static constexpr uint64_t kLingerNanoseconds = 300'000;
   // If giving way takes longer, another thread has run.
   static constexpr uint64_t kVainNanoseconds = 5'000;
-  static constexpr int kNoCore = -1;
 
   struct Batch {
     struct Entry {
@@ -111,33 +104,16 @@ class Sender {
     };
     std::vector<Entry> entries;
     std::string bytes;
-    int avoided = kNoCore;
   };
-
-#ifdef __linux__
-  static int CurrentCore() { return sched_getcpu(); }
-
-  // Of the cores that the process may use. Where that is refused, the thread runs where it did.
-  static void KeepOff(int core) {
-    cpu_set_t cores;
-    if (sched_getaffinity(getpid(), sizeof cores, &cores) != 0) return;
-    if (core != kNoCore && CPU_COUNT(&cores) > 1) CPU_CLR(core, &cores);
-    sched_setaffinity(0, sizeof cores, &cores);
-  }
-#else
-  static int CurrentCore() { return kNoCore; }
-  static void KeepOff(int) {}
-#endif
 
   void Run() {
 #ifdef __linux__
     prctl(PR_SET_NAME, "alopex-sender");
 #endif
     Batch batch;
-    int avoided = kNoCore;
     std::unique_lock lock(mutex_);
     for (;;) {
-      if (given_.entries.empty() && lingers_) {
+      if (given_.entries.empty()) {
         const uint32_t gifts = gifts_;
         lock.unlock();
         Linger(gifts);
@@ -148,7 +124,6 @@ class Sender {
       std::swap(batch, given_);
       is_sending_ = true;
       lock.unlock();
-      if (batch.avoided != avoided) KeepOff(avoided = batch.avoided);
       Send(&batch);
       if (!unsent_.empty()) uv_async_send(on_unsent_);
       lock.lock();
@@ -187,7 +162,7 @@ class Sender {
   Batch given_;
   std::atomic<uint32_t> gifts_{0};
   std::atomic<uint64_t> idle_nanoseconds_{0};
-  bool lingers_ = false, is_sending_ = false, is_finishing_ = false, is_stopping_ = false;
+  bool is_sending_ = false, is_finishing_ = false, is_stopping_ = false;
   Unsent unsent_;  // of whoever sends
 };
 
