@@ -44,6 +44,7 @@ interface NativePump {
   /** Peer, bytes, peer, bytes … */
   unsent?(): readonly (number | Buffer)[]
   avoidHugePages?(): void
+  incomingCore?(fd: number): number
 }
 interface NativeModule extends Partial<TextMemory> {
   open(control: Buffer, outbox: Buffer, onReads: () => void, onLeftOver: () => void): NativePump
@@ -348,9 +349,21 @@ export const avoidHugePages = (): void => loadPump()?.native.avoidHugePages?.()
 
 /** Takes over the reading and writing of a socket, which must be paused; undefined where that cannot be, as with Node's TLS. */
 export function pumpSocket(socket: Socket, connection: Pumped): PumpedSocket | undefined {
+  const descriptor = descriptorOf(socket)
+  return descriptor === undefined ? undefined : pumpDescriptor(descriptor, socket, connection)
+}
+
+/** The core that a client of this machine last sent from. Only Linux tells, and only over TCP. */
+export function clientCoreOf(socket: Socket): number | undefined {
+  const descriptor = descriptorOf(socket)
+  if (descriptor === undefined || socket.remoteAddress !== socket.localAddress) return undefined
+  const core = loadPump()?.native.incomingCore?.(descriptor) ?? -1
+  return core < 0 ? undefined : core
+}
+
+function descriptorOf(socket: Socket): number | undefined {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null }
-  if (socket instanceof TLSSocket || handle?.fd === undefined || handle.fd < 0) return undefined
-  return pumpDescriptor(handle.fd, socket, connection)
+  return socket instanceof TLSSocket || handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd
 }
 
 /** The same for a socket that another thread owns, and does not read meanwhile. */

@@ -382,6 +382,18 @@ napi_value SenderIdleMs(napi_env env, napi_callback_info info) {
   return ms;
 }
 
+// incomingCore(fd): the core on which its last bytes came in; -1 where the system does not say.
+napi_value IncomingCore(napi_env env, napi_callback_info info) {
+  int core = -1;
+#ifdef SO_INCOMING_CPU
+  socklen_t size = sizeof core;
+  if (getsockopt(Arguments(env, info).Number(0), SOL_SOCKET, SO_INCOMING_CPU, &core, &size) != 0) core = -1;
+#endif
+  napi_value result;
+  napi_create_int32(env, core, &result);
+  return result;
+}
+
 // unsent(): what the sender has left over: peer, bytes, peer, bytes …
 napi_value TakeUnsent(napi_env env, napi_callback_info info) {
   Pump* pump = PumpOf(env, info);
@@ -503,7 +515,7 @@ napi_value Open(napi_env env, napi_callback_info info) {
                    {"send", Send},     {"sendBytes", SendBytes}, {"slab", Slab},
                    {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger},
                    {"sendSoon", MaySendLater}, {"useSender", UseSender}, {"unsent", TakeUnsent},
-                   {"senderIdleMs", SenderIdleMs}, {"avoidHugePages", NoHugePages}};
+                   {"senderIdleMs", SenderIdleMs}, {"avoidHugePages", NoHugePages}, {"incomingCore", IncomingCore}};
   for (const auto& f : functions) {
     napi_value function;
     napi_create_function(env, f.name, NAPI_AUTO_LENGTH, f.function, pump, &function);

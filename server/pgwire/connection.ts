@@ -25,7 +25,7 @@ import {
 import { SqlError, sqlError } from '../../sql/types/error.ts'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Log } from '../monitoring/log.ts'
-import { type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
+import { clientCoreOf, type Pumped, type Pumping, pumpSocket } from '../socket-pump.ts'
 import { Absence } from './absence.ts'
 import { clientEncoding } from './client-encoding.ts'
 import { CopySource } from './copy-source.ts'
@@ -535,6 +535,10 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#unpump()
     this.#output.pumped = this.#absence = new Absence(away, this.#output)
     return { descriptor, tls: this.#output.tls?.number }
+  }
+
+  get clientCore(): number | undefined {
+    return clientCoreOf(this.#socket)
   }
 
   isElsewhere(statement: string): boolean {

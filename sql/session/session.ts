@@ -127,6 +127,8 @@ export interface Away {
 
 /** A connection whose socket another thread can read and write. */
 export interface Lendable {
+  /** Which core of this machine its client last sent from, if that is known. */
+  readonly clientCore: number | undefined
   /** From a timer: lets the socket be, and says which it is. undefined: it is in the middle of something, or cannot. */
   leave(away: Away): LentSocket | undefined
   /** Messages that the other thread has read, up to a Sync or a Query; one character a byte. */

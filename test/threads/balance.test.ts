@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { balance } from '../../sql/session/threads/balance.ts'
 
-const own = (busy: number, asking: number, arrived = 0) => ({ busy, asking, arrived })
+const own = (busy: number, asking: number, arrived = 0) => ({ busy, asking, arrived, isLocal: false })
 const thread = (busy: number, loans: number, more = {}) => ({ busy, loans, isReady: true, isAvailable: true, ...more })
 const cold = () => thread(0, 0, { isReady: false })
 const ample = () => 2

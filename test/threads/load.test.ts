@@ -8,7 +8,7 @@ test('a thread is not busy with a new loan because it was busy before', () => {
   const options = { count: 1, workMemBytes: 1, idleMs: 1000, start: () => link, workedMs: () => 0, freeCores: () => 0 }
   const threads = new Threads(options, () => {})
   const thread = threads.all[0]!
-  const lend = (): void => thread.lend({} as Terms, {} as Owner)
+  const lend = () => thread.lend({} as Terms, {} as Owner)
   thread.wake()
   thread.isAnswering = true
   lend()

@@ -195,22 +195,25 @@ export class Thread {
     return this.isReady
   }
 
-  /** It has to be ready. */
-  lend(terms: Terms, owner: Owner): void {
+  /** It has to be ready. Gives the loan's number. */
+  lend(terms: Terms, owner: Owner): number {
     // Whatever has kept it busy so far was no loan that it still has.
     if (this.loans === 0) this.isAnswering = false
     const loan = nextId()
     this.#owners.set(loan, owner)
     this.#kept.add(loan)
     this.#link!.order({ kind: 'lend', loan, terms })
+    return loan
   }
 
   recall(count: number): void {
-    for (const loan of [...this.#kept].slice(0, count)) {
-      this.#kept.delete(loan)
-      this.#link!.order({ kind: 'recall', loan })
-      this.#owners.get(loan)!.wantedBack()
-    }
+    for (const loan of [...this.#kept].slice(0, count)) this.recallLoan(loan)
+  }
+
+  recallLoan(loan: number): void {
+    if (!this.#kept.delete(loan)) return
+    this.#link!.order({ kind: 'recall', loan })
+    this.#owners.get(loan)!.wantedBack()
   }
 
   reply(reply: Reply): void {

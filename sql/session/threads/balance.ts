@@ -12,6 +12,8 @@ const FULL = 0.9
 /** Up to here it takes more. The gap keeps connections from going to and fro. */
 const ROOMY = 0.65
 const FREE_CORES_MIN = 0.5
+/** For the first loans to clients of this machine, which will then need less (pairing.ts). */
+const FREE_CORES_MIN_LOCAL = 0.15
 /** A write takes more processor time on two threads than on one: it needs a whole core to gain. */
 const AMPLE_CORES = 1
 /** Of a thread's connections, those that move at once. */
@@ -24,6 +26,8 @@ export interface OwnLoad {
   /** Its connections that keep sending, and those of them that have just come. */
   readonly asking: number
   readonly arrived: number
+  /** All their clients are on this machine, and may be paired. */
+  readonly isLocal: boolean
 }
 
 export interface ThreadLoad {
@@ -43,19 +47,29 @@ export interface Moves {
   readonly started: readonly boolean[]
   /** Those that send many requests are lent too. */
   readonly isAmple: boolean
+  /** So little is free that these loans gain only if they can be paired. */
+  readonly isTrial: boolean
+  /** Two threads share more than one's work, and all cores are busy: which connections each has matters more than how many. */
+  readonly isCramped: boolean
+  /** A thread is full, although others have connections and cores are free. */
+  readonly isLopsided: boolean
 }
 
-/** `freeCores` is asked only where something depends on it. */
-export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores: () => number): Moves {
+/** `freeCores` is asked only where something depends on it, and may not know yet. */
+export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores: () => number | undefined): Moves {
   const isFull = own.busy >= FULL && own.asking > 1
   const crowded = threads.filter(({ busy, loans }) => busy > FULL && loans > 1).sort((a, b) => b.loans - a.loans)
   const overflowing = crowded.length + Number(isFull)
-  const passesOn = own.busy >= ROOMY && threads.some(({ loans }) => loans > 0)
-  const free = overflowing > 0 || passesOn ? freeCores() : 0
+  const borrowers = threads.filter(({ loans }) => loans > 0)
+  const passesOn = own.busy >= ROOMY && borrowers.length > 0
+  const isShared = own.isLocal && borrowers.length === 1 && own.busy + borrowers[0]!.busy >= FULL
+  const reading = overflowing > 0 || passesOn || isShared ? freeCores() : undefined
+  const free = reading ?? 0
+  const freeMin = own.isLocal && borrowers.length === 0 ? FREE_CORES_MIN_LOCAL : FREE_CORES_MIN
   const takers = threads
     .filter(({ busy, isAvailable, isReady }) => isAvailable && busy < ROOMY && (isReady || overflowing > 0))
     .sort((a, b) => Number(b.isReady) - Number(a.isReady) || a.busy - b.busy)
-    .slice(0, free < FREE_CORES_MIN ? 0 : Math.min(Math.max(1, overflowing), Math.ceil(free)))
+    .slice(0, free < freeMin ? 0 : Math.min(Math.max(1, overflowing), Math.ceil(free)))
 
   // The sessions' thread is served first. Without ample cores, writers that are given back would stay on it.
   const isAmple = free >= AMPLE_CORES
@@ -71,6 +85,9 @@ export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores:
     lent: threads.map((thread) => partAt(takers.indexOf(thread))),
     started: threads.map((thread) => !thread.isReady && spare.includes(thread)),
     isAmple,
+    isTrial: takers.length > 0 && free < FREE_CORES_MIN,
+    isCramped: isShared && reading !== undefined && free < FREE_CORES_MIN,
+    isLopsided: overflowing > 0 && borrowers.length > 0 && free >= FREE_CORES_MIN,
   }
 }
 

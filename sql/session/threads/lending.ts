@@ -16,6 +16,7 @@ import { clockMicros } from '../call-context.ts'
 import type { Lendable } from '../session.ts'
 import { balance } from './balance.ts'
 import { Loan } from './loan.ts'
+import { coreToLend, PairingTrial } from './pairing.ts'
 import { factsOf } from './parallel.ts'
 import { isLendable, standingOf } from './standing.ts'
 
@@ -27,6 +28,12 @@ const WORTHWHILE = 64
 /** Long queries avoid a thread that is so busy with connections. */
 const ANSWERING = 0.25
 
+interface Lent {
+  readonly connection: Lendable
+  readonly isAmple: boolean
+  recall(): void
+}
+
 export class Lending implements Lender, OtherThreads {
   readonly #threads: Threads
   readonly #kv: Kv
@@ -37,7 +44,7 @@ export class Lending implements Lender, OtherThreads {
   readonly #patience = new WeakMap<Backend, number>()
   /** Those that a look has seen since they came, new or from a thread that they kept busy. */
   readonly #placed = new WeakSet<Backend>()
-  #loans = 0
+  readonly #loans = new Set<Lent>()
   /** Those of them that force_parallel_mode has made: while there are some, loads bring none back. */
   #forced = 0
   /** What the gate and the loans of its epoch are of. */
@@ -45,6 +52,10 @@ export class Lending implements Lender, OtherThreads {
   #catalogVersion = 0
   #isPublishing = false
   #timer: NodeJS.Timeout | undefined
+  #looks = 0
+  /** The last look that has read the free cores. */
+  #meteredAt = -1
+  readonly #trial = new PairingTrial()
 
   /** `leadsForMs`: of a cluster's primary; undefined on a replica, and on a server of its own. */
   constructor(threads: Threads, kv: Kv, catalogs: CatalogStore, leadsForMs: () => number | undefined) {
@@ -69,7 +80,7 @@ export class Lending implements Lender, OtherThreads {
   #force(session: Backend, connection: Lendable): void {
     const [thread] = this.#threads.all.filter(({ isAvailable }) => isAvailable).sort((a, b) => a.loans - b.loans)
     if (thread?.wake() === true && !this.#kv.excludesReaders()) this.#lend(session, connection, thread, true)
-    if (this.#loans > 0 && session.server.cluster !== undefined) this.#lookSoon()
+    if (this.#loans.size > 0 && session.server.cluster !== undefined) this.#lookSoon()
   }
 
   #lookSoon(): void {
@@ -80,6 +91,7 @@ export class Lending implements Lender, OtherThreads {
 
   #look([own, ...others]: readonly number[]): void {
     this.#timer = undefined
+    this.#looks++
     this.#gate.openFor(this.#leadsForMs)
     const threads = this.#threads.all
     const loads = threads.map(({ loans, isReady, isAvailable }, i) => ({
@@ -91,25 +103,59 @@ export class Lending implements Lender, OtherThreads {
     const asking = [...this.#offers]
     const arrived = asking.filter(([session]) => !this.#placed.has(session) && this.#isLendable(session, true))
     for (const [session] of arrived) this.#placed.add(session)
-    const load = { busy: own!, asking: asking.length, arrived: arrived.length }
-    const { recalled, lent, started, isAmple } = balance(load, loads, this.#threads.freeCores)
+    const now = performance.now()
+    const isLocal =
+      !this.#trial.isResting(now) && asking.length > 0 && asking.every(([, { clientCore }]) => clientCore !== undefined)
+    const load = { busy: own!, asking: asking.length, arrived: arrived.length, isLocal }
+    const moves = balance(load, loads, () => this.#freeCores())
+    const { recalled, lent, started, isAmple, isCramped } = moves
+    const isPaired = isCramped && this.#pair(asking)
+    const isInVain = this.#trial.fails(moves, isPaired, this.#loans.size > 0, now)
     threads.forEach((thread, i) => {
       thread.isAnswering = others[i]! > ANSWERING
-      if (this.#forced === 0) thread.recall(recalled[i]!)
+      if (isPaired) return
+      if (this.#forced === 0) thread.recall(isInVain ? thread.loans : recalled[i]!)
       if (started[i]!) thread.wake()
       if (lent[i]! > 0) this.#lendSome([...arrived, ...asking], thread, lent[i]!, isAmple)
     })
     this.#offers.clear()
-    if (this.#loans > 0) this.#lookSoon()
+    // Without a gap between looks, what is read of the cores is of the last one's time.
+    if (this.#loans.size > 0 || this.#meteredAt === this.#looks) this.#lookSoon()
+  }
+
+  /** undefined: the reading began before this look's time, when the load may have been another. */
+  #freeCores(): number | undefined {
+    const free = this.#threads.freeCores()
+    const isOfThisLook = this.#meteredAt === this.#looks - 1
+    this.#meteredAt = this.#looks
+    return isOfThisLook ? free : undefined
+  }
+
+  /** See pairing.ts. False: it does not apply, as where the threads have more to do than these clients' reads. */
+  #pair(asking: readonly [Backend, Lendable][]): boolean {
+    const thread = this.#threads.all.find(({ loans }) => loans > 0)!
+    const loans = [...this.#loans]
+    if (!thread.isAvailable || thread.loans < loans.length || this.#threads.own > 0) return false
+    if (loans.some(({ isAmple }) => isAmple) || this.#kv.excludesReaders()) return false
+    if (!asking.every(([session]) => this.#isLendable(session, false))) return false
+    const home = asking.map(([, { clientCore }]) => clientCore)
+    const away = loans.map(({ connection }) => connection.clientCore)
+    const isKnown = (core: number | undefined) => core !== undefined
+    const core = home.every(isKnown) && away.every(isKnown) ? coreToLend(home, away) : undefined
+    if (core === undefined) return false
+    for (const [i, loan] of loans.entries()) if (away[i] !== core) loan.recall()
+    for (const [i, [session, connection]] of asking.entries())
+      if (home[i] === core) this.#lend(session, connection, thread, false)
+    return true
   }
 
   /** The first of `offers` that can go. */
   #lendSome(offers: readonly [Backend, Lendable][], thread: Thread, count: number, isAmple: boolean): void {
     const lendable = offers.filter(([session]) => this.#isLendable(session, isAmple))
     if (lendable.length === 0 || !thread.wake() || this.#kv.excludesReaders()) return
-    const wanted = this.#loans + count
+    const wanted = this.#loans.size + count
     for (const [session, connection] of lendable)
-      if (this.#loans < wanted) this.#lend(session, connection, thread, isAmple)
+      if (this.#loans.size < wanted) this.#lend(session, connection, thread, isAmple)
   }
 
   #isLendable(session: Backend, isAmple: boolean): boolean {
@@ -133,14 +179,16 @@ export class Lending implements Lender, OtherThreads {
     if (socket === undefined) return
     this.#gate.openFor(this.#leadsForMs)
     const forced = Number(session.settings.quick.forcesGather)
-    this.#loans++
+    const lent = { connection, isAmple, recall: () => thread.recallLoan(number) }
+    this.#loans.add(lent)
     this.#forced += forced
     this.#kv.otherThreads = this
     session.lentTo = thread.number
     const ended = (): void => {
       session.lentTo = undefined
       this.#forced -= forced
-      if (--this.#loans === 0) this.#kv.otherThreads = undefined
+      this.#loans.delete(lent)
+      if (this.#loans.size === 0) this.#kv.otherThreads = undefined
       if (loan.answers >= WORTHWHILE) this.#placed.delete(session)
       const patience = 2 * (this.#patience.get(session) ?? PATIENCE_MIN)
       this.#patience.set(session, loan.answers < WORTHWHILE ? Math.min(patience, PATIENCE_MAX) : PATIENCE_MIN)
@@ -158,7 +206,7 @@ export class Lending implements Lender, OtherThreads {
       standing: standingOf(session),
       isAmple,
     }
-    thread.lend(terms, {
+    const number = thread.lend(terms, {
       answer: (question) => loan.answer(question),
       count: (tally) => loan.count(tally),
       serve: (request) => loan.serve(request),
@@ -180,7 +228,7 @@ export class Lending implements Lender, OtherThreads {
 
   recall(): void {
     this.#offers.clear()
-    if (this.#loans === 0) return
+    if (this.#loans.size === 0) return
     this.#gate.newEpoch()
     for (const thread of this.#threads.all) thread.recall(thread.loans)
   }
