@@ -55,7 +55,7 @@ export interface Moves {
   readonly isLopsided: boolean
 }
 
-/** `freeCores` is asked only where something depends on it, and may not know yet. */
+/** `freeCores` is asked only where something may depend on it. It knows from the second look in a row. */
 export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores: () => number | undefined): Moves {
   const isFull = own.busy >= FULL && own.asking > 1
   const crowded = threads.filter(({ busy, loans }) => busy > FULL && loans > 1).sort((a, b) => b.loans - a.loans)
@@ -63,7 +63,7 @@ export function balance(own: OwnLoad, threads: readonly ThreadLoad[], freeCores:
   const borrowers = threads.filter(({ loans }) => loans > 0)
   const passesOn = own.busy >= ROOMY && borrowers.length > 0
   const isShared = own.isLocal && borrowers.length === 1 && own.busy + borrowers[0]!.busy >= FULL
-  const reading = overflowing > 0 || passesOn || isShared ? freeCores() : undefined
+  const reading = overflowing > 0 || borrowers.length > 0 ? freeCores() : undefined
   const free = reading ?? 0
   const freeMin = own.isLocal && borrowers.length === 0 ? FREE_CORES_MIN_LOCAL : FREE_CORES_MIN
   const takers = threads
