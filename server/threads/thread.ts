@@ -3,17 +3,17 @@ import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_thread
 import { serveFragments } from '../../sql/embedded/fragments.ts'
 import { Mirrors } from '../../sql/embedded/mirrors.ts'
 import type { Order } from '../../sql/executor/exchange/messages.ts'
-import { limitHeap } from '../../sql/types/heap.ts'
+import { shareHeaps } from '../../sql/types/heap.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { readerAt } from '../../storage/kv/reader.ts'
 import { serveLoans } from './borrower.ts'
 import { packageVersion, type ThreadData } from './workers.ts'
 
 export async function serveThread(): Promise<void> {
-  const { path, spillFolder, answers, bell, heapBytes, line, version: running } = workerData as ThreadData
+  const { path, spillFolder, answers, bell, heaps, line, version: running } = workerData as ThreadData
   const version = packageVersion()
   if (running !== version) throw new Error(`version ${version} was installed while ${running} runs: restart the server`)
-  limitHeap(heapBytes)
+  shareHeaps(heaps)
   const port = parentPort!
   const local = openRocksEngine({ path })
   const engine = line === undefined ? local : (await import('../cluster/far/line.ts')).threadEngineOver(local, line)

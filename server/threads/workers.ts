@@ -10,9 +10,10 @@ import { performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
+import { heapBytesMax, measureHeap, type SharedHeaps, shareHeaps } from '../../sql/types/heap.ts'
 import type { ThreadLine } from '../cluster/far/messages.ts'
 import { senderIdleMs } from '../socket-pump.ts'
-import { freeCoresMeter } from './cores.ts'
+import { freeCoresMeter, THREADS_MAX } from './cores.ts'
 
 export interface ThreadPlace {
   /** The store's folder. */
@@ -22,7 +23,7 @@ export interface ThreadPlace {
 export interface ThreadData extends ThreadPlace {
   readonly answers: MessagePort
   readonly bell: Int32Array
-  readonly heapBytes: number
+  readonly heaps: SharedHeaps
   readonly version: string
   /** On the coordinator of a distributed cluster: the way to rows that lie on other nodes. */
   readonly line: ThreadLine | undefined
@@ -33,38 +34,38 @@ export const packageVersion = (): string =>
   (createRequire(import.meta.url)('../../package.json') as { version: string }).version
 
 const MB = 2 ** 20
-const HEAP_MB_MIN = 256
-/**
- * Beyond its share, before V8 ends a thread and the connections it has: a few of the longest texts, each made in one go. Work that
- * has outgrown the share is refused at its next look at the heap, and goes back to the sessions' thread.
- */
-const SPARE_MB = 1024
+const SHARE_MB_MIN = 256
 /** Rows die young, and most of a thread's memory would be room for them. */
 const YOUNG_MB = 12
-/** Of a thread's heap, what the work_mem of its statements may add up to: one of them may take several times its own. */
+/** Of a thread's share of the heaps, what the work_mem of its statements may add up to: one of them may take several times its own. */
 const WORK_MEM_SHARE = 1 / 4
 const IDLE_MS = 10_000
 
 const ownHeapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MB)
 
-/** Together their heaps may grow as large as this thread's. */
+/** See `SharedHeaps`; 0: the place is free. A thread may get a successor before it has ended. */
+const usedMb = new Int32Array(new SharedArrayBuffer(4 * 2 * THREADS_MAX))
+
 export function workerThreads(
   count: number,
   place: ThreadPlace,
   openLine?: () => ThreadLine | undefined,
 ): ThreadOptions {
-  const heapMb = Math.max(HEAP_MB_MIN, Math.floor(ownHeapMb() / count))
+  shareHeaps({ used: usedMb, own: 0, bytesMax: heapBytesMax() })
+  const shareMb = Math.max(SHARE_MB_MIN, Math.floor(ownHeapMb() / count))
   return {
     count,
-    workMemBytes: heapMb * MB * WORK_MEM_SHARE,
+    workMemBytes: shareMb * MB * WORK_MEM_SHARE,
     idleMs: IDLE_MS,
-    start: (events) => start(place, heapMb, events, openLine?.()),
+    start: (events) => start(place, events, openLine?.()),
     workedMs: () => performance.eventLoopUtilization().active,
     freeCores: freeCoresMeter(senderIdleMs),
   }
 }
 
-function start(place: ThreadPlace, heapMb: number, events: LinkEvents, line: ThreadLine | undefined): Link {
+function start(place: ThreadPlace, events: LinkEvents, line: ThreadLine | undefined): Link {
+  const own = usedMb.indexOf(0, 1)
+  if (own < 0) throw new Error('too many threads have not ended yet')
   const { port1: answers, port2 } = new MessageChannel()
   const bell = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
@@ -72,27 +73,32 @@ function start(place: ThreadPlace, heapMb: number, events: LinkEvents, line: Thr
       ...place,
       answers: port2,
       bell,
-      heapBytes: heapMb * MB,
+      heaps: { used: usedMb, own, bytesMax: heapBytesMax() },
       version: packageVersion(),
       line,
     } satisfies ThreadData,
     transferList: line === undefined ? [port2] : [port2, line.port],
     resourceLimits: {
-      maxOldGenerationSizeMb: Math.min(heapMb + SPARE_MB, Math.max(heapMb, ownHeapMb())),
+      maxOldGenerationSizeMb: Math.max(SHARE_MB_MIN, ownHeapMb()),
       maxYoungGenerationSizeMb: YOUNG_MB,
     },
   })
+  usedMb[own] = 1
   let failure: Error | undefined
   worker.on('message', events.report)
   worker.on('error', (error) => {
     failure = error
   })
   worker.on('exit', (code) => {
+    usedMb[own] = 0
     answers.close()
     events.ended(failure?.message ?? `exit code ${code}`)
   })
   return {
-    order: (order) => worker.postMessage(order),
+    order(order) {
+      if (order.kind === 'start') measureHeap()
+      worker.postMessage(order)
+    },
     workedMs: () => worker.performance.eventLoopUtilization().active,
     answer(answer) {
       answers.postMessage(answer)

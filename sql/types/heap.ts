@@ -7,6 +7,9 @@
  *
  * V8 collects before the heap has grown halfway from what lives to its limit: so much in use means that most of it lives. What a
  * refused statement held is collected at once, so that others are not refused for it.
+ *
+ * The other threads count all heaps together, and what they refuse goes back to the sessions' thread. That one counts only its own:
+ * no statement fails for having had threads.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -19,29 +22,50 @@ const YOUNG_BYTES = 48 * 2 ** 20
 /** By then a refused statement has let go of what it held. */
 const LET_GO_MS = 100
 let isCollecting = false
-let bytesMax = Number.POSITIVE_INFINITY
+const MB = 2 ** 20
+/** Another thread that has no more than this is not why the heaps are full. */
+const BARE_BYTES = 48 * MB
 
-/** This thread's share, where that is less than V8 allows: --max-old-space-size holds for each thread. */
-export function limitHeap(bytes: number): void {
-  bytesMax = bytes
+/** By thread, the megabytes that it last saw in use; the sessions' thread is the first. */
+export interface SharedHeaps {
+  readonly used: Int32Array
+  readonly own: number
+  readonly bytesMax: number
+}
+let shared: SharedHeaps | undefined
+
+export const heapBytesMax = (): number => getHeapStatistics().heap_size_limit - YOUNG_BYTES
+
+/** --max-old-space-size holds for each thread. From now on it holds for all of them together. */
+export function shareHeaps(heaps: SharedHeaps): void {
+  shared = heaps
+}
+
+/** What counts against this thread's work. The others learn what it has. */
+export function measureHeap(): { readonly used: number; readonly limit: number } {
+  const { used_heap_size: used, heap_size_limit } = getHeapStatistics()
+  const limit = Math.min(heap_size_limit - YOUNG_BYTES, shared?.bytesMax ?? heap_size_limit)
+  if (shared === undefined) return { used, limit }
+  Atomics.store(shared.used, shared.own, Math.ceil(used / MB))
+  if (shared.own === 0 || used <= BARE_BYTES) return { used, limit }
+  return { used: shared.used.reduce((sum, each) => sum + each) * MB, limit }
 }
 
 /** For what arrives from outside of any statement's work: it stops short of where statements are refused. */
 export function hasRoomFor(bytes: number): boolean {
-  const { used_heap_size: used, heap_size_limit } = getHeapStatistics()
-  if (used + bytes < TAKEN_UP_TO * Math.min(heap_size_limit - YOUNG_BYTES, bytesMax)) return true
+  const { used, limit } = measureHeap()
+  if (used + bytes < TAKEN_UP_TO * limit) return true
   setTimeout(collect, LET_GO_MS).unref()
   return false
 }
 
 export function checkHeap(): void {
-  const { used_heap_size: used, heap_size_limit } = getHeapStatistics()
-  const limit = Math.min(heap_size_limit - YOUNG_BYTES, bytesMax)
+  const { used, limit } = measureHeap()
   if (used < REFUSED_FROM * limit || (isCollecting && used < 0.95 * limit)) return
   if (!isCollecting) setTimeout(collect, LET_GO_MS).unref()
   isCollecting = true
   throw sqlError('53200', 'out of memory', {
-    detail: `The server's heap of ${Math.round(limit / 2 ** 20)} MB is nearly full.`,
+    detail: `The server's heap of ${Math.round(limit / MB)} MB is nearly full.`,
     hint: 'Have the statement work on fewer rows at once, or start the server with NODE_OPTIONS=--max-old-space-size=MB.',
   })
 }
@@ -53,5 +77,6 @@ function collect(): void {
     gc = runInNewContext('gc') as () => void
   }
   gc()
+  measureHeap()
   isCollecting = false
 }
