@@ -198,7 +198,7 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   const reload = (): void => {
     for (const { transaction, running } of node.backends.values()) transaction.keepCatalog(running)
     catalogs.reload()
-    node.sweepGraphsSoon()
+    node.sweepSoon()
   }
   if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, reload)
   if (node.isSnapshot || passesAll(options.cluster)) return node
@@ -371,13 +371,18 @@ class Node implements EmbeddedDatabase, Server {
     this.catalogs.reload()
   }
 
-  /** On a replica no statement drops the graphs of indexes that are gone. They stay while a transaction's older catalog has them. */
-  sweepGraphsSoon(): void {
+  /**
+   * On a replica no statement ends the sessions of databases that are gone, or drops the graphs of such indexes. Those stay while a
+   * transaction's older catalog has them.
+   */
+  sweepSoon(): void {
     this.#sweeping ??= setTimeout(() => {
       this.#sweeping = undefined
       if (this.#closing) return
+      for (const backend of passesAll(this.cluster) ? [] : [...this.backends.values()])
+        if (this.catalogs.catalog(NO_DATABASE).database(backend.databaseOid) === undefined) backend.loseDatabase()
       const kept = [...this.backends.values()].flatMap(({ transaction }) => transaction.kept ?? [])
-      if (kept.length > 0) this.sweepGraphsSoon()
+      if (kept.length > 0) this.sweepSoon()
       const open = this.vectors.list()
       if (open.length === 0) return
       const present = new Set(Array.from(vectorSpecs(this.catalogs), ({ prefix }) => prefix))

@@ -792,6 +792,11 @@ export abstract class Backend implements ContextHost {
   terminate(): void {
     this.#terminateWith(sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' }))
   }
+  /** On a replica, where DROP DATABASE cannot wait for the sessions. */
+  loseDatabase(): void {
+    const fields = { severity: 'FATAL', detail: 'User was connected to a database that must be dropped.' } as const
+    this.#terminateWith(sqlError('57P04', 'terminating connection due to conflict with recovery', fields))
+  }
   #terminateWith(error: SqlError): void {
     if (this.#terminated !== undefined) return
     this.#terminated = error

@@ -1,4 +1,5 @@
 /** A replica's other threads answer its clients' queries, and nobody can tell: what is for the primary still goes there. */
+import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { bind, execute, parse, query, RawClient, sync } from '../server/raw-client.ts'
 import * as cluster from '../support/cluster.ts'
@@ -81,19 +82,26 @@ test(
 )
 
 test(
-  'the replica outlives the database of a lent session',
+  'sessions end with their database, lent ones too, and the replica goes on',
   async () => {
     const { primary, replica } = await startPair()
     await cluster.ask(primary, 'create database gone')
     const client = await RawClient.start(replica.port, { user: 'postgres', database: 'gone', options: LENT })
     onTestFinished(() => client.close())
+    const idle = await RawClient.start(replica.port, { user: 'postgres', database: 'gone' })
+    onTestFinished(() => idle.close())
     const read = async () => rowsOf(await ask(client, ...unnamed('select $1::int', ['1'])))
     const waitEvent = () => cluster.ask(replica, "select wait_event from pg_stat_activity where datname = 'gone'")
-    await expect.poll(() => read().then(waitEvent)).toEqual([['Thread1']])
+    await expect.poll(() => read().then(waitEvent)).toContainEqual(['Thread1'])
     await read()
     await cluster.ask(primary, 'drop database gone')
     await cluster.untilAnswer(replica, "select from pg_database where datname = 'gone'", [])
-    for (let i = 0; i < 20; i++) expect(await read()).toEqual([expect.stringContaining('3D000')])
+    for (let i = 0; i < 20; i++) {
+      client.send(...unnamed('select $1::int', ['1']))
+      await setTimeout(2)
+    }
+    for (const answer of rowsOf(await client.rest())) expect(answer).toMatch(/3D000|57P04/)
+    expect(await idle.rest()).toEqual([expect.stringMatching(/^E FATAL 57P04/), 'closed'])
     expect(await cluster.ask(replica, 'select 1')).toEqual([[1]])
   },
   cluster.LIMIT_MS,
