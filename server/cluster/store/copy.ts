@@ -92,6 +92,8 @@ interface Way {
   readonly database?: string
   /** As libpq's: -c name=value. */
   readonly options?: string
+  /** It has that client's application_name, or none. */
+  readonly isForClient?: boolean
   /** For each answer. */
   readonly timeoutMs?: number
 }
@@ -116,7 +118,7 @@ export async function callFor(
   const options = parametersOf(call)
     .map(([name, value]) => `-c ${name}=${value.replace(/[\s\\]/g, '\\$&')}`)
     .join(' ')
-  const way = { login: memberLogin(secret), isEncrypted, database, options, timeoutMs: CONNECT_MS }
+  const way = { login: memberLogin(secret), isEncrypted, database, options, timeoutMs: CONNECT_MS, isForClient: true }
   const client = await connect({ host, port }, way)
   let isWanted = false
   try {
@@ -141,7 +143,7 @@ export async function callForBundle(node: Address, secret: Buffer, isEncrypted: 
 
 /** As `callFor`, of the node that coordinates. */
 export async function callThrough(bundle: Bundle, node: Address, call: Call): Promise<Line | undefined> {
-  const parameters = [...parametersOf(call), ['application_name', APPLICATION] as const]
+  const parameters = parametersOf(call)
   const { database, clientAddress, clientPort } = call
   const opening = { database, parameters, client: { clientAddress, clientPort } }
   const { strand, opened } = await bundle.open(opening, CONNECT_MS)
@@ -210,7 +212,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
     port,
     ...(login ?? { user: process.env.PGUSER ?? 'postgres' }),
     database,
-    application_name: APPLICATION,
+    ...(way.isForClient === true ? {} : { application_name: APPLICATION }),
     connectionTimeoutMillis: CONNECT_MS,
     query_timeout: timeoutMs,
     keepAlive: true,
