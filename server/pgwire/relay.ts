@@ -28,6 +28,7 @@ import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { standardized, withBackslashesDoubled } from '../../sql/types/text/backslashes.ts'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { Doubts } from './doubts.ts'
 import { errorResponse, readyForQuery } from './messages.ts'
 import { Body } from './reader.ts'
 import type { WireSink } from './sink.ts'
@@ -45,6 +46,8 @@ const [BIND, CLOSE, DESCRIBE, PARSE, QUERY, SYNC, TERMINATE] = ['B', 'C', 'D', '
   number,
 ]
 const FUNCTION_CALL = char('F')
+/** They may name a statement, and so decide where what follows them goes. */
+const ROUTED: ReadonlySet<number> = new Set([QUERY, PARSE, BIND, DESCRIBE, CLOSE, FUNCTION_CALL])
 /** They begin nothing that a Sync would have to end: CopyData, CopyDone, CopyFail, Flush. */
 const BEGIN_NOTHING: ReadonlySet<number> = new Set(['d', 'c', 'f', 'H'].map(char))
 /** Each is answered with a ReadyForQuery. */
@@ -111,6 +114,9 @@ export class Relay {
   readonly #host: RelayHost
   readonly #body = new Body()
   readonly #prepared = new Map<string, Prepared>()
+  /** What the last statement that ran here has deallocated, unless it failed. */
+  #doomed: readonly (readonly [string, Prepared])[] = []
+  readonly #doubts = new Doubts()
   #line: Line | undefined
   /** Its socket. */
   #trunk: Trunk | undefined
@@ -163,7 +169,7 @@ export class Relay {
   /** It need not see the client's next queries: another thread may answer them. */
   get isAtRest(): boolean {
     if (this.#passage.isOfPrimary) return !this.#hasCalled && this.#prepared.size === 0
-    return !this.#isPassing && !this.#isForGood
+    return !this.#isPassing && !this.#isForGood && this.#doomed.length === 0
   }
 
   isElsewhere(statement: string): boolean {
@@ -190,6 +196,19 @@ export class Relay {
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
     if (type === TERMINATE) return false
+    const answered = ROUTED.has(type) ? this.#doubts.before(this.#batch) : undefined
+    if (answered !== undefined) {
+      const bytes = Buffer.from(buffer.subarray(start - HEADER, end))
+      this.flush()
+      return answered.then((isConnected) => {
+        // A session outlives a replica that has worked for it, but not a primary.
+        const isOver = this.#isClosed || !(isConnected || this.#passage.isOfPrimary)
+        return isOver || this.take(type, bytes, HEADER, bytes.length, decode)
+      })
+    }
+    // A portal's Describe comes before its Execute.
+    if (this.#doomed.length > 0 && ROUTED.has(type) && (type !== DESCRIBE || buffer[start] === char('S')))
+      this.#forgetDoomed()
     const ends = endsBatch(type)
     if (!this.#passage.isOpen && this.#prepared.size === 0 && !this.#isPassing) {
       this.#isInBatch = !ends
@@ -226,7 +245,7 @@ export class Relay {
       this.#isUndecided = BARE_BEGIN.test(short) && this.#passage.readsHere
       if (this.#isUndecided) return false
     }
-    if (![QUERY, PARSE, BIND, DESCRIBE, CLOSE, FUNCTION_CALL].includes(type)) {
+    if (!ROUTED.has(type)) {
       this.#isInBatch = !ends
       return false
     }
@@ -273,8 +292,12 @@ export class Relay {
     this.#isInBatch = !endsBatch(frame.type)
     // DEALLOCATE wants to find what the client has prepared, wherever that is.
     const name = this.#statementOf(frame)
-    for (const [gone, { isHere }] of this.#takeDeallocated(frame, this.#prepared.get(name!)))
-      if (!isHere) void this.#host.session.parse(gone, '', [])
+    const names = this.#reachOf(frame, this.#prepared.get(name!))?.deallocates
+    if (names !== undefined) {
+      this.#doomed = this.#named(names)
+      for (const [gone, { isHere }] of this.#doomed)
+        if (!isHere && gone !== name) void this.#host.session.parse(gone, '', [])
+    }
     const known = name === undefined ? undefined : this.#prepared.get(name)
     if (frame.type === PARSE) known!.isHere = true
     if (frame.type === PARSE || known === undefined || known.isHere) return false
@@ -307,16 +330,19 @@ export class Relay {
     return type === QUERY ? this.#reach : type === BIND ? known?.reach : undefined
   }
 
-  /** Forgets the statements that a message deallocates, and gives them. The other node drops its own before its next statement. */
-  #takeDeallocated(frame: Frame, known: Prepared | undefined): readonly (readonly [string, Prepared])[] {
-    const names = this.#reachOf(frame, known)?.deallocates
-    if (names === undefined) return []
-    const gone = [...this.#prepared].filter(([name]) => name !== '' && (names === 'all' || names.includes(name)))
-    for (const [name, { isThere }] of gone) {
-      this.#prepared.delete(name)
-      if (isThere) this.#toClose.add(name)
+  #named(names: 'all' | readonly string[]): readonly (readonly [string, Prepared])[] {
+    return [...this.#prepared].filter(([name]) => name !== '' && (names === 'all' || names.includes(name)))
+  }
+
+  /** Those that the session has lost. The other node drops its own before its next statement. */
+  #forgetDoomed(): void {
+    for (const [name, { isHere, isThere }] of this.#doomed) {
+      if (!this.#passage.hasParsed(name)) {
+        this.#prepared.delete(name)
+        if (isThere) this.#toClose.add(name)
+      } else if (!isHere) this.#host.session.closeStatement(name)
     }
-    return gone
+    this.#doomed = []
   }
 
   /** Keeps what is prepared, and whether the session stays there. */
@@ -525,14 +551,10 @@ export class Relay {
       known.isThere = true
       this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
     }
-    for (const [gone, { isHere, isThere }] of this.#takeDeallocated(frame, known)) {
-      if (isHere) this.#host.session.closeStatement(gone)
-      if (isThere) continue
-      this.#closeThere(gone)
-      trunk.write(message(PARSE, Buffer.from(`${gone}\0\0\0\0`)))
-      this.#expect(PARSE_COMPLETE, false)
-    }
+    if (reach?.deallocates === 'all') this.#deallocateThere('all')
+    else if (reach?.deallocates !== undefined) for (const gone of reach.deallocates) this.#deallocateThere([gone])
     if (endsBatch(type)) {
+      if (type !== SYNC && this.#isUnsynced) this.#doubts.loseCount()
       this.#isUnsynced = false
       this.#owed++
       this.#batch++
@@ -545,6 +567,26 @@ export class Relay {
     return trunk.flow()?.then(() => true) ?? true
   }
 
+  #deallocateThere(names: 'all' | readonly [string]): void {
+    const gone = this.#named(names)
+    for (const [name, prepared] of gone) {
+      this.#prepared.delete(name)
+      if (prepared.isHere) this.#host.session.closeStatement(name)
+      prepared.isHere = false
+      if (prepared.isThere) continue
+      this.#closeThere(name)
+      this.#trunk!.write(message(PARSE, Buffer.from(`${name}\0\0\0\0`)))
+      this.#expect(PARSE_COMPLETE, false)
+    }
+    const undo = (): void => {
+      for (const [name, prepared] of gone) {
+        this.#prepared.set(name, prepared)
+        if (!prepared.isThere) this.#toClose.add(name)
+      }
+    }
+    this.#doubts.add(this.#batch, { isAll: names === 'all', undo })
+  }
+
   /** The connection has no more for now. */
   flush(): void {
     this.#trunk?.flush()
@@ -552,6 +594,7 @@ export class Relay {
 
   #expect(type: number, isForClient: boolean, missed?: () => void): void {
     this.#answers.push({ type, batch: this.#batch, isForClient, missed })
+    if (!isForClient) this.#doubts.add(this.#batch)
   }
 
   #closeThere(name: string): void {
@@ -618,11 +661,13 @@ export class Relay {
       else quiet.resolve()
       return false
     }
+    this.#doubts.hear(this.#batch - this.#owed, bytes, at, end)
     if (type === READY) {
       this.#committing = undefined
       this.#owed--
       while (this.#answers.length > 0 && this.#answers[0]!.batch < this.#batch - this.#owed)
         this.#answers.shift()!.missed?.()
+      this.#doubts.ready(this.#batch, this.#owed)
       if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
         this.#passage.told()
@@ -638,6 +683,7 @@ export class Relay {
     } else if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#answers.shift()?.isForClient !== false
     // Syncs that come before the data are ignored there.
     else if (type === COPY_IN) {
+      this.#doubts.loseCount()
       this.#owed = this.#isSimple ? 1 : 0
       this.#isUnsynced = !this.#isSimple
     } else if (type === PARAMETER_STATUS) {
@@ -662,6 +708,7 @@ export class Relay {
 
   #lost(line: Line): void {
     if (this.#line !== line) return
+    this.#doubts.end(false)
     this.#line = this.#trunk = undefined
     this.#parts = []
     this.#partsBytes = 0
@@ -714,6 +761,7 @@ export class Relay {
 
   close(): void {
     this.#isClosed = true
+    this.#doubts.end(false)
     const trunk = this.#trunk
     this.#line = this.#trunk = undefined
     this.#passage.cancel = undefined

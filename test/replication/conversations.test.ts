@@ -12,7 +12,7 @@ const SEEDS = Number(process.env.SEEDS ?? 80)
 const STATEMENTS = [
   'select count(*) from t',
   'select 1 / count(*) from t where n < 0',
-  "select current_setting('app.tenant'), current_setting('search_path')",
+  "select current_setting('app.tenant'), current_setting('search_path'), current_setting('application_name')",
   'insert into t values (1) returning n',
   "insert into t values (length(current_setting('app.tenant'))) returning n",
   'insert into t values (null)',
@@ -26,6 +26,8 @@ const COMMANDS = [
   'rollback',
   'deallocate all',
   'discard all',
+  'discard all; select 1',
+  'deallocate a; deallocate b',
   'reset all',
   'listen here',
 ]
@@ -57,9 +59,8 @@ function conversation(seeded: Chance): Turn[] {
     if (kind === 'query') endBatch(sql, wire.query(sql))
     else if (kind === 'command' || kind === 'deallocate') {
       const command = kind === 'command' ? seeded.pick(COMMANDS) : `deallocate ${name}`
-      // A statement that cannot be deallocated in a failed transaction is gone on a replica all the same.
-      if (/deallocate|discard/.test(command)) endBatch('rollback', wire.query('rollback'))
-      endBatch(command, wire.query(command))
+      if (command.includes(';') || seeded.percent(60)) endBatch(command, wire.query(command))
+      else endBatch(`run ${command}; sync`, wire.parse('', command), ...run(''), wire.sync)
     } else if (kind === 'prepare')
       endBatch(`close and parse ${name}: ${sql}; sync`, wire.close('S', name), wire.parse(name, sql), wire.sync)
     else if (kind === 'call') {
@@ -84,7 +85,12 @@ function conversation(seeded: Chance): Turn[] {
 
 async function open(server: TestServer): Promise<wire.RawClient> {
   const options = '-c app.tenant=one\\ two -c search_path=talk'
-  return await wire.RawClient.start(server.port, { user: 'postgres', database: 'postgres', options })
+  return await wire.RawClient.start(server.port, {
+    user: 'postgres',
+    database: 'postgres',
+    application_name: 'talker',
+    options,
+  })
 }
 
 async function hold(server: TestServer, turns: readonly Turn[]): Promise<string[]> {
@@ -129,6 +135,21 @@ test(
     client.send(wire.sync)
     await client.until('Z')
     expect(await ask(primary, 'select n from talk.t where n > 100 order by n')).toEqual([[101], [102]])
+
+    // A statement's first way to the primary is skipped behind an error; the next batch is on its way already.
+    const run = [wire.bind('', 'seven'), wire.execute(), wire.sync]
+    client.send(wire.parse('seven', 'select 7'), wire.sync)
+    await client.until('Z')
+    client.send(...insert(Number.NaN), ...run, ...run)
+    expect(await client.until('Z')).toContainEqual(expect.stringContaining('42703'))
+    expect(await client.until('Z')).toContain('D 7')
+
+    // A Query that is skipped gets no ReadyForQuery, and nothing waits for one.
+    client.send(...insert(Number.NaN), ...run.slice(0, 2), wire.query('select 1'), ...run)
+    await client.until('Z')
+    client.send(wire.query('deallocate all'), wire.query('select 8'))
+    await client.until('Z')
+    expect(await client.until('Z')).toContain('D 8')
   },
   LIMIT_MS,
 )

@@ -113,6 +113,11 @@ export class Passage {
     return prepared !== undefined && !isForGood && this.#host.prepared.get(prepared)?.fromSql === true
   }
 
+  /** The session here has a statement of this name from a Parse message. */
+  hasParsed(name: string): boolean {
+    return this.#host.prepared.get(name)?.fromSql === false
+  }
+
   /** A statement that runs there ends what such a block has left here. */
   forgetHere({ closes, deallocates }: Reach): void {
     const { portals, prepared, extended } = this.#host
