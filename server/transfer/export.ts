@@ -32,6 +32,17 @@ export interface FolderSchema {
   readonly files: Readonly<Record<string, string>>
 }
 
+/** Those of `files`. Names may have dots, so two tables can be spelled alike. */
+export function keysOf(tables: readonly Table[]): string[] {
+  const keys = new Set<string>()
+  for (const { schema, name } of tables) {
+    let key = `${schema}.${name}`
+    while (keys.has(key)) key += '+'
+    keys.add(key)
+  }
+  return [...keys]
+}
+
 export interface ExportOptions {
   readonly to: string
   readonly format?: FormatName
@@ -86,7 +97,7 @@ export async function exportTables(
     else {
       await mkdir(partial)
       const names = fileNames(tables, FORMATS[format].extension)
-      const files = Object.fromEntries(tables.map((table, i) => [`${table.schema}.${table.name}`, names[i]!]))
+      const files = Object.fromEntries(keysOf(tables).map((key, i) => [key, names[i]!]))
       const schemaOfOne = schemasApart(client, tables)
       for (const [i, table] of tables.entries()) await write(table, join(partial, names[i]!), await schemaOfOne(table))
       const schema = { ...(await schemaOf(client, tables, isWhole)), files }

@@ -6,7 +6,7 @@ import type pg from 'pg'
 import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { ConfigError } from '../config/config.ts'
 import { copyIn } from './copy-streams.ts'
-import { type FolderSchema, SCHEMA_FILE } from './export.ts'
+import { type FolderSchema, keysOf, SCHEMA_FILE } from './export.ts'
 import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
 import { requireExported, runOne } from './from-files.ts'
 import { rowsFromJson } from './json-columns.ts'
@@ -26,8 +26,8 @@ export interface Imported {
   readonly rows: number
 }
 
-/** What is not there yet may come with a later statement: undefined functions, tables, types, schemas. */
-const MISSING = new Set(['42883', '42P01', '42704', '3F000'])
+/** What is not there yet may come with a later statement: undefined functions, tables, types, schemas, and keys that a view groups by. */
+const MISSING = new Set(['42883', '42P01', '42704', '3F000', '42803'])
 
 export async function importTables(
   client: pg.ClientBase,
@@ -42,17 +42,25 @@ export async function importTables(
   let waiting: readonly string[] = []
   if (options.append !== true) {
     await requireExported(options.from, schema)
-    // A function may need a view, which comes after the rows.
-    waiting = await runAll(client, await withoutKnownSchemas(client, schema.before), (statement) =>
-      statement.startsWith('CREATE OR REPLACE '),
-    )
+    waiting = await makeTables(client, schema)
   }
   let rows = 0
   for (const [i, table] of schema.tables.entries()) rows += await load(client, table, files[i]!, progress)
   progress.begin('keys and indexes')
-  if (options.append !== true) await runAll(client, [...schema.after, ...waiting])
+  await runAll(client, waiting)
   progress.end()
   return { tables: schema.tables.length, rows }
+}
+
+const isRoutine = (statement: string): boolean => statement.startsWith('CREATE OR REPLACE ')
+const isView = (statement: string): boolean => statement.startsWith('CREATE VIEW ')
+
+/** Gives what is left for after the rows. A function that needs a view waits for it; for a column of a view's type, views come early. */
+async function makeTables(client: pg.ClientBase, { before, after }: Schema): Promise<readonly string[]> {
+  const waiting = await runAll(client, await withoutKnownSchemas(client, before), () => true)
+  if (waiting.every(isRoutine)) return [...after, ...waiting]
+  const left = await runAll(client, [...waiting, ...after.filter(isView)], (each) => isRoutine(each) || isView(each))
+  return [...after.filter((each) => !isView(each) || left.includes(each)), ...left.filter(isRoutine)]
 }
 
 interface Source {
@@ -65,8 +73,9 @@ async function ofFolder(folder: string): Promise<Source> {
   const path = join(folder, SCHEMA_FILE)
   if (!existsSync(path)) throw new ConfigError(`${folder} has no ${SCHEMA_FILE}: it is not what an export wrote`)
   const schema = JSON.parse(await readFile(path, 'utf8')) as Schema & FolderSchema
-  const files = schema.tables.map(({ schema: of, name }) => {
-    const file = schema.files[`${of}.${name}`]
+  const keys = keysOf(schema.tables)
+  const files = schema.tables.map(({ schema: of, name }, i) => {
+    const file = schema.files[keys[i]!]
     if (file === undefined || /[/\\]|^\.*$/.test(file))
       throw new ConfigError(`${path} names no file of this folder for the table ${of}.${name}`)
     return join(folder, file)

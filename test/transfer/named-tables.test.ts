@@ -73,3 +73,26 @@ test('a sequence whose position may not be read is named', async () => {
     unreadSequences: ['public.a_id_seq'],
   })
 })
+
+test('tables whose dotted names are spelled alike keep their own rows', async () => {
+  const { client, folder } = await begin(`CREATE SCHEMA a; CREATE SCHEMA "a.b";
+    CREATE TABLE "a.b".c AS SELECT 1 AS n; CREATE TABLE a."b.c" AS SELECT 2 AS n; CREATE TABLE a."b.c+" AS SELECT 3 AS n`)
+  const to = join(folder, 'all.parquet')
+  await exportTables(client, { to }, QUIET)
+  await client.query('DROP SCHEMA a, "a.b" CASCADE')
+  await importTables(client, { from: to }, QUIET)
+  const { rows } = await client.query('SELECT ARRAY[x.n, y.n, z.n] AS each FROM "a.b".c x, a."b.c" y, a."b.c+" z')
+  expect(rows).toEqual([{ each: [1, 2, 3] }])
+})
+
+test('a column may have the type of a view', async () => {
+  const { client, folder } =
+    await begin(`CREATE TABLE base (id int PRIMARY KEY, word text); INSERT INTO base VALUES (1, 'a');
+    CREATE VIEW shown AS TABLE base; CREATE VIEW grouped AS SELECT word FROM base GROUP BY id;
+    CREATE TABLE kept AS SELECT shown FROM shown`)
+  const to = join(folder, 'all.parquet')
+  await exportTables(client, { to }, QUIET)
+  await client.query('DROP TABLE public.kept, public.base CASCADE')
+  await importTables(client, { from: to }, QUIET)
+  expect([await rowsIn(client, 'kept'), await rowsIn(client, 'grouped')]).toEqual([['("(1,a)")'], ['(a)']])
+})
