@@ -288,13 +288,18 @@ export function requireSchema(ddl: Ddl, name: string): NamespaceRow {
   return row
 }
 
+export function currentSchema(ddl: Ddl): NamespaceRow | undefined {
+  const found = ddl.session.creationNamespace()
+  if (found === 'pg_temp') return requireSchema(ddl, found)
+  return found === undefined ? undefined : ddl.editor.namespace(found)
+}
+
 /** Where a new object of that name goes: its own schema, or the first of the path. Checks the right to create there. */
 export function creationNamespace(ddl: Ddl, schema: string | undefined): NamespaceRow {
   let row: NamespaceRow | undefined
   if (schema !== undefined && schema !== '') row = requireSchema(ddl, schema)
   else {
-    const found = ddl.session.creationNamespace()
-    row = found === undefined ? undefined : ddl.editor.namespace(found)
+    row = currentSchema(ddl)
     if (row === undefined) throw sqlError('3F000', 'no schema has been selected to create in')
   }
   requireRight(ddl, 'namespace', row.oid, 'C')

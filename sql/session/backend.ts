@@ -375,7 +375,7 @@ export abstract class Backend implements ContextHost {
   listedNamespaces(): readonly Oid[] {
     return this.#paths.listed()
   }
-  creationNamespace(): Oid | undefined {
+  creationNamespace(): Oid | 'pg_temp' | undefined {
     return this.#paths.forCreation()
   }
 

@@ -129,11 +129,12 @@ export class SearchPaths {
     return found
   }
 
-  /** The schema new objects go to; undefined when the path has none. */
-  forCreation(): Oid | undefined {
+  /** The schema new objects go to; undefined when the path has none. The temporary one may not be made yet. */
+  forCreation(): Oid | 'pg_temp' | undefined {
     const listed = splitIdentifiers(this.#session.settings.get('search_path'))
     const user = this.#userSchema
     for (const name of listed) {
+      if (name === 'pg_temp') return name
       const found = this.#usable(name === '$user' ? (user ?? '') : name)
       if (found !== undefined) return found
     }

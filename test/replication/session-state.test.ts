@@ -79,6 +79,15 @@ const HELD = 'declare c cursor with hold for table public.t'
 
 test.each(
   [
+    [
+      'set search_path = nowhere, pg_temp, public',
+      'create table t as select 9 n',
+      'create sequence fresh',
+      "select relname, relpersistence from pg_class where relname in ('t', 'fresh') order by 1, 2",
+      'table t',
+      ' table t',
+    ],
+    ['begin', 'show application_name', 'commit'],
     ...LOCKS.map((lock) => ['begin read only', 'table t', lock, TRIES, WRITES, 'commit', TRIES, WRITES]),
     [
       'begin isolation level repeatable read read only',

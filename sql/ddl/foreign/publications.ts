@@ -10,6 +10,7 @@ import { sqlError } from '../../types/error.ts'
 import { elementsOf, textOf, truthOf } from '../attributes.ts'
 import {
   bindLocked,
+  currentSchema,
   type Ddl,
   defineDdl,
   requireOpen,
@@ -97,9 +98,7 @@ async function membersOf(ddl: Ddl, publication: string, nodes: readonly Node[]):
     const { pubobjtype, pubtable, name } = node.PublicationObjSpec
     if (pubtable === undefined) {
       const schema =
-        pubobjtype === 'PUBLICATIONOBJ_TABLES_IN_CUR_SCHEMA'
-          ? ddl.editor.namespace(ddl.session.creationNamespace() ?? (0 as Oid))
-          : requireSchema(ddl, name!)
+        pubobjtype === 'PUBLICATIONOBJ_TABLES_IN_CUR_SCHEMA' ? currentSchema(ddl) : requireSchema(ddl, name!)
       if (schema === undefined) throw sqlError('3F000', 'no schema has been selected for CURRENT_SCHEMA')
       if (!isSuperuser(ddl)) throw sqlError('42501', 'must be superuser to add or set schemas')
       if (!schemas.some((each) => each.namespace === schema.oid))
