@@ -114,7 +114,7 @@ export class Relay {
   readonly #host: RelayHost
   readonly #body = new Body()
   readonly #prepared = new Map<string, Prepared>()
-  /** What the last statement that ran here has deallocated, unless it failed. */
+  /** What the last message that was answered here may have deallocated, or failed to prepare. */
   #doomed: readonly (readonly [string, Prepared])[] = []
   readonly #doubts = new Doubts()
   #line: Line | undefined
@@ -293,17 +293,30 @@ export class Relay {
     // DEALLOCATE wants to find what the client has prepared, wherever that is.
     const name = this.#statementOf(frame)
     const names = this.#reachOf(frame, this.#prepared.get(name!))?.deallocates
-    if (names !== undefined) {
-      this.#doomed = this.#named(names)
-      for (const [gone, { isHere }] of this.#doomed)
-        if (!isHere && gone !== name) void this.#host.session.parse(gone, '', [])
-    }
+    if (names !== undefined) this.#doom(this.#named(names), name)
     const known = name === undefined ? undefined : this.#prepared.get(name)
-    if (frame.type === PARSE) known!.isHere = true
+    if (frame.type === PARSE) this.#beforeParseHere(name!, known!)
     if (frame.type === PARSE || known === undefined || known.isHere) return false
     known.isHere = true
     const parsed = this.#host.session.parse(name!, this.#textNow(known, known.sql), typesOf(known.parse))
     return parsed === undefined ? false : parsed.then(() => false)
+  }
+
+  /** A name that is taken on either node is refused, and what has it stays. */
+  #beforeParseHere(name: string, fresh: Prepared): void {
+    fresh.isHere = true
+    if (name === '') return
+    const { replaces } = fresh
+    const kept = replaces !== undefined && (replaces.isHere || replaces.isThere) ? replaces : fresh
+    this.#prepared.set(name, kept)
+    this.#doom([[name, kept]])
+  }
+
+  /** Empty statements stand in for those that are not here, but for the one that is about to run. */
+  #doom(statements: readonly (readonly [string, Prepared])[], running?: string): void {
+    this.#doomed = statements
+    for (const [name, { isHere }] of statements)
+      if (!isHere && name !== running) void this.#host.session.parse(name, '', [])
   }
 
   // ── What belongs where ─────────────────────────────────────────────────────────────────────────────────────────
@@ -548,6 +561,10 @@ export class Relay {
     if (type === CLOSE) this.#expect(CLOSE_COMPLETE, true)
     else if (known !== undefined && (type === PARSE || !known.isThere)) {
       if (type !== PARSE) trunk.write(this.#parseNow(known))
+      else if (known.replaces?.isHere === true && !known.replaces.isThere) {
+        this.#takeNameThere(name!)
+        this.#toClose.add(name!)
+      }
       known.isThere = true
       this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
     }
@@ -573,10 +590,7 @@ export class Relay {
       this.#prepared.delete(name)
       if (prepared.isHere) this.#host.session.closeStatement(name)
       prepared.isHere = false
-      if (prepared.isThere) continue
-      this.#closeThere(name)
-      this.#trunk!.write(message(PARSE, Buffer.from(`${name}\0\0\0\0`)))
-      this.#expect(PARSE_COMPLETE, false)
+      if (!prepared.isThere) this.#takeNameThere(name)
     }
     const undo = (): void => {
       for (const [name, prepared] of gone) {
@@ -585,6 +599,13 @@ export class Relay {
       }
     }
     this.#doubts.add(this.#batch, { isAll: names === 'all', undo })
+  }
+
+  /** By an empty statement. */
+  #takeNameThere(name: string): void {
+    this.#closeThere(name)
+    this.#trunk!.write(message(PARSE, Buffer.from(`${name}\0\0\0\0`)))
+    this.#expect(PARSE_COMPLETE, false)
   }
 
   /** The connection has no more for now. */

@@ -47,8 +47,12 @@ export class ExtendedQuery implements NamedQueries {
   parse(name: string, written: string, parameterTypes: readonly Oid[]): MaybePromise<void> {
     this.#session.queryText = written
     return this.#binding(() => {
-      if (name !== '' && this.#session.prepared.has(name))
-        throw sqlError('42P05', `prepared statement "${name}" already exists`)
+      // What is wrong with the statement is said first.
+      const store = (statement: Statement, fields?: readonly Field[]): void => {
+        if (name !== '' && this.#session.prepared.has(name))
+          throw sqlError('42P05', `prepared statement "${name}" already exists`)
+        this.keepPrepared(name, statement, fields, false, written)
+      }
       const sql = this.#session.strings.ofClient(written)
       this.#session.tellOfLongNames(sql)
       const { cache } = this.#session.path()
@@ -59,7 +63,7 @@ export class ExtendedQuery implements NamedQueries {
           this.#session.ensureTransaction()
           fields = prepareQuery(this.#session, statement, true).fields
         }
-        this.keepPrepared(name, statement.isQuery ? statement : this.#withInnerTypes(statement), fields, false, written)
+        store(statement.isQuery ? statement : this.#withInnerTypes(statement), fields)
       }
       const known = cache.extended(sql, parameterTypes)
       if (known !== undefined) return keep(known)
@@ -67,7 +71,7 @@ export class ExtendedQuery implements NamedQueries {
         if (parsed.length > 1) throw sqlError('42601', 'cannot insert multiple commands into a prepared statement')
         const node = parsed[0]?.node
         if (node === undefined) {
-          this.keepPrepared(name, makeStatement({ List: {} }, '', '', []), undefined, false, written)
+          store(makeStatement({ List: {} }, '', '', []))
           return
         }
         const statement = makeStatement(node, sql, sql, parameterTypes)

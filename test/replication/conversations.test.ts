@@ -61,7 +61,9 @@ function conversation(seeded: Chance): Turn[] {
       const command = kind === 'command' ? seeded.pick(COMMANDS) : `deallocate ${name}`
       if (command.includes(';') || seeded.percent(60)) endBatch(command, wire.query(command))
       else endBatch(`run ${command}; sync`, wire.parse('', command), ...run(''), wire.sync)
-    } else if (kind === 'prepare')
+    } else if (kind === 'prepare' && seeded.percent(30))
+      endBatch(`parse ${name}: ${sql}; sync`, wire.parse(name, sql), wire.sync)
+    else if (kind === 'prepare')
       endBatch(`close and parse ${name}: ${sql}; sync`, wire.close('S', name), wire.parse(name, sql), wire.sync)
     else if (kind === 'call') {
       const call = Buffer.alloc(10)
