@@ -59,8 +59,10 @@ export function hasRoomFor(bytes: number): boolean {
   return false
 }
 
-export function checkHeap(): void {
-  const { used, limit } = measureHeap()
+/** `wanted`: the bytes of what is about to be made in one go. */
+export function checkHeap(wanted = 0): void {
+  const { used: present, limit } = measureHeap()
+  const used = present + wanted
   if (used < REFUSED_FROM * limit || (isCollecting && used < 0.95 * limit)) return
   if (!isCollecting) setTimeout(collect, LET_GO_MS).unref()
   isCollecting = true

@@ -5,6 +5,7 @@
  */
 import { sqlError } from '../error.ts'
 import { bound, type FunctionBody, type FunctionTable, scalar } from '../function.ts'
+import { checkHeap } from '../heap.ts'
 import { Figure, type Value } from '../value.ts'
 import {
   type Box,
@@ -395,10 +396,14 @@ const POLYGONS: FunctionTable = {
 
 const POINTS_MAX = 2 ** 27
 
+/** While a figure is made. */
+const POINT_BYTES = 128
+
 function polygonIn(count: number, { center, radius }: Circle): Figure {
   if (isZero(radius)) throw sqlError('0A000', 'cannot convert circle with radius zero to polygon')
   if (count < 2) throw sqlError('22023', 'must request at least 2 points')
   if (count >= POINTS_MAX) throw sqlError('54000', 'too many points requested')
+  checkHeap(count * POINT_BYTES)
   const step = over(2 * Math.PI, count)
   const points = Array.from({ length: count }, (_, i) => ({
     x: minus(center.x, times(radius, Math.cos(times(step, i)))),

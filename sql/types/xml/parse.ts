@@ -4,6 +4,7 @@
  */
 import type { Document } from 'slimdom'
 import { sqlError } from '../error.ts'
+import { checkHeap } from '../heap.ts'
 import { dom } from './libraries.cjs'
 import { declared } from './markup.ts'
 
@@ -12,11 +13,23 @@ export const NODE = { element: 1, attribute: 2, text: 3, cdata: 4, instruction: 
 /** The libraries' messages go on to quote the input. */
 export const reasonOf = (error: unknown): string => (error as Error).message.split('\n', 1)[0]!
 
+const NODE_BYTES = 400
+const SHORT_MAX = 1 << 16
+
+/** The library builds a tree without a pause, of up to a hundred times the text's size. */
+function checkRoom(xml: string): void {
+  if (xml.length <= SHORT_MAX) return
+  let nodes = 0
+  for (const starts = /<|=["']/g; starts.test(xml); ) nodes++
+  checkHeap(nodes * NODE_BYTES)
+}
+
 /** What is wrong with it; undefined when nothing is. As in PostgreSQL, prefixes need not be declared. */
 export function flawOf(xml: string, isDocument: boolean): string | undefined {
   const { body } = declared(xml)
   const { parseXmlDocument, parseXmlFragment } = dom()
   if (/^<\?xml\s/.test(body)) return 'invalid XML declaration'
+  checkRoom(xml)
   try {
     if (hasDoctype(body)) {
       parseXmlDocument(body)
@@ -51,6 +64,7 @@ export function wellFormed(xml: string, isDocument: boolean): string {
 
 export function documentOf(xml: string): Document {
   const { parseXmlDocument } = dom()
+  checkRoom(xml)
   try {
     return parseXmlDocument(declared(xml).body)
   } catch (error) {

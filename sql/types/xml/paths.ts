@@ -1,7 +1,7 @@
 /** XPath 1.0 over documents: xpath(), XMLEXISTS and XMLTABLE (manual, 9.15.3). */
 import { LRUCache } from 'lru-cache'
 import type { Element, Node } from 'slimdom'
-import { lookUp } from '../deadline.ts'
+import { lookUp, passNode } from '../deadline.ts'
 import { SqlError, sqlError } from '../error.ts'
 import { type CallInfo, type FunctionTable, scalar, set } from '../function.ts'
 import { float8ToText } from '../number/float-text.ts'
@@ -66,6 +66,7 @@ function numbered(document: Node): ReadonlyMap<Node, number> {
     return places.get(other)! < places.get(this)! ? PRECEDING : FOLLOWING
   }
   const visit = (node: Node): void => {
+    passNode()
     places.set(node, places.size)
     node.compareDocumentPosition = compare
     if (node.nodeType === NODE.element) Object.assign((node as Element).attributes, { item }).forEach(visit)
