@@ -3,6 +3,7 @@
  * circles are of their areas, of segments of their lengths, of paths of how many points they have.
  * Source: PostgreSQL manual, "Geometric Functions and Operators".
  */
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { bound, type FunctionBody, type FunctionTable, scalar } from '../function.ts'
 import { checkHeap } from '../heap.ts'
@@ -396,7 +397,7 @@ const POLYGONS: FunctionTable = {
 
 const POINTS_MAX = 2 ** 27
 
-/** While a figure is made. */
+/** While a figure is worked on. */
 const POINT_BYTES = 128
 
 function polygonIn(count: number, { center, radius }: Circle): Figure {
@@ -405,11 +406,13 @@ function polygonIn(count: number, { center, radius }: Circle): Figure {
   if (count >= POINTS_MAX) throw sqlError('54000', 'too many points requested')
   checkHeap(count * POINT_BYTES)
   const step = over(2 * Math.PI, count)
-  const points = Array.from({ length: count }, (_, i) => ({
-    x: minus(center.x, times(radius, Math.cos(times(step, i)))),
-    y: plus(center.y, times(radius, Math.sin(times(step, i)))),
-  }))
-  return figureOf('polygon', points)
+  const numbers: number[] = []
+  for (let i = 0; i < count; i++) {
+    passNode()
+    const angle = times(step, i)
+    numbers.push(minus(center.x, times(radius, Math.cos(angle))), plus(center.y, times(radius, Math.sin(angle))))
+  }
+  return new Figure('polygon', numbers)
 }
 
 const CIRCLES: FunctionTable = {
