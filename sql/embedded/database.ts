@@ -438,15 +438,17 @@ class Node implements EmbeddedDatabase, Server {
     const add = (source: Place['source'], settings: readonly string[] = []): void => {
       for (const setting of settings) layers.push([...cut(setting), { source }])
     }
-    add('database', row.settings)
-    add('user', role.settings?.['0'])
-    add('database user', role.settings?.[row.oid])
+    if (options.defaults === undefined) {
+      add('database', row.settings)
+      add('user', role.settings?.['0'])
+      add('database user', role.settings?.[row.oid])
+    } else layers.push(...options.defaults)
     if (row.locale?.provider === 'c')
       for (const name of ['lc_collate', 'lc_ctype']) layers.push([name, row.locale.name, OVERRIDE])
     for (const [name, value] of options.parameters) {
       const definition = settingDefinition(name)
       if (definition !== undefined) checkContext(definition, role.superuser, 'connecting')
-      layers.push([name, value, { source: 'client' }])
+      layers.push([definition?.name ?? name, value, { source: 'client' }])
     }
     if (options.isSteering !== true) refuseMoved(row, options)
     const identity = new Set(['role', 'session_authorization'])
@@ -456,7 +458,11 @@ class Node implements EmbeddedDatabase, Server {
       ['is_superuser', role.superuser ? 'on' : 'off', OVERRIDE],
     ])
     // What is asked of them they are asked as SET does: whoever connects must be a member of the role.
-    for (const [name, value] of layers) if (identity.has(name)) setByName(backend, name, value, false)
+    for (const [name, value, place] of layers) {
+      if (identity.has(name)) setByName(backend, name, value, false)
+      if (name === 'role') backend.settings.adopt(name, place)
+    }
+    backend.settings.commit()
     this.backends.set(backend.pid, backend)
     return backend
   }

@@ -356,8 +356,9 @@ function setOne(session: Backend, name: string, value: string | undefined, local
     session.settings.set(name, value, local, superuser)
     return
   }
-  session.settings.set('role', undefined, local, superuser)
-  session.settings.set(name, value === 'default' ? undefined : value, local, superuser)
+  const user = value === 'default' ? undefined : value
+  session.settings.set('role', user === undefined ? undefined : 'none', local, superuser)
+  session.settings.set(name, user, local, superuser)
 }
 
 /** SET CONSTRAINTS: those of the name in the first schema that has any; not deferrable ones matter only to DEFERRED. */

@@ -15,6 +15,7 @@ import type { Type, TypeContext } from '../types/type.ts'
 import type { Row } from '../types/value.ts'
 import type { ClusterFigures } from './nodes/cluster.ts'
 import type { Passage } from './nodes/passage.ts'
+import type { Layer } from './settings/settings.ts'
 
 export type MaybePromise<T> = T | Promise<T>
 /** 0 text, 1 binary. */
@@ -211,6 +212,8 @@ export interface ConnectOptions {
   readonly isSteering?: boolean
   /** That session's process id, which this one takes too. */
   readonly callerPid?: number
+  /** What database and role had set when that session began: they count in place of what is set now. */
+  readonly defaults?: readonly Layer[]
   /** Called with asynchronous notices when no statement is running. */
   readonly idleSink: Sink | undefined
   /** The session wants its connection to be closed (pg_terminate_backend, idle timeouts): the server sends the FATAL error and closes. */

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type pg from 'pg'
+import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { chance } from '../concurrency/random.ts'
 import { ask, connect, following, LIMIT_MS, waitForReplicas } from '../support/cluster.ts'
@@ -77,6 +77,38 @@ const LONG = `${'a'.repeat(40)}.${'b'.repeat(40)}`
 const STAYS = ['begin isolation level repeatable read read only', 'table t']
 const HELD = 'declare c cursor with hold for table public.t'
 
+test.each(['', '-c role=clerk'])(
+  'the defaults of a login last through resets and later changes: %s',
+  async (options) => {
+    const BOTH_HALVES = [SHOWS, `${SHOWS} from public.t limit 1 for share`]
+    const steps = ['select 1 / 0', 'discard all', 'set role none', 'reset role', 'set session authorization postgres']
+    const told = async (server: TestServer): Promise<string[]> => {
+      await ask(server, "create role guest login superuser; alter role guest set timezone = 'Asia/Tokyo'")
+      if (options === '') await ask(server, 'alter role guest set role clerk')
+      const client = new pg.Client({
+        host: server.host,
+        port: server.port,
+        user: 'guest',
+        database: 'postgres',
+        options,
+      })
+      await client.connect()
+      await ask(
+        server,
+        "alter role guest reset all; alter role guest set search_path = ''; alter role guest set a.b = 1",
+      )
+      const lines: string[] = []
+      for (const step of [...steps, 'reset session authorization', 'listen pinned', ...steps])
+        for (const text of [step, ...BOTH_HALVES]) lines.push(`${step}: ${await answer(client, text)}`)
+      await client.end()
+      await ask(server, 'drop role guest')
+      return lines
+    }
+    const expected = await told(postgres)
+    for (const server of [primary, replica]) expect(await told(server)).toEqual(expected)
+  },
+)
+
 test.each(
   [
     [
@@ -88,6 +120,7 @@ test.each(
       ' table t',
     ],
     ['begin', 'show application_name', 'commit'],
+    ['do $$begin listen news; end$$', 'select pg_listening_channels()'],
     ...LOCKS.map((lock) => ['begin read only', 'table t', lock, TRIES, WRITES, 'commit', TRIES, WRITES]),
     [
       'begin isolation level repeatable read read only',

@@ -21,6 +21,8 @@ const MEMBER = NODE_SUBJECT
 /** For whom a member comes, in its start-up packet: a client that it has let in. */
 export const CLIENT_USER = 'alopex.client_user'
 export const CLIENT_PID = 'alopex.client_pid'
+/** JSON in base64. To an earlier release it is a setting without a meaning. */
+export const CLIENT_DEFAULTS = 'alopex.client_defaults'
 const INVITED_MS = 3_600_000
 
 export const memberLogin = (secret: Buffer): Login => ({

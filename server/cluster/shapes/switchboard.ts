@@ -13,9 +13,10 @@ import type {
   Session,
 } from '../../../sql/session/session.ts'
 import { MOVED_TO } from '../../../sql/session/settings/cluster.ts'
+import type { Layer } from '../../../sql/session/settings/settings.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../../maintenance-database.ts'
-import { CLIENT_PID, CLIENT_USER, type Entrance } from '../members/entrance.ts'
+import { CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, type Entrance } from '../members/entrance.ts'
 
 const EXPECT_MS = 2000
 
@@ -66,14 +67,18 @@ export class Switchboard implements Database {
       const named = options.database === MAINTENANCE_DATABASE ? undefined : options.database
       return inMaintenanceDatabase((database) => this.#ready.connect({ ...own, database }), named)
     }
-    const parameters = new Map([...options.parameters].filter(([name]) => name !== CLIENT_USER && name !== CLIENT_PID))
+    const parameters = new Map(
+      [...options.parameters].filter(([name]) => ![CLIENT_USER, CLIENT_PID, CLIENT_DEFAULTS].includes(name)),
+    )
     const pid = options.parameters.get(CLIENT_PID)
+    const defaults = options.parameters.get(CLIENT_DEFAULTS)
     return this.#ready.connect({
       ...options,
       parameters,
       user: decodeURIComponent(client),
       isPassedOn: true,
       ...(pid && { callerPid: Number(pid) }),
+      ...(defaults && { defaults: JSON.parse(Buffer.from(defaults, 'base64').toString()) as Layer[] }),
     })
   }
   cancel(pid: number, secret: number): boolean {

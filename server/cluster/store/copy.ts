@@ -22,7 +22,7 @@ import { BUNDLE, Bundle } from '../../pgwire/bundle.ts'
 import type { TlsFiles } from '../../pgwire/tls-channel.ts'
 import { pumpIsBuilt } from '../../socket-pump.ts'
 import { addressOf } from '../members/contact.ts'
-import { CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from '../members/entrance.ts'
+import { CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from '../members/entrance.ts'
 import { type Identity, writeIdentity } from '../members/identity.ts'
 import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
@@ -156,11 +156,16 @@ export async function callThrough(bundle: Bundle, node: Address, call: Call): Pr
   throw new Error(opened.refusal)
 }
 
-function parametersOf({ user, pid, settings }: Call): readonly (readonly [string, string])[] {
+/** A start-up packet has 10,000 bytes. Without them the other node takes those that it has now. */
+const DEFAULTS_BYTES_MAX = 4000
+
+function parametersOf({ user, pid, settings, defaults }: Call): readonly (readonly [string, string])[] {
   // The client has no say in who it is there.
   const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex\.client_/i.test(name))
+  const coded = defaults && Buffer.from(JSON.stringify(defaults)).toString('base64')
   return [
     ...own,
+    ...(coded === undefined || coded.length > DEFAULTS_BYTES_MAX ? [] : [[CLIENT_DEFAULTS, coded] as const]),
     [CLIENT_USER, encodeURIComponent(user)],
     ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`] as const]),
   ]

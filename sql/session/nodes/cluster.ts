@@ -6,6 +6,7 @@ import type { KeySpan } from '../../../storage/keys/map.ts'
 import type { RangeState } from '../../../storage/kv/kv.ts'
 import type { Nodes } from '../../executor/exchange/nodes.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
+import type { Layer } from '../settings/settings.ts'
 import type { Overview, Sharding } from './sharding.ts'
 
 export const alone = (): SqlError =>
@@ -85,6 +86,8 @@ export interface Caller {
   readonly clientPort: number | undefined
   /** Of its start-up packet. */
   readonly settings: readonly (readonly [name: string, value: string])[]
+  /** As `ConnectOptions.defaults`. */
+  readonly defaults?: readonly Layer[] | undefined
 }
 
 export interface ClusterNode {

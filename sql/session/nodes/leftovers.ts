@@ -1,5 +1,5 @@
 /**
- * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors, locks. A function
+ * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors, locks, a LISTEN. A function
  * or trigger may do that without the statement's text showing it. The replica is told, by a parameter that it keeps from the client,
  * and passes everything on from then on; otherwise its own answers would go by the wrong role or tenant.
  */
@@ -12,13 +12,15 @@ interface Watched {
   readonly settings: SessionSettings
   readonly tempNamespace: number
   readonly mayHoldLocks: boolean
+  /** Who listens has some. */
+  readonly onDiscard: readonly unknown[]
   readonly portals: { readonly named: ReadonlyMap<string, unknown> }
 }
 
 export class Leftovers {
   readonly #session: Watched
   #known = ''
-  #hasToldLocks = false
+  #hasToldHolds = false
   /** As of the last look, if that found no cursors. */
   #seen: { readonly changes: number; readonly tempNamespace: number } | undefined
 
@@ -28,15 +30,18 @@ export class Leftovers {
 
   /** Between transactions. */
   tell(sink: Sink | undefined): void {
-    const { settings, tempNamespace, portals, mayHoldLocks } = this.#session
-    if (mayHoldLocks && !this.#hasToldLocks) sink?.parameterStatus(LEFTOVERS, 'on')
-    this.#hasToldLocks = mayHoldLocks
+    const { settings, tempNamespace, portals, mayHoldLocks, onDiscard } = this.#session
+    const holds = mayHoldLocks || onDiscard.length > 0
+    if (holds && !this.#hasToldHolds) sink?.parameterStatus(LEFTOVERS, 'on')
+    this.#hasToldHolds = holds
     const { changes } = settings
     const hasCursors = portals.named.size > 0
     if (this.#seen?.changes === changes && this.#seen.tempNamespace === tempNamespace && !hasCursors) return
     this.#seen = hasCursors ? undefined : { changes, tempNamespace }
     // SET LOCAL of a custom setting leaves an empty one.
-    const lasting = [...settings.ofSession()].filter(([name, value]) => value !== '' || !name.includes('.'))
+    const lasting = [...settings.ofSession()].filter(([name, value]) =>
+      name.includes('.') ? value !== '' : name !== 'role' || value !== 'none',
+    )
     const state = JSON.stringify([lasting, tempNamespace, [...portals.named.keys()]])
     if (state !== this.#known) sink?.parameterStatus(LEFTOVERS, 'on')
     this.#known = state

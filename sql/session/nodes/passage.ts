@@ -179,7 +179,7 @@ export class Passage {
     const calls = [...this.#host.settings.ofSession()].map(
       ([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`,
     )
-    return `reset session authorization; reset role; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
+    return `reset session authorization; set role none; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
   }
 
   /** The newest commit that the session may have seen: the replica that answers has it too. */
@@ -191,7 +191,9 @@ export class Passage {
   connect(): Promise<Line | undefined> {
     const { pid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
-    const caller = { user, database, clientAddress, clientPort, pid, settings: [...settings.ofStart()] }
+    // A session that passes all on has no second half to agree with.
+    const defaults = this.passesAll ? undefined : [...settings.ofCatalog()]
+    const caller = { user, database, clientAddress, clientPort, pid, defaults, settings: [...settings.ofStart()] }
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 

@@ -68,6 +68,7 @@ const OF_SERVER: ReadonlySet<Place['source']> = new Set([
   'configuration file',
   'command line',
 ])
+const OF_CATALOG: ReadonlySet<Place['source']> = new Set(['database', 'user', 'database user'])
 export type Layer = readonly [name: string, value: string, place?: Place]
 
 interface Base {
@@ -160,7 +161,7 @@ export class SessionSettings {
     for (const name of new Set([...this.#base.keys(), ...next.keys()])) {
       const definition = settingDefinition(name)
       const base = this.#base.get(name)
-      if (definition === undefined || !mayChange(definition)) continue
+      if (definition === undefined || name === 'role' || !mayChange(definition)) continue
       if (base !== undefined && !OF_SERVER.has(base.place.source)) continue
       const layer = next.get(name)
       const before = this.get(name)
@@ -220,7 +221,7 @@ export class SessionSettings {
       const definition = settingDefinition(name)
       if (definition === undefined || (definition.context !== 'user' && definition.context !== 'superuser')) continue
       const { source } = this.place(definition)
-      if ((source !== 'session' && source !== 'client') || this.computed.has(name)) continue
+      if ((source !== 'session' && source !== 'client' && name !== 'role') || this.computed.has(name)) continue
       // As somebody else one may set less.
       const isIdentity = name === 'role' || name === 'session_authorization'
       if (isIdentity) last.push([name, this.get(name)])
@@ -245,6 +246,10 @@ export class SessionSettings {
   /** What the client asked for when it connected: RESET goes back to it. */
   *ofStart(): Iterable<readonly [name: string, value: string]> {
     for (const [name, { value, place }] of this.#base) if (place.source === 'client') yield [name, value]
+  }
+  /** What its database and role had set at that time. */
+  *ofCatalog(): Iterable<Layer> {
+    for (const [name, { value, place }] of this.#base) if (OF_CATALOG.has(place.source)) yield [name, value, place]
   }
   *customNames(): Iterable<string> {
     yield* this.#custom.keys()
@@ -288,6 +293,12 @@ export class SessionSettings {
     const before = this.get(definition.name)
     this.#values.set(definition.name, value)
     this.#changed(definition, before)
+  }
+
+  /** The present value becomes what RESET goes back to: for one that only a session can check. */
+  adopt(name: string, place: Place = FROM_FILE): void {
+    this.#base.set(name, { value: this.get(name), place })
+    this.#values.delete(name)
   }
 
   resetAll(): void {
