@@ -1,61 +1,79 @@
 /**
  * A relay (relay.ts) notes what its messages do to the other node's prepared statements as it sends them. They may fail there, or be
- * skipped behind an error. So a client's next batch waits for the answers to one that had a DEALLOCATE, a DISCARD ALL, or a Parse or
- * Close of the relay's own. A deallocation whose batch ends without its tag is undone.
+ * skipped behind an error. So each is in doubt until its answer comes; what has none by the end of its batch is undone, the last first.
+ * The client's next batch waits for that.
  */
 const COMMAND_COMPLETE = 0x43
 const HEADER = 5
 
-interface Deallocation {
-  readonly isAll: boolean
+interface Doubt {
+  readonly batch: number
+  /** One of them answers a deallocation. Without: it is a Parse or a Close. */
+  readonly tags?: readonly string[]
+  readonly isForClient: boolean
   undo(): void
 }
 
 export class Doubts {
-  /** The one that is in doubt. */
-  #batch: number | undefined
-  readonly #deallocations: Deallocation[] = []
+  readonly #open: Doubt[] = []
+  /** The batch that others wait for. */
+  #awaited: number | undefined
   #waiting: ((isConnected: boolean) => void) | undefined
   #isCounted = true
 
-  add(batch: number, deallocation?: Deallocation): void {
-    if (!this.#isCounted) return
-    this.#batch = batch
-    if (deallocation !== undefined) this.#deallocations.push(deallocation)
+  add(doubt: Doubt, isAwaited = true): void {
+    this.#open.push(doubt)
+    if (isAwaited && this.#isCounted) this.#awaited = doubt.batch
   }
 
   /** A promise while an earlier batch is in doubt; false: the other node is gone. */
   before(batch: number): Promise<boolean> | undefined {
-    if (this.#batch === undefined || this.#batch >= batch) return undefined
+    if (this.#awaited === undefined || this.#awaited >= batch) return undefined
     return new Promise((resolve) => {
       this.#waiting = resolve
     })
   }
 
-  /** Of each message that answers `batch`. */
-  hear(batch: number, bytes: Buffer, at: number, end: number): void {
-    if (batch !== this.#batch || bytes[at] !== COMMAND_COMPLETE) return
-    const tags = this.#deallocations[0]?.isAll === true ? ['DEALLOCATE ALL', 'DISCARD ALL'] : ['DEALLOCATE']
-    if (tags.includes(bytes.latin1Slice(at + HEADER, end - 1))) this.#deallocations.shift()
+  /** At a ParseComplete or CloseComplete: whether it is for the client. */
+  completed(): boolean {
+    const at = this.#open.findIndex(({ tags }) => tags === undefined)
+    return at < 0 || this.#open.splice(at, 1)[0]!.isForClient
+  }
+
+  /** Of each other message. */
+  hear(bytes: Buffer, at: number, end: number): void {
+    const tags = this.#open[0]?.tags
+    if (bytes[at] === COMMAND_COMPLETE && tags?.includes(bytes.latin1Slice(at + HEADER, end - 1)) === true)
+      this.#open.shift()
   }
 
   /** At a ReadyForQuery: so many batches were sent, and of so many it has not come yet. */
   ready(sent: number, owed: number): void {
     if (owed === 0) this.#isCounted = true
-    if (this.#batch === undefined || this.#batch >= sent - owed) return
-    for (const each of this.#deallocations) each.undo()
-    this.end(true)
+    this.#undoBefore(sent - owed)
+    if (this.#awaited !== undefined && this.#awaited < sent - owed) this.#wake(true)
   }
 
   /** A batch may get no ReadyForQuery: COPY ignores a Sync, and an error skips a Query. Nothing waits until all have had theirs. */
   loseCount(): void {
     this.#isCounted = false
-    this.end(true)
+    this.#wake(true)
   }
 
-  end(isConnected: boolean): void {
-    this.#deallocations.length = 0
+  /** No more answers will come. */
+  end(): void {
+    this.#undoBefore(Number.POSITIVE_INFINITY)
+    this.#wake(false)
+  }
+
+  #undoBefore(batch: number): void {
+    let count = 0
+    while (count < this.#open.length && this.#open[count]!.batch < batch) count++
+    if (count > 0) for (const each of this.#open.splice(0, count).reverse()) each.undo()
+  }
+
+  #wake(isConnected: boolean): void {
     this.#waiting?.(isConnected)
-    this.#batch = this.#waiting = undefined
+    this.#awaited = this.#waiting = undefined
   }
 }

@@ -82,18 +82,11 @@ interface Prepared {
   readonly hadStandardStrings: boolean | undefined
   isHere: boolean
   isThere: boolean
+  /** Its Parse has reached a node. It does not where none can be asked. */
+  wasSent: boolean
   /** What had the name when the client sent this: it stays if this fails. */
   replaces: Prepared | undefined
   reach?: Reach
-}
-
-/** An answer that the client has not asked for, in its batch of messages up to a Sync. */
-interface Unasked {
-  readonly type: number
-  readonly batch: number
-  readonly isForClient: boolean
-  /** Called when it does not come: its message has failed, or was skipped behind an error. */
-  readonly missed: (() => void) | undefined
 }
 
 export interface RelayHost {
@@ -152,7 +145,6 @@ export class Relay {
   hasSaidGoodbye = false
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
-  readonly #answers: Unasked[] = []
   /** Answers that are for nobody but this. */
   #quiet: { readonly resolve: () => void; readonly reject: (error: Error) => void; failed: boolean } | undefined
   #parts: Buffer[] = []
@@ -264,6 +256,7 @@ export class Relay {
     if (isForOther) return this.#send(frame)
     return this.#return().then((isWhole) => {
       if (isWhole) return this.#answerHere(frame)
+      if (frame.type === PARSE) this.#takeBack(this.#statementOf(frame)!)
       this.#host.skip()
       return true
     })
@@ -297,17 +290,19 @@ export class Relay {
     const known = name === undefined ? undefined : this.#prepared.get(name)
     if (frame.type === PARSE) this.#beforeParseHere(name!, known!)
     if (frame.type === PARSE || known === undefined || known.isHere) return false
-    known.isHere = true
+    const arrived = (): false => {
+      known.isHere = true
+      return false
+    }
     const parsed = this.#host.session.parse(name!, this.#textNow(known, known.sql), typesOf(known.parse))
-    return parsed === undefined ? false : parsed.then(() => false)
+    return parsed === undefined ? arrived() : parsed.then(arrived)
   }
 
   /** A name that is taken on either node is refused, and what has it stays. */
   #beforeParseHere(name: string, fresh: Prepared): void {
-    fresh.isHere = true
+    fresh.isHere = fresh.wasSent = true
     if (name === '') return
-    const { replaces } = fresh
-    const kept = replaces !== undefined && (replaces.isHere || replaces.isThere) ? replaces : fresh
+    const kept = fresh.replaces ?? fresh
     this.#prepared.set(name, kept)
     this.#doom([[name, kept]])
   }
@@ -362,10 +357,6 @@ export class Relay {
   #note(frame: Frame): MaybePromise<Reach | undefined> {
     const { type, bytes } = frame
     const name = this.#statementOf(frame)
-    if (type === CLOSE && name !== undefined) {
-      if (this.#prepared.get(name)?.isHere === true) this.#host.session.closeStatement(name)
-      this.#prepared.delete(name)
-    }
     if (type !== QUERY && type !== PARSE) return undefined
     const body = this.#body.open(bytes, HEADER, bytes.length)
     if (type === PARSE) body.name()
@@ -387,10 +378,15 @@ export class Relay {
   #keep(name: string, parse: Buffer, sql: string): Prepared {
     const before = this.#prepared.get(name)
     if (before?.parse === parse) return before
-    if (before !== undefined) before.replaces = undefined
     const hadStandardStrings = sql.includes('\\') ? this.#hasStandardStrings : undefined
-    const replaces = name === '' ? undefined : before
-    const prepared = { parse, sql, hadStandardStrings, isHere: false, isThere: false, replaces }
+    let replaces = name === '' ? undefined : before?.wasSent === true ? before : before?.replaces
+    if (before !== undefined) before.replaces = undefined
+    // A function has deallocated it.
+    if (replaces?.isHere === true && !this.#passage.hasParsed(name)) {
+      if (replaces.isThere) this.#toClose.add(name)
+      replaces = undefined
+    }
+    const prepared = { parse, sql, hadStandardStrings, isHere: false, isThere: false, wasSent: false, replaces }
     this.#prepared.set(name, prepared)
     return prepared
   }
@@ -438,7 +434,10 @@ export class Relay {
       return reach instanceof Promise ? reach.then(leaves) : leaves(reach)
     }
     const reach = this.#note(frame)
-    return reach instanceof Promise ? reach.then((found) => leaves(found!)) : leaves(reach!)
+    // Only the primary knows whether it still has a name.
+    const isTaken = frame.type === PARSE && this.#prepared.get(this.#statementOf(frame)!)?.replaces?.isThere === true
+    const decide = (found: Reach | undefined): boolean => leaves(isTaken ? { ...found!, isForPrimary: true } : found!)
+    return reach instanceof Promise ? reach.then(decide) : decide(reach)
   }
   /** Closed by the client, and known on the primary still. */
   readonly #toClose = new Set<string>()
@@ -558,16 +557,10 @@ export class Relay {
     if (reach !== undefined) this.#passage.forgetHere(reach)
     if (this.#toClose.size > 0 && this.#chooses(frame))
       for (const closed of [...this.#toClose]) this.#closeThere(closed)
-    if (type === CLOSE) this.#expect(CLOSE_COMPLETE, true)
-    else if (known !== undefined && (type === PARSE || !known.isThere)) {
-      if (type !== PARSE) trunk.write(this.#parseNow(known))
-      else if (known.replaces?.isHere === true && !known.replaces.isThere) {
-        this.#takeNameThere(name!)
-        this.#toClose.add(name!)
-      }
-      known.isThere = true
-      this.#expect(PARSE_COMPLETE, type === PARSE, () => this.#notPrepared(name!, known, type === PARSE))
-    }
+    if (type === CLOSE) {
+      const undo = this.#forget(known === undefined ? [] : [[name!, known]])
+      this.#doubts.add({ batch: this.#batch, isForClient: true, undo }, known !== undefined && name !== '')
+    } else if (known !== undefined && (type === PARSE || !known.isThere)) this.#parseThere(name!, known, type === PARSE)
     if (reach?.deallocates === 'all') this.#deallocateThere('all')
     else if (reach?.deallocates !== undefined) for (const gone of reach.deallocates) this.#deallocateThere([gone])
     if (endsBatch(type)) {
@@ -586,26 +579,36 @@ export class Relay {
 
   #deallocateThere(names: 'all' | readonly [string]): void {
     const gone = this.#named(names)
-    for (const [name, prepared] of gone) {
+    for (const [name, { isThere }] of gone) if (!isThere) this.#takeNameThere(name)
+    const tags = names === 'all' ? ['DEALLOCATE ALL', 'DISCARD ALL'] : ['DEALLOCATE']
+    this.#doubts.add({ batch: this.#batch, tags, isForClient: true, undo: this.#forget(gone) })
+  }
+
+  /** Gives what brings them back. */
+  #forget(statements: readonly (readonly [string, Prepared])[]): () => void {
+    for (const [name, prepared] of statements) {
       this.#prepared.delete(name)
-      if (prepared.isHere) this.#host.session.closeStatement(name)
-      prepared.isHere = false
-      if (!prepared.isThere) this.#takeNameThere(name)
+      this.#closeHere(name, prepared)
     }
-    const undo = (): void => {
-      for (const [name, prepared] of gone) {
+    return () => {
+      for (const [name, prepared] of statements) {
+        if (name === '' || this.#prepared.has(name)) continue
         this.#prepared.set(name, prepared)
         if (!prepared.isThere) this.#toClose.add(name)
       }
     }
-    this.#doubts.add(this.#batch, { isAll: names === 'all', undo })
+  }
+
+  #closeHere(name: string, prepared: Prepared): void {
+    if (prepared.isHere) this.#host.session.closeStatement(name)
+    prepared.isHere = false
   }
 
   /** By an empty statement. */
   #takeNameThere(name: string): void {
     this.#closeThere(name)
     this.#trunk!.write(message(PARSE, Buffer.from(`${name}\0\0\0\0`)))
-    this.#expect(PARSE_COMPLETE, false)
+    this.#doubts.add({ batch: this.#batch, isForClient: false, undo() {} })
   }
 
   /** The connection has no more for now. */
@@ -613,23 +616,33 @@ export class Relay {
     this.#trunk?.flush()
   }
 
-  #expect(type: number, isForClient: boolean, missed?: () => void): void {
-    this.#answers.push({ type, batch: this.#batch, isForClient, missed })
-    if (!isForClient) this.#doubts.add(this.#batch)
-  }
-
   #closeThere(name: string): void {
     this.#toClose.delete(name)
     this.#trunk!.write(message(CLOSE, Buffer.from(`S${name}\0`)))
-    this.#expect(CLOSE_COMPLETE, false, () => this.#toClose.add(name))
+    this.#doubts.add({ batch: this.#batch, isForClient: false, undo: () => this.#toClose.add(name) })
   }
 
-  /** `isTold`: it was the client's own Parse, so the client knows. */
-  #notPrepared(name: string, prepared: Prepared, isTold: boolean): void {
-    prepared.isThere = false
-    if (!isTold || this.#prepared.get(name) !== prepared) return
-    if (prepared.replaces === undefined) this.#prepared.delete(name)
-    else this.#prepared.set(name, prepared.replaces)
+  /** `isForClient`: its own Parse follows, and is to be refused if the name is taken. */
+  #parseThere(name: string, prepared: Prepared, isForClient: boolean): void {
+    const replaces = isForClient ? prepared.replaces : undefined
+    if (!isForClient) this.#trunk!.write(this.#parseNow(prepared))
+    if (replaces !== undefined) this.#closeHere(name, replaces)
+    if (replaces?.isThere === false) {
+      this.#takeNameThere(name)
+      this.#toClose.add(name)
+    }
+    prepared.isThere = prepared.wasSent = true
+    const undo = (): void => {
+      prepared.isThere = false
+      if (isForClient && this.#prepared.get(name) === prepared) this.#takeBack(name, replaces)
+    }
+    this.#doubts.add({ batch: this.#batch, isForClient, undo }, name !== '' || !isForClient)
+  }
+
+  /** Of a Parse that has had no effect. */
+  #takeBack(name: string, before = this.#prepared.get(name)?.replaces): void {
+    if (before === undefined) this.#prepared.delete(name)
+    else this.#prepared.set(name, before)
   }
 
   // ── From the other node ────────────────────────────────────────────────────────────────────────────────────────
@@ -682,12 +695,10 @@ export class Relay {
       else quiet.resolve()
       return false
     }
-    this.#doubts.hear(this.#batch - this.#owed, bytes, at, end)
+    this.#doubts.hear(bytes, at, end)
     if (type === READY) {
       this.#committing = undefined
       this.#owed--
-      while (this.#answers.length > 0 && this.#answers[0]!.batch < this.#batch - this.#owed)
-        this.#answers.shift()!.missed?.()
       this.#doubts.ready(this.#batch, this.#owed)
       if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
@@ -701,7 +712,7 @@ export class Relay {
         returning.resolve(isWhole)
         return !returning.isOwn
       }
-    } else if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#answers.shift()?.isForClient !== false
+    } else if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#doubts.completed()
     // Syncs that come before the data are ignored there.
     else if (type === COPY_IN) {
       this.#doubts.loseCount()
@@ -729,7 +740,7 @@ export class Relay {
 
   #lost(line: Line): void {
     if (this.#line !== line) return
-    this.#doubts.end(false)
+    this.#doubts.end()
     this.#line = this.#trunk = undefined
     this.#parts = []
     this.#partsBytes = 0
@@ -773,7 +784,6 @@ export class Relay {
       fail()
       skip()
     }
-    this.#answers.length = 0
     this.#isPassing = this.#isUnsynced = false
     this.#returning = undefined
     returning?.resolve(!returning.isOwn)
@@ -782,7 +792,7 @@ export class Relay {
 
   close(): void {
     this.#isClosed = true
-    this.#doubts.end(false)
+    this.#doubts.end()
     const trunk = this.#trunk
     this.#line = this.#trunk = undefined
     this.#passage.cancel = undefined
