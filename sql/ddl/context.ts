@@ -294,6 +294,9 @@ export function currentSchema(ddl: Ddl): NamespaceRow | undefined {
   return found === undefined ? undefined : ddl.editor.namespace(found)
 }
 
+export const defaultsToTemporary = (ddl: Ddl, schema: string | undefined): boolean =>
+  (schema ?? '') === '' && ddl.session.creationNamespace() === 'pg_temp'
+
 /** Where a new object of that name goes: its own schema, or the first of the path. Checks the right to create there. */
 export function creationNamespace(ddl: Ddl, schema: string | undefined): NamespaceRow {
   let row: NamespaceRow | undefined
@@ -317,6 +320,8 @@ export function relationNamespace(
   }
   const namespace = temporary ? ddl.editor.namespace(temporaryNamespace(ddl))! : creationNamespace(ddl, name.schemaname)
   forbidSystem(ddl, namespace, name.relname!)
+  if (name.relpersistence === 'u' && defaultsToTemporary(ddl, name.schemaname))
+    throw sqlError('42P16', 'only temporary relations may be created in temporary schemas')
   return { namespace, temporary: temporary || namespace.oid === ddl.session.tempNamespace }
 }
 function forbidSystem(ddl: Ddl, namespace: NamespaceRow, name: string): void {

@@ -23,6 +23,7 @@ import { setComment } from '../comment.ts'
 import {
   creationNamespace,
   type Ddl,
+  defaultsToTemporary,
   defineDdl,
   notice,
   requireOwner,
@@ -154,6 +155,10 @@ function homeFor(ddl: Ddl, name: string, given: string | undefined, fixed: strin
   if (fixed !== undefined && given !== undefined && given !== fixed)
     throw sqlError('0A000', `extension "${name}" must be installed in schema "${fixed}"`)
   const schema = given ?? fixed
+  if (defaultsToTemporary(ddl, schema))
+    throw sqlError('0A000', 'extensions in a temporary schema are not supported', {
+      hint: 'Name another one with SCHEMA.',
+    })
   return schema === undefined ? creationNamespace(ddl, undefined) : requireSchema(ddl, schema)
 }
 

@@ -101,6 +101,10 @@ async function membersOf(ddl: Ddl, publication: string, nodes: readonly Node[]):
         pubobjtype === 'PUBLICATIONOBJ_TABLES_IN_CUR_SCHEMA' ? currentSchema(ddl) : requireSchema(ddl, name!)
       if (schema === undefined) throw sqlError('3F000', 'no schema has been selected for CURRENT_SCHEMA')
       if (!isSuperuser(ddl)) throw sqlError('42501', 'must be superuser to add or set schemas')
+      if (schema.oid === ddl.session.tempNamespace)
+        throw sqlError('22023', `cannot add schema "${schema.name}" to publication`, {
+          detail: 'Temporary schemas cannot be replicated.',
+        })
       if (!schemas.some((each) => each.namespace === schema.oid))
         schemas.push({ oid: ddl.editor.nextOid(), namespace: schema.oid })
       continue

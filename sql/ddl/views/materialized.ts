@@ -21,6 +21,7 @@ import {
   bindLocked,
   current,
   type Ddl,
+  defaultsToTemporary,
   defineDdl,
   requireOpen,
   requireTableOwner,
@@ -39,6 +40,8 @@ export async function createMaterialized(ddl: Ddl, node: CreateTableAsStmt): Pro
   const name = into.rel!
   if (name.relpersistence === 't') throw sqlError('42601', 'materialized views cannot be temporary')
   if (name.relpersistence === 'u') throw sqlError('0A000', 'materialized views cannot be unlogged')
+  if (defaultsToTemporary(ddl, name.schemaname))
+    throw sqlError('42501', 'cannot create temporary table within security-restricted operation')
   const [bound, b] = await bindLocked(ddl, (context) => bind(context, node.query!))
   const query = settled(ddl, bound)
   if (query.ctes.some((cte) => cte.query.command !== 'select'))
