@@ -34,7 +34,7 @@ export interface WantedOrder {
   readonly order: readonly Order[]
   /** Rows wanted, LIMIT and OFFSET together: about; undefined: all. */
   readonly rows: number | undefined
-  /** Over parameters. There may be none though few rows are wanted: the enclosing query stops early. */
+  /** Over parameters. There may be none though few rows are wanted: what reads them stops early. */
   readonly limit: Expression | undefined
   readonly offset: Expression | undefined
   readonly withTies: boolean

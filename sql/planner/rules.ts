@@ -45,7 +45,8 @@ export const RULES = [
   'order-from-subquery', // a subquery's order is known outside of it (subquery.ts)
   'order-into-subqueries', // with LIMIT, a subquery is asked for the order, and the branches of a UNION ALL are merged (subquery.ts)
   'sort-ties-only', // with LIMIT, an index gives the first keys, and only rows equal in them are sorted, also below groups (order.ts)
-  'limit-below-windows', // ranks, lag and running sums get only the rows that LIMIT takes (window-limit.ts)
+  'limit-below-windows', // windows get only the rows that LIMIT takes, and those that they look at (window-limit.ts)
+  'order-below-sets', // with LIMIT, rows are in order before the select list's sets are spread out (select.ts)
   'groups-in-order', // GROUP BY and DISTINCT over rows in order need no table (grouping.ts)
   // Groups.
   'drop-dependent-keys', // GROUP BY a primary key says all of its row (grouping.ts)

@@ -251,6 +251,10 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
           continue
         }
         for (const row of step) yield* expand(row, 0)
+        // These may be all that a LIMIT wants.
+        if (env.isDrained || out.length === 0) continue
+        yield out
+        out = []
       }
       if (out.length > 0) yield out
     },

@@ -65,6 +65,8 @@ export function vectorPaths(r: ScanRequest, others: readonly Path[], isMember = 
   if (indexes.length === 0) return []
   // An order that nobody has written here must not make an exact answer an approximate one.
   if (r.level.rowsWanted !== undefined) return []
+  // Sets and windows may read beyond the LIMIT, where a search no longer keeps the order.
+  if (order.limit === undefined && order.rows !== undefined) return []
   // Everything in order is what a sort does best.
   if (order.rows === undefined && r.level.shared.enabled('enable_seqscan')) return []
   if (r.conditions.some((e) => [...relationsIn(e)].some((each) => each !== r.relation))) return []

@@ -51,7 +51,7 @@ import { cheapestFor, limitOf, limitPlan, lowerLimit, offsetBelowJoins, ordersOf
 import { planSetQuery } from './set-operation.ts'
 import { numberVolatileCalls } from './volatile-calls.ts'
 import { windowPath } from './window.ts'
-import { rowsForWindows, withRankAsLimit } from './window-limit.ts'
+import { firstRowsPath, rowsForWindows, withRankAsLimit } from './window-limit.ts'
 import { planCtes, withCtes } from './with.ts'
 
 export function planSelect(level: Level, given: Query, planQuery: QueryPlanner): Plan {
@@ -242,9 +242,11 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
 
   const simple = !grouped && isPlainRows(query)
   const ranked = grouped ? undefined : rowsForWindows(level, query)
-  const first = ranked?.order ?? (simple ? order : [])
+  const spreadsLast = spreadsFirstRows(level, query)
+  const first = ranked?.order ?? (simple || spreadsLast ? order : [])
   const count = limitOf(level, query)
-  let path = first.length > 0 ? cheapestFor(level, paths, first, count) : cheapest(paths)
+  let path =
+    first.length > 0 ? cheapestFor(level, paths, first, count && count + (ranked?.ahead ?? 0)) : cheapest(paths)
   if (
     simple &&
     order.length === 0 &&
@@ -253,14 +255,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     isLongJoin(level, query, path, count)
   )
     path = cheapestFor(level, [path, ...streamed().filter((each) => hasLookupsOnly(each.plan))], [], count)
-  if (ranked !== undefined) {
-    const wanted = level.lower(level.shared.fold(ranked.limit), layoutOf([]))
-    const sorted = sortPath(level, path, ranked.order, ranked.withTies ? undefined : wanted, undefined, true)
-    const peers = ranked.withTies ? sortKeys(level, sorted, ranked.order) : undefined
-    const isCut = sorted.plan !== path.plan && !ranked.withTies
-    const taken = sortLateRows(level, sorted, { ...ranked, limit: wanted, offset: undefined })
-    path = isCut ? taken : { ...taken, plan: limitPlan(taken.plan, wanted, undefined, peers) }
-  }
+  if (ranked !== undefined) path = firstRowsPath(level, path, ranked)
   if (grouped && query.hasSetReturning) {
     path = expandSets(
       level,
@@ -306,9 +301,9 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     query.hasSetReturning &&
     query.distinct.kind === 'none' &&
     !sortedBy.some(containsSet) &&
-    callsVolatile(level, visible)
+    (spreadsLast || callsVolatile(level, visible))
   )
-    path = sortPath(level, withKeys(level, path, sortedBy), order, undefined, undefined)
+    path = sortPath(level, withKeys(level, path, sortedBy), order, undefined, undefined, spreadsLast)
   if (query.hasSetReturning || query.distinct.kind !== 'none') {
     // Sets and DISTINCT work on the targets' values; what is sorted by is among them. A key of GROUP BY that is not
     // selected must not tell rows apart.
@@ -409,8 +404,14 @@ function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
   )
     return undefined
   if (isGrouped(query)) return undefined
-  const first = isPlainRows(query) ? { order: ordersOf(query), withTies: query.withTies } : rowsForWindows(level, query)
-  return first && { ...first, rows: limitOf(level, query), ...lowerLimit(level, query) }
+  const wanted = { order: ordersOf(query), withTies: query.withTies, rows: limitOf(level, query) }
+  if (isPlainRows(query)) return { ...wanted, ...lowerLimit(level, query) }
+  const open = { limit: undefined, offset: undefined }
+  if (spreadsFirstRows(level, query)) return { ...wanted, ...open }
+  const first = rowsForWindows(level, query)
+  if (first === undefined) return undefined
+  const limits = first.ahead || first.isByPartition ? open : lowerLimit(level, query)
+  return { ...wanted, order: first.order, withTies: first.ties !== undefined, ...limits }
 }
 
 /** `SELECT … FROM sorted_view LIMIT 10`. Without scans, a vector index serves the view's order as it is. */
@@ -425,7 +426,8 @@ function firstRowsOfOne(level: Level, query: Query): number | undefined {
 function preferredOrder(level: Level, query: Query): JoinContext['prefers'] {
   if (query.command !== 'select' || query.setOperation !== undefined || limitOf(level, query) === undefined)
     return undefined
-  if (query.windows.length > 0 || query.hasSetReturning || !level.shared.applies('order-below-joins')) return undefined
+  if (query.windows.length > 0 || !level.shared.applies('order-below-joins')) return undefined
+  if (query.hasSetReturning && !spreadsFirstRows(level, query)) return undefined
   const order = ordersOf(query)
   const sortsTies = level.shared.applies('sort-ties-only')
   if (isGrouped(query)) {
@@ -466,6 +468,16 @@ const named = (plan: Plan, targets: readonly Target[]): Plan => ({
 const isSet = (e: Expression): boolean => e.kind === 'call' && e.setReturning
 
 const containsSet = (e: Expression): boolean => some(e, isSet)
+
+/** With LIMIT, rows are put in order before their sets are spread out. The limit itself stays above: a set may be empty. */
+const spreadsFirstRows = (level: Level, query: Query): boolean =>
+  query.hasSetReturning &&
+  query.windows.length === 0 &&
+  query.distinct.kind === 'none' &&
+  !isGrouped(query) &&
+  limitOf(level, query) !== undefined &&
+  !ordersOf(query).some((key) => containsSet(key.expression)) &&
+  level.shared.applies('order-below-sets')
 
 /** As in PostgreSQL: with ORDER BY, and no set among the keys, DISTINCT ON chooses its rows before their sets are spread out. */
 function spreadsAfterDistinct({ hasSetReturning, distinct, orderBy, groupBy, targets }: Query): boolean {

@@ -1,23 +1,32 @@
 /**
- * Windows that only look back need no more rows than the LIMIT above them takes.
+ * Windows need only the rows that the LIMIT above them takes, and those that their calls look at.
  *
  *     SELECT id, rank() OVER (ORDER BY v <=> $1) … ORDER BY v <=> $1 LIMIT 20
  *     SELECT at, sum(amount) OVER (ORDER BY at) … LIMIT 20                        and the last one's peers
+ *     SELECT at, lead(amount, 2) OVER (ORDER BY at) … LIMIT 20                    and two more
+ *     SELECT shop, count(*) OVER (PARTITION BY shop) … LIMIT 20                   and the rest of the last one's partition
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
+import { sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { isVolatile } from '../conditions.ts'
+import { layoutOf } from '../layout.ts'
 import type { Level } from '../level.ts'
-import { type Order, satisfies } from '../path.ts'
+import { type Order, type Path, satisfies } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { ordersOf } from './order.ts'
+import { sortLateRows } from './late-rows.ts'
+import { limitPlan, ordersOf, sortKeys, sortPath } from './order.ts'
 import { callsOf, RANKS, type WindowExpression } from './window.ts'
 
 export interface FirstRows {
   readonly order: readonly Order[]
   readonly limit: Expression
-  readonly withTies: boolean
+  /** So many rows follow those of the limit. Their own results may be wrong: the LIMIT above leaves them out. */
+  readonly ahead?: number
+  /** The rows that equal the last one in these keys follow it. */
+  readonly ties: readonly Order[] | undefined
+  readonly isByPartition?: true
 }
 
 /** Undefined: the windows may need all rows. */
@@ -26,17 +35,39 @@ export function rowsForWindows(level: Level, query: Query): FirstRows | undefine
   if (windows.length === 0 || query.withTies || !level.shared.applies('limit-below-windows')) return undefined
   if (query.distinct.kind !== 'none' || query.hasSetReturning || query.rowLocks.length > 0) return undefined
   const limit = withOffset(level, query)
+  if (limit === undefined) return undefined
+  const first = nearRows(level, query, limit) ?? wholePartitions(query, limit)
+  return first?.order.some((key) => isVolatile(level, key.expression)) ? undefined : first
+}
+
+/** Where one order serves all windows and ORDER BY, and no call looks further than a known distance. */
+function nearRows(level: Level, query: Query, limit: Expression): FirstRows | undefined {
+  const { windows } = query
   const orders = [ordersOf(query), ...windows.map(keysOf)]
   const order = orders.reduce((longest, each) => (each.length > longest.length ? each : longest))
-  // Without ORDER BY the limit may stand for a rank (below), which holds in each partition.
-  if (limit === undefined || (query.orderBy.length === 0 && windows.some(({ partitionBy }) => partitionBy.length > 0)))
-    return undefined
-  if (!orders.every((each) => satisfies(order, each)) || order.some((key) => isVolatile(level, key.expression)))
-    return undefined
+  if (!orders.every((each) => satisfies(order, each))) return undefined
   // An unordered window takes the rows as they come, before ORDER BY.
   if (order.length > 0 && windows.some(({ orderBy }) => orderBy.length === 0)) return undefined
   const reaches = callsOf(query).map((call) => reachOf(level, query, call, order))
-  return reaches.includes('further') ? undefined : { order, limit, withTies: reaches.includes('peers') }
+  const ahead = Math.max(0, ...reaches.filter((reach) => reach !== 'peers'))
+  const first = { order, limit, ties: reaches.includes('peers') ? order : undefined }
+  if (ahead === 0) return first
+  // With a constant or repeated key the rows are sorted again, which could move one of those ahead before its peers.
+  const isSortedOnce = order.every(
+    ({ expression: e }, at) => e.kind !== 'const' && order.findIndex((key) => sameExpression(key.expression, e)) === at,
+  )
+  return ahead > 0 && isSortedOnce ? { ...first, ahead } : undefined
+}
+
+/** No call looks beyond its partition: by the keys with which every PARTITION BY begins, and ORDER BY too. */
+function wholePartitions(query: Query, limit: Expression): FirstRows | undefined {
+  const order = keysOf(query.windows[0]!)
+  const ties = order.filter((_, at) => {
+    const keys = order.slice(0, at + 1)
+    const isShared = query.windows.every((window) => at < window.partitionBy.length && satisfies(keysOf(window), keys))
+    return isShared && satisfies(keys, ordersOf(query).slice(0, at + 1))
+  })
+  return ties.length === 0 ? undefined : { order, limit, ties, isByPartition: true }
 }
 
 const keysOf = ({ partitionBy, orderBy }: Query['windows'][number]): readonly Order[] => [
@@ -51,6 +82,8 @@ export function withRankAsLimit(level: Level, query: Query): Query {
   const bounded = query.targets[rankBound.column]!.expression
   const isNumber = bounded.kind === 'window' && sourceOf(level, bounded) === 'window_row_number'
   if (!isNumber || query.windows.length > 1 || query.orderBy.length > 0) return query
+  // The bound holds in each partition.
+  if (query.windows[0]!.partitionBy.length > 0) return query
   const limited = { ...query, limit: countOf(rankBound.count) }
   if (rowsForWindows(level, limited) === undefined || !isRepeatable(shared.catalog, query.targets)) return query
   level.rowsWanted = rankBound.count
@@ -63,17 +96,33 @@ function withOffset({ shared }: Level, { limit, offset }: Query): Expression | u
   return Number.isSafeInteger(sum) ? countOf(sum) : undefined
 }
 
-/** The last row that a call looks at. `order`: that of the rows, whose ties have to be its peers. */
-function reachOf(level: Level, query: Query, call: WindowExpression, order: readonly Order[]) {
+/** How many rows a call looks ahead; NaN: unknown. `order`: that of the rows, whose ties have to be its peers. */
+function reachOf(level: Level, query: Query, call: WindowExpression, order: readonly Order[]): number | 'peers' {
   const source = sourceOf(level, call)
-  const [, distance] = call.args
-  if (RANKS.has(source)) return 'row'
-  if (source.startsWith('window_lag'))
-    return distance === undefined || numberIn(level.shared.fold(distance)) >= 0 ? 'row' : 'further'
+  const { fold } = level.shared
+  const [, distance = countOf(1), otherwise] = call.args
+  if (RANKS.has(source) || (source.startsWith('window_lag') && numberIn(fold(distance)) >= 0)) return 0
+  // The default is computed for the rows ahead, where it must not fail.
+  if (source.startsWith('window_lead') && (!otherwise || ['const', 'var', 'param'].includes(fold(otherwise).kind)))
+    return numberIn(fold(distance))
+  if (!call.aggregate && !/^window_(first|last|nth)_value$/.test(source)) return Number.NaN
   const window = query.windows[call.window]!
   const { mode, end } = window
-  if (!call.aggregate || end.kind !== 'current-row') return 'further'
-  return mode === 'rows' ? 'row' : order.length > 0 && keysOf(window).length === order.length ? 'peers' : 'further'
+  if (mode === 'rows' && end.kind !== 'unbounded-following')
+    return end.kind === 'following' ? numberIn(fold(end.offset)) : 0
+  return end.kind === 'current-row' && order.length > 0 && keysOf(window).length === order.length ? 'peers' : Number.NaN
+}
+
+/** The windows' input. */
+export function firstRowsPath(level: Level, path: Path, first: FirstRows): Path {
+  const { order, ties } = first
+  const ahead = first.ahead === undefined ? undefined : countOf(first.ahead)
+  const limit = level.lower(level.shared.fold(first.limit), layoutOf([]))
+  const sorted = sortPath(level, path, order, ties ? undefined : limit, ahead, true)
+  const taken = sortLateRows(level, sorted, { order, limit, offset: ahead, withTies: ties !== undefined })
+  if (sorted.plan !== path.plan && ties === undefined) return taken
+  const plan = limitPlan(taken.plan, limit, undefined, ties && sortKeys(level, sorted, ties))
+  return { ...taken, plan: ahead && plan.kind === 'limit' ? { ...plan, offset: ahead, keepsOffset: true } : plan }
 }
 
 const sourceOf = ({ shared }: Level, call: WindowExpression): string =>
