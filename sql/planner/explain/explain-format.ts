@@ -45,6 +45,8 @@ function countersOf(node: ExplainNode, counters: Counters) {
 
 /** What ANALYZE adds to a node's lines; counts are averages over its loops. */
 function measured(node: ExplainNode, counters: Counters): Line[] {
+  // A Hash borrows its input's counters for rows and time alone.
+  if (node.title === 'Hash') return []
   const { extra, loops } = countersOf(node, counters)
   const sums = new Map<string, number | string>()
   for (const [key, value] of extra) {
