@@ -487,8 +487,9 @@ function slotOption(
 ): JoinOption {
   const { path, params } = inner
   const rows = joinedRows(join, rowsOf(outer), rowsOf(outer) * rowsOf(path))
-  // The first partner ends the search, but rows are fetched some at a time.
-  const needed = join === 'semi' || join === 'anti' ? Math.min(1, FIRST_FETCH / rowsOf(path)) : 1
+  // The first partner ends the search, but rows are fetched some at a time. A bitmap gathers all its keys first.
+  const stopsEarly = (join === 'semi' || join === 'anti') && path.plan.kind !== 'bitmap-scan'
+  const needed = stopsEarly ? Math.min(1, FIRST_FETCH / rowsOf(path)) : 1
   // A range needs a cursor of its own each time.
   const opening = path.plan.kind === 'index-scan' && path.plan.unique ? 0 : COST.seek
   const each = costOf(path) * needed + opening + COST.row
