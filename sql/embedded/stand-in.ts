@@ -12,6 +12,7 @@ import { DraftTxn, type Txn } from '../../storage/kv/kv.ts'
 import { drawFrom } from '../access/row-numbers.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
+import { Attempt } from '../executor/exchange/attempt.ts'
 import {
   ANSWER_MS_MAX,
   countRun,
@@ -81,6 +82,7 @@ export class StandIn implements Asker {
   readonly #mirrors: Mirrors
   readonly #terms: Terms
   readonly #gate: Gate
+  readonly #attempt: Attempt
   readonly #catalog: Catalog
   readonly #times: { transactionStart: number; statementStart: number }
   readonly #x: Writable<ThreadExecution & Pick<Execution, 'deferred' | 'changes'>>
@@ -121,6 +123,7 @@ export class StandIn implements Asker {
     this.#terms = terms
     this.#mirrors = mirrors
     this.#gate = new Gate(terms.gate)
+    this.#attempt = new Attempt(terms.attempt)
     this.#catalog = mirrors.catalog(terms.database, terms.catalogVersion)
     const host = contextHost(terms.session, this.#catalog, { notice: needsSession, checkInterrupts: NO_CHECK })
     this.#times = host
@@ -184,7 +187,7 @@ export class StandIn implements Asker {
   /** `isWhole`: all that has come is answered. False: the answers must not be sent. */
   end(isWhole: boolean): Work | boolean {
     this.#tookMs = performance.now() - this.#began
-    const isGood = isWhole && this.#tookMs <= ANSWER_MS_MAX && !this.isRecalled
+    const isGood = isWhole && this.#tookMs <= ANSWER_MS_MAX && !this.isRecalled && this.#attempt.finish()
     const work = isGood && this.#needsEntering && this.#work()
     this.#gate.leave(this.#terms.thread)
     return work || isGood
@@ -345,6 +348,7 @@ export class StandIn implements Asker {
   run(statement: Borrowed, parameters: readonly Value[], maxRows: number, give: (row: Row) => void): number {
     const { offer, point } = statement
     const began = performance.now()
+    this.#attempt.begin()
     this.#x.parameters = parameters
     if (givenError(statement.given, this.#catalog, this.context, parameters) !== undefined) needsSession()
     this.#beginStatement(statement, parameters)

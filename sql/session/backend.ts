@@ -15,6 +15,7 @@ import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import { FEATURE, untrustedPart } from '../catalog/own-routines/owners.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
+import type { Attempt } from '../executor/exchange/attempt.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
 import type { Pause } from '../executor/operator.ts'
@@ -178,6 +179,8 @@ export abstract class Backend implements ContextHost {
   lastQuery: PreparedQuery | undefined
   /** The thread that has its connection, if that is not this one. */
   lentTo: number | undefined
+  /** That thread's. */
+  attempt: Attempt | undefined
   /** While it is lent: what the session sends is held until the connection is back. */
   isWantedBack = false
   /** When the statement that runs is to end, by performance.now(). */
@@ -482,7 +485,7 @@ export abstract class Backend implements ContextHost {
     return this.transaction.status
   }
   get state(): ActivityState {
-    return this.#running ? 'active' : IDLE_STATES[this.transaction.status]
+    return this.#running || this.attempt?.isUnderWay === true ? 'active' : IDLE_STATES[this.transaction.status]
   }
 
   fail(): void {
@@ -772,8 +775,15 @@ export abstract class Backend implements ContextHost {
   // ── From outside ─────────────────────────────────────────────────────────────────────────────────────────────
 
   cancel(): void {
-    if (this.#running) this.#interruptWith(sqlError('57014', 'canceling statement due to user request'))
-    else this.passage?.cancel?.()
+    if (this.#running) this.#interruptWith(canceled())
+    else {
+      this.attempt?.cancel()
+      this.passage?.cancel?.()
+    }
+  }
+  /** At the start of a statement that another thread may have tried first. */
+  takeOver(): void {
+    if (this.attempt?.takeOver() === true) throw canceled()
   }
   #interruptWith(error: SqlError): void {
     this.#interrupt ??= error
@@ -856,5 +866,7 @@ export abstract class Backend implements ContextHost {
 
 /** What a session keeps for life. */
 const OF_CONNECTION: ReadonlySet<SettingContext> = new Set(['backend', 'superuser-backend'])
+const canceled = (): SqlError => sqlError('57014', 'canceling statement due to user request')
+
 const IDLE_STATES = { I: 'idle', T: 'idle in transaction', E: 'idle in transaction (aborted)' } as const
 const LEVELS = ['debug5', 'debug4', 'debug3', 'debug2', 'debug1', 'debug', 'log', 'info', 'notice', 'warning', 'error']

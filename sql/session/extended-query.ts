@@ -260,6 +260,7 @@ export class ExtendedQuery implements NamedQueries {
       this.#session.transaction.refreshCatalog()
       this.#session.begin(statement.text, sink)
       this.#session.awaitsSync = true
+      this.#session.takeOver()
       this.#session.log.runs(statement, portal)
       if (statement.tag === 'List') {
         sink.emptyQuery()

@@ -43,6 +43,7 @@ export class SimpleQuery {
     return this.#session.guard(() => {
       this.#session.prepared.delete('')
       this.#session.extended.closePortal('')
+      this.#session.takeOver()
       const sql = this.#session.strings.ofClient(written)
       this.#session.tellOfLongNames(sql)
       const { cache } = this.#session.path()

@@ -138,6 +138,24 @@ describe('what others do', () => {
     await rows(rig.admin, 'revoke select on kept from clerk')
     expect(rowsOf(await ask(clerk, ...KEPT))).toEqual(['ERROR 42501 permission denied for table kept'])
   })
+  test.each([
+    ['simple', (sql: string) => [query(sql)]],
+    ['extended', unnamed],
+  ])('a %s statement is seen there, and canceled', async (_, messagesOf) => {
+    const client = await connect()
+    const messages = messagesOf('select length(md5(repeat(name, 50000))) from t where id = 1')
+    const CANCEL =
+      "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'Thread1' and state = 'active'"
+    const attempt = async () => {
+      await onThread(client, ...messages)
+      const [lines] = await Promise.all([ask(client, ...messages), rows(rig.admin, CANCEL)])
+      return rowsOf(lines)
+    }
+    await expect.poll(attempt, { interval: 1 }).toEqual(['ERROR 57014 canceling statement due to user request'])
+    expect(await rows(rig.admin, CANCEL)).toEqual([])
+    await rows(rig.admin, "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'Thread1'")
+    expect(rowsOf(await ask(client, ...messages))).toEqual(['32'])
+  })
   test.each([false, true])('a session is seen with its thread, and ended (recalls lost: %s)', async (isLost) => {
     const client = await connect()
     const shown = "select query from pg_stat_activity where wait_event = 'Thread1'"

@@ -31,6 +31,8 @@ export interface LentSocket {
 export interface Terms {
   readonly socket: LentSocket
   readonly gate: SharedArrayBuffer
+  /** attempt.ts */
+  readonly attempt: Int32Array
   readonly epoch: number
   readonly thread: number
   readonly database: Oid

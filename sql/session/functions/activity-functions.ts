@@ -8,6 +8,7 @@ import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import { parseNumeric } from '../../types/number/numeric-type.ts'
 import type { Int64, Value } from '../../types/value.ts'
 import type { Backend, Server } from '../backend.ts'
+import { clockMicros } from '../call-context.ts'
 import { type Activity, type Notified, PREPARATION, type Signal } from '../nodes/cluster.ts'
 import { sendersOf } from './cluster-functions.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
@@ -66,7 +67,7 @@ export const activityOf = (backend: Backend): Activity => ({
 })
 
 function rowOf(backend: Backend): Activity['row'] {
-  const { transaction, settings } = backend
+  const { transaction, settings, state } = backend
   const wait = waitOf(backend)
   const address = addressOf(backend)
   const { encryption, certificate } = backend.identity.options
@@ -76,12 +77,13 @@ function rowOf(backend: Backend): Activity['row'] {
     backend.pid,
     backend.identity.worker === undefined ? loginOf(backend) : null,
     settings.get('application_name'),
-    backend.state,
+    state,
     backend.queryText,
     wait?.[0] ?? null,
     wait?.[1] ?? null,
     transaction.block === 'idle' ? null : orNull(backend.transactionStart),
-    orNull(backend.queryStart),
+    // What another thread runs has begun a moment ago.
+    state === 'active' && !backend.running ? clockMicros() : orNull(backend.queryStart),
     backend.startedAt,
     orNull(backend.stateChange),
     address,
@@ -175,7 +177,7 @@ export function obey(server: Server, signal: Exclude<Signal, Notified>): boolean
   if (signal.kind === 'request' ? signal.secret !== backend.secret : signal.login !== loginOf(backend)) return false
   if (signal.kind === 'terminate') backend.terminate()
   // A statement that was passed on gets a cancel from SQL directly; a second one might hit the next statement.
-  else if (signal.kind === 'request' || backend.running) backend.cancel()
+  else if (signal.kind === 'request' || backend.state === 'active') backend.cancel()
   return true
 }
 

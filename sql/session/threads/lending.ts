@@ -8,6 +8,7 @@
 import type { Kv, OtherThreads } from '../../../storage/kv/kv.ts'
 import { sharedCounter } from '../../access/row-numbers.ts'
 import type { CatalogStore } from '../../catalog/store/store.ts'
+import { Attempt } from '../../executor/exchange/attempt.ts'
 import { Gate } from '../../executor/exchange/loans.ts'
 import type { Thread, Threads } from '../../executor/exchange/threads.ts'
 import { sqlError } from '../../types/error.ts'
@@ -184,6 +185,7 @@ export class Lending implements Lender, OtherThreads {
     this.#forced += forced
     this.#kv.otherThreads = this
     session.lentTo = thread.number
+    const attempt = (session.attempt = new Attempt())
     const ended = (): void => {
       session.lentTo = undefined
       this.#forced -= forced
@@ -196,6 +198,7 @@ export class Lending implements Lender, OtherThreads {
     const terms = {
       socket,
       gate: this.#gate.memory,
+      attempt: attempt.word,
       epoch,
       thread: thread.number,
       database: session.databaseOid,
@@ -215,9 +218,11 @@ export class Lending implements Lender, OtherThreads {
         ended()
         loan.leaveUnnamed(unnamed)
         connection.comeBack(unread, unsent)
+        session.attempt = undefined
       },
       lost: (why) => {
         ended()
+        session.attempt = undefined
         this.#gate.leave(thread.number)
         this.#gate.keep(thread.number, 0)
         const detail = `Thread ${thread.number} has ended: ${why}`

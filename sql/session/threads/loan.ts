@@ -115,6 +115,8 @@ export class Loan implements Away {
   answered(answer: string, isBetween: boolean): void {
     const { loan, isEntered } = this.#asked!
     this.#asked = undefined
+    // It may have failed before it ran.
+    this.#session.attempt?.takeOver()
     if (!isEntered) this.#offers.noteRun()
     this.#isOver = !(isBetween && this.#holds && (isEntered || this.#offers.areValid))
     const standing = this.#isOver ? 'over' : isEntered ? 'same' : standingOf(this.#session)
