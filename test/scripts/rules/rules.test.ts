@@ -61,3 +61,10 @@ test('a rule that does not exist cannot be switched off', async () => {
     /^ERROR 22023.*\nDETAIL: There is no rule "magic"/,
   )
 })
+
+test('no bitmap of a third of a table is gathered for each row of a semijoin', async () => {
+  const inner = 'SELECT FROM orders b WHERE b.customer > a.id OR b.id = a.day'
+  const { plan } = await without('', `SELECT id FROM orders a WHERE id < 500 AND EXISTS (${inner})`)
+  expect(plan).toContain('Semi Join')
+  expect(plan).not.toContain('Bitmap')
+})
