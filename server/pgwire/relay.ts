@@ -50,6 +50,7 @@ const FUNCTION_CALL = char('F')
 const ROUTED: ReadonlySet<number> = new Set([QUERY, PARSE, BIND, DESCRIBE, CLOSE, FUNCTION_CALL])
 /** They begin nothing that a Sync would have to end: CopyData, CopyDone, CopyFail, Flush. */
 const BEGIN_NOTHING: ReadonlySet<number> = new Set(['d', 'c', 'f', 'H'].map(char))
+const END_COPY: ReadonlySet<number> = new Set(['c', 'f'].map(char))
 /** Each is answered with a ReadyForQuery. */
 const endsBatch = (type: number): boolean => type === SYNC || type === QUERY || type === FUNCTION_CALL
 const PARSE_COMPLETE = char('1')
@@ -135,6 +136,10 @@ export class Relay {
   #owed = 0
   #batch = 0
   #isSimple = false
+  /** The other node has asked for data whose end is not sent yet. */
+  #isCopying = false
+  /** The batches of ends that were sent before it asked. */
+  readonly #copyEnds: number[] = []
   /** On the primary: a batch that was begun here ends here. */
   #isInBatch = false
   /** Messages went there that no Sync has followed yet. */
@@ -569,6 +574,9 @@ export class Relay {
       this.#owed++
       this.#batch++
       this.#isSimple = type === QUERY
+    } else if (END_COPY.has(type)) {
+      if (!this.#isCopying) this.#copyEnds.push(this.#batchOfData)
+      this.#isCopying = false
     } else if (!BEGIN_NOTHING.has(type)) {
       this.#isUnsynced = true
       this.#isSimple = false
@@ -699,6 +707,8 @@ export class Relay {
     if (type === READY) {
       this.#committing = undefined
       this.#owed--
+      this.#isCopying = false
+      while (this.#copyEnds.length > 0 && this.#copyEnds[0]! < this.#batch - this.#owed) this.#copyEnds.shift()
       this.#doubts.ready(this.#batch, this.#owed)
       if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
@@ -713,12 +723,8 @@ export class Relay {
         return !returning.isOwn
       }
     } else if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#doubts.completed()
-    // Syncs that come before the data are ignored there.
-    else if (type === COPY_IN) {
-      this.#doubts.loseCount()
-      this.#owed = this.#isSimple ? 1 : 0
-      this.#isUnsynced = !this.#isSimple
-    } else if (type === PARAMETER_STATUS) {
+    else if (type === COPY_IN) this.#copyBegins()
+    else if (type === PARAMETER_STATUS) {
       const [name, value] = bytes.toString('utf8', at + HEADER, end - 1).split('\0')
       if (name === 'client_encoding') this.#host.encodingChanged(value!)
       if (name === LEFTOVERS) this.#isForGood = this.#hasStateThere = true
@@ -736,6 +742,22 @@ export class Relay {
       this.#hasFailed = true
     }
     return true
+  }
+
+  /** Syncs that come before the end of the data are ignored there. A client may have sent that end already, and more behind it. */
+  #copyBegins(): void {
+    this.#doubts.loseCount()
+    const own = this.#batch - this.#owed
+    let end = this.#copyEnds.shift()
+    while (end !== undefined && end < own) end = this.#copyEnds.shift()
+    this.#isCopying = end === undefined
+    this.#owed = this.#batch - (end ?? this.#batchOfData)
+    if (this.#owed === 0) this.#isUnsynced = true
+  }
+
+  /** The one whose ReadyForQuery follows what is sent for a COPY now. */
+  get #batchOfData(): number {
+    return this.#batch - Number(this.#isSimple)
   }
 
   #lost(line: Line): void {

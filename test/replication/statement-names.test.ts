@@ -1,6 +1,6 @@
 /** What fails or is skipped changes no prepared statement, on whichever node it ran. A session that passes nothing on says what is right. */
 import { expect, test } from 'vitest'
-import { bind, close, execute, parse, query, RawClient, sync } from '../server/raw-client.ts'
+import { bind, close, execute, message, parse, query, RawClient, sync } from '../server/raw-client.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import type { TestServer } from '../support/server.ts'
 
@@ -9,6 +9,8 @@ const FAILS = 'insert into t values (null)'
 const RUN = [bind('', 'a'), execute(), sync]
 const once = (sql: string) => [parse('', sql), bind('', ''), execute()]
 const prepare = (sql: string) => [parse('a', sql), sync]
+const COPY = 'copy t from stdin'
+const DATA = [message('d', Buffer.from('1\n')), message('c', Buffer.alloc(0))]
 const each = (...texts: string[]) => texts.map((text) => [query(text)])
 
 /** Each turn is sent at once, and answered before the next. Then the statement runs. */
@@ -24,6 +26,11 @@ const CASES = {
     prepare(WRITE),
     ...each("do $$begin execute 'deallocate all'; end$$"),
     prepare('select 2'),
+  ],
+  'behind a COPY': [[query(COPY), ...DATA, ...prepare(WRITE), ...RUN]],
+  'first run behind a COPY': [
+    prepare('select 1'),
+    [...once(COPY), ...DATA, sync, ...once(WRITE), ...RUN, query(WRITE)],
   ],
   'a skipped Close': [prepare(WRITE), [...once(FAILS), close('S', 'a'), sync]],
   'first bound in a failed block': [
