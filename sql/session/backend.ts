@@ -358,9 +358,17 @@ export abstract class Backend implements ContextHost {
   get typeContext(): TypeContext {
     return this.context
   }
+  /** By `setting=name`, the roles that it was allowed to become. A RESET or rollback goes back to the role, whoever has its name by then. */
+  readonly allowedRoles = new Map<string, Oid>()
   /** Takes on who the settings say it is. */
   #become(): void {
-    const named = (name: string): Oid | undefined => this.catalog.roleByName(this.settings.get(name))?.oid
+    const named = (name: string): Oid | undefined => {
+      const [value, login] = [this.settings.get(name), this.identity.authenticatedUser]
+      return (
+        this.allowedRoles.get(`${name}=${value}`) ??
+        (value === login.name ? login : this.catalog.roleByName(value))?.oid
+      )
+    }
     this.sessionUser = named('session_authorization') ?? this.identity.authenticatedUser.oid
     this.userOid = named('role') ?? this.sessionUser
     this.settings.force('is_superuser', this.isSuperuser ? 'on' : 'off')

@@ -109,6 +109,22 @@ test.each(['', '-c role=clerk'])(
   },
 )
 
+test('a session goes back to its role, not to a new one of that name', async () => {
+  const script = [
+    ' create role k',
+    'set role k',
+    ' alter role k rename to former',
+    ' create role k superuser',
+    'begin',
+    'set local role none',
+    'commit',
+    'select current_user',
+    'reset role',
+    ' drop role k, former',
+  ]
+  expect(await play(primary, script)).toEqual(await play(postgres, script))
+})
+
 test.each(
   [
     [

@@ -156,16 +156,18 @@ export async function callThrough(bundle: Bundle, node: Address, call: Call): Pr
   throw new Error(opened.refusal)
 }
 
-/** A start-up packet has 10,000 bytes. Without them the other node takes those that it has now. */
-const DEFAULTS_BYTES_MAX = 4000
+/** A start-up packet has 10,000 bytes. Where the defaults do not fit beside the client's settings, the other node takes those that it has now. */
+const SETTINGS_BYTES_MAX = 9000
 
 function parametersOf({ user, pid, settings, defaults }: Call): readonly (readonly [string, string])[] {
   // The client has no say in who it is there.
   const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex\.client_/i.test(name))
   const coded = defaults && Buffer.from(JSON.stringify(defaults)).toString('base64')
+  // Each character may need an escape.
+  const room = SETTINGS_BYTES_MAX - 2 * Buffer.byteLength(JSON.stringify(own))
   return [
     ...own,
-    ...(coded === undefined || coded.length > DEFAULTS_BYTES_MAX ? [] : [[CLIENT_DEFAULTS, coded] as const]),
+    ...(coded === undefined || coded.length > room ? [] : [[CLIENT_DEFAULTS, coded] as const]),
     [CLIENT_USER, encodeURIComponent(user)],
     ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`] as const]),
   ]
