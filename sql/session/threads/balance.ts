@@ -26,7 +26,7 @@ export interface OwnLoad {
   /** Its connections that keep sending, and those of them that have just come. */
   readonly asking: number
   readonly arrived: number
-  /** All their clients are on this machine, and may be paired. */
+  /** All their clients are readers on this machine, and may be paired. */
   readonly isLocal: boolean
 }
 

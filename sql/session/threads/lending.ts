@@ -106,7 +106,9 @@ export class Lending implements Lender, OtherThreads {
     for (const [session] of arrived) this.#placed.add(session)
     const now = performance.now()
     const isLocal =
-      !this.#trial.isResting(now) && asking.length > 0 && asking.every(([, { clientCore }]) => clientCore !== undefined)
+      !this.#trial.isResting(now) &&
+      asking.length > 0 &&
+      asking.every(([session, connection]) => this.#isLendable(session, false) && connection.clientCore !== undefined)
     const load = { busy: own!, asking: asking.length, arrived: arrived.length, isLocal }
     const moves = balance(load, loads, () => this.#freeCores())
     const { recalled, lent, started, isAmple, isCramped } = moves
@@ -138,7 +140,6 @@ export class Lending implements Lender, OtherThreads {
     const loans = [...this.#loans]
     if (!thread.isAvailable || thread.loans < loans.length || this.#threads.own > 0) return false
     if (loans.some(({ isAmple }) => isAmple) || this.#kv.excludesReaders()) return false
-    if (!asking.every(([session]) => this.#isLendable(session, false))) return false
     const home = asking.map(([, { clientCore }]) => clientCore)
     const away = loans.map(({ connection }) => connection.clientCore)
     const isKnown = (core: number | undefined) => core !== undefined

@@ -20,6 +20,7 @@ const EVERYTHING = { from: '' as Key, to: LAST_KEY }
  */
 export function isLendable(session: Backend, isAmple: boolean): boolean {
   const { transaction, settings, lastQuery } = session
+  if (!isAmple && (transaction.block !== 'idle' || lastQuery?.planned.writes.length !== 0)) return false
   const { quick } = settings
   const outlasts = (ms: number): boolean => ms > ANSWER_MS_MAX
   const isWatched =
@@ -34,8 +35,7 @@ export function isLendable(session: Backend, isAmple: boolean): boolean {
   if (!hasDatabase(session)) return false
   const newest = session.server.catalogs.catalog(session.databaseOid)
   if (!mayBeAway(session) || transaction.catalog !== newest || standingOf(session) === NOTHING) return false
-  if (lastQuery?.catalogVersion !== newest.version || shortPlan(lastQuery, session) === undefined) return false
-  return isAmple || (lastQuery.planned.writes.length === 0 && transaction.block === 'idle')
+  return lastQuery?.catalogVersion === newest.version && shortPlan(lastQuery, session) !== undefined
 }
 
 /** A replica's may be dropped under its sessions; whoever then asks for their catalog gets an error. */
