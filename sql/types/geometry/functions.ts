@@ -399,12 +399,13 @@ const POINTS_MAX = 2 ** 27
 
 /** While a figure is worked on. */
 const POINT_BYTES = 128
+const FEW_POINTS = 1 << 14
 
 function polygonIn(count: number, { center, radius }: Circle): Figure {
   if (isZero(radius)) throw sqlError('0A000', 'cannot convert circle with radius zero to polygon')
   if (count < 2) throw sqlError('22023', 'must request at least 2 points')
   if (count >= POINTS_MAX) throw sqlError('54000', 'too many points requested')
-  checkHeap(count * POINT_BYTES)
+  if (count > FEW_POINTS) checkHeap(count * POINT_BYTES)
   const step = over(2 * Math.PI, count)
   const numbers: number[] = []
   for (let i = 0; i < count; i++) {
