@@ -184,7 +184,8 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
   try {
     servers.push(await startPostgres())
     const tls = await offerTls(servers[0]!)
-    for (const count of [1, threads]) servers.push(await startAlopex({ args: ['--threads', `${count}`, ...tls] }))
+    const flags = [1, threads].map((count) => ['--threads', `${count}`, ...tls])
+    for (const args of flags) servers.push(await startAlopex({ args }))
     for (const server of servers) {
       const ran = await pgbench(server, ['-i', '-q', '-s', '10'], 600_000)
       if (ran.code !== 0) throw new Error(ran.err)
@@ -193,7 +194,10 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     const megabytes = await megabytesOfThread(servers[2]!, threads)
     for (const work of chosen) {
       const times = work.lines[0]!.floor === undefined ? CLOSE_ROUNDS : JUDGED_ROUNDS
-      const samples = await sampled(work, servers, work.isClose === true ? times * rounds : rounds)
+      const count = work.isClose === true ? times * rounds : rounds
+      const samples = await (work.restarts === true
+        ? sampledByStarts(work, servers, count, flags)
+        : sampled(work, servers, count))
       for (const [at, line] of work.lines.entries()) {
         const figures = samples.map((runs) => runs.map((run) => run[at]!))
         add(cellsOf(line, figures))
@@ -205,7 +209,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone, ${JUDGED_ROUNDS * rounds} where it has a floor; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(JUDGED_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
+  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone, ${JUDGED_ROUNDS * rounds} where it has a floor; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(JUDGED_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, which trade their stores and places each time, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
@@ -226,18 +230,37 @@ async function offerTls(postgres: TestServer): Promise<string[]> {
 }
 
 /** By server, the figures of each round. */
-async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<(readonly number[])[][]> {
-  const samples = servers.map((): (readonly number[])[] => [])
-  for (let round = 0; round < rounds; round++) {
-    const restarts = work.restarts === true && round % ROUNDS_OF_START === 0
-    for (const server of restarts || round === 0 ? servers.slice(1) : []) {
-      if (restarts) await server.stop().then(() => server.start())
-      if (work.warmsUp === true) for (let i = 0; i < WARMING_ROUNDS; i++) await work.run(server)
-    }
-    // What a server still does after its turn slows the next one.
+type Samples = (readonly number[])[][]
+
+async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<Samples> {
+  const samples: Samples = servers.map(() => [])
+  for (const server of work.warmsUp === true ? servers.slice(1) : [])
+    for (let i = 0; i < WARMING_ROUNDS; i++) await work.run(server)
+  // What a server still does after its turn slows the next one.
+  for (let round = 0; round < rounds; round++)
     for (const i of round % 2 === 0 ? [0, 1, 2] : [0, 2, 1])
       if (i !== 1 || work.isLong !== true) samples[i]!.push(await work.run(servers[i]!))
+  return samples
+}
+
+/** Two stores of the same rows differ in their files, and a turn's place counts: with each start the two `flags` trade both. */
+async function sampledByStarts(work: Work, servers: readonly TestServer[], rounds: number, flags: string[][]) {
+  const samples: Samples = servers.map(() => [])
+  const owners = servers.slice(1)
+  for (const server of owners) await server.stop()
+  for (let start = 0; start < rounds / ROUNDS_OF_START; start++) {
+    const order = start % 2 === 0 ? [0, 1, 2] : [0, 2, 1]
+    const started: TestServer[] = []
+    try {
+      for (const [i, { folder }] of owners.entries())
+        started.push(await startAlopex({ folder, args: flags[order[i + 1]! - 1]! }))
+      for (const [i, runs] of (await sampled(work, [servers[0]!, ...started], ROUNDS_OF_START)).entries())
+        samples[order[i]!]!.push(...runs)
+    } finally {
+      for (const server of started) await server.stop()
+    }
   }
+  for (const server of owners) await server.start()
   return samples
 }
 
