@@ -26,6 +26,7 @@ import { PG_CATALOG } from '../types/oids.ts'
 import { committedCatalog, lockDependencies } from './drop/dependency-locks.ts'
 import { commandEnds, commandStarts } from './events/event-firing.ts'
 import { holdTexts } from './kept-texts.ts'
+import { refuseOtherDatabases } from './other-databases.ts'
 import { grantDefaults } from './privileges/default-acl.ts'
 import { lockLabels } from './types/enum-labels.ts'
 
@@ -61,6 +62,7 @@ export function defineDdl<K extends TagOf>(
 
   async function whenFree(session: Backend, body: BodyOf<K>, call: UtilityCall, statement: Statement): Promise<string> {
     session.requireWritable(typeof command === 'string' ? command : command(body))
+    refuseOtherDatabases(session.catalog.databaseName, body as object)
     for (;;) {
       const txn = session.transaction.ensure()
       const before = session.transaction.statementMark()
