@@ -65,6 +65,8 @@ export interface BindContext {
   readonly variables?: Variables
   /** The columns of what REFERENCING names, where the statement stands in a trigger's function. */
   readonly transitions?: ReadonlyMap<string, readonly ColumnInfo[]> | undefined
+  /** Computes the constant parts of an expression, as a plan will. */
+  fold?(e: Expression): Expression
   notice(severity: 'NOTICE' | 'WARNING', code: string, message: string): void
 }
 

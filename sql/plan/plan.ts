@@ -10,7 +10,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { LockTarget, TableLockMode } from '../../storage/kv/kv.ts'
 import type { AggregateCall, Expression, SubqueryLink } from './expression.ts'
-import type { ColumnInfo, FrameBound, PolicyCheck, Sample } from './query.ts'
+import type { Arbiters, ColumnInfo, FrameBound, PolicyCheck, Sample } from './query.ts'
 
 export interface Estimate {
   readonly rows: number
@@ -419,14 +419,13 @@ export interface InsertPlan {
   readonly input: Plan
   readonly conflict:
     | { readonly kind: 'none' }
-    | { readonly kind: 'nothing'; readonly indexes: readonly Oid[] }
+    | (Arbiters & { readonly kind: 'nothing' })
     /** Expressions over: the existing row's live columns, then the excluded row's. */
-    | {
+    | (Arbiters & {
         readonly kind: 'update'
-        readonly indexes: readonly Oid[]
         readonly assignments: readonly { readonly column: number; readonly value: Expression }[]
         readonly where: Expression | undefined
-      }
+      })
   /** Over the new row's live columns, behind which a partitioned table has the partition's oid; empty: no output rows, only a count. */
   readonly returning: readonly Expression[] | undefined
   /** The row that RETURNING reads begins with the VERSION_COLUMNS of what was written. */

@@ -241,17 +241,23 @@ export type MergeAction = { readonly matched: boolean; readonly condition: Expre
   | { readonly kind: 'delete' | 'nothing' }
 )
 
+/** The unique indexes that ON CONFLICT asks. */
+export interface Arbiters {
+  /** Empty for DO NOTHING without a target: all of them. */
+  readonly indexes: readonly Oid[]
+  /** Where parameters have a say: an index counts if `where` implies its predicate. A column's place is its number. */
+  readonly unproven?: { readonly where: Expression; readonly predicates: readonly (Expression | undefined)[] }
+}
+
 export type OnConflict =
-  /** `indexes`: unique indexes inferred; empty for ON CONFLICT DO NOTHING without a target: any unique violation. */
-  | { readonly kind: 'nothing'; readonly indexes: readonly Oid[] }
-  | {
+  | (Arbiters & { readonly kind: 'nothing' })
+  | (Arbiters & {
       readonly kind: 'update'
-      readonly indexes: readonly Oid[]
       /** Vars: relation = the target table, `excluded` = the position of the excluded relation. */
       readonly excluded: number
       readonly assignments: readonly { readonly column: number; readonly value: Expression }[]
       readonly where: Expression | undefined
-    }
+    })
 
 /** A query of nothing, for those who write one by hand. */
 export const EMPTY_QUERY: Query = {

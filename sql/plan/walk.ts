@@ -1,5 +1,6 @@
 /** Walking and rewriting expression trees: the one list of which node has which children. */
 import { passNode } from '../types/deadline.ts'
+import { signChange } from '../types/number/oid-casts.ts'
 import { OID } from '../types/oids.ts'
 import type { Expression, SortKey, SubqueryLink } from './expression.ts'
 import type { IndexBounds } from './plan.ts'
@@ -177,17 +178,19 @@ export const sameExpression = (x: unknown, y: unknown): boolean =>
   x === y || (shapeOf(x) === shapeOf(y) && sameTree(x, y))
 
 function sameTree(x: unknown, y: unknown): boolean {
-  if (x === y) return true
+  if (Object.is(x, y)) return true
   if (typeof x !== typeof y || x === null || y === null || typeof x !== 'object') return false
   if (Array.isArray(x)) return Array.isArray(y) && x.length === y.length && x.every((value, i) => sameTree(value, y[i]))
-  if (ArrayBuffer.isView(x))
-    return x.constructor === (y as object).constructor && x.toString() === (y as object).toString()
+  if (ArrayBuffer.isView(x)) return ArrayBuffer.isView(y) && bytesOf(x).equals(bytesOf(y))
   if (x instanceof Map) return y instanceof Map && sameTree([...x], [...y])
   const a = x as Record<string, unknown>
   const b = y as Record<string, unknown>
   for (const key of Object.keys(a)) if (!isWriting(key) && !sameTree(a[key], b[key])) return false
   return Object.keys(b).every((key) => isWriting(key) || key in a)
 }
+
+const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer =>
+  Buffer.from(buffer, byteOffset, byteLength)
 
 /** Expressions by what they are: finds one among thousands without comparing it with each. */
 export class ExpressionList {
@@ -292,6 +295,12 @@ export function withoutImplicit(e: Expression): Expression {
     return withoutImplicit(e.arg)
   return e
 }
+
+/** Without the casts around it that change neither its value nor its order. */
+export const stripRelabel = (e: Expression): Expression =>
+  e.kind === 'relabel' && e.collation === undefined && signChange(e.arg.type, e.type) === undefined
+    ? stripRelabel(e.arg)
+    : e
 
 /** A varchar compares as the text that it is taken for; as a char(n) or a citext it does not. */
 export const withoutTextLabel = (e: Expression): Expression =>

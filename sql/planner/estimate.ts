@@ -9,11 +9,10 @@ import type { Catalog, ColumnStatistics } from '../catalog/catalog.ts'
 import type { Call, Expression } from '../plan/expression.ts'
 import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
-import { ExpressionList, sameExpression } from '../plan/walk.ts'
+import { ExpressionList, sameExpression, stripRelabel } from '../plan/walk.ts'
 import { MICROS_PER_DAY } from '../types/datetime/calendar.ts'
 import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
-import { signChange } from '../types/number/oid-casts.ts'
 import { OID } from '../types/oids.ts'
 import { type ArrayValue, Numeric, type Value } from '../types/value.ts'
 import { rebase, relationsIn } from './conditions.ts'
@@ -455,11 +454,6 @@ function sourceOf(e: Expression, relations: readonly Relation[]) {
     ? { expression, relations: relation.query.relations }
     : undefined
 }
-
-export const stripRelabel = (e: Expression): Expression =>
-  e.kind === 'relabel' && e.collation === undefined && signChange(e.arg.type, e.type) === undefined
-    ? stripRelabel(e.arg)
-    : e
 
 /** Of an array, about. */
 export function elementsIn(e: Expression): number {

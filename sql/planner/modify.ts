@@ -140,7 +140,7 @@ function planConflict(
 ): InsertPlan['conflict'] {
   const given = modify.onConflict
   if (given === undefined) return { kind: 'none' }
-  if (given.kind === 'nothing') return { kind: 'nothing', indexes: given.indexes }
+  if (given.kind === 'nothing') return given
   const layout = layoutOf([
     ...live.map((column) => varOf(modify.relation, column)),
     ...live.map((column) => varOf(given.excluded, column)),
@@ -151,6 +151,7 @@ function planConflict(
   return {
     kind: 'update',
     indexes: given.indexes,
+    ...(given.unproven && { unproven: given.unproven }),
     assignments: given.assignments.map(({ column, value }) => ({ column, value: lower(value) })),
     where: given.where && lower(given.where),
   }

@@ -10,7 +10,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
 import type { BodyBinder } from '../binder/rewrite/written-out.ts'
 import type { BodyReader } from '../binder/routine-body.ts'
-import type { Catalog } from '../catalog/catalog.ts'
+import type { Catalog, TypeRow } from '../catalog/catalog.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { jsonCastsBehind } from '../catalog/types/json-casts.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
@@ -204,6 +204,7 @@ export function bindContext(
     relationsUsed: new Set(),
     accesses: new Map(),
     viewAccesses: [],
+    fold: (e) => constantFold(e, host.catalog, host.context),
     notice: (severity, code, message) => host.context.notice(severity, code, message),
   }
 }
@@ -481,8 +482,8 @@ export function planOnly(
 
 export function fieldOf(catalog: Catalog, column: ColumnInfo, tableOid: Oid = oid(0), columnNumber = 0): Field {
   const type = column.type === OID.unknown ? OID.text : column.type
-  const row = catalog.typeRow(type)
-  const base = row?.kind === 'd' ? baseOf(catalog, type) : type
+  const domain = innermostDomain(catalog, type)
+  const base = domain?.baseType ?? type
   return {
     name: column.name,
     tableOid,
@@ -490,12 +491,12 @@ export function fieldOf(catalog: Catalog, column: ColumnInfo, tableOid: Oid = oi
     type: catalog.type(base),
     typeOid: base,
     typeLength: catalog.typeRow(base)?.length ?? -1,
-    typmod: row?.kind === 'd' ? row.typmod : column.typmod,
+    typmod: domain?.typmod ?? column.typmod,
   }
 }
-function baseOf(catalog: Catalog, type: Oid): Oid {
+function innermostDomain(catalog: Catalog, type: Oid): TypeRow | undefined {
   const row = catalog.typeRow(type)
-  return row?.kind === 'd' ? baseOf(catalog, row.baseType) : type
+  return row?.kind === 'd' ? (innermostDomain(catalog, row.baseType) ?? row) : undefined
 }
 
 /** Throws what a constant part of the query throws. */

@@ -1,14 +1,15 @@
 /** ON CONFLICT: which unique indexes the clause means, and what is done with the row that is in the way. */
 import type { OnConflictClause } from '@pgsql/types'
-import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
+import { impliedBy } from '../../catalog/implies.ts'
+import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { OnConflict } from '../../plan/query.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import type { Arbiters, OnConflict } from '../../plan/query.ts'
+import { replaceVars, sameExpression, some } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type BindContext, errorAt, mention } from '../context.ts'
 import { coerceToBoolean } from '../expression/coerce.ts'
-import { negate } from '../expression/comparison.ts'
+import { BOOL } from '../expression/constant.ts'
 import { bindExpression, findCollation } from '../expression/expression.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { namesOf } from '../expression/typename.ts'
@@ -19,24 +20,9 @@ import { columnsOf } from '../select/from.ts'
 import { bindAssignments } from './assignment.ts'
 import { targetItem } from './target.ts'
 
-const conjuncts = (e: Expression): readonly Expression[] => (e.kind === 'and' ? e.args.flatMap(conjuncts) : [plain(e)])
-const BOOLEAN_EQUALS = 91
-/** `x = true` as `x`, `x = false` as `NOT x`. */
-function plain(e: Expression): Expression {
-  if (e.kind !== 'call' || e.operator !== BOOLEAN_EQUALS) return e
-  const [left, right] = e.args
-  if (right?.kind !== 'const' || right.value === null) return e
-  return right.value === true ? left! : negate(left!)
-}
-/** Every part of the weaker condition is a part of the stronger one. */
-const implies = (stronger: Expression, weaker: Expression): boolean => {
-  const known = conjuncts(stronger)
-  return conjuncts(weaker).every((part) => known.some((each) => sameExpression(each, part)))
-}
-
 export function bindOnConflict(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): OnConflict {
-  const indexes = node.infer === undefined ? [] : inferIndexes(b, scope, row, node)
-  if (node.action === 'ONCONFLICT_NOTHING') return { kind: 'nothing', indexes }
+  const arbiters = node.infer === undefined ? { indexes: [] } : inferIndexes(b, scope, row, node)
+  if (node.action === 'ONCONFLICT_NOTHING') return { kind: 'nothing', ...arbiters }
   if (node.infer === undefined) {
     throw errorAt(
       b,
@@ -56,10 +42,10 @@ export function bindOnConflict(b: BindContext, scope: Scope, row: RelationRow, n
     within(scope, 'where', () =>
       coerceToBoolean(b, bindExpression(b, scope, node.whereClause!), 'WHERE', locationOf(node.whereClause!)),
     )
-  return { kind: 'update', indexes, excluded, assignments, where }
+  return { kind: 'update', ...arbiters, excluded, assignments, where }
 }
 
-function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): Oid[] {
+function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): Arbiters {
   const infer = node.infer!
   if (infer.conname !== undefined && infer.conname !== '') {
     const view = scope.relations[0]!
@@ -69,7 +55,7 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
       throw errorAt(b, '42704', `constraint "${infer.conname}" for table "${row.name}" does not exist`)
     if (constraint.type === 'x' && node.action !== 'ONCONFLICT_NOTHING')
       throw sqlError('42809', 'ON CONFLICT DO UPDATE not supported with exclusion constraints')
-    return [constraint.index!]
+    return { indexes: [constraint.index!] }
   }
   const named = (infer.indexElems ?? []).map((element): Expression => {
     if (!('IndexElem' in element)) throw notSupported('this ON CONFLICT target')
@@ -90,17 +76,18 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
   const view = scope.relations[0]!
   const given = condition === undefined ? named : [...named, condition]
   const over = view.kind === 'subquery' ? overBase(b, row, view.query, given) : { row, list: given }
-  const list = over.list.map((e) => spelledOut(b, e))
+  const list = over.list.map((e) => computed(b, e))
   const elements = list.slice(0, named.length)
   const where = list[named.length]
+  const isOpen = where !== undefined && some(where, ({ kind }) => kind === 'param')
   const found = over.row.indexes.filter((each) => {
     const index = b.catalog.relation(each)?.index
     if (index === undefined || !index.unique || !index.valid) return false
-    if (index.predicate !== undefined && (where === undefined || !implies(where, spelledOut(b, index.predicate))))
-      return false
+    const predicate = index.predicate && computed(b, index.predicate)
+    if (predicate !== undefined && !isOpen && !impliedBy(b.catalog, where ?? TRUE, predicate)) return false
     const keys = index.keys.map(
       (key): Expression =>
-        (key.expression && spelledOut(b, key.expression)) ?? {
+        (key.expression && computed(b, key.expression)) ?? {
           kind: 'var',
           level: 0,
           relation: 0,
@@ -119,8 +106,29 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
   })
   if (found.length === 0)
     throw errorAt(b, '42P10', 'there is no unique or exclusion constraint matching the ON CONFLICT specification')
-  return found
+  if (!isOpen) return { indexes: found }
+  const predicates = found
+    .map((each) => b.catalog.relation(each)!.index!.predicate)
+    .map((e) => e && byNumbers(computed(b, e)))
+  return { indexes: found, unproven: { where: byNumbers(where), predicates } }
 }
+
+const TRUE: Expression = { kind: 'const', value: true, ...BOOL }
+
+function computed(b: BindContext, written: Expression): Expression {
+  const e = spelledOut(b, written)
+  return b.fold?.(e) ?? e
+}
+
+/** Its columns are those of the table already: views must not move them again. */
+const byNumbers = (e: Expression): Expression =>
+  replaceVars(e, (_, index, read) => ({
+    kind: 'column',
+    index,
+    type: read.type,
+    typmod: -1,
+    ...collationPart(read),
+  }))
 
 function findConflictColumn(b: BindContext, row: RelationRow, name: string, location?: number): ColumnRow {
   const column = row.columns.find((each) => !each.dropped && each.name === name)

@@ -486,6 +486,13 @@ function isFoldable(e: Expression, catalog: Catalog): boolean {
       return isConst(e.left) && isConst(e.right) && catalog.function(e.function)?.volatility === 'i'
     case 'array':
       return e.elements.every(isConst)
+    case 'array-coerce': {
+      // Dumps write the lists of varchar columns so.
+      const { element } = e
+      return (
+        isConst(e.arg) && element.kind === 'relabel' && element.type === OID.text && element.arg.kind === 'case-test'
+      )
+    }
     default:
       return false
   }

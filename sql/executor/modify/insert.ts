@@ -12,12 +12,14 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import { successor } from '../../../storage/keys/map.ts'
 import { type LockStrength, OWN_WRITE } from '../../../storage/kv/kv.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { impliedBy } from '../../catalog/implies.ts'
 import { indexLine } from '../../catalog/partitions/partitions.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
+import { constantFold } from '../expression/evaluate.ts'
 import {
   type Execution,
   type MutableRow,
@@ -92,7 +94,7 @@ function* inserted(insert: Insert, x: Execution): Steps {
   run.checkViews = insert.checks?.bind(x)
   run.askPolicies = insert.policies?.bind(x)
   const returning = insert.returning?.bind(x)
-  const upserting = plan.conflict.kind === 'none' ? undefined : conflictRows(insert, run, x)
+  const upserting = plan.conflict.kind === 'none' ? undefined : conflictRows(withArbiters(insert, x), run, x)
   const { triggers } = run
   const { conflict } = plan
   if (triggers !== undefined) {
@@ -251,6 +253,19 @@ function* writeRows(
 }
 
 type InsertRows = (given: RowBatch) => Generator<Pause, RowBatch, undefined>
+
+/** With the partial indexes alone that this execution's parameters select. */
+function withArbiters(insert: Insert, { context, parameters }: Execution): Insert {
+  const { plan, env } = insert
+  const { conflict } = plan
+  if (conflict.kind === 'none' || conflict.unproven === undefined) return insert
+  const { where, predicates } = conflict.unproven
+  const given = constantFold(where, env.catalog, context, undefined, parameters)
+  const indexes = conflict.indexes.filter((_, i) => !predicates[i] || impliedBy(env.catalog, given, predicates[i]))
+  if (indexes.length === 0)
+    throw sqlError('42P10', 'there is no unique or exclusion constraint matching the ON CONFLICT specification')
+  return { ...insert, plan: { ...plan, conflict: { ...conflict, indexes } } }
+}
 
 /** ON CONFLICT within one execution. */
 function conflictRows(insert: Insert, run: TableRun, x: Execution): InsertRows {

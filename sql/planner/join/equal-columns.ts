@@ -7,8 +7,7 @@
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { sameExpression } from '../../plan/walk.ts'
-import { stripRelabel } from '../estimate.ts'
+import { sameExpression, stripRelabel } from '../../plan/walk.ts'
 import type { Path } from '../path.ts'
 import { type Link, linksOf, strategyOf, withOperands } from './equalities.ts'
 import type { JoinContext } from './join-pair.ts'

@@ -9,10 +9,10 @@
 import { comparison } from '../../plan/calls.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
-import { sameExpression, some } from '../../plan/walk.ts'
+import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { isByValue, isVolatile, neverFails, relationsIn, workOf } from '../conditions.ts'
-import { INTEGERS, stripRelabel } from '../estimate.ts'
+import { INTEGERS } from '../estimate.ts'
 import type { JoinContext } from './join-pair.ts'
 
 /** One way round. */

@@ -11,10 +11,9 @@ import { compareEnds, type Partitions, partitionsOf } from '../../catalog/partit
 import { collationOf, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { FromItem, Query } from '../../plan/query.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import { sameExpression, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { conjuncts, rebase } from '../conditions.ts'
-import { stripRelabel } from '../estimate.ts'
 import type { Level } from '../level.ts'
 
 interface Table {

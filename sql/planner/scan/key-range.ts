@@ -6,18 +6,18 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
+import { impliedBy } from '../../catalog/implies.ts'
 import { hasByteEquality, hasKeyOrder, isLooseRow, keyHasEquality, namedRow } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { IndexBounds, RangeBound } from '../../plan/plan.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import { sameExpression, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
-import { elementsIn, INTEGERS, stripRelabel, TIMES } from '../estimate.ts'
+import { elementsIn, INTEGERS, TIMES } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import { impliedBounds } from './implied-bounds.ts'
-import { impliedBy } from './implies.ts'
 import type { ScanRequest } from './scan.ts'
 
 export interface KeyRange {

@@ -11,14 +11,14 @@
  * comes from its operator class (pg_amop). What the estimates got wrong the executor mends (executor/vector/vector-scan.ts).
  */
 import type { IndexKey, RelationRow } from '../../catalog/catalog.ts'
+import { impliedBy } from '../../catalog/implies.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { sameExpression, some } from '../../plan/walk.ts'
+import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
 import { conjunction, conjuncts, filterOf, rebase, relationsIn } from '../conditions.ts'
-import { COST, DISABLED, stripRelabel } from '../estimate.ts'
+import { COST, DISABLED } from '../estimate.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import { type Path, pathOf, type WantedOrder } from '../path.ts'
-import { impliedBy } from './implies.ts'
 import { columnCondition, isComparable } from './key-range.ts'
 import { entriesOf, type ScanRequest } from './scan.ts'
 import { columnsUsed } from './used.ts'

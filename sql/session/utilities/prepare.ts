@@ -100,7 +100,8 @@ export function executeParameters(
   statement: Statement,
   outer: readonly Value[],
 ): Value[] {
-  const params = node.params ?? []
+  // As in PostgreSQL, a statement without parameters does not look at what it is given.
+  const params = types.length === 0 ? [] : (node.params ?? [])
   if (params.length !== types.length) {
     throw sqlError('42601', `wrong number of parameters for prepared statement "${node.name}"`, {
       detail: `Expected ${types.length} parameters but got ${params.length}.`,

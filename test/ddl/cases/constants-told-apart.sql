@@ -1,0 +1,10 @@
+create table t(a int primary key, b bytea, f float8);
+insert into t values (1,'\xff','NaN'),(2,'\xfe',1),(3,'\xfe',2);
+select count(*) filter (where b='\xff'), count(*) filter (where b='\xfe') from t;
+select nullif(f,'NaN') from t group by nullif(f,'NaN') order by 1;
+select min(a * '0'::float8), min(a * '-0'::float8) from t;
+create index on t (a) where b = '\xff';
+set enable_seqscan = off;
+select a from t where b = '\xfe' order by a;
+prepare none as select 1;
+execute none(5);
