@@ -304,7 +304,7 @@ function setVariable(session: Backend, node: VariableSetStmt, call: UtilityCall)
             session.settings.set(
               `default_${option.DefElem.defname}`,
               normal(option.DefElem.defname!, constantText(option.DefElem.arg)),
-              false,
+              local,
               superuser,
             )
         }

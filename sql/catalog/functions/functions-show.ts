@@ -32,14 +32,14 @@ import { ruleText } from '../print/rule-text.ts'
 import { triggerText } from '../print/trigger-text.ts'
 import { hasPolicies } from '../privileges/privileges.ts'
 import { type CatalogCallContext, contextOf, definition, fromCatalog } from './call-context.ts'
+import { ALL_CHANGES, CHANGES, changesOf } from './updatable.ts'
 
 const relationOf = (c: CatalogCallContext, wanted: number): RelationRow | undefined => c.catalog.relation(oid(wanted))
 const named = (c: CatalogCallContext, name: string): RelationRow => relationOf(c, nameLookup(c).findRelation(name))!
 
 function view(c: CatalogCallContext, wanted: number, pretty: boolean): Value {
   const row = relationOf(c, wanted)
-  if (row === undefined) return null
-  return row.view === undefined ? 'Not a view' : viewText(c, row, pretty)
+  return row?.view === undefined ? null : viewText(c, row, pretty)
 }
 
 function indexDefinition(c: CatalogCallContext, wanted: number, column: number, pretty: boolean): Value {
@@ -200,19 +200,9 @@ const LIST_SETTINGS = new Set([
 ])
 /** 'a, "B"' as SET has it: 'a', 'B'. */
 const listOf = (value: string): string =>
-  value.trim() === ''
-    ? "''"
-    : value
-        .split(',')
-        .map(
-          (each) =>
-            `'${each
-              .trim()
-              .replace(/^"(.*)"$/, '$1')
-              .replaceAll('""', '"')
-              .replaceAll("'", "''")}'`,
-        )
-        .join(', ')
+  Array.from(value.matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g), ([bare, quoted]) => quoted?.replaceAll('""', '"') ?? bare)
+    .map((name) => `'${name.replaceAll("'", "''")}'`)
+    .join(', ') || "''"
 
 function functionDefinition(c: CatalogCallContext, row: FunctionRow): string {
   if (row.kind === 'a') throw sqlError('42809', `"${row.name}" is an aggregate function`)
@@ -341,41 +331,6 @@ function databaseNamed(c: CatalogCallContext, name: string): Oid {
   return row.oid
 }
 
-/** Bits of pg_relation_is_updatable: 1 << 2 update, 3 insert, 4 delete (CmdType numbers). */
-const ALL_EVENTS = (1 << 2) | (1 << 3) | (1 << 4)
-/** A view that takes INSERT, UPDATE and DELETE: of one table, plain columns, nothing that gathers rows. */
-function simplyUpdatable(c: CatalogCallContext, row: RelationRow): boolean {
-  if (row.kind === 'r') return row.virtual !== true
-  if (row.kind !== 'v' || row.view === undefined || !('query' in row.view)) return false
-  const { query } = row.view
-  const source =
-    query.from.length === 1 && query.from[0]!.kind === 'relation' ? query.relations[query.from[0]!.relation] : undefined
-  const base = source?.kind === 'table' ? source.oid : source?.kind === 'subquery' ? source.viewOid : undefined
-  const plain =
-    query.distinct.kind === 'none' &&
-    query.groupBy.length === 0 &&
-    query.having === undefined &&
-    !query.hasAggregates &&
-    query.windows.length === 0 &&
-    query.limit === undefined &&
-    query.offset === undefined &&
-    query.setOperation === undefined &&
-    query.ctes.length === 0 &&
-    !query.hasSetReturning
-  const target = base === undefined ? undefined : relationOf(c, base)
-  return (
-    plain &&
-    target !== undefined &&
-    query.targets.some((each) => each.expression.kind === 'var') &&
-    simplyUpdatable(c, target)
-  )
-}
-function updatableColumn(c: CatalogCallContext, row: RelationRow, column: number): boolean {
-  if (!simplyUpdatable(c, row) || column < 1) return false
-  if (row.kind !== 'v' || row.view === undefined || !('query' in row.view)) return true
-  return row.view.query.targets.filter((each) => !each.junk)[column - 1]?.expression.kind === 'var'
-}
-
 function sequenceParameters(c: CatalogCallContext, wanted: number): Value {
   const row = relationOf(c, wanted)
   if (row?.sequence === undefined) throw sqlError('42809', `"${row?.name ?? wanted}" is not a sequence`)
@@ -450,12 +405,16 @@ const publicationTables = set((call) => (name: string) => {
   const isPublic = (table: RelationRow): boolean =>
     table.kind === 'r' && table.persistence === 'p' && table.oid >= 16384 && table.virtual !== true
   const inSchema = (table: RelationRow): boolean => row.schemas.some((each) => each.namespace === table.namespace)
+  const isListed = (table: RelationRow): boolean =>
+    row.allTables || inSchema(table) || row.tables.some((each) => each.table === table.oid) || isBelowListed(table)
+  const isBelowListed = ({ bound, parents }: RelationRow): boolean =>
+    bound !== undefined && isListed(catalog.relation(parents![0]!)!)
   const found: Value[] = []
   for (const table of catalog.relations()) {
     const member = row.tables.find((each) => each.table === table.oid)
     // Partitions stand for the partitioned table, or it for them.
-    const isShown = row.viaRoot === true ? table.bound === undefined : table.partitioning === undefined
-    if (!isPublic(table) || !isShown || !(row.allTables || inSchema(table) || member !== undefined)) continue
+    const isShown = row.viaRoot === true ? !isBelowListed(table) : table.partitioning === undefined
+    if (!isPublic(table) || !isShown || !isListed(table)) continue
     const all = table.columns.filter((each) => !each.dropped).map((each) => each.number)
     const where = member?.where === undefined ? null : expressionText(context, member.where, table)
     const columns = member?.columns ?? all
@@ -508,7 +467,10 @@ export const SHOW_FUNCTIONS: FunctionTable = {
   pg_get_function_sqlbody: forFunction((c, row) => (isStandard(row) ? bodyText(c, row) : null)),
   pg_get_function_arg_default: definition((c, wanted: number, argument: number) => {
     const row = c.catalog.function(oid(wanted))
-    const fallback = row?.defaults?.[argument - 1 - (row.argTypes.length - row.argDefaults)]
+    // OUT parameters count among the arguments.
+    const inputs = row?.argModes?.flatMap((mode, i) => ('ibv'.includes(mode) ? [i + 1] : []))
+    const fallback =
+      row?.defaults?.[(inputs?.indexOf(argument) ?? argument - 1) - (row.argTypes.length - row.argDefaults)]
     return fallback === undefined ? null : defaultText(c, fallback)
   }),
 
@@ -556,14 +518,13 @@ export const SHOW_FUNCTIONS: FunctionTable = {
   ),
   row_security_active: fromCatalog((c, wanted: number) => isSecured(c, relationOf(c, wanted))),
   row_security_active_name: fromCatalog((c, name: string) => isSecured(c, named(c, name))),
-  pg_relation_is_updatable: fromCatalog((c, wanted: number) => {
-    const row = relationOf(c, wanted)
-    return row !== undefined && simplyUpdatable(c, row) ? ALL_EVENTS : 0
-  }),
-  pg_column_is_updatable: fromCatalog((c, wanted: number, column: number) => {
-    const row = relationOf(c, wanted)
-    return row !== undefined && updatableColumn(c, row, column)
-  }),
+  pg_relation_is_updatable: fromCatalog((c, wanted: number, byTriggers: boolean) =>
+    changesOf(c.catalog, oid(wanted), byTriggers),
+  ),
+  pg_column_is_updatable: fromCatalog(
+    (c, wanted: number, column: number, byTriggers: boolean) =>
+      column > 0 && (changesOf(c.catalog, oid(wanted), byTriggers, [column]) | CHANGES.insert) === ALL_CHANGES,
+  ),
   pg_relation_is_publishable: fromCatalog((c, wanted: number) => {
     const row = relationOf(c, wanted)
     return row === undefined ? null : row.kind === 'r' && row.persistence === 'p' && row.virtual !== true
@@ -638,14 +599,12 @@ function triggerDefinition(c: CatalogCallContext, wanted: number, pretty: boolea
   if (found === undefined) return null
   const { table, trigger } = found
   const row = c.catalog.function(trigger.function)!
-  const isVisible = c.searchPath?.includes(row.namespace) === true
-  const schema = isVisible ? undefined : c.catalog.namespace(row.namespace)?.name
   const nameOf = (relation: RelationRow) => (pretty ? relationName(c, relation) : qualifiedRelationName(c, relation))
   const from = trigger.constraint?.from === undefined ? undefined : c.catalog.relation(trigger.constraint.from)
   const names = {
     table: nameOf(table),
     from: from && relationName(c, from),
-    function: quoteQualified(schema, row.name),
+    function: nameLookup(c).functionName(row.oid, true)!.replace(/\(\)$/, ''),
   }
   return triggerText(c, table, trigger, names, pretty)
 }
