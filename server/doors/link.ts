@@ -10,6 +10,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { createByteWriter } from '../../sql/types/bytes.ts'
 import { type ErrorFields, notSupported, type SqlError, sqlError } from '../../sql/types/error.ts'
+import { isPlainArray } from '../../sql/types/misc/vectors.ts'
 import type { Type } from '../../sql/types/type.ts'
 import { oid } from '../../storage/keys/brand.ts'
 import type { Arrival, Listener } from '../listening/listener.ts'
@@ -309,7 +310,7 @@ export class Link {
       const type = typeContext.type(oid(number))
       const base = beneath(type)
       const told = { oid: base.oid, name: type.name }
-      return base.elementOid === 0 ? told : { ...told, element: beneath(typeContext.type(base.elementOid)) }
+      return !isPlainArray(base) ? told : { ...told, element: beneath(typeContext.type(base.elementOid)) }
     } catch {
       // Made on the primary, and not here yet.
       return { oid: number, name: 'unknown' }

@@ -42,8 +42,8 @@ export { findCollation } from './expression/expression.ts'
 export { findBinaryOperator, findFunction, type OperatorName, operatorMissing } from './expression/resolve.ts'
 export { findType, namesOf, resolveTypeName } from './expression/typename.ts'
 export { bindProcedureCall, bindRoutineResult, overSubquery, parameterTypesOf, type RoutineResult } from './routine.ts'
+export { columnName } from './select/column-name.ts'
 export { outputColumns, requireRelation } from './select/from.ts'
-export { columnName } from './select/select.ts'
 export { bindPart }
 
 const BINDABLE = ['SelectStmt', 'InsertStmt', 'UpdateStmt', 'DeleteStmt', 'MergeStmt'] as const

@@ -13,7 +13,7 @@ import { OID } from '../types/oids.ts'
 import { type BindContext, baseType, errorAt, typeName } from './context.ts'
 import { canCoerce, coerceTo, isPolymorphic, resolvePolymorphic } from './expression/coerce.ts'
 import { bindExpression } from './expression/expression.ts'
-import { findFunction, functionArguments, functionMissing } from './expression/resolve.ts'
+import { bestFunction, functionArguments, functionMissing, functionsNamed } from './expression/resolve.ts'
 import { namesOf } from './expression/typename.ts'
 import { createScope } from './scope.ts'
 import { outputColumns } from './select/from.ts'
@@ -189,12 +189,22 @@ export function bindProcedureCall(
   const names = given.map((each) => each?.name)
   const nodes: readonly Node[] = (node.args ?? []).map((arg, i) => given[i]?.arg ?? arg)
   const all = nodes.map((each) => bindExpression(b, scope, each))
-  // OUT parameters have places in the call, whose values do not matter.
-  const isOut = outPlaces(b, name, names)
+  // OUT parameters have places in the call. What stands there only helps to choose among procedures.
+  const isVariadic = node.func_variadic === true
+  const named = functionsNamed(b, schema, name, node.location)
+  const whole = bestFunction(
+    b,
+    named.map(withOutputsAsInputs),
+    all.map(({ type }) => type),
+    names,
+    isVariadic,
+  )
+  const rows = whole.kind === 'found' ? named.filter(({ oid }) => oid === whole.row.oid) : named
+  const isOut = outPlaces(rows, names)
   const args = all.filter((_, i) => !isOut[i])
   const kept = names.filter((_, i) => !isOut[i])
   const types = args.map((arg) => arg.type)
-  const match = findFunction(b, schema, name, types, kept, node.func_variadic === true, node.location)
+  const match = bestFunction(b, rows, types, kept, isVariadic)
   if (match.kind !== 'found') {
     const missing = functionMissing(b, schema, name, types, kept, match.kind, node.location)
     throw errorAt(b, missing.code, missing.message.replace(/^function/, 'procedure'), node.location, {
@@ -231,9 +241,14 @@ function withActualTypes(b: BindContext, row: FunctionRow, argTypes: readonly Oi
   }
 }
 
+function withOutputsAsInputs(row: FunctionRow): FunctionRow {
+  const { argModes: _, ...plain } = row
+  return { ...plain, argTypes: row.allArgTypes ?? row.argTypes }
+}
+
 /** Which arguments stand for OUT parameters. `names`: of the arguments, where they have one. */
-function outPlaces(b: BindContext, name: string, names: readonly (string | undefined)[]): readonly boolean[] {
-  for (const { kind, argModes: modes, argNames = [], argDefaults, variadic } of b.catalog.functionsByName(name)) {
+function outPlaces(rows: readonly FunctionRow[], names: readonly (string | undefined)[]): readonly boolean[] {
+  for (const { kind, argModes: modes, argNames = [], argDefaults, variadic } of rows) {
     if (kind !== 'p' || modes?.includes('o') !== true) continue
     if (names.length < modes.length - argDefaults || (names.length > modes.length && variadic === 0)) continue
     return names.map((each, i) => modes[each === undefined ? i : argNames.indexOf(each)] === 'o')

@@ -228,7 +228,12 @@ export function findItem(
   let level = 0
   for (let s: Scope | undefined = scope; s !== undefined; s = s.parent, level++) {
     const found = s.items.filter(
-      (item) => item.qualified && item.alias === alias && (schema === undefined || item.schema === schema),
+      (item) =>
+        item.qualified &&
+        item.alias === alias &&
+        (schema === undefined ||
+          item.schema === schema ||
+          (schema === 'pg_temp' && item.schema?.startsWith('pg_temp_') === true)),
     )
     if (found.length > 1) throw errorAt(b, '42P09', `table reference "${alias}" is ambiguous`, location)
     if (found[0] !== undefined) {

@@ -4,6 +4,7 @@
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { sqlError } from '../types/error.ts'
+import { coerceName, foldName } from '../types/text/string-types.ts'
 import type { NameLookup } from '../types/type.ts'
 import type { FunctionRow, OperatorRow } from './catalog.ts'
 import { NAMED, type NamedKind, namedByOid, namedIn, shownNamed } from './descriptors/named-objects.ts'
@@ -45,10 +46,10 @@ function splitQualified(text: string): string[] {
     } else {
       const start = at
       while (at < text.length && text[at] !== '.' && !/\s/.test(text[at]!)) at++
-      part = text.slice(start, at).toLowerCase()
-      if (part === '' || part.includes('"')) throw bad()
+      part = foldName(text.slice(start, at))
+      if (part === '') throw bad()
     }
-    parts.push(part)
+    parts.push(coerceName(part))
     skip()
     if (at >= text.length) return parts
     if (text[at] !== '.') throw bad()
@@ -173,16 +174,26 @@ const PG_CATALOG = oid(11)
 
 /** 'f(integer, s.t)' to the name and its argument types; NONE is 0. */
 function withArguments(scope: NameScope, text: string): { readonly name: string; readonly types: readonly Oid[] } {
-  const open = text.indexOf('(')
+  const open = text.replaceAll(/"[^"]*"/g, (quoted) => '"'.repeat(quoted.length)).indexOf('(')
   if (open < 0) throw sqlError('22P02', 'expected a left parenthesis')
   if (!text.trimEnd().endsWith(')')) throw sqlError('22P02', 'expected a right parenthesis')
   const inside = text.slice(open + 1, text.lastIndexOf(')'))
-  const args = inside.trim() === '' ? [] : inside.split(/,(?![^(]*\))/).map((arg) => arg.trim())
+  const args = inside.trim() === '' ? [] : betweenCommas(inside)
   return {
     name: text.slice(0, open).trim(),
     types: args.map((arg) => (arg.toLowerCase() === 'none' ? oid(0) : findType(scope, arg))),
   }
 }
+
+/** Those in quotes and parentheses do not count. */
+function betweenCommas(text: string): string[] {
+  const parts = ['']
+  for (const [piece] of text.matchAll(/"[^"]*"?|\([^)]*\)?|[^,"(]+|,/g))
+    if (piece === ',') parts.push('')
+    else parts[parts.length - 1] += piece
+  return parts.map((part) => part.trim())
+}
+
 const sameTypes = (a: readonly Oid[], b: readonly Oid[]): boolean =>
   a.length === b.length && a.every((type, i) => type === b[i])
 

@@ -9,6 +9,7 @@ import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { parameterNames } from '../catalog/print/routine-text.ts'
 import { type Token, tokensOf } from '../parser/tokens.js'
+import { foldName } from '../types/text/string-types.ts'
 
 export interface Name {
   readonly schema: string | undefined
@@ -45,11 +46,7 @@ export function edited(text: string, edits: readonly Edit[]): string {
 const OWN_PRECEDENCE = new Set(['+', '-', '*', '/', '%', '^', '<', '>', '=', '<=', '>=', '<>'])
 
 const spelled = ({ text, kind }: Token): string | undefined =>
-  kind === 'word'
-    ? text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
-    : text.startsWith('"')
-      ? text.slice(1, -1).replaceAll('""', '"')
-      : undefined
+  kind === 'word' ? foldName(text) : text.startsWith('"') ? text.slice(1, -1).replaceAll('""', '"') : undefined
 const endOf = (token: Token): number => token.at + token.text.length
 const inserted = (at: number, text: string): Edit => ({ from: at, to: at, text })
 

@@ -7,6 +7,7 @@
  *     ALTER CLUSTER SET consistency = cp [, quorum = all]      alopex_set_consistency
  */
 import { sqlError } from '../types/error.ts'
+import { foldName } from '../types/text/string-types.ts'
 import { type Token, tokensOf } from './tokens.js'
 
 const HINT = `There are ALTER CLUSTER ADD REPLICA 'url' [TOKEN 'token'], DROP REPLICA name, and SET consistency = cp | ap [, quorum = all | majority].`
@@ -71,7 +72,7 @@ class Reader {
     const { text = '', kind } = this.#left[0] ?? {}
     if (kind !== 'word' && !/^(?:[eE]?'|")./s.test(text)) this.#fail()
     this.#left.shift()
-    if (kind === 'word') return `'${text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())}'`
+    if (kind === 'word') return `'${foldName(text)}'`
     return text.startsWith('"') ? `'${text.slice(1, -1).replaceAll('""', '"').replaceAll("'", "''")}'` : text
   }
 

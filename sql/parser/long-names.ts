@@ -1,5 +1,5 @@
 /** Names of more than 63 bytes: the grammar cuts them, and whoever wrote them is told so each time they are read. */
-import { coerceName } from '../types/text/string-types.ts'
+import { coerceName, foldName } from '../types/text/string-types.ts'
 import { tokensOf } from './tokens.js'
 
 /** Longer texts are loads: what they name has been named before. */
@@ -20,7 +20,7 @@ export function longNamesOf(sql: string): LongName[] {
   for (const { text, kind } of tokensOf(sql)) {
     const isQuoted = text.startsWith('"')
     if (kind !== 'word' && !isQuoted) continue
-    const name = isQuoted ? text.slice(1, -1).replaceAll('""', '"') : text.toLowerCase()
+    const name = isQuoted ? text.slice(1, -1).replaceAll('""', '"') : foldName(text)
     const kept = coerceName(name)
     if (kept !== name) found.push({ name, kept })
   }

@@ -9,6 +9,7 @@ import { OWN_SCHEMA, OWN_SCHEMA_MARK } from '../catalog/own-routines/enable.ts'
 import { mayUseSchema } from '../catalog/privileges/privileges.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import { PG_CATALOG } from '../types/oids.ts'
+import { coerceName, foldName } from '../types/text/string-types.ts'
 import type { SessionSettings } from './settings/settings.ts'
 import { ownCaches, type StatementCache, type StatementCaches, sharedCaches } from './statement-cache.ts'
 
@@ -147,11 +148,7 @@ export function splitIdentifiers(text: string): string[] {
   const names: string[] = []
   const pattern = /\s*(?:"((?:[^"]|"")*)"|([^",\s]+))\s*(?:,|$)/gy
   for (let match = pattern.exec(text); match !== null && match[0] !== ''; match = pattern.exec(text)) {
-    names.push(
-      match[1] !== undefined
-        ? match[1].replaceAll('""', '"')
-        : match[2]!.replaceAll(/[A-Z]+/g, (capitals) => capitals.toLowerCase()),
-    )
+    names.push(match[1] !== undefined ? match[1].replaceAll('""', '"') : foldName(match[2]!))
   }
-  return names
+  return names.map(coerceName)
 }

@@ -180,7 +180,6 @@ function writtenArguments(
 }
 
 const hasField = (b: BindContext, row: Expression, name: string): boolean =>
-  (row.type === OID.record || b.catalog.typeRow(row.type)?.kind === 'c') &&
   rowFields(b, row)?.some((field) => field.name === name) === true
 
 /** `row.name`, a function that is written as a field; undefined when none takes the row. */

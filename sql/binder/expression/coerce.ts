@@ -243,7 +243,7 @@ export function coerceType(
       break
   }
   const targetRow = b.catalog.typeRow(target)
-  if (e.type === OID.record && targetRow?.kind === 'c') return coerceRow(b, e, target, context, display, location)
+  if (e.type === OID.record && targetRow?.kind === 'c') return coerceRow(b, e, target, context, location)
   if (target === OID.record && b.catalog.typeRow(baseType(b, e.type))?.kind === 'c')
     return { kind: 'relabel', arg: e, display, type: target, typmod: -1 }
   const parent = parentTable(b, e.type, target)
@@ -330,7 +330,6 @@ function coerceRow(
   e: Expression,
   target: Oid,
   context: CoercionContext,
-  display: Display,
   location?: number,
 ): Expression {
   const relation = b.catalog.relation(b.catalog.typeRow(target)!.relation)
@@ -351,7 +350,6 @@ function coerceRow(
     names: columns.map((column) => column.name),
     type: target,
     typmod: -1,
-    ...(display === 'implicit' ? {} : {}),
   }
 }
 

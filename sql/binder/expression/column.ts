@@ -9,7 +9,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { SqlError } from '../../types/error.ts'
 import { containers } from '../containers.ts'
 import { type BindContext, errorAt, located, mention, routineParameter } from '../context.ts'
-import { findColumn, findItem, missingColumn, missingItem, raise, type Scope, wholeRow } from '../scope.ts'
+import { findColumn, findItem, type Item, missingColumn, missingItem, raise, type Scope, wholeRow } from '../scope.ts'
 import { meantColumn } from '../senses.ts'
 import { bindField, noteShape, rowFields } from './row.ts'
 import { namesOf } from './typename.ts'
@@ -95,7 +95,7 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       }
       const found = findItem(b, scope, schema, alias, node.location)
       if (found === undefined) {
-        const parameter = schema === undefined ? parameterOf(b, alias, name, node.location) : undefined
+        const parameter = parameterOf(b, schema, alias, name, node.location)
         if (parameter !== undefined) return parameter
         // column.field without parentheses is not SQL; a missing alias is.
         throw missingItem(b, scope, [alias], node.location)
@@ -103,7 +103,7 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       const matches = found.item.columns.filter((column) => column.name === name)
       if (matches.length > 1) throw errorAt(b, '42702', `column reference "${name}" is ambiguous`, node.location)
       if (matches[0] !== undefined) return raise(matches[0].expression, found.level)
-      const system = systemColumn(b, scope, alias, name, node.location)
+      const system = systemColumn(b, scope, found.item, name, node.location)
       if (system !== undefined) return system
       const method = containers().method(b, scope, wholeRow(found.item, found.level), name, node.location)
       if (method !== undefined) return method
@@ -138,18 +138,24 @@ function aliasOf(scope: Scope, level: number, relation: number): string | undefi
   return at?.relations[relation]?.alias
 }
 
-/** `f.a`, or a field of a parameter that is a row: `a.field`. */
-function parameterOf(b: BindContext, first: string, second: string, location?: number): Expression | undefined {
-  const parameter = routineParameter(b, first, second)
+/** `f.a`, or a field of a parameter that is a row: `a.field`, `f.a.field`. */
+function parameterOf(
+  b: BindContext,
+  routine: string | undefined,
+  first: string,
+  second: string,
+  location?: number,
+): Expression | undefined {
+  const parameter = routine === undefined ? routineParameter(b, first, second) : undefined
   if (parameter !== undefined) return parameter
-  const row = routineParameter(b, undefined, first)
+  const row = routineParameter(b, routine, first)
   return row && bindField(b, row, second, location)
 }
 
 function systemColumn(
   b: BindContext,
   scope: Scope,
-  alias: string | undefined,
+  of: Item | undefined,
   name: string,
   location?: number,
 ): Expression | undefined {
@@ -158,10 +164,10 @@ function systemColumn(
   let level = 0
   for (let s: Scope | undefined = scope; s !== undefined; s = s.parent, level++) {
     const { relations } = s
-    const named = s.items.filter((item) => alias === undefined || item.alias === alias)
+    const named = s.items.filter((item) => of === undefined || item === of)
     const [item, other] = named.filter(({ relation }) => relations[relation]?.kind === 'table')
     if (item === undefined) {
-      if (alias !== undefined && named.length > 0) return undefined
+      if (of !== undefined && named.length > 0) return undefined
       continue
     }
     if (isVersionColumn(column.number)) {

@@ -16,6 +16,7 @@ import {
   at,
   type BindContext,
   baseType,
+  baseTypmod,
   elementType,
   errorAt,
   located,
@@ -35,6 +36,7 @@ import {
   commonTypeOf,
   commonTypmod,
   findPathway,
+  isPolymorphic,
   parentTable,
   selectCommonType,
   settleUnknown,
@@ -254,7 +256,14 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
   const arg = node.arg!
   const inner =
     'A_ArrayExpr' in arg && element !== 0
-      ? bindArray(b, scope, arg.A_ArrayExpr.elements ?? [], target.type, arg.A_ArrayExpr.location)
+      ? bindArray(
+          b,
+          scope,
+          arg.A_ArrayExpr.elements ?? [],
+          target.type,
+          arg.A_ArrayExpr.location,
+          baseTypmod(b, target.type, target.typmod),
+        )
       : bindExpression(b, scope, arg)
   const location = locationOf(arg) ?? node.location
   if (
@@ -280,6 +289,7 @@ const ANY_CONTAINER = new Set<Oid>([
 
 const castable = (b: BindContext, e: Expression, target: Oid): boolean =>
   e.type === target ||
+  (isPolymorphic(target) && canCoerce(b, [e.type], [target], 'explicit')) ||
   findPathway(b, target, e.type, 'explicit').kind !== 'none' ||
   (e.type === OID.record && b.catalog.typeRow(baseType(b, target))?.kind === 'c') ||
   (target === OID.record && b.catalog.typeRow(baseType(b, e.type))?.kind === 'c')
@@ -290,11 +300,12 @@ function bindArray(
   nodes: readonly Node[],
   wanted: Oid | undefined,
   location: number | undefined,
+  typmod = -1,
 ): Expression {
   const wantedElement = wanted === undefined ? oid(0) : elementType(b, wanted)
   const elements = nodes.map((node) =>
     'A_ArrayExpr' in node
-      ? bindArray(b, scope, node.A_ArrayExpr.elements ?? [], wanted, node.A_ArrayExpr.location)
+      ? bindArray(b, scope, node.A_ArrayExpr.elements ?? [], wanted, node.A_ArrayExpr.location, typmod)
       : bindExpression(b, scope, node),
   )
   const nested =
@@ -318,7 +329,7 @@ function bindArray(
   const target = nested ? array : element
   const converted = elements.map((e) =>
     wantedElement !== 0
-      ? coerceTo(b, e, target, -1, 'explicit', 'implicit', location)
+      ? coerceTo(b, e, target, READ_BY_TYPMOD.has(element) ? typmod : -1, 'explicit', 'implicit', location)
       : coerceToCommon(b, e, target, 'ARRAY'),
   )
   return {
@@ -332,6 +343,8 @@ function bindArray(
   }
 }
 
+/** The modifier says what a value means, not only how much of it is kept: 5 as bit(3), '5' as an interval of hours. */
+const READ_BY_TYPMOD = new Set<Oid>([OID.bit, OID.interval])
 const NOT_NESTED = new Set<Oid>([OID.int2vector, OID.oidvector])
 
 function bindOperator(b: BindContext, scope: Scope, node: A_Expr): Expression {

@@ -19,6 +19,7 @@ import {
   typeName,
 } from '../context.ts'
 import { canCoerce, coerceType, isPolymorphic, resolvePolymorphic } from './coerce.ts'
+import { text } from './constant.ts'
 
 interface Candidate {
   readonly args: readonly Oid[]
@@ -133,7 +134,12 @@ function operatorsNamed(b: BindContext, op: OperatorName, kind: 'b' | 'l', locat
       (row) =>
         row.kind === kind && (namespace === undefined ? pathRank(b, row.namespace) >= 0 : row.namespace === namespace),
     )
-  return found.map((row) => ({ row, args: kind === 'b' ? [row.left, row.right] : [row.right] }))
+  const hides = (first: OperatorRow, row: OperatorRow): boolean =>
+    first.left === row.left && first.right === row.right && pathRank(b, first.namespace) < pathRank(b, row.namespace)
+  const seen = found.some(({ owner }) => owner !== undefined)
+    ? found.filter((row) => !found.some((first) => hides(first, row)))
+    : found
+  return seen.map((row) => ({ row, args: kind === 'b' ? [row.left, row.right] : [row.right] }))
 }
 
 export function findBinaryOperator(
@@ -274,19 +280,28 @@ export type FunctionMatch =
   | { readonly kind: 'found'; readonly row: FunctionRow; readonly candidate: FunctionCandidate }
   | { readonly kind: 'ambiguous' | 'missing' }
 
-function functionsNamed(
+export function functionsNamed(
   b: BindContext,
   schema: string | undefined,
   name: string,
+  location?: number,
+): FunctionRow[] {
+  const namespace = schema === undefined ? undefined : requireRoutineNamespace(b, schema, location)
+  return b.catalog
+    .functionsByName(name)
+    .filter((row) => (namespace === undefined ? pathRank(b, row.namespace) >= 0 : row.namespace === namespace))
+}
+
+/** Each with its parameters' types in the order of the call. */
+function candidatesOf(
+  b: BindContext,
+  rows: readonly FunctionRow[],
   count: number,
   names: readonly (string | undefined)[],
   variadicCall: boolean,
-  location?: number,
 ): FunctionCandidate[] {
-  const namespace = schema === undefined ? undefined : requireRoutineNamespace(b, schema, location)
   const found: FunctionCandidate[] = []
-  for (const row of b.catalog.functionsByName(name)) {
-    if (namespace === undefined ? pathRank(b, row.namespace) < 0 : row.namespace !== namespace) continue
+  for (const row of rows) {
     const declared = row.argTypes
     const named = names.some((each) => each !== undefined)
     if (named) {
@@ -294,7 +309,7 @@ function functionsNamed(
       if (order !== undefined)
         found.push({
           row,
-          args: declared.filter((_, i) => order[i]! >= 0),
+          args: names.map((_, at) => declared[order.indexOf(at)]!),
           spread: false,
           defaults: order.filter((i) => i < 0).length,
           order,
@@ -378,14 +393,22 @@ export function findFunction(
   variadicCall = false,
   location?: number,
 ): FunctionMatch {
-  const candidates = functionsNamed(b, schema, name, types.length, names, variadicCall, location)
-  const inputs = (candidate: FunctionCandidate): readonly Oid[] =>
-    candidate.order === undefined ? types : candidate.order.filter((at) => at >= 0).map((at) => types[at]!)
-  const exact = candidates.find((candidate) => inputs(candidate).every((type, i) => type === candidate.args[i]))
+  return bestFunction(b, functionsNamed(b, schema, name, location), types, names, variadicCall)
+}
+
+export function bestFunction(
+  b: BindContext,
+  rows: readonly FunctionRow[],
+  types: readonly Oid[],
+  names: readonly (string | undefined)[],
+  variadicCall: boolean,
+): FunctionMatch {
+  const candidates = candidatesOf(b, rows, types.length, names, variadicCall)
+  const exact = candidates.find(({ args }) => types.every((type, i) => type === args[i]))
   if (exact !== undefined) return { kind: 'found', row: exact.row, candidate: exact }
-  const fits = candidates.filter((candidate) => canCoerce(b, inputs(candidate), candidate.args, 'implicit'))
+  const fits = matching(b, types, candidates)
   if (fits.length === 0) return { kind: 'missing' }
-  const best = fits.length === 1 ? fits[0] : selectCandidate(b, inputs(fits[0]!), fits)
+  const best = fits.length === 1 ? fits[0] : selectCandidate(b, types, fits)
   return best === undefined ? { kind: 'ambiguous' } : { kind: 'found', row: best.row, candidate: best }
 }
 
@@ -396,31 +419,37 @@ export function functionArguments(
   args: readonly Expression[],
   bindDefault: (text: string, type: Oid) => Expression,
 ): { readonly args: readonly Expression[]; readonly type: Oid } {
-  const { row } = candidate
-  const ordered =
-    candidate.order === undefined ? [...args] : candidate.order.map((at) => (at < 0 ? undefined : args[at]!))
-  const given = ordered.filter((arg) => arg !== undefined)
-  const declared =
-    candidate.order === undefined ? candidate.args : row.argTypes.filter((_, i) => candidate.order![i]! >= 0)
-  const { args: types, result } = settle(b, given, declared, row.returnType)
-  let next = 0
-  const converted = ordered.map((arg) => arg && coerceType(b, arg, types[next++]!, -1, 'implicit', 'implicit'))
+  const { row, order } = candidate
+  const declared = candidate.spread || row.variadic === OID.any ? candidate.args : row.argTypes
+  const given = declared.map((_, i) => args[order === undefined ? i : order[i]!])
   const first = row.argTypes.length - (row.defaults?.length ?? 0)
-  const complete: Expression[] = []
-  const total = candidate.spread || row.variadic === OID.any ? converted.length : row.argTypes.length
-  for (let i = 0; i < total; i++) {
-    const arg = converted[i]
-    if (arg !== undefined) complete.push(arg)
-    else {
-      const fallback = row.defaults![i - first]!
-      complete.push(typeof fallback === 'string' ? bindDefault(fallback, row.argTypes[i]!) : fallback)
-    }
-  }
+  const all = given.map((arg, i) => {
+    const found = arg ?? row.defaults![i - first]!
+    return typeof found === 'string' ? bindDefault(found, declared[i]!) : found
+  })
+  // Defaults have a say in polymorphic types. One that disagrees with the arguments is passed as it is.
+  const agree =
+    candidate.defaults === 0 ||
+    resolvePolymorphic(
+      b,
+      all.map(({ type }) => type),
+      declared,
+      undefined,
+    ) !== undefined
+  const { args: types, result } = settle(
+    b,
+    agree ? all : given.map((arg) => arg ?? text(null)),
+    declared,
+    row.returnType,
+  )
+  const complete = all.map((arg, i) =>
+    agree || given[i] ? coerceType(b, arg, types[i]!, -1, 'implicit', 'implicit') : arg,
+  )
   if (!candidate.spread) return { args: complete, type: result }
   const fixed = row.argTypes.length - 1
   const element = types[fixed]!
   const rest = complete.slice(fixed)
-  const nested = elementType(b, element) !== 0
+  const nested = arrayTypeOf(b, element) === 0 && elementType(b, element) !== 0
   const array: Expression = {
     kind: 'array',
     elements: rest,

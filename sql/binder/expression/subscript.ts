@@ -5,7 +5,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { hstoreType } from '../../types/extension/hstore.ts'
 import { OID } from '../../types/oids.ts'
 import { containers } from '../containers.ts'
-import { type BindContext, baseType, elementType, errorAt, placeOf, typeName } from '../context.ts'
+import { arrayTypeOf, type BindContext, baseType, elementType, errorAt, placeOf, typeName } from '../context.ts'
 import type { Scope } from '../scope.ts'
 import { canCoerce, coerceTo, coerceType } from './coerce.ts'
 import { bindFieldOrMethod } from './column.ts'
@@ -79,7 +79,8 @@ export function bindSubscript(
         index.is_slice ? bind(index.lidx) : { kind: 'const' as const, value: 1, type: OID.int4, typmod: -1 },
       )
     : []
-  const type = slice || assign !== undefined ? container.type : element
+  // A slice is a plain array: it need not satisfy the domain of the whole.
+  const type = assign !== undefined ? container.type : slice ? arrayTypeOf(b, element) : element
   return {
     kind: 'subscript',
     container,
@@ -89,7 +90,7 @@ export function bindSubscript(
     containerType: base,
     assign,
     type,
-    typmod: slice || assign !== undefined ? container.typmod : container.typmod,
+    typmod: container.typmod,
   }
 }
 

@@ -46,6 +46,7 @@ import { namesOf, resolveTypeName } from '../expression/typename.ts'
 import { bindXmlTable } from '../expression/xml.ts'
 import { readThrough } from '../rewrite/view-options.ts'
 import { createScope, findCte, type Item, itemOf, type Scope, within } from '../scope.ts'
+import { columnName } from './column-name.ts'
 import { hybridSearch } from './hybrid-search.ts'
 
 /** Bound by select.ts; views and subqueries need it. */
@@ -419,7 +420,7 @@ function bindFunction(b: BindContext, scope: Scope, node: RangeFunction): Bound 
     const call = within(scope, 'function in from', () => bindExpression(b, scope, fn!))
     scope.insideFunctionArguments = depth
     scope.hasSetReturning = before
-    const name = fn !== undefined && 'FuncCall' in fn ? namesOf(fn.FuncCall.funcname).at(-1)! : callName(fn!)
+    const name = columnName(fn!)
     firstName ||= name
     const coldefs =
       definitions !== undefined && 'List' in definitions
@@ -486,7 +487,7 @@ function bindTableFunction(b: BindContext, scope: Scope, node: RangeTableFunc): 
 const manyArrays = (fn: Node | undefined): fn is Node & { FuncCall: FuncCall } =>
   fn !== undefined &&
   'FuncCall' in fn &&
-  namesOf(fn.FuncCall.funcname).at(-1) === 'unnest' &&
+  ['unnest', 'pg_catalog.unnest'].includes(namesOf(fn.FuncCall.funcname).join('.')) &&
   (fn.FuncCall.args?.length ?? 0) > 1 &&
   !fn.FuncCall.func_variadic
 function unnestEach(source: Node[]): Node[][] {
@@ -494,9 +495,6 @@ function unnestEach(source: Node[]): Node[][] {
   if (!manyArrays(fn)) return [source]
   return fn.FuncCall.args!.map((arg) => [{ FuncCall: { ...fn.FuncCall, args: [arg] } }])
 }
-
-const callName = (node: Node): string =>
-  'SQLValueFunction' in node ? (node.SQLValueFunction.op ?? '').replace(/^SVFOP_/, '').toLowerCase() : 'coalesce'
 
 function functionColumns(
   b: BindContext,

@@ -5,7 +5,7 @@
  *     x := a + 1;     word x · operator := · word a · operator + · number 1 · operator ;
  */
 import { sqlError } from '../../types/error.ts'
-import { coerceName } from '../../types/text/string-types.ts'
+import { coerceName, foldName } from '../../types/text/string-types.ts'
 
 export interface Token {
   readonly kind: 'word' | 'quoted' | 'string' | 'number' | 'parameter' | 'operator' | 'end'
@@ -57,7 +57,7 @@ export function scan(text: string): Token[] {
     }
     const word = match(WORD)
     if (word !== null) {
-      push('word', coerceName(word[0].replaceAll(/[A-Z]+/g, (capitals) => capitals.toLowerCase())), word[0].length)
+      push('word', coerceName(foldName(word[0])), word[0].length)
       continue
     }
     const quoted = match(QUOTED)

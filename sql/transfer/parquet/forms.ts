@@ -6,6 +6,7 @@
  *     jsonb   → JSON         uuid          → UUID               vector(3)   → LIST of FLOAT              interval  → STRING
  */
 import type { SchemaElement } from 'hyparquet'
+import { isPlainArray } from '../../types/misc/vectors.ts'
 import { OID } from '../../types/oids.ts'
 import type { Type, TypeContext } from '../../types/type.ts'
 import type { ArrayValue, Int64, Numeric, Value } from '../../types/value.ts'
@@ -125,7 +126,7 @@ export function formOf(type: Type, typmod: number, context: TypeContext): Form {
   }
   if (type.oid === OID.vector)
     return { leaf: { type: 'FLOAT' }, isList: true, value: (value) => Array.from(value as Float32Array) }
-  if (type.elementOid !== 0) {
+  if (isPlainArray(type)) {
     const element = formOf(context.type(type.elementOid), typmod, context)
     if (element.isList !== true) return listOf(element)
   }

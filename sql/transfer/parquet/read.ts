@@ -10,6 +10,7 @@ import { type AsyncBuffer, type FileMetaData, parquetMetadataAsync, parquetScan,
 import { compressors } from 'hyparquet-compressors'
 import type { MutableRow } from '../../executor/operator.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
+import { isPlainArray } from '../../types/misc/vectors.ts'
 import { OID } from '../../types/oids.ts'
 import type { TypeContext } from '../../types/type.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
@@ -172,7 +173,7 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
         ? new Float32Array(given as number[])
         : type.input(`[${given.map(String).join(',')}]`, typmod, context)
     })
-  if (type.elementOid !== 0) {
+  if (isPlainArray(type)) {
     const inner = taking(
       { ...natural, isList: undefined } as never,
       { name: '', type: context.type(type.elementOid), typmod },

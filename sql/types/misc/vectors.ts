@@ -69,7 +69,7 @@ function vectorType(typeOid: number, name: string, element: Element): Type {
   return {
     oid: oid(typeOid),
     name,
-    elementOid: oid(0),
+    elementOid: element.oid,
     delimiter: ',',
     input: (text) => vectorOf((text.match(/[^ \t\n\v\f\r]+/g) ?? []).map((part) => element.parse(part))),
     output: (value) => numbersOf(value).join(' '),
@@ -113,3 +113,7 @@ export const VECTOR_FUNCTIONS: FunctionTable = {
   ...comparisons((op) => `oidvector${op}`, comparedBy(compareVectors)),
   btoidvectorcmp: scalar(compareVectors),
 }
+
+/** An array that is written as one, with braces. */
+export const isPlainArray = ({ elementOid, oid, baseOid = oid }: Type): boolean =>
+  elementOid !== 0 && VECTOR_TYPES.every((type) => type.oid !== baseOid)

@@ -38,6 +38,9 @@ export function coerceBpchar(s: string, typmod: number, explicit: boolean): stri
 
 export const coerceName = (s: string): string => clipBytes(s, NAME_BYTES_MAX)
 
+/** A name without quotes: only the letters of ASCII become small. */
+export const foldName = (s: string): string => s.replaceAll(/[A-Z]+/g, (capitals) => capitals.toLowerCase())
+
 /** The first byte of the UTF-8 form, as a character of 0..255; '' for none. */
 function toChar(s: string): string {
   const first = s.charCodeAt(0)

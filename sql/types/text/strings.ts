@@ -13,6 +13,7 @@ import { charIndex, charLength, hasSurrogate, sliceChars } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
 import { mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
+import { foldName } from './string-types.ts'
 import { whole } from './whole.ts'
 
 const negativeLength = () => sqlError('22011', 'negative substring length not allowed')
@@ -315,7 +316,7 @@ function parseIdent(text: string, strict: boolean): ArrayValue {
     } else if (at < text.length && PART_START.test(text[at]!)) {
       const start = at
       while (at < text.length && PART_REST.test(text[at]!)) at++
-      parts.push(lower(text.slice(start, at)))
+      parts.push(foldName(text.slice(start, at)))
     } else if (text[at] === '.') throw invalid('No valid identifier before ".".')
     else if (afterDot) throw invalid('No valid identifier after ".".')
     else throw invalid()
