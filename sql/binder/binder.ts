@@ -204,4 +204,3 @@ export function bindConstantExpression(b: BindContext, node: Node, clause: Claus
 export const settle = (b: BindContext, e: Expression): Expression => (e.type === OID.unknown ? settleUnknown(b, e) : e)
 
 export { isGoverned, type Reader, secured } from './rewrite/row-security.ts'
-export { notUpdatable } from './rewrite/updatable.ts'

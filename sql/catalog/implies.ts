@@ -16,7 +16,7 @@ import { collatedType, hasByteEquality, isLooseRow } from './types/collations.ts
 
 /** Both have their constants computed. */
 export function impliedBy(catalog: Catalog, condition: Expression, predicate: Expression): boolean {
-  const [given, wanted] = [plain(catalog, condition), plain(catalog, predicate)]
+  const [given, wanted] = [normalized(catalog, condition), normalized(catalog, predicate)]
   if (sameExpression(given, wanted)) return true
   if (wanted.kind === 'and') return wanted.args.every((arg) => impliedBy(catalog, given, arg))
   if (given.kind === 'or') return given.args.every((arg) => impliedBy(catalog, arg, wanted))
@@ -42,15 +42,15 @@ export function impliedBy(catalog: Catalog, condition: Expression, predicate: Ex
 const [BOOLEAN_EQUAL, BOOLEAN_UNEQUAL] = [91, 85]
 
 /** One spelling of its top: `x = true` is `x`, `x = false` is `NOT x`, and NOT goes inside where it can. */
-function plain(catalog: Catalog, e: Expression): Expression {
+function normalized(catalog: Catalog, e: Expression): Expression {
   const not = (arg: Expression): Expression => ({ kind: 'not', arg, type: OID.bool, typmod: -1 })
   if (e.kind === 'call' && (e.operator === BOOLEAN_EQUAL || e.operator === BOOLEAN_UNEQUAL)) {
     const [arg, other] = e.args[0]!.kind === 'const' ? e.args.toReversed() : e.args
     if (other!.kind !== 'const' || other!.value === null) return e
-    return plain(catalog, other!.value === (e.operator === BOOLEAN_EQUAL) ? arg! : not(arg!))
+    return normalized(catalog, other!.value === (e.operator === BOOLEAN_EQUAL) ? arg! : not(arg!))
   }
   if (e.kind !== 'not') return e
-  const arg = plain(catalog, e.arg)
+  const arg = normalized(catalog, e.arg)
   if (arg.kind === 'not') return arg.arg
   if (arg.kind === 'and' || arg.kind === 'or')
     return { ...arg, kind: arg.kind === 'and' ? 'or' : 'and', args: arg.args.map(not) }

@@ -28,6 +28,8 @@ export interface Query {
   readonly limit: Expression | undefined
   readonly offset: Expression | undefined
   readonly withTies: boolean
+  /** Its OFFSET 0 was not written, but stands for a view's security_barrier. */
+  readonly isBarrier?: true
   readonly setOperation: SetOperation | undefined
   readonly rowLocks: readonly RowLock[]
   /** INSERT, UPDATE, DELETE. */

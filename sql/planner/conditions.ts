@@ -46,6 +46,16 @@ export const isVolatile = (level: Level, e: Expression): boolean =>
     return node.kind === 'subquery' || node.kind === 'subplan'
   })
 
+/** A volatile function anywhere in it, in subqueries too. */
+export function callsVolatile(level: Level, tree: unknown): boolean {
+  if (typeof tree !== 'object' || tree === null) return false
+  if (Array.isArray(tree)) return tree.some((each) => callsVolatile(level, each))
+  if (Object.getPrototypeOf(tree) !== Object.prototype) return false
+  const node = tree as Expression
+  if (node.kind === 'call' && level.shared.catalog.function(node.function)?.volatility === 'v') return true
+  return Object.values(tree).some((each) => callsVolatile(level, each))
+}
+
 /** What it does with this level's columns succeeds for all their values. */
 export const neverFails = (catalog: Catalog, e: Expression): boolean =>
   !some(e, (node) => {

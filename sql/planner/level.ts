@@ -62,9 +62,10 @@ export interface Shared {
 /** Plans a query below another one; handed down, so that the stages of a SELECT need not import their beginning. */
 export type QueryPlanner = (level: Level, query: Query) => Plan
 
-export type CteSource =
-  | { readonly kind: 'slot'; readonly slot: number; readonly rows: number }
-  | { readonly kind: 'inline'; readonly query: Query }
+export interface CteSource {
+  readonly slot: number
+  readonly rows: number
+}
 
 export interface OuterParam {
   readonly slot: number

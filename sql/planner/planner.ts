@@ -19,6 +19,7 @@ import type { Peek, Tester } from './estimate.ts'
 import { Level, type Shared, type TableSizes } from './level.ts'
 import { planModify } from './modify.ts'
 import { planSelect } from './select/select.ts'
+import { withCtesInlined } from './subqueries/inline-ctes.ts'
 
 export interface PlannerOptions {
   readonly sizes: TableSizes
@@ -79,6 +80,7 @@ function tableLocks({ reads, writes, rowLocks, memberLocks }: Shared): TableLock
   ]
 }
 
-function planQuery(level: Level, query: Query): Plan {
+function planQuery(level: Level, given: Query): Plan {
+  const query = withCtesInlined(level, given)
   return query.command === 'select' ? planSelect(level, query, planQuery) : planModify(level, query, planQuery)
 }

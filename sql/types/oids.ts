@@ -19,6 +19,8 @@ const oids = {
   xml: 142,
   oidvector: 30,
   json: 114,
+  cidr: 650,
+  inet: 869,
   float4: 700,
   float8: 701,
   unknown: 705,

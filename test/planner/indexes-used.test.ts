@@ -31,6 +31,10 @@ const TABLES = `
   create index on t using gist (int8range(big, big + 3));
   create table sparse as select id, id as plain, case when id % 50 = 0 then id end as rare from t;
   create index on sparse (rare);
+  create index on t (coalesce(big, 0)); create index on t ((id * 0.5 * 2)); create index on t ((big::real / 10::real));
+  create index on t (('10.0.0.0'::inet + id)); create index on t ((('10.0.0.0'::inet + id)::cidr)); create index on t using gin ((array[big, 0]));
+  create index on t (id) where b not in (1, 2) and a < 9; create index on t (id) where not (a > 3 or done = false);
+  create view fenced with (security_barrier) as select id, big from t where b > 2;
   analyze`
 
 const SERVED: readonly (readonly [string, ...unknown[]])[] = [
@@ -53,6 +57,21 @@ const SERVED: readonly (readonly [string, ...unknown[]])[] = [
   ['big > 23990'],
   ['int8range(big, big + 3) @> 500::int8'],
   ['p = 5'],
+  ['id = (select max(p) from t)'],
+  ['id = (select id from fenced where big = 4)'],
+  ['id in (select id from (select * from t) s group by id having id = 5)'],
+  ['coalesce(big, 0) = 5'],
+  ['id * 0.5 * 2 = $1', 5],
+  ['array[big, 0] @> array[5::int8]'],
+  ['big::real / 10::real between 0.1 and 0.7'],
+  ["'10.0.0.0'::inet + id << '10.0.1.7/29'"],
+  ["$1 >>= '10.0.0.0'::inet + id", '10.0.1.7/29'],
+  ["('10.0.0.0'::inet + id)::cidr = '10.0.0.9'"],
+  ['not (id > 5 or b > 3)'],
+  ['id in (with x as (select 5 as k) select k from x)'],
+  [
+    'id in (select id from (select id, s from t union all select id, v::varchar collate "default" from t) u where id = 5)',
+  ],
   ['done'],
   ['(id = 5) = true'],
   ['not id > 5'],
@@ -100,6 +119,14 @@ const timeCondition = (...columns: string[]) =>
   )
 const single = fc.oneof(
   made((c, op, n) => (v) => `${c} ${op} ${v(n, 'int')}`, oneOf('id', 'a', 'b', 'big', 'p'), operator, small),
+  made(
+    (op, n, m) => (v) => `a < ${v(m, 'int8')} and b ${op} ${v(n, 'int2')}`,
+    fc.oneof(operator, oneOf('<>')),
+    small,
+    small,
+  ),
+  made((x, y) => (v) => `a <= 8 and not b in (${v(x, 'int')}, ${v(y, 'int')}, 1)`, small, small),
+  made((op, n) => (v) => `big::real / 10::real ${op} ${v(n && n / 10, 'float8')}`, operator, small),
   made((op, n) => (v) => `not a ${op} ${v(n, 'int')}`, operator, small),
   made((op, x, y) => (v) => `(a, b) ${op} (${v(x, 'int')}, ${v(y, 'int')})`, operator, small, small),
   made((x, y) => (v) => `a in (${v(x, 'int')}, 3) and b in (${v(y, 'int')}, 3)`, small, small),

@@ -39,7 +39,7 @@ function fenced(b: BindContext, view: RelationRow | undefined, query: Query): Qu
   })
   const whole = changed ? { ...query, relations } : query
   if (!isSet(view, 'security_barrier') || whole.offset !== undefined) return whole
-  return { ...whole, offset: { kind: 'const', value: 0, type: OID.int8, typmod: -1 } }
+  return { ...whole, isBarrier: true, offset: { kind: 'const', value: 0, type: OID.int8, typmod: -1 } }
 }
 
 /** A barrier view's query without the OFFSET 0 that it has where another view reads it. */

@@ -1,6 +1,6 @@
 /** Which changes a relation takes, as information_schema tells it: a view by its rules, by its triggers, or through what it reads. */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Query } from '../../plan/query.ts'
+import { baseOf, notUpdatable } from '../../plan/updatable.ts'
 import type { Catalog } from '../catalog.ts'
 
 /** The bits of pg_relation_is_updatable. */
@@ -20,23 +20,11 @@ export function changesOf(catalog: Catalog, relation: Oid, byTriggers: boolean, 
   ]
   const own = Object.entries(CHANGES).reduce((bits, [event, bit]) => (events.includes(event) ? bits | bit : bits), 0)
   const { query } = row.view
-  const base = baseOf(query)
+  const source = notUpdatable(query) === undefined ? baseOf(query)!.relation : undefined
+  const base = source?.kind === 'table' ? source.oid : source?.kind === 'subquery' ? source.viewOid : undefined
   if (base === undefined) return own
   const beneath = query.targets.flatMap(({ expression: e, junk }, i) =>
     !junk && e.kind === 'var' && e.column > 0 && (columns?.includes(i + 1) ?? true) ? [e.column] : [],
   )
   return own | (changesOf(catalog, base, byTriggers, beneath) & (beneath.length > 0 ? ALL_CHANGES : CHANGES.delete))
-}
-
-/** The one table or view whose rows it shows, with nothing that gathers them. */
-function baseOf(query: Query): Oid | undefined {
-  const [item, other] = query.from
-  const isPlain =
-    query.distinct.kind === 'none' &&
-    query.groupBy.length + query.windows.length + query.ctes.length === 0 &&
-    !query.hasAggregates &&
-    !query.hasSetReturning &&
-    (other ?? query.limit ?? query.offset ?? query.groupingSets) === undefined
-  const source = isPlain && item?.kind === 'relation' ? query.relations[item.relation] : undefined
-  return source?.kind === 'table' ? source.oid : source?.kind === 'subquery' ? source.viewOid : undefined
 }

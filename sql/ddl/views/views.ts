@@ -4,10 +4,11 @@
  */
 import type { ViewStmt } from '@pgsql/types'
 import { oid } from '../../../storage/keys/brand.ts'
-import { bind, coerceTo, namesOf, notUpdatable, outputColumns, settle, typeName } from '../../binder/binder.ts'
+import { bind, coerceTo, namesOf, outputColumns, settle, typeName } from '../../binder/binder.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { CONFLICT } from '../../plan/collation.ts'
 import type { ColumnInfo, FromItem, Query, Relation } from '../../plan/query.ts'
+import { notUpdatable } from '../../plan/updatable.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import {

@@ -12,12 +12,12 @@ import { commonCollation, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { BitmapSource, IndexQuestion } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
-import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
-import { conjunction, conjuncts, filterOf, isVolatile, rebase, relationsIn } from '../conditions.ts'
+import { some, stripRelabel } from '../../plan/walk.ts'
+import { conjunction, conjuncts, filterOf, isVolatile, relationsIn } from '../conditions.ts'
 import { COST, DISABLED } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import { type Path, pathOf } from '../path.ts'
-import { indexesByKey, keyRange, predicateOf } from './key-range.ts'
+import { indexesByKey, isKeyOf, keyRange, predicateOf } from './key-range.ts'
 import type { ScanRequest } from './scan.ts'
 
 interface Answered {
@@ -233,14 +233,7 @@ function keySides(r: ScanRequest, { index }: RelationRow, e: Expression) {
         !hasKeyOrder(catalog, key.type, collation)
       )
         return []
-      const isKey =
-        key.expression === undefined
-          ? column.kind === 'var' &&
-            column.level === 0 &&
-            column.relation === r.relation &&
-            column.column === key.column
-          : sameExpression(stripRelabel(rebase(key.expression, r.relation)), column)
-      const terms = isKey ? termClass(catalog, index!.method, key) : undefined
+      const terms = isKeyOf(r, key, column) ? termClass(catalog, index!.method, key) : undefined
       return terms === undefined ? [] : [{ ...side, key: at, terms, family: catalog.opclass(key.opclass)!.family }]
     })
   })

@@ -6,6 +6,8 @@
  *
  * The tables of a partitioned one, or of a UNION ALL, are merged for that.
  */
+
+import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
@@ -37,7 +39,7 @@ export function extremeRows(
     const name = row?.definition === undefined && call.filter === undefined ? row?.signature.slice(0, 4) : undefined
     if (name !== 'min(' && name !== 'max(') return []
     const descending = name === 'max('
-    const key = { expression: orderedValue(call.args[0]!), descending, nullsFirst: descending }
+    const key = { expression: orderedValue(catalog, call.args[0]!), descending, nullsFirst: descending }
     const ofScans = paths.flatMap((path) => firstRow(c, path, key))
     const firsts = ofScans.length > 0 ? ofScans : firstOfMany(c, cheapest(paths), key)
     if (firsts.length === 0) return []
@@ -52,8 +54,9 @@ export function extremeRows(
   ]
 }
 
-function orderedValue(arg: Expression): Expression {
-  const column = withoutTextLabel(arg)
+function orderedValue(catalog: Catalog, arg: Expression): Expression {
+  const isOfDomain = arg.kind === 'relabel' && catalog.baseType(arg.arg.type) === arg.type
+  const column = isOfDomain ? arg.arg : withoutTextLabel(arg)
   return column.collation === arg.collation ? column : arg
 }
 

@@ -4,13 +4,15 @@
  *     name LIKE 'ab%c'        name ~>=~ 'ab' AND name ~<~ 'ac'        also ~ '^ab', ^@ 'ab' and starts_with
  *     (a, b) > (1, 2)         a >= 1
  *     NOT a > 5               a <= 5
+ *     ip << '10.0.0.0/8'      ip >= '10.0.0.0/8' AND ip <= '10.255.255.255'
+ *     real_column > 0.1       real_column >= 0.1::real
  *     done, NOT done          done = true, done = false
  */
 
-import type { Oid } from '../../../storage/keys/brand.ts'
+import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { hasByteEquality } from '../../catalog/types/collations.ts'
-import { comparison } from '../../plan/calls.ts'
+import { comparison, functionCall } from '../../plan/calls.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { OID } from '../../types/oids.ts'
@@ -28,6 +30,14 @@ const PREFIXES: Readonly<Record<number, (pattern: string) => string>> = {
   3696: (start) => start,
 }
 
+/** Which argument of <<, <<=, >> and >>= is the network, by the function's oid. */
+const NETS: Readonly<Record<number, 0 | 1>> = { 927: 1, 928: 1, 929: 0, 930: 0 }
+const [NETWORK, BROADCAST, SET_MASKLEN] = [oid(683), oid(698), oid(605)]
+const [INET_FROM, INET_UP_TO] = [oid(1206), oid(1204)]
+
+/** By strategy: <=, = or >=, since rounding may make a bound equal. */
+const OF_REALS = { 1: oid(624), 2: oid(624), 3: oid(620), 4: oid(625), 5: oid(625) } as const
+
 export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
   const compared = (operator: Oid | undefined, ...args: Expression[]): Expression[] => {
     const row = operator !== undefined && catalog.btreeStrategy(operator) ? catalog.operator(operator) : undefined
@@ -41,6 +51,7 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
     case 'boolean-test':
       return e.negated || e.test === 'unknown' ? [] : is(e.arg, e.test === 'true')
     case 'not':
+      if (e.arg.kind === 'or') return e.arg.args.flatMap((arg) => impliedBounds(catalog, { ...e, arg }))
       return e.arg.kind === 'call' &&
         e.arg.operator !== undefined &&
         catalog.operator(e.arg.operator)?.owner === undefined
@@ -54,6 +65,24 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
       return compared(orEqual?.oid, e.left[0]!, e.right[0]!)
     }
     case 'call': {
+      const net = NETS[e.function]
+      if (net !== undefined) {
+        const [address, within] = [e.args[1 - net]!, e.args[net]!]
+        const last = functionCall(
+          SET_MASKLEN,
+          OID.inet,
+          functionCall(BROADCAST, OID.inet, within),
+          constant(-1, OID.int4),
+        )
+        return [
+          ...compared(INET_FROM, address, functionCall(NETWORK, OID.inet, within)),
+          ...compared(INET_UP_TO, address, last),
+        ]
+      }
+      const [real, double] = e.args
+      const strategy = real?.type === OID.float4 && e.operator ? catalog.btreeStrategy(e.operator)?.strategy : undefined
+      if (strategy !== undefined && double?.kind === 'const' && double.type === OID.float8 && double.value !== null)
+        return compared(OF_REALS[strategy], real!, constant(Math.fround(double.value as number), OID.float4))
       const [text, pattern] = e.args
       const prefix =
         pattern?.kind === 'const' && typeof pattern.value === 'string' && PREFIXES[e.function]?.(pattern.value)
@@ -70,7 +99,12 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
   }
 }
 
-const constant = (value: string | boolean, type: Oid): Expression => ({ kind: 'const', value, type, typmod: -1 })
+const constant = (value: string | number | boolean, type: Oid): Expression => ({
+  kind: 'const',
+  value,
+  type,
+  typmod: -1,
+})
 
 const LAST_CHARACTER = 0x10ffff
 const SURROGATES = { from: 0xd800, end: 0xe000 }

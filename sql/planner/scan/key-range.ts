@@ -48,6 +48,15 @@ export function predicateOf(r: ScanRequest, { index }: RelationRow, conditions: 
   return parts.every((part) => conditions.some((e) => impliedBy(catalog, e, part))) ? parts : undefined
 }
 
+/** Conditions come with their constants computed; the catalog has an expression as it was written. */
+export function isKeyOf(r: ScanRequest, key: IndexKey, e: Expression): boolean {
+  const bare = stripRelabel(e)
+  if (key.expression === undefined)
+    return bare.kind === 'var' && bare.level === 0 && bare.relation === r.relation && bare.column === key.column
+  const indexed = stripRelabel(rebase(key.expression, r.relation))
+  return sameExpression(indexed, bare) || (bare.kind !== 'var' && sameExpression(r.level.shared.fold(indexed), bare))
+}
+
 /** text_pattern_ops and bpchar_pattern_ops, with the families whose indexes have the same entries. */
 const BYTE_FAMILIES: ReadonlyMap<number, number> = new Map([
   [2095, 1994],
@@ -88,10 +97,6 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
   let multiple = 1
   /** Else `multiple` is a guess. */
   let isCounted = true
-  const isKeyOf = (key: IndexKey, e: Expression): boolean =>
-    key.expression === undefined
-      ? e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column === key.column
-      : sameExpression(stripRelabel(rebase(key.expression, r.relation)), e)
   // Operators are known by the families of b-trees.
   const isOfFamilyOf = (key: IndexKey, family: Oid | undefined): boolean =>
     isHash || byEntries(family) === byEntries(catalog.opclass(key.opclass)?.family)
@@ -104,7 +109,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       const match = columnCondition(r, comparison(catalog.operator(row.operators[i]!)!, row.left[i]!, row.right[i]!))
       if (key === undefined || match === undefined || key.folded === true) break
       if (key.descending !== keys[equal.length]!.descending || match.strategy > 3 !== strategy > 3) break
-      if (!isKeyOf(key, match.column) || !isOfFamilyOf(key, match.family)) break
+      if (!isKeyOf(r, key, match.column) || !isOfFamilyOf(key, match.family)) break
       if (!isComparable(catalog.baseType(key.type), catalog.baseType(match.value.type))) break
       further.push(outerOnly(match.value))
     }
@@ -112,7 +117,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
   }
   let skipsNulls = false
   for (const key of keys) {
-    const isKey = (e: Expression): boolean => isKeyOf(key, e)
+    const isKey = (e: Expression): boolean => isKeyOf(r, key, e)
     const isOfFamily = (family: Oid | undefined): boolean => isOfFamilyOf(key, family)
     const matches = (key.folded === true ? matchesOf(key) : byBytes).filter(
       (match) => isOfFamily(match.family) && isKey(match.column),
@@ -246,6 +251,7 @@ export function columnCondition(r: ScanRequest, e: Expression, key?: IndexKey): 
 export function isComparable(columnType: Oid, valueType: Oid): boolean {
   return (
     columnType === valueType ||
+    (columnType === OID.cidr && valueType === OID.inet) ||
     (INTEGERS.has(columnType) && INTEGERS.has(valueType)) ||
     (TEXTS.has(columnType) === TEXTS.has(valueType) && TEXTS.has(columnType))
   )

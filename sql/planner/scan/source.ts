@@ -2,7 +2,6 @@
  * What stands in FROM, each by itself: the paths to the rows of a table, a subquery, a function or a WITH entry, with
  * the conditions that read it alone. How they are joined is join.ts.
  */
-import { invariant } from '../../../storage/keys/invariant.ts'
 import { collationOfColumn } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query, Relation, Sample } from '../../plan/query.ts'
@@ -153,7 +152,6 @@ export function scanPaths(
     }
     case 'cte': {
       const source = level.cte(relation.name, relation.level)
-      invariant(source.kind === 'slot', 'an inlined CTE is expanded before')
       return [
         sourcePath(
           level,

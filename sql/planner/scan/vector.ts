@@ -14,12 +14,12 @@ import type { IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import { impliedBy } from '../../catalog/implies.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
+import { sameExpression, some } from '../../plan/walk.ts'
 import { conjunction, conjuncts, filterOf, rebase, relationsIn } from '../conditions.ts'
 import { COST, DISABLED } from '../estimate.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import { type Path, pathOf, type WantedOrder } from '../path.ts'
-import { columnCondition, isComparable } from './key-range.ts'
+import { columnCondition, isComparable, isKeyOf } from './key-range.ts'
 import { entriesOf, type ScanRequest } from './scan.ts'
 import { columnsUsed } from './used.ts'
 import { type Distance, distanceIn, isAscending } from './vector-order.ts'
@@ -93,14 +93,6 @@ function isFixed(r: ScanRequest, e: Expression): boolean {
   })
 }
 
-function isKey(r: ScanRequest, key: IndexKey, e: Expression): boolean {
-  const bare = stripRelabel(e)
-  if (key.expression === undefined)
-    return bare.kind === 'var' && bare.level === 0 && bare.relation === r.relation && bare.column === key.column
-  const indexed = stripRelabel(rebase(key.expression, r.relation))
-  return sameExpression(indexed, bare) || sameExpression(r.level.shared.fold(indexed), bare)
-}
-
 /** The two sides of a distance over this index: its value and what it is compared with. */
 function sides(
   r: ScanRequest,
@@ -111,10 +103,10 @@ function sides(
   const family = catalog.opclass(key.opclass)?.family
   const [left, right] = e.args
   if (e.operator === undefined || family === undefined || left === undefined || right === undefined) return undefined
-  if (catalog.isOrderingOperator(family, e.operator) && isKey(r, key, left) && isFixed(r, right))
+  if (catalog.isOrderingOperator(family, e.operator) && isKeyOf(r, key, left) && isFixed(r, right))
     return { value: left, query: right }
   const turned = catalog.operator(e.operator)?.commutator
-  if (turned !== undefined && catalog.isOrderingOperator(family, turned) && isKey(r, key, right) && isFixed(r, left))
+  if (turned !== undefined && catalog.isOrderingOperator(family, turned) && isKeyOf(r, key, right) && isFixed(r, left))
     return { value: right, query: left }
   return undefined
 }
@@ -240,7 +232,7 @@ function tenantValues(r: ScanRequest, keys: readonly IndexKey[]): TenantValue[] 
     const family = catalog.opclass(key.opclass)?.family
     const source = r.conditions.find((e) => {
       const match = columnCondition(r, e)
-      if (match?.strategy !== 3 || !isKey(r, key, match.column) || !fits(r, match, family)) return false
+      if (match?.strategy !== 3 || !isKeyOf(r, key, match.column) || !fits(r, match, family)) return false
       return isComparable(catalog.baseType(key.type), catalog.baseType(match.value.type))
     })
     if (source === undefined) return undefined

@@ -10,10 +10,10 @@ import { membersOf } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
-import { forEachChild, raiseOuter, sameExpression, some } from '../../plan/walk.ts'
+import { forEachChild, sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { isVolatile } from '../conditions.ts'
+import { callsVolatile, isVolatile } from '../conditions.ts'
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
@@ -33,8 +33,9 @@ import { columnsUsed } from '../scan/used.ts'
 import { semisWithAnswers, withAnswers } from '../subqueries/answers.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
-import { callsVolatile, hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
+import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
+import { withoutSingleRows } from '../subqueries/single-rows.ts'
 import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct } from './distinct.ts'
 import {
   addOnce,
@@ -71,26 +72,6 @@ export function planSelect(level: Level, given: Query, planQuery: QueryPlanner):
   return withCtes(ctes, counts.length === 0 ? body : passSlots(body, counts))
 }
 
-/** Relations that are inlined CTEs become subqueries. */
-function expandCtes(level: Level, query: Query): Query {
-  if (!query.relations.some((relation) => relation.kind === 'cte')) return query
-  const relations = query.relations.map((relation): Relation => {
-    if (relation.kind !== 'cte' || relation.self) return relation
-    const source = level.cte(relation.name, relation.level)
-    if (source.kind === 'slot') return relation
-    const { alias, aliased, columns } = relation
-    return {
-      kind: 'subquery',
-      query: raiseOuter(source.query, relation.level),
-      alias,
-      aliased,
-      columns,
-      lateral: false,
-    }
-  })
-  return { ...query, relations }
-}
-
 export interface Planned {
   readonly query: Query
   readonly context: JoinContext
@@ -109,11 +90,11 @@ export function planRows(
   planQuery: QueryPlanner,
 ): Planned {
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
-  const pulled = pullUpLockedLaterals(level, pullUpSubqueries(level, expandCtes(level, given)))
-  const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, pulled))
+  const pulled = pullUpLockedLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
+  const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, havingAsWhere(level, pulled)))
   const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
-  const joined = pullUpSublinks(level, withAnswers(level, expandCtes(level, folded)))
-  const query = hashExists(level, expandCtes(level, joined.query))
+  const joined = pullUpSublinks(level, withAnswers(level, folded))
+  const query = hashExists(level, joined.query)
   const semis = semisWithAnswers(level, joined.semis)
   const conditions = joined.conditions.map((e) => hashExistsIn(level, e))
   const extra = extraOf(query)
@@ -195,6 +176,10 @@ function nothing(level: Level, query: Query, used: ReadonlyMap<number, ReadonlyS
 
 const splitAnd = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.flatMap(splitAnd) : [e])
 
+/** An AND that is a key of the groups stays whole. */
+const partsOver = (path: Path, e: Expression): Expression[] =>
+  e.kind === 'and' && path.layout.find(e) < 0 ? e.args.flatMap((arg) => partsOver(path, arg)) : [e]
+
 /** A row that an outer join made up cannot be locked. */
 function refuseNullableLocks(query: Query): void {
   const nullable = new Set<number>()
@@ -229,7 +214,7 @@ const lockKeys = (query: Query): Expression[] =>
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, havingAsWhere(level, given)))),
+    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, given))),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )
@@ -264,13 +249,14 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     )
   }
   if (grouped) {
-    const having = query.having === undefined ? [] : splitAnd(query.having)
     const groups = query.hasSetReturning
       ? [aggregatePath(context, path, query)]
       : parts === undefined
         ? groupedPaths(context, paths, query)
         : [unitedPath(parts.map((part) => cheapest(groupedPaths(context, [part], query))))]
-    const kept = groups.map((each) => filtered(context, each, having))
+    const kept = groups.map((each) =>
+      filtered(context, each, query.having === undefined ? [] : partsOver(each, query.having)),
+    )
     path = isPlainRows(query) ? cheapestFor(level, kept, order, count) : cheapest(kept)
   }
   if (query.windows.length > 0) {

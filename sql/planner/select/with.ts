@@ -7,7 +7,7 @@ import type { Plan } from '../../plan/plan.ts'
 import type { ColumnInfo, Cte, Query } from '../../plan/query.ts'
 import type { Level, QueryPlanner } from '../level.ts'
 import { passOuter } from '../outer.ts'
-import { mayInline } from '../subqueries/pull-up.ts'
+import { modifies, withCtesInlined } from '../subqueries/inline-ctes.ts'
 import { cast, planSetTree } from './set-operation.ts'
 
 export interface PlannedCte {
@@ -22,13 +22,6 @@ export interface PlannedCte {
 export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): PlannedCte[] {
   const planned: PlannedCte[] = []
   for (const cte of query.ctes) {
-    // A rule's action runs to its end though nobody reads it, a SELECT too.
-    const modifies = cte.isFirst !== undefined || (cte.query.replaces ?? cte.query.command) !== 'select'
-    if (!modifies && cte.references === 0 && !cte.recursive) continue
-    if (!modifies && mayInline(level, cte.query, cte.references, cte.materialized, cte.recursive)) {
-      level.ctes.set(cte.name, { kind: 'inline', query: renamed(cte) })
-      continue
-    }
     const slot = level.shared.cteSlots++
     if (cte.recursive)
       planned.push({ slot, name: cte.name, plan: planRecursive(level, cte, slot, planQuery), modifies: false })
@@ -39,27 +32,18 @@ export function planCtes(level: Level, query: Query, planQuery: QueryPlanner): P
         slot,
         name: cte.name,
         plan,
-        modifies,
+        modifies: modifies(cte),
         ...(cte.isFirst === undefined ? {} : { isFirst: cte.isFirst }),
         ...(cte.isShown === true ? { shown: cte.columns.map(withoutRow) } : {}),
       })
     }
-    level.ctes.set(cte.name, { kind: 'slot', slot, rows: planned.at(-1)!.plan.estimate.rows })
+    level.ctes.set(cte.name, { slot, rows: planned.at(-1)!.plan.estimate.rows })
   }
   return planned
 }
 
 /** Rules see OLD and NEW as columns that are called `new.a` (binder/rewrite/rules.ts). */
 const withoutRow = (column: ColumnInfo): ColumnInfo => ({ ...column, name: column.name.replace(/^(old|new)\./, '') })
-
-/** The CTE's column names on its query's targets. */
-const renamed = (cte: Cte): Query => {
-  let at = 0
-  return {
-    ...cte.query,
-    targets: cte.query.targets.map((target) => (target.junk ? target : { ...target, name: cte.columns[at++]!.name })),
-  }
-}
 
 export function withCtes(ctes: readonly PlannedCte[], body: Plan): Plan {
   if (ctes.length === 0) return body
@@ -74,15 +58,16 @@ export function withCtes(ctes: readonly PlannedCte[], body: Plan): Plan {
 }
 
 function planRecursive(level: Level, cte: Cte, slot: number, planQuery: QueryPlanner): Plan {
-  const query = cte.query
+  const query = withCtesInlined(level, cte.query)
   const operation = query.setOperation
   invariant(operation?.kind === 'union', 'a recursive query is a UNION')
   const child = level.child()
   const inner = planCtes(child, query, planQuery)
   const base = planSetTree(child, query, operation.left, planQuery)
-  level.ctes.set(cte.name, { kind: 'slot', slot, rows: Math.max(10, base.estimate.rows * 10) })
+  level.ctes.set(cte.name, { slot, rows: Math.max(10, base.estimate.rows * 10) })
   const step = planSetTree(child, query, operation.right, planQuery)
-  const rows = base.estimate.rows * 10
+  // Ten rounds, as PostgreSQL guesses.
+  const rows = base.estimate.rows + step.estimate.rows * 10
   const plan: Plan = {
     kind: 'recursive-union',
     slot,

@@ -12,20 +12,11 @@ import type { Expression } from '../../plan/expression.ts'
 import { type FromItem, NO_RELATION, type Query, type Relation } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjunction, conjuncts, relationsIn } from '../conditions.ts'
+import { callsVolatile, conjunction, conjuncts, relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { relationsUnder } from '../recheck.ts'
 import { tableOidOf } from '../whole-row.ts'
-import {
-  callsVolatile,
-  emptied,
-  isSimple,
-  joinAll,
-  lowerOuter,
-  pullUpSubqueries,
-  rewriteQuery,
-  wholeRowsUsed,
-} from './pull-up.ts'
+import { emptied, isSimple, joinAll, lowerOuter, pullUpSubqueries, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
 
 type Join = Extract<FromItem, { kind: 'join' }>
 

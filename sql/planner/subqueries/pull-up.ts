@@ -1,7 +1,6 @@
 /**
  * Subqueries brought into the query around them before it is planned. Each rewrite takes a query and gives an equal one.
  *
- *   inlineCtes          WITH q AS (select) used once → a subquery in FROM
  *   pullUpSubqueries    FROM (select … from a where p) s → FROM a … where p, with s.x replaced by its expression
  *   hashExists          an EXISTS that stays, depending on the outer row by equalities alone → a hashed IN
  *   pullUpSublinks      WHERE EXISTS/IN (select …) → semijoin; NOT EXISTS → antijoin (kept beside the query); also from the
@@ -14,6 +13,7 @@ import { CONFLICT, collationPart, commonCollation } from '../../plan/collation.t
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
 import {
+  forEachChild,
   mapChildren,
   raiseExpression,
   raiseOuter,
@@ -24,10 +24,20 @@ import {
   withoutTextLabel,
 } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { collectRelations, conjunction, conjuncts, isVolatile, relationsIn, runsForEachRow } from '../conditions.ts'
+import {
+  callsVolatile,
+  collectRelations,
+  conjunction,
+  conjuncts,
+  isVolatile,
+  relationsIn,
+  runsForEachRow,
+} from '../conditions.ts'
 import { alikeKeys } from '../join/alike-keys.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
+import { isRepeatable } from '../repeatable.ts'
+import { withCtesInlined } from './inline-ctes.ts'
 
 /** A subquery that is nothing but FROM, WHERE and targets. */
 export function isSimple(level: Level, query: Query): boolean {
@@ -97,10 +107,13 @@ export function pullUpSubqueries(level: Level, query: Query): Query {
     const relation = query.relations[at]!
     // A view's triggers want its rows as it gives them.
     if (at === query.modify?.relation) continue
-    if (relation.kind !== 'subquery' || !isSimple(level, relation.query)) continue
+    if (relation.kind !== 'subquery') continue
+    const own = withCtesInlined(level, relation.query)
+    if (!isSimple(level, { ...own, targets: [] })) continue
     whole ??= wholeRowsUsed(query)
     if (whole.has(at) || (nullable.has(at) && relation.lateral)) continue
-    const inner = pullUpSubqueries(level, relation.query)
+    const inner = pullUpSubqueries(level, own)
+    if (!inner.targets.every((target, i) => mayMove(level, target, () => usesOf(query, at, i + 1)))) continue
     // On the nullable side of an outer join a computed column would not become NULL.
     const plain = ({ expression }: Target): boolean => expression.kind === 'var' && expression.level === 0
     if (nullable.has(at) && !inner.targets.every(plain)) continue
@@ -111,6 +124,41 @@ export function pullUpSubqueries(level: Level, query: Query): Query {
     pulled.set(at, inner)
   }
   return pulled.size === 0 ? query : pullUp(query, pulled)
+}
+
+interface Uses {
+  readonly all: number
+  /** In the select list of a query that changes and locks nothing. */
+  readonly shown: number
+}
+
+function usesOf(query: Query, relation: number, column: number): Uses {
+  let [all, shown] = [0, 0]
+  replaceVars(query, (of, read) => void (all += Number(of === relation && read === column)), -1)
+  const count = (e: Expression): void => {
+    if (e.kind === 'var' && e.level === 0 && e.relation === relation && e.column === column) shown++
+    forEachChild(e, count)
+  }
+  if (query.command === 'select' && query.rowLocks.length === 0)
+    for (const each of query.targets) count(each.expression)
+  return { all, shown }
+}
+
+/** A subquery moves only into the select list, where it runs for the rows that are left. As a column it can be a join's key. */
+function mayMove(level: Level, { expression: e, junk }: Target, uses: () => Uses): boolean {
+  if (junk) return false
+  if (!isVolatile(level, e)) return !isLarge(e) || uses().all <= 1
+  if (!isRepeatable(level.shared.catalog, e) || !level.shared.applies('subqueries-last')) return false
+  const { all, shown } = uses()
+  return all <= 1 && all === shown
+}
+
+const COPIED_NODES_MAX = 1000
+
+/** Too large to be copied: in a chain of queries that each read a column twice, it doubles with each. */
+export function isLarge(e: Expression): boolean {
+  let nodes = 0
+  return some(e, () => ++nodes > COPIED_NODES_MAX)
 }
 
 /** The relations of which something reads the row as a whole. */
@@ -230,29 +278,6 @@ export function lowerOuter(query: Query, base: number): Query {
   return visit({ ...query, command: undefined }, 0) as Query
 }
 
-/** A CTE that is read once and has no effects is a subquery in FROM. */
-export const mayInline = (
-  level: Level,
-  query: Query,
-  references: number,
-  materialized: 'default' | 'always' | 'never',
-  recursive: boolean,
-): boolean =>
-  query.command === 'select' &&
-  !recursive &&
-  query.rowLocks.length === 0 &&
-  !hasVolatile(level, query) &&
-  (materialized === 'never' || (materialized === 'default' && references <= 1 && level.shared.applies('inline-ctes')))
-
-function hasVolatile(level: Level, tree: unknown): boolean {
-  if (typeof tree !== 'object' || tree === null) return false
-  if (Array.isArray(tree)) return tree.some((each) => hasVolatile(level, each))
-  if (Object.getPrototypeOf(tree) !== Object.prototype) return false
-  const node = tree as { kind?: string; function?: number }
-  if (node.kind === 'call' && level.shared.catalog.function(node.function as never)?.volatility === 'v') return true
-  return Object.values(tree).some((value) => hasVolatile(level, value))
-}
-
 /**
  * EXISTS that stays a subplan: when it depends on the outer row by equalities alone, and no index answers them, it is an IN
  * whose rows are hashed once. (EXISTS is never NULL: hence IS TRUE.)
@@ -302,7 +327,7 @@ function existsToAny(level: Level, e: Expression): Expression {
   }
   if (pairs.length === 0) return e
   const left: Query = { ...bare, where: undefined }
-  if (readsOutside([left.from, left.relations, rest], 0) || rest.some((each) => isVolatileCall(level, each))) return e
+  if (readsOutside([left.from, left.relations, rest], 0) || callsVolatile(level, rest)) return e
   const targets = pairs.map(
     (pair): Target => ({ name: '', expression: pair.inner, junk: false, tableOid: oid(0), columnNumber: 0 }),
   )
@@ -361,8 +386,6 @@ const levelsOf = (e: Expression): { own: boolean; outer: boolean } => {
 }
 const isOuter = (e: Expression): boolean => levelsOf(e).outer && !levelsOf(e).own
 const isInner = (e: Expression): boolean => levelsOf(e).own && !levelsOf(e).outer
-
-const isVolatileCall = (level: Level, e: Expression): boolean => hasVolatile(level, e)
 
 /** Anything in a tree that belongs to a query further out than this one. */
 export function readsOutside(tree: unknown, depth: number): boolean {
@@ -477,16 +500,6 @@ function mayFilterLater(level: Level, query: Query): boolean {
   )
 }
 
-/** A volatile function anywhere in it, in subqueries too. */
-export function callsVolatile(level: Level, tree: unknown): boolean {
-  if (typeof tree !== 'object' || tree === null) return false
-  if (Array.isArray(tree)) return tree.some((each) => callsVolatile(level, each))
-  if (Object.getPrototypeOf(tree) !== Object.prototype) return false
-  const node = tree as Expression
-  if (node.kind === 'call' && level.shared.catalog.function(node.function)?.volatility === 'v') return true
-  return Object.values(tree).some((each) => callsVolatile(level, each))
-}
-
 function toJoin(
   level: Level,
   query: Query,
@@ -495,7 +508,7 @@ function toJoin(
 ): { readonly query: Query; readonly join: SemiJoin } | undefined {
   // Only the equality of rows is that of each of their columns.
   if (e.link.kind === 'any' && e.link.left.length > 1 && e.link.opName !== '=') return undefined
-  const inner = pullUpSubqueries(level, e.query)
+  const inner = pullUpSubqueries(level, withCtesInlined(level, e.query))
   const exists = e.link.kind === 'exists'
   const plain: Query = exists
     ? forExists(level, inner)

@@ -24,7 +24,13 @@ export interface Pushed {
 
 /** `conditions` read relation `at` (this query) and levels further out only. */
 export function pushConditions(level: Level, query: Query, at: number, conditions: readonly Expression[]): Pushed {
-  if (query.command !== 'select' || query.limit !== undefined || query.offset !== undefined || query.withTies) {
+  const isBarrier = query.isBarrier === true && query.offset?.kind === 'const' && query.offset.value === 0
+  if (
+    query.command !== 'select' ||
+    query.limit !== undefined ||
+    (query.offset !== undefined && !isBarrier) ||
+    query.withTies
+  ) {
     return { query, rest: conditions }
   }
   // Below row locks too: rows that the condition leaves out are not locked.
@@ -32,11 +38,25 @@ export function pushConditions(level: Level, query: Query, at: number, condition
   const rest: Expression[] = []
   let current = query
   for (const e of conditions) {
-    const next = isVolatile(level, e) ? undefined : pushOne(level, current, at, raiseExpression(e, 1))
+    const next =
+      isVolatile(level, e) || (isBarrier && mayTell(level, query, at, e))
+        ? undefined
+        : pushOne(level, current, at, raiseExpression(e, 1))
     if (next === undefined) rest.push(e)
     else current = next
   }
   return { query: current, rest }
+}
+
+/** Of the rows that a barrier hides: by an error or a function of its own, or of a column that the view computes. */
+function mayTell({ shared }: Level, { targets, relations }: Query, at: number, e: Expression): boolean {
+  const isStored = (column: number): boolean => {
+    const { expression } = targets[column - 1]!
+    return expression.kind === 'var' && expression.level === 0 && relations[expression.relation]!.kind === 'table'
+  }
+  // `a = 5 AND f()` inside an OR would call f only where a hidden row has 5.
+  const branches = some(e, (node) => node.kind === 'or' || node.kind === 'and')
+  return branches || !neverFails(shared.catalog, e) || columnsOf(raiseExpression(e, 1), at)?.every(isStored) !== true
 }
 
 /** Not what could fail or be noticed: it would be asked of rows that WHERE leaves out, and of groups that another part of HAVING does. */
@@ -138,7 +158,8 @@ function pushIntoBranches(
   e: Expression,
 ): Query | undefined {
   const leaves: number[] = []
-  if (!leavesOf(tree, leaves)) return undefined
+  const columns = columnsOf(e, at)
+  if (columns === undefined || !leavesOf(tree, columns, leaves)) return undefined
   const relations: Relation[] = [...query.relations]
   for (const leaf of leaves) {
     const relation = relations[leaf]!
@@ -147,7 +168,7 @@ function pushIntoBranches(
     if (inner.limit !== undefined || inner.offset !== undefined || inner.rowLocks.length > 0) return undefined
     const isCollatedAlike = (column: number): boolean =>
       collationOf(inner.targets[column - 1]!.expression) === collationOf(query.targets[column - 1]!.expression)
-    if (columnsOf(e, at)?.every(isCollatedAlike) !== true) return undefined
+    if (!columns.every(isCollatedAlike)) return undefined
     // The leaf stands a level below the operation.
     const next = pushOne(level, inner, at, raiseOthers(e, at))
     if (next === undefined) return undefined
@@ -156,14 +177,16 @@ function pushIntoBranches(
   return { ...query, relations }
 }
 
-/** False when a branch's values change on their way up, or rows are told apart by more than their columns. */
-function leavesOf(tree: SetOperation, into: number[]): boolean {
+/** False when the values of these columns change on their way up, or rows are told apart by more than their columns. */
+function leavesOf(tree: SetOperation, columns: readonly number[], into: number[]): boolean {
   if (tree.kind === 'leaf') {
     into.push(tree.relation)
     return true
   }
-  if (tree.kind === 'except' || tree.leftCasts !== undefined || tree.rightCasts !== undefined) return false
-  return leavesOf(tree.left, into) && leavesOf(tree.right, into)
+  const changes = (casts: readonly Expression[] | undefined): boolean =>
+    casts !== undefined && columns.some((column) => casts[column - 1]!.kind !== 'column')
+  if (tree.kind === 'except' || changes(tree.leftCasts) || changes(tree.rightCasts)) return false
+  return leavesOf(tree.left, columns, into) && leavesOf(tree.right, columns, into)
 }
 
 /** The subquery's columns in `e`, positions from 1; undefined for whole-row references. */
