@@ -97,10 +97,11 @@ export async function copyIn(
         connection.sendCopyFromChunk(piece)
         if (connection.stream.writableNeedDrain) await Promise.race([once(connection.stream, 'drain'), ended])
       }
-      connection.endCopyFrom()
+      // Once the statement has failed, an end would be taken for that of the next COPY.
+      if (!isOver) connection.endCopyFrom()
     } catch (error) {
       broken = error
-      connection.sendCopyFail((error as Error).message)
+      if (!isOver) connection.sendCopyFail((error as Error).message)
     }
   }
   try {
