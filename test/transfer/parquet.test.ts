@@ -1,5 +1,5 @@
 /** COPY to and from Parquet files: DuckDB reads what is written, and what is read is what was written. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DuckDBInstance, type JS } from '@duckdb/node-api'
@@ -86,7 +86,7 @@ test('every type has its place', async () => {
 test('a negative zero keeps its sign among other zeros', async () => {
   const db = await open()
   const file = temporaryFile()
-  await db.execute(`CREATE TABLE t AS SELECT z AS wide, z::real AS narrow, ARRAY[z, 0] AS list, ARRAY[z, 0]::vector(2) AS place
+  await db.execute(`CREATE TABLE t AS SELECT z AS wide, z::real AS narrow, ARRAY[z, 0] AS list, ARRAY[z, 0]::vector(2) AS place, ARRAY[z]::vector AS free
     FROM unnest('{0,-0,0,0,-0,0}'::float8[]) z; CREATE TABLE again (LIKE t)`)
   await db.execute(`COPY t TO '${file}' (FORMAT parquet); COPY again FROM '${file}' (FORMAT parquet)`)
   expect(await db.query('SELECT again::text AS t FROM again')).toEqual(await db.query('SELECT t::text FROM t'))
@@ -171,4 +171,89 @@ test.each(['NULL', "'NaN'"])('a list with %s in it is no vector', async (element
   await expect(db.execute(`COPY t FROM '${file}' (FORMAT parquet)`)).rejects.toMatchObject({
     where: 'COPY t, line 1, column v',
   })
+})
+
+/** The texts of a file's column, read into one of this type. */
+async function readAs(type: string, file: string, name = 'x'): Promise<unknown[]> {
+  const db = await open()
+  await db.execute(
+    `CREATE DOMAIN words AS text[]; CREATE TABLE t (${name} ${type}); COPY t FROM '${file}' (FORMAT parquet)`,
+  )
+  return (await db.query(`SELECT ${name}::text AS x FROM t`)).map(({ x }) => x)
+}
+async function duckFile(select: string): Promise<string> {
+  const file = temporaryFile()
+  await duck(`COPY (SELECT ${select}) TO '${file}' (PARQUET_VERSION v2)`)
+  return file
+}
+/** For what DuckDB does not write: these are pyarrow's. */
+function arrowFile(base64: string): string {
+  const file = temporaryFile()
+  writeFileSync(file, base64, 'base64')
+  return file
+}
+
+test.each([
+  ['4294967295::uinteger', 'bigint', '4294967295'],
+  ['[4294967295, NULL, 0]::uinteger[]', 'bigint[]', '{4294967295,NULL,0}'],
+  [
+    "{a: 9007199254740993, b: 4294967295::uinteger, c: 'nan'::double}",
+    'json',
+    '{"a":9007199254740993,"b":4294967295,"c":"NaN"}',
+  ],
+  ['[[0.3, -0.05, 100, 1234567890123456789.12], [], NULL]', 'json', '[[0.3,-0.05,100,1234567890123456789.12],[],null]'],
+  [
+    "[{a: timestamp '1969-12-31 23:59:59.123056', b: date 'infinity'}]",
+    'json',
+    '[{"a":"1969-12-31T23:59:59.123056Z","b":"infinity"}]',
+  ],
+  ["{a: '[9007199254740993]'::json, b: 'A'::blob}", 'json', '{"a":[9007199254740993],"b":[65]}'],
+  [
+    "map {date '2020-01-02': map {0.3::decimal(30,1): map {0.7: 0.3}}}",
+    'json',
+    '{"2020-01-02T00:00:00.000Z":{"0.3":{"0.7":0.3}}}',
+  ],
+  ["{a: 1, b: ['x']}::variant", 'jsonb', '{"a": 1, "b": ["x"]}'],
+  ["['1', '2,3', NULL]", 'jsonb', '["1", "2,3", null]'],
+  ['[true]', 'json', '[true]'],
+  ["['a,b', 'NULL', NULL, '', 'c']", 'words', '{"a,b","NULL",NULL,"",c}'],
+  ["['a,b', 'c']", 'text', '{"a,b",c}'],
+  ["['[1,2)']", 'int4multirange', '{[1,2)}'],
+  ['[1.5, 2]', 'halfvec', '[1.5,2]'],
+])('%s is read exactly as %s', async (value, type, text) => {
+  expect(await readAs(type, await duckFile(`${value} AS x`))).toEqual([text])
+})
+
+test.each(['date', 'timestamp'])('a %s that SQL does not have is refused', async (type) => {
+  const file = await duckFile(`${type} '9000-01-01 (BC)' AS x`)
+  await expect(readAs(type, file)).rejects.toMatchObject({ code: '22008' })
+})
+
+test('a long name finds its shortened column', async () => {
+  const name = 'x'.repeat(70)
+  expect(await readAs('int', await duckFile(`1 AS ${name}`), name)).toEqual(['1'])
+})
+
+test('timestamps in INT96, as Spark writes them', async () => {
+  const file =
+    arrowFile(`UEFSMRUAFTwVPCwVBhUAFQYVBhwAAAACAAAAAwMA/KikCwoAAOOEJQAAAAAAAAAAAK3ZJAAVBBksNQAYBnNjaGVtYRUCABUGJQIYAXgAFgYZHB
+     kcJgAcFQYZJQYAGRgBeBUAFgYWYhZiJghJHBUAFQAVAgA8KQYZJgIEAAAAFmIWBiYIFmIAKCBwYXJxdWV0LWNwcC1hcnJvdyB2ZXJzaW9uIDI1
+     LjAuMRkcHAAAAHoAAABQQVIx`)
+  expect(await readAs('timestamp', file)).toEqual(['2020-01-02 03:04:05.123456', '1900-01-01 00:00:00', null])
+})
+
+test('a column of NULLs under LZ4', async () => {
+  const file =
+    arrowFile(`UEFSMRUEFQAVAkwVABUAEgAAABUAFQ4VECwVAhUQFQYVBhwAAABwAgAAAAIAABUEGSw1ABgGc2NoZW1hFQIAFQIlAhgBeAAWAhkcGRwmABwVAh
+     k1AAYQGRgBeBUOFgIWUBZUJiYmCCksFQQVABUCABUAFRAVAgA8KQYZJgIAAAAAFlAWAiYIFlQAKCBwYXJxdWV0LWNwcC1hcnJvdyB2ZXJzaW9u
+     IDI1LjAuMRkcHAAAAIQAAABQQVIx`)
+  expect(await readAs('int', file)).toEqual([null])
+})
+
+test('what a file calls JSON is checked', async () => {
+  const file =
+    arrowFile(`UEFSMRUEFRIVFkwVAhUAEgAACSAFAAAAe29vcHMVABUSFRYsFQIVEBUGFQYcAAAACSACAAAAAgEBAgAVBBksNQAYBnNjaGVtYRUCABUMJQIYAX
+     glJkzMAAAAFgIZHBkcJgAcFQwZNQAGEBkYAXgVAhYCFmYWbiY6JggpLBUEFQAVAgAVABUQFQIAPBYKGQYZJgACAAAAFmYWAiYIFm4AKCBwYXJx
+     dWV0LWNwcC1hcnJvdyB2ZXJzaW9uIDI1LjAuMRkcHAAAAIwAAABQQVIx`)
+  await expect(readAs('json', file)).rejects.toMatchObject({ code: '22P02' })
 })

@@ -32,6 +32,18 @@ export interface Form {
   readonly value?: (value: Value) => unknown
 }
 
+/** The number that a decimal's bytes are, the highest first. */
+export function unscaled(raw: Uint8Array | number | bigint): bigint {
+  if (!(raw instanceof Uint8Array)) return BigInt(raw)
+  const hex = Buffer.from(raw.buffer, raw.byteOffset, raw.length).toString('hex')
+  return raw.length === 0 ? 0n : BigInt.asIntN(raw.length * 8, BigInt(`0x${hex}`))
+}
+
+export const isUnsigned32 = ({ converted_type: converted, logical_type: logical }: Leaf): boolean =>
+  converted === 'UINT_32' || (logical?.type === 'INTEGER' && logical.bitWidth === 32 && !logical.isSigned)
+export const unsigned32 = (raw: number | bigint): number =>
+  typeof raw === 'number' ? raw >>> 0 : Number(BigInt.asUintN(32, raw))
+
 /** Thrown for a value that its column's form has no place for. */
 export class Unfit extends Error {}
 

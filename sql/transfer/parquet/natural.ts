@@ -4,13 +4,16 @@
  *     INT32 → integer     DECIMAL(12,2) → numeric(12,2)     TIMESTAMP(UTC) → timestamptz     LIST of FLOAT → real[]
  *     MAP, structs and lists of lists → json
  */
-import { type LogicalType, type SchemaElement, type SchemaTree, toJson } from 'hyparquet'
+import type { LogicalType, SchemaElement, SchemaTree } from 'hyparquet'
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { DATE_END, DATE_MIN, MICROS_PER_DAY } from '../../types/datetime/calendar.ts'
+import { checkTimestamp, outOfRange } from '../../types/datetime/convert.ts'
 import { numericTypmod } from '../../types/number/numeric-type.ts'
 import { OID } from '../../types/oids.ts'
 import { decodeUtf8 } from '../../types/text/chars.ts'
 import { type Int64, Interval, Numeric, type Value } from '../../types/value.ts'
-import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS } from './forms.ts'
+import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS, unscaled, unsigned32 } from './forms.ts'
+import { jsonOf, rawLeavesOf } from './nested.ts'
 
 /** `value` takes what lies in the file, never NULL; of a list, each element. */
 export interface Natural {
@@ -39,31 +42,43 @@ const instant =
     if (raw === INFINITE_MICROS) return Infinity
     if (raw === -INFINITE_MICROS) return -Infinity
     const micros = unit === 'NANOS' ? raw / 1000n : raw * MICROS_EACH[unit]
-    return int64(micros - EPOCH)
+    return checkTimestamp(int64(micros - EPOCH))
   }
 const timeOfDay =
   (unit: keyof typeof MICROS_EACH) =>
-  (raw: bigint | number): Value =>
-    Number(unit === 'NANOS' ? BigInt(raw) / 1000n : BigInt(raw) * MICROS_EACH[unit])
+  (raw: bigint | number): Value => {
+    const micros = Number(unit === 'NANOS' ? BigInt(raw) / 1000n : BigInt(raw) * MICROS_EACH[unit])
+    if (micros < 0 || micros > MICROS_PER_DAY) throw outOfRange('time')
+    return micros
+  }
 const day = (raw: number): Value => {
   if (raw === INFINITE_DAYS) return Infinity
-  return raw === -INFINITE_DAYS ? -Infinity : raw - EPOCH_DAYS
+  if (raw === -INFINITE_DAYS) return -Infinity
+  const days = raw - EPOCH_DAYS
+  if (days < DATE_MIN || days >= DATE_END) throw outOfRange('date')
+  return days
 }
 
 const buffer = (raw: Uint8Array): Buffer => Buffer.from(raw.buffer, raw.byteOffset, raw.length)
 /** Throws 22021 for what is no text. */
 const text = (raw: Uint8Array): Value => decodeUtf8(raw)
 
-/** What the file has for a column, and the leaf whose values come as they lie there; undefined: hyparquet has to put them together. */
-export function naturalOf(column: SchemaTree): { readonly natural: Natural; readonly leaf: SchemaElement | undefined } {
+/** What the file has for a column, and the leaves whose values have to come as they lie there. */
+export function naturalOf(column: SchemaTree): {
+  readonly natural: Natural
+  readonly leaves: readonly SchemaElement[]
+} {
   const { element, children } = column
   if (children.length === 0) {
     const natural = leafOf(element)
-    return { natural: element.repetition_type === 'REPEATED' ? { ...natural, isList: true } : natural, leaf: element }
+    return {
+      natural: element.repetition_type === 'REPEATED' ? { ...natural, isList: true } : natural,
+      leaves: [element],
+    }
   }
   const inner = element.converted_type === 'LIST' && children.length === 1 ? elementOf(children[0]!) : undefined
-  if (inner === undefined) return { natural: as(OID.json, (raw) => JSON.stringify(toJson(raw))), leaf: undefined }
-  return { natural: { ...leafOf(inner), isList: true }, leaf: inner }
+  if (inner === undefined) return { natural: as(OID.json, (raw) => jsonOf(raw, column)), leaves: rawLeavesOf(column) }
+  return { natural: { ...leafOf(inner), isList: true }, leaves: [inner] }
 }
 
 /** Of a list whose elements are plain values. */
@@ -72,12 +87,6 @@ function elementOf({ element, children }: SchemaTree): SchemaElement | undefined
   const inner = children[0]
   if (inner === undefined) return element
   return inner.children.length === 0 && inner.element.repetition_type !== 'REPEATED' ? inner.element : undefined
-}
-
-/** The number that a decimal's bytes are, the highest first. */
-function unscaled(raw: Uint8Array | number | bigint): bigint {
-  if (!(raw instanceof Uint8Array)) return BigInt(raw)
-  return raw.length === 0 ? 0n : BigInt.asIntN(raw.length * 8, BigInt(`0x${buffer(raw).toString('hex')}`))
 }
 
 function uuid(raw: Uint8Array): Value {
@@ -176,21 +185,16 @@ function leafOf(element: SchemaElement): Natural {
 function unsigned(bits: number): Natural {
   if (bits < 16) return as(OID.int2, (raw: number) => raw)
   if (bits === 16) return as(OID.int4, (raw: number) => raw)
-  if (bits === 32) return as(OID.int8, (raw: number) => raw >>> 0)
+  if (bits === 32) return as(OID.int8, unsigned32)
   return as(OID.numeric, (raw: bigint) => new Numeric(BigInt.asUintN(64, raw), 0), numericTypmod(20, 0))
 }
-
-const DAY_NANOS = 86_400_000_000_000n
-const JULIAN_1970 = 2_440_588n
 
 const PHYSICAL: Readonly<Record<NonNullable<SchemaElement['type']>, Natural>> = {
   BOOLEAN: as(OID.bool, (raw: boolean) => raw),
   INT32: as(OID.int4, (raw: number) => raw),
   INT64: as(OID.int8, int64),
-  // Timestamps of old: nanoseconds of the day, then the Julian day.
-  INT96: as(OID.timestamp, (raw: bigint) =>
-    instant('NANOS')(((raw >> 64n) - JULIAN_1970) * DAY_NANOS + BigInt.asUintN(64, raw)),
-  ),
+  // Spark's and Hive's timestamps, which hyparquet gives as nanoseconds since 1970.
+  INT96: as(OID.timestamp, instant('NANOS')),
   FLOAT: as(OID.float4, (raw: number) => raw),
   DOUBLE: as(OID.float8, (raw: number) => raw),
   BYTE_ARRAY: as(OID.bytea, (raw: Uint8Array) => Buffer.from(raw)),

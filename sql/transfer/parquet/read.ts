@@ -6,19 +6,39 @@ import { randomUUID } from 'node:crypto'
 import { type FileHandle, open, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type AsyncBuffer, type FileMetaData, parquetMetadataAsync, parquetScan, parquetSchema } from 'hyparquet'
-import { compressors } from 'hyparquet-compressors'
+import {
+  type AsyncBuffer,
+  type ColumnChunk,
+  type Compressors,
+  type FileMetaData,
+  parquetMetadataAsync,
+  parquetScan,
+  parquetSchema,
+  type SchemaElement,
+} from 'hyparquet'
+import { getSchemaPath } from 'hyparquet/src/schema.js'
+import { compressors, decompressLz4Raw } from 'hyparquet-compressors'
 import type { MutableRow } from '../../executor/operator.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
+import { jsonWriter } from '../../types/json/convert.ts'
 import { isPlainArray } from '../../types/misc/vectors.ts'
 import { OID } from '../../types/oids.ts'
-import type { TypeContext } from '../../types/type.ts'
+import { coerceName } from '../../types/text/string-types.ts'
+import type { Type, TypeContext } from '../../types/type.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
 import { withLine } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
+import { isUnsigned32 } from './forms.ts'
 import { type Natural, naturalOf } from './natural.ts'
+import { PARSERS } from './nested.ts'
 
 const BATCH_ROWS = 1024
+
+const COMPRESSORS: Compressors = {
+  ...compressors,
+  // It fails on an empty page, such as the dictionary of a column of NULLs.
+  LZ4_RAW: (input, length) => (length === 0 ? new Uint8Array() : decompressLz4Raw(input, length)),
+}
 
 export interface ParquetFile {
   readonly buffer: AsyncBuffer
@@ -91,31 +111,25 @@ export async function* parquetRows(
   context: TypeContext,
 ): AsyncGenerator<ParquetRows, void> {
   const tree = parquetSchema(metadata)
-  const names = tree.children.map(({ element }) => element.name)
+  const names = shortened(tree.children.map(({ element }) => element.name))
   checkNames(table, columns, names, isChosen)
-  // What hyparquet would make of these is not exact: they come as they lie in the file.
-  const plain = new Set(tree.children.map((column) => naturalOf(column).leaf))
-  const schema = metadata.schema.map((element) => {
-    if (!plain.has(element)) return element
-    const { converted_type: _, logical_type: __, ...rest } = element
-    return rest
-  })
-  const read = columns.map(({ name }) => naturalOf(tree.children[names.indexOf(name)]!).natural)
+  const sources = columns.map(({ name }) => tree.children[names.indexOf(name)]!)
+  const read = sources.map((source) => naturalOf(source).natural)
   const takes = columns.map((column, i) => taking(read[i]!, column, context))
   const scan = await parquetScan({
     file: buffer,
-    metadata: { ...metadata, schema },
-    columns: columns.map(({ name }) => name),
-    compressors,
+    metadata: withRawLeaves(metadata, new Set(sources.flatMap((source) => naturalOf(source).leaves))),
+    columns: sources.map(({ element }) => element.name),
+    compressors: COMPRESSORS,
     utf8: false,
-    parsers: { timestampFromNanoseconds: (raw: bigint) => raw },
+    parsers: PARSERS,
     geoparquet: false,
   })
   for (const { rowStart, rowEnd } of scan.ranges) {
     const data: ArrayLike<unknown>[] = []
-    for (const { name } of columns)
+    for (const { element } of sources)
       data.push(
-        await scan.readColumn({ column: name, rowStart, rowEnd }).catch((error: unknown) => {
+        await scan.readColumn({ column: element.name, rowStart, rowEnd }).catch((error: unknown) => {
           throw damaged(error)
         }),
       )
@@ -135,6 +149,32 @@ export async function* parquetRows(
       yield { rows, first: from + 1 }
     }
   }
+}
+
+/** Long names are cut as SQL cuts them, unless two would become one. */
+function shortened(names: readonly string[]): readonly string[] {
+  const short = names.map(coerceName)
+  return new Set(short).size === short.length ? short : names
+}
+
+/** What hyparquet would make of these leaves is not exact: without their logical types, they come as they lie in the file. */
+function withRawLeaves(metadata: FileMetaData, leaves: ReadonlySet<SchemaElement>): FileMetaData {
+  const schema = metadata.schema.map((element) => {
+    if (!leaves.has(element)) return element
+    const { converted_type: _, logical_type: __, ...rest } = element
+    return rest
+  })
+  if (![...leaves].some(isUnsigned32)) return { ...metadata, schema }
+  // DuckDB begins the deltas of unsigned integers with a number of 33 bits, which only hyparquet's decoder for INT64 reads whole.
+  const widened = (chunk: ColumnChunk): ColumnChunk => {
+    const { meta_data: own } = chunk
+    if (own?.encodings.every((each) => each === 'DELTA_BINARY_PACKED' || each === 'RLE') !== true) return chunk
+    const { element } = getSchemaPath(metadata.schema, own.path_in_schema).at(-1)!
+    const isAffected = own.encodings.includes('DELTA_BINARY_PACKED') && leaves.has(element) && isUnsigned32(element)
+    return isAffected ? { ...chunk, meta_data: { ...own, type: 'INT64' } } : chunk
+  }
+  const groups = metadata.row_groups.map((group) => ({ ...group, columns: group.columns.map(widened) }))
+  return { ...metadata, schema, row_groups: groups }
 }
 
 function checkNames(table: string, columns: readonly CopyColumn[], names: readonly string[], isChosen: boolean): void {
@@ -159,7 +199,8 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
       return null
     }
   if (natural.isList !== true) {
-    const isSame = natural.type === type.oid && (typmod === -1 || typmod === natural.typmod)
+    // What a file calls JSON has yet to be checked.
+    const isSame = natural.type === type.oid && type.oid !== OID.json && (typmod === -1 || typmod === natural.typmod)
     if (isSame || (natural.type === OID.text && type.oid === OID.varchar && typmod === -1)) return orNull(read)
     const from = context.type(natural.type)
     return orNull((raw) => type.input(from.output(read(raw), context), typmod, context))
@@ -171,7 +212,7 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
       const fits = given.length === typmod && given.every(Number.isFinite)
       return fits
         ? new Float32Array(given as number[])
-        : type.input(`[${given.map(String).join(',')}]`, typmod, context)
+        : type.input(`[${given.map((each) => (Object.is(each, -0) ? '-0' : String(each))).join(',')}]`, typmod, context)
     })
   if (isPlainArray(type)) {
     const inner = taking(
@@ -181,10 +222,26 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
     )
     return orNull((raw) => ArrayValue.of(elements(raw).map(inner)))
   }
-  const from = context.type(natural.type)
-  const [open, close] = type.oid === OID.json || type.oid === OID.jsonb || type.oid === OID.vector ? '[]' : '{}'
-  return orNull((raw) => {
-    const texts = elements(raw).map((each) => (isNull(each) ? 'NULL' : from.output(read(each), context)))
-    return type.input(`${open}${texts.join(',')}${close}`, typmod, context)
-  })
+  const textOf = listWriter(context.type(natural.type), type, context)
+  return orNull((raw) =>
+    type.input(textOf(elements(raw).map((each) => (isNull(each) ? null : read(each)))), typmod, context),
+  )
+}
+
+/** A list as the type `to` reads it: JSON, a vector, or else the text of an array. */
+function listWriter(from: Type, to: Type, context: TypeContext): (values: readonly Value[]) => string {
+  if (to.baseOid !== undefined) return listWriter(from, context.type(to.baseOid), context)
+  if (to.oid === OID.json || to.oid === OID.jsonb) {
+    const json = jsonWriter(from.oid, context)
+    return (values) => `[${values.map((each) => (each === null ? 'null' : json(each))).join(',')}]`
+  }
+  if (to.oid === OID.vector || to.oid === OID.halfvec)
+    return (values) => `[${values.map((each) => (each === null ? 'NULL' : from.output(each, context))).join(',')}]`
+  // A multirange has braces too, but no quotes.
+  const quote = to.name.includes('multirange') && to.elementOid === 0 ? String : asElement
+  return (values) => `{${values.map((each) => (each === null ? 'NULL' : quote(from.output(each, context)))).join(',')}}`
+}
+
+function asElement(text: string): string {
+  return /^(null)?$|[{}",\\\s]/i.test(text) ? `"${text.replaceAll(/["\\]/g, '\\$&')}"` : text
 }

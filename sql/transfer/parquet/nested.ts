@@ -1,0 +1,103 @@
+/**
+ * Structs, maps and lists of lists as JSON, with every digit. hyparquet assembles them, but would turn decimals into doubles and
+ * timestamps into milliseconds. So it gets parsers of ours, and where it takes none, the leaves are read raw and converted here.
+ */
+import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet'
+import { isListLike, isMapLike } from 'hyparquet/src/schema.js'
+import { INFINITE_DAYS, INFINITE_MICROS, isUnsigned32, unscaled, unsigned32 } from './forms.ts'
+
+/** A leaf that is JSON already. */
+class JsonText {
+  readonly text: string
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
+const infinity = (sign: bigint | number): string => (sign > 0 ? 'infinity' : '-infinity')
+
+const instant =
+  (microsEach: bigint) =>
+  (raw: bigint): string => {
+    if (raw === INFINITE_MICROS || raw === -INFINITE_MICROS) return infinity(raw)
+    const micros = raw * microsEach
+    const rest = ((micros % 1000n) + 1000n) % 1000n
+    const text = new Date(Number((micros - rest) / 1000n)).toISOString()
+    return rest === 0n ? text : `${text.slice(0, -1)}${String(rest).padStart(3, '0')}Z`
+  }
+
+export const PARSERS: Partial<ParquetParsers> = {
+  timestampFromMilliseconds: instant(1000n),
+  timestampFromMicroseconds: instant(1n),
+  timestampFromNanoseconds: (raw) => raw,
+  dateFromDays: (days) =>
+    Math.abs(days) === INFINITE_DAYS ? infinity(days) : new Date(days * 86_400_000).toISOString(),
+  stringFromBytes: (bytes) => decoder.decode(bytes),
+  jsonFromBytes(bytes) {
+    const text = decoder.decode(bytes)
+    // Throws unless it is one whole value.
+    JSON.parse(text)
+    return new JsonText(text)
+  },
+}
+
+const isDecimal = (element: SchemaElement): boolean => element.converted_type === 'DECIMAL'
+const isRaw = (element: SchemaElement): boolean => isDecimal(element) || isUnsigned32(element)
+/** Its values do not have the shape of its schema. */
+const isVariant = ({ element }: SchemaTree): boolean => element.logical_type?.type === 'VARIANT'
+
+/** The leaves that `jsonOf` wants as they lie in the file. */
+export function rawLeavesOf(tree: SchemaTree): SchemaElement[] {
+  if (isVariant(tree)) return []
+  return isRaw(tree.element) ? [tree.element] : tree.children.flatMap(rawLeavesOf)
+}
+
+export function jsonOf(value: unknown, tree: SchemaTree | undefined): string {
+  if (value === null || value === undefined) return 'null'
+  if (tree !== undefined && isVariant(tree)) return jsonOf(value, undefined)
+  if (Array.isArray(value)) {
+    const inner = tree && elementsIn(tree)
+    return `[${value.map((each) => jsonOf(each, inner)).join(',')}]`
+  }
+  if (tree !== undefined && isRaw(tree.element)) return numberOf(value as Uint8Array | number | bigint, tree.element)
+  if (value instanceof JsonText) return value.text
+  if (value instanceof Uint8Array) return `[${value.join(',')}]`
+  if (typeof value === 'object') return objectOf(value, tree)
+  if (typeof value === 'bigint') return String(value)
+  // NaN and the infinities are strings, as to_json has them.
+  return JSON.stringify(typeof value === 'number' && !Number.isFinite(value) ? String(value) : value)
+}
+
+/** A repeated field without a LIST around it describes its own elements. */
+function elementsIn(tree: SchemaTree): SchemaTree {
+  if (!isListLike(tree)) return tree
+  const repeated = tree.children[0]!
+  return repeated.children[0] ?? repeated
+}
+
+function objectOf(object: object, tree: SchemaTree | undefined): string {
+  const [keys, values] = tree !== undefined && isMapLike(tree) ? tree.children[0]!.children : []
+  const members = Object.entries(object).flatMap(([name, value]) => {
+    if (value === undefined) return []
+    const inner = values ?? tree?.children.find(({ element }) => element.name === name)
+    return `${JSON.stringify(keys === undefined ? name : keyOf(name, keys.element))}:${jsonOf(value, inner)}`
+  })
+  return `{${members.join(',')}}`
+}
+
+/** A map's key has become a property's name: a raw one is its number, or its bytes with commas between them. */
+function keyOf(name: string, element: SchemaElement): string {
+  if (!isRaw(element)) return name
+  return numberOf(element.type!.startsWith('INT') ? BigInt(name) : Uint8Array.from(name.split(','), Number), element)
+}
+
+/** Without trailing zeros behind the point. */
+function numberOf(raw: Uint8Array | number | bigint, element: SchemaElement): string {
+  const number = unscaled(raw)
+  if (!isDecimal(element)) return String(unsigned32(number))
+  const { scale = 0 } = element
+  const digits = String(number < 0n ? -number : number).padStart(scale + 1, '0')
+  const point = digits.length - scale
+  return `${number < 0n ? '-' : ''}${digits.slice(0, point)}${`.${digits.slice(point)}`.replace(/\.?0*$/, '')}`
+}
