@@ -6,6 +6,7 @@ import type pg from 'pg'
 import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { ConfigError } from '../config/config.ts'
 import { copyIn } from './copy-streams.ts'
+import { withEarlyRelations } from './early.ts'
 import { type FolderSchema, keysOf, SCHEMA_FILE } from './export.ts'
 import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
 import { requireExported, runOne } from './from-files.ts'
@@ -26,8 +27,12 @@ export interface Imported {
   readonly rows: number
 }
 
-/** What is not there yet may come with a later statement: undefined functions, tables, types, schemas, and keys that a view groups by. */
-const MISSING = new Set(['42883', '42P01', '42704', '3F000', '42803'])
+/**
+ * What is not there yet may come with a later statement: undefined functions, tables, types, schemas, keys that a view groups by or
+ * that ON CONFLICT needs, and the rows of a materialized view.
+ */
+const MISSING = new Set(['42883', '42P01', '42704', '3F000', '42803', '42P10', '55000'])
+const isMissing = (error: unknown): boolean => MISSING.has((error as pg.DatabaseError).code ?? '')
 
 export async function importTables(
   client: pg.ClientBase,
@@ -39,17 +44,40 @@ export async function importTables(
   const { schema, files } = (await stat(from)).isDirectory()
     ? chosenOf(await ofFolder(from), options)
     : await ofFile(from, options)
-  let waiting: readonly string[] = []
-  if (options.append !== true) {
-    await requireExported(options.from, schema)
-    waiting = await makeTables(client, schema)
+  const loadAll = async (): Promise<number[]> => {
+    const counts: number[] = []
+    for (const [i, table] of schema.tables.entries()) counts.push(await load(client, table, files[i]!, progress))
+    return counts
   }
-  let rows = 0
-  for (const [i, table] of schema.tables.entries()) rows += await load(client, table, files[i]!, progress)
+  if (options.append !== true) await requireExported(options.from, schema)
+  const { waiting, counts } =
+    options.append === true ? { waiting: [], counts: await loadAll() } : await makeAndLoad(client, schema, loadAll)
   progress.begin('keys and indexes')
   await runAll(client, waiting)
   progress.end()
-  return { tables: schema.tables.length, rows }
+  return { tables: schema.tables.length, rows: counts.reduce((sum, count) => sum + count, 0) }
+}
+
+/** Where a table or a row needs what comes after the rows, begins again with that made early. */
+async function makeAndLoad(
+  client: pg.ClientBase,
+  schema: Schema,
+  loadAll: () => Promise<number[]>,
+): Promise<{ readonly waiting: readonly string[]; readonly counts: readonly number[] }> {
+  const attempt = async (ordered: Schema) => {
+    const waiting = await makeTables(client, ordered)
+    const counts = await loadAll()
+    await client.query('RELEASE alopex_tables')
+    return { waiting, counts }
+  }
+  await client.query('SAVEPOINT alopex_tables')
+  try {
+    return await attempt(schema)
+  } catch (error) {
+    if (!isMissing(error)) throw error
+    await client.query('ROLLBACK TO alopex_tables')
+    return await attempt(await withEarlyRelations(schema))
+  }
 }
 
 const isRoutine = (statement: string): boolean => statement.startsWith('CREATE OR REPLACE ')
@@ -60,7 +88,10 @@ async function makeTables(client: pg.ClientBase, { before, after }: Schema): Pro
   const waiting = await runAll(client, await withoutKnownSchemas(client, before), () => true)
   if (waiting.every(isRoutine)) return [...after, ...waiting]
   const left = await runAll(client, [...waiting, ...after.filter(isView)], (each) => isRoutine(each) || isView(each))
-  return [...after.filter((each) => !isView(each) || left.includes(each)), ...left.filter(isRoutine)]
+  return [
+    ...after.filter((each) => !isView(each) || left.includes(each)),
+    ...left.filter((each) => !after.includes(each)),
+  ]
 }
 
 interface Source {
@@ -149,7 +180,7 @@ export async function runAll(
         await client.query('RELEASE alopex_import')
       } catch (error) {
         await client.query('ROLLBACK TO alopex_import')
-        if (!MISSING.has((error as pg.DatabaseError).code ?? '')) throw error
+        if (!isMissing(error)) throw error
         failure ??= error
         later.push(statement)
       }
