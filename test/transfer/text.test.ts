@@ -203,3 +203,14 @@ test('NA and NO are countries, unless something says that they are answers', asy
     rows: ['(1,NA,,f)', '(2,NO,f,f)', '(3,NULL,t,)'],
   })
 })
+
+test.each<[string, Told, string[]]>([
+  ['1,,\n2,a,b\n3,c,d\n', {}, ['(1,,)', '(2,a,b)', '(3,c,d)']],
+  ['Report,,\n2026-01-02,,\n1,,\n2,a,b\n3,c,d\n4,e,f\n', {}, ['(1,,)', '(2,a,b)', '(3,c,d)', '(4,e,f)']],
+  ['1,a\n2,b,x,y,z\n', {}, ['(1,a,,,)', '(2,b,x,y,z)']],
+  ['ann,,\nbob,1,2\n', { hasHeader: false }, ['(ann,,)', '(bob,1,2)']],
+  ['Report\nbob,1,2\ncy,3,4\n', { hasHeader: false }, ['(bob,1,2)', '(cy,3,4)']],
+  ['1,a,\n2,b,\n3,c,d\n', {}, ['(1,a,)', '(2,b,)', '(3,c,d)']],
+])('without a header, rows with empty cells are rows: %j', async (text, told, rows) => {
+  expect((await load(text, told)).rows).toEqual(rows)
+})

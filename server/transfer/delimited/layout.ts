@@ -45,13 +45,17 @@ export function layoutOf(
   const all = sample(text, separator, isWhole)
   const records = excel === null ? all : all.slice(1)
   const width = widthOf(records)
-  const first = records.findIndex(
+  const full = records.findIndex(
     (record) => !isFence(record) && filled(record) >= Math.max(1, Math.min(width, 2)) && reaches(record, width),
   )
-  if (first < 0) throw new ConfigError('the file has no rows')
-  const top = records[first]!
-  const above = records.slice(0, first).flatMap((record) => (isEmpty(record) ? [] : [record.fields.join(' ').trim()]))
+  if (full < 0) throw new ConfigError('the file has no rows')
+  const top = records[full]!
   const hasHeader = told.hasHeader ?? (looksLikeHeader(top) || areAmong(top.fields, names))
+  const sparse = records.slice(0, full).findIndex((record) => isSparseRow(record, top, told.hasHeader === false))
+  const first = hasHeader || sparse < 0 ? full : sparse
+  const above = records.slice(0, first).flatMap((record) => (isEmpty(record) ? [] : [record.fields.join(' ').trim()]))
+  // Without a header, a column that is mostly empty shows only in the rows that fill it.
+  const measured = hasHeader ? [top] : records.slice(first).filter(({ fields }) => fields.length === top.fields.length)
   const rows = records.slice(first).filter((record) => !isEmpty(record))
   if (
     told.separator === undefined &&
@@ -72,8 +76,8 @@ export function layoutOf(
         fields.slice(1).every((field) => field === '' || field.startsWith(' ')),
       ),
     header: hasHeader ? top : undefined,
-    firstLine: top.line,
-    width: Math.max(width, top.fields.length - trailing(top)),
+    firstLine: records[first]!.line,
+    width: Math.max(width, ...measured.map((record) => record.fields.length - trailing(record))),
     above,
     hasTellingQuotes: quoteOnlyAsNeeded(records.slice(first), separator),
     isExported: false,
@@ -115,6 +119,23 @@ const areAmong = (fields: readonly string[], names: readonly string[]): boolean 
 const reaches = (record: TextRecord, width: number): boolean => filled(record) > width / 2
 const trailing = ({ fields }: TextRecord): number =>
   fields.length - 1 - fields.findLastIndex((field) => field.trim() !== '')
+
+/** The same for all numbers, for dates that are written alike, and for all words. */
+const shapeOf = (field: string): string =>
+  /\p{L}/u.test(field)
+    ? 'words'
+    : field
+        .trim()
+        .replace(/^-?\d+([.,]\d+)?$/, '0')
+        .replaceAll(/\d+/g, '0')
+
+/** Whether a record with few cells is a row like `full`, and no title. Words alone may be either, unless the user has said so. */
+function isSparseRow({ fields }: TextRecord, full: TextRecord, isToldRows: boolean): boolean {
+  const [own, others] = [fields.map(shapeOf), full.fields.map(shapeOf)]
+  const fits = own.every((shape, i) => shape === '' || others[i] === '' || shape === others[i])
+  const wordsCount = isToldRows && own.length === others.length
+  return own.length > 1 && fits && own.some((shape) => shape.includes('0') || (wordsCount && shape !== ''))
+}
 
 /** Names are no numbers and no dates, and each is there once. */
 function looksLikeHeader({ fields }: TextRecord): boolean {
