@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import utilities from 'pg/lib/utils.js'
+import { OID } from '../../sql/types/oids.ts'
 import { halfvecType } from '../../sql/types/vector/halfvec-type.ts'
 import { vectorType } from '../../sql/types/vector/vector-type.ts'
 
@@ -34,8 +35,11 @@ export async function withVectors(on: Queryable, text: string, values: readonly 
   return values.map((value, i) => (isNumbers(value) ? forType(value, types[i]) : value))
 }
 
-export const forType = (numbers: Numbers, type = 0): unknown =>
-  DENSE.includes(type) ? `[${numbers.join(',')}]` : Array.from(numbers)
+export function forType(numbers: Numbers, type = 0): unknown {
+  if (DENSE.includes(type)) return `[${numbers.join(',')}]`
+  // node-postgres sends a typed array's bytes.
+  return type === OID.bytea ? numbers : Array.from(numbers)
+}
 
 export const forgetTypes = (on: Queryable): void => void known.delete(on)
 
