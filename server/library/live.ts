@@ -15,8 +15,38 @@ const NAME = 'live'
 const AGAIN_MS = 100
 const FAILURES_MAX = 20
 
-/** Goes on in a new session when the process that had the store ends. */
-export async function* live<R = Row>(
+export function live<R = Row>(
+  pool: Pool,
+  closing: AbortSignal,
+  text: string,
+  values: Values = [],
+): AsyncGenerator<R[], void> {
+  const ending = new AbortController()
+  const end = (): void => ending.abort()
+  async function* untilClosed(): AsyncGenerator<R[], void> {
+    if (closing.aborted) return
+    closing.addEventListener('abort', end)
+    try {
+      yield* inSessions<R>(pool, ending.signal, text, values)
+    } finally {
+      closing.removeEventListener('abort', end)
+    }
+  }
+  const rows = untilClosed()
+  // A generator queues these behind a pending `next`, which may wait for a commit for ever.
+  const afterEnd =
+    <A, T>(leave: (argument: A) => T) =>
+    (argument: A): T => {
+      end()
+      return leave(argument)
+    }
+  rows.return = afterEnd(rows.return.bind(rows))
+  rows.throw = afterEnd(rows.throw.bind(rows))
+  return rows
+}
+
+/** Goes on in a new session when the process that had the store ends, or the query's columns change. */
+async function* inSessions<R>(
   pool: Pool,
   closing: AbortSignal,
   text: string,
@@ -30,13 +60,15 @@ export async function* live<R = Row>(
       }
       return
     } catch (error) {
-      if (!isCutOff(error as Error) || ++failures > FAILURES_MAX) throw error
+      if (!(isCutOff(error as Error) || hasOtherColumns(error as Error)) || ++failures > FAILURES_MAX) throw error
     }
   }
 }
 
 const isCutOff = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
   /^(57P0[13]|ECONN\w+|EPIPE|ENOENT)$/.test(code) || /^Connection terminated|is not queryable$/.test(message)
+
+const hasOtherColumns = ({ message }: Error): boolean => message === 'cached plan must not change result type'
 
 /** Holds a session until the program leaves the loop, or `closing` ends it. */
 async function* inOneSession<R>(

@@ -30,6 +30,34 @@ function temporaryFolder(): string {
   return folder
 }
 
+test('a Float32Array goes into bytea as its bytes', async () => {
+  const db = await open()
+  const numbers = new Float32Array([1, 2])
+  const expected = [{ bytes: Buffer.from(numbers.buffer) }]
+  expect(await db.query('SELECT $1::bytea AS bytes', [numbers])).toEqual(expected)
+  expect((await db.live('SELECT $1::bytea AS bytes', [numbers]).next()).value).toEqual(expected)
+})
+
+test('a live query can be left while it waits for a commit', async () => {
+  const db = await open()
+  const [left, thrown] = [db.live('SELECT 1'), db.live('SELECT 1')]
+  await Promise.all([left.next(), thrown.next()])
+  const pending = [left.next(), thrown.next()]
+  await left.return()
+  await expect(thrown.throw(new Error('enough'))).rejects.toThrow('enough')
+  expect(await Promise.all(pending)).toMatchObject([{ done: true }, { done: true }])
+  await expect.poll(() => db.query('SELECT FROM pg_stat_activity')).toHaveLength(1)
+})
+
+test('a live query goes on when its columns change', async () => {
+  const db = await open()
+  await db.execute('CREATE TABLE t AS SELECT 1 AS a')
+  const rows = db.live('SELECT * FROM t')
+  await rows.next()
+  await db.execute('ALTER TABLE t ADD b int DEFAULT 2')
+  expect((await rows.next()).value).toEqual([{ a: 1, b: 2 }])
+})
+
 test('a table with vectors', async () => {
   const db = await open()
   await db.execute('CREATE TABLE docs (id TEXT, vec VECTOR(3))')
