@@ -32,6 +32,7 @@ export async function connectTo(config: pg.ClientConfig, env = process.env): Pro
   const mode = modeOf(host, env)
   const [first, second] = TRIES.get(mode) ?? []
   if (first === undefined) throw new ConfigError(`invalid PGSSLMODE value: "${mode}"`)
+  if (mode !== 'disable') warnOfMissingKey(env)
   const tried = (hasTls: boolean) =>
     connected({ ...config, ssl: hasTls && tlsOf(mode, filesOf(mode, env)), enableChannelBinding: hasTls })
   try {
@@ -53,6 +54,16 @@ function modeOf(host: string, { PGSSLMODE, PGSSLCERT, PGSSLROOTCERT: root }: Nod
   const trustsNode =
     root === 'system' ? ['prefer', 'require', 'verify-ca'].includes(mode) : !root && mode === 'verify-ca'
   return trustsNode ? 'verify-full' : mode
+}
+
+/** A command may connect many times. */
+let hasWarned = false
+
+/** No error, since the server may well let the role in without a certificate. */
+function warnOfMissingKey({ PGSSLCERT, PGSSLKEY }: NodeJS.ProcessEnv): void {
+  if (hasWarned || !PGSSLCERT || PGSSLKEY) return
+  hasWarned = true
+  process.stderr.write(`warning: the certificate ${PGSSLCERT} is not used: PGSSLCERT needs PGSSLKEY too\n`)
 }
 
 /** By the names of libpq's options. Those that are not there are done without, but for a root certificate that the mode asks for. */

@@ -90,3 +90,8 @@ test('prefer goes on without TLS where the handshake fails', async () => {
   await expect(backUp(server.host, { ...env, PGSSLMODE: 'require' })).rejects.toThrow('handshake failure')
   await expect(backUp(server.host, { ...env, PGSSLMODE: 'prefer' })).rejects.toThrow(/permission denied|superuser/)
 })
+
+test('a certificate without its key is not ignored in silence', async () => {
+  const { stderr } = await backUp(server.host, { PGSSLCERT: file('app.crt') })
+  expect(stderr.match(/PGSSLCERT needs PGSSLKEY/g)).toHaveLength(1)
+})
