@@ -107,7 +107,7 @@ export function addTransfer(
         return
       }
       const { importTables, progress, withClient } = await load()
-      const { tables, rows } = await withClient(where, (client) =>
+      const { tables, rows, warnings } = await withClient(where, (client) =>
         importTables(
           client,
           { from, append: options.append === true, ...(options.table !== undefined && { table: options.table }) },
@@ -115,6 +115,7 @@ export function addTransfer(
         ),
       )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} were read\n`)
+      for (const warning of warnings ?? []) process.stderr.write(`warning: ${warning}\n`)
     })
 }
 

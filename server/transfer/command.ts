@@ -33,9 +33,10 @@ export async function importHere(args: readonly string[], env: NodeJS.ProcessEnv
     throw new ConfigError(error.message.replace(/^error: /, ''))
   }
   const { from, data, dbname, append } = command.opts<Options>()
-  const { tables, rows } = await withClient({ folder: data, database: dbname }, (client) =>
+  const { tables, rows, warnings } = await withClient({ folder: data, database: dbname }, (client) =>
     importTables(client, { from, append: append === true }, progressOn(process.stderr)),
   )
+  for (const warning of warnings ?? []) process.stderr.write(`warning: ${warning}\n`)
   process.stdout.write(
     `${rows} ${rows === 1 ? 'row' : 'rows'} of ${tables} ${tables === 1 ? 'table' : 'tables'} are in ${data}\n`,
   )

@@ -30,6 +30,8 @@ export const SCHEMA_FILE = 'schema.json'
 /** Also in the folder: which file has which table. */
 export interface FolderSchema {
   readonly files: Readonly<Record<string, string>>
+  /** By the file's name. Earlier releases did not write them. */
+  readonly rowCounts?: Readonly<Record<string, number>>
 }
 
 /** Those of `files`. Names may have dots, so two tables can be spelled alike. */
@@ -83,13 +85,15 @@ export async function exportTables(
   const workplace = await mkdtemp(`${to}.partial-`)
   const partial = join(workplace, 'export')
   let rows = 0
-  const write = async (table: Found, file: string, metadata: object): Promise<void> => {
+  const write = async (table: Found, file: string, metadata: object): Promise<number> => {
     progress.begin(`${table.schema}.${table.name}`)
     const { options: copyOptions, source, written }: Format = FORMATS[format]
-    rows += await withTextFallback(client, table, (each) => {
+    const count = await withTextFallback(client, table, (each) => {
       const text = `COPY ${source(each)} TO STDOUT (${copyOptions(JSON.stringify(metadata))})`
       return writeFrom(copyOut(client, text), written, file, progress)
     })
+    rows += count
+    return count
   }
   try {
     if (tables.length === 1 && tables[0] !== undefined)
@@ -99,8 +103,10 @@ export async function exportTables(
       const names = fileNames(tables, FORMATS[format].extension)
       const files = Object.fromEntries(keysOf(tables).map((key, i) => [key, names[i]!]))
       const schemaOfOne = schemasApart(client, tables)
-      for (const [i, table] of tables.entries()) await write(table, join(partial, names[i]!), await schemaOfOne(table))
-      const schema = { ...(await schemaOf(client, tables, isWhole)), files }
+      const rowCounts: Record<string, number> = {}
+      for (const [i, table] of tables.entries())
+        rowCounts[names[i]!] = await write(table, join(partial, names[i]!), await schemaOfOne(table))
+      const schema = { ...(await schemaOf(client, tables, isWhole)), files, rowCounts }
       await writeFile(join(partial, SCHEMA_FILE), `${JSON.stringify(schema, undefined, 2)}\n`)
     }
     await makeRoom(to)

@@ -25,6 +25,8 @@ export interface ImportOptions {
 export interface Imported {
   readonly tables: number
   readonly rows: number
+  /** For each file with more or fewer rows than the export wrote. No error: it may have been edited on purpose. */
+  readonly warnings?: readonly string[]
 }
 
 /**
@@ -55,7 +57,12 @@ export async function importTables(
   progress.begin('keys and indexes')
   await runAll(client, waiting)
   progress.end()
-  return { tables: schema.tables.length, rows: counts.reduce((sum, count) => sum + count, 0) }
+  const warnings = files.flatMap((file, i) => {
+    const written = schema.rowCounts?.[basename(file)] ?? counts[i]
+    return written === counts[i] ? [] : `${file} has changed: rows exported ${written}, imported ${counts[i]}`
+  })
+  const rows = counts.reduce((sum, count) => sum + count, 0)
+  return { tables: schema.tables.length, rows, ...(warnings.length > 0 && { warnings }) }
 }
 
 /** Where a table or a row needs what comes after the rows, begins again with that made early. */
@@ -95,7 +102,7 @@ async function makeTables(client: pg.ClientBase, { before, after }: Schema): Pro
 }
 
 interface Source {
-  readonly schema: Schema
+  readonly schema: Schema & Pick<FolderSchema, 'rowCounts'>
   /** One a table. */
   readonly files: readonly string[]
 }

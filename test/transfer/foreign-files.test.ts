@@ -61,6 +61,15 @@ test('everything that an export writes is taken', async () => {
   expect(await importTables(other, { from: to }, QUIET)).toEqual({ tables: 3, rows: 0 })
 })
 
+test('a file that was cut short is named', async () => {
+  const { client } = await clientOf('CREATE TABLE a AS SELECT generate_series(1, 3) AS x; CREATE TABLE b (x text)')
+  const to = join(temporaryFolder(), 'out.csv')
+  await exportTables(client, { to }, QUIET)
+  writeFileSync(join(to, 'a.csv'), 'x\n1\n')
+  const { warnings } = await importTables(client, { from: to, append: true }, QUIET)
+  expect(warnings).toEqual([`${join(to, 'a.csv')} has changed: rows exported 3, imported 1`])
+})
+
 test('a folder names files of its own', async () => {
   const { client } = await clientOf('CREATE TABLE a (x text); CREATE TABLE b (x text)')
   const folder = temporaryFolder()
