@@ -537,7 +537,7 @@ function textRows(
 ): RowSource {
   const reader = new CopyTextReader(table.name, described, options, session.typeContext)
   let header = options.header === false ? undefined : new HeaderLine(options)
-  return function* (given) {
+  return function* read(given): Iterable<Rows> {
     let chunk = given
     if (header !== undefined) {
       const rest = header.push(given)
@@ -546,7 +546,7 @@ function textRows(
       header = undefined
       reader.line = 1
       if (given !== undefined) chunk = rest
-      else if (rest.length > 0) throw new TypeError('data after the end')
+      else yield* read(rest)
     }
     const rows = reader.push(chunk)
     const first = reader.line - rows.length + 1

@@ -13,12 +13,13 @@ import type { Catalog, PolicyCommand, PolicyRow, RelationRow } from '../../catal
 import { presentExpression } from '../../catalog/descriptors/stored-query.ts'
 import { hasPolicies, memberships, ownedBy } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { EMPTY_QUERY, type FromItem, type Modify, NO_RELATION, type PolicyCheck, type Query } from '../../plan/query.ts'
+import { EMPTY_QUERY, type Modify, type PolicyCheck, type Query } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
 import { readsTarget } from '../modify/target.ts'
+import { guarded } from './guards.ts'
 import { viewRole, wantReads } from './view-options.ts'
 
 export interface Reader {
@@ -84,7 +85,7 @@ class Security {
         modify?.relation === at
           ? commandsOf(query, modify, at)
           : (['r', ...(isLocked(query, at) ? ['w'] : [])] as const)
-      for (const command of commands) {
+      for (const command of commands.toReversed()) {
         const condition = rules.visible(command as PolicyCommand, bind)
         from = from.map((item) => guarded(item, at, condition))
       }
@@ -224,22 +225,4 @@ function joined(kind: 'and' | 'or', args: readonly Expression[]): Expression {
   if (args.length === 1) return args[0]!
   if (args.length === 0) return { kind: 'const', value: kind === 'and', type: OID.bool, typmod: -1 }
   return { kind, args, type: OID.bool, typmod: -1 }
-}
-
-/** The relation where it stands in FROM, with a condition of its own. */
-function guarded(item: FromItem, at: number, condition: Expression): FromItem {
-  if (item.kind === 'join')
-    return { ...item, left: guarded(item.left, at, condition), right: guarded(item.right, at, condition) }
-  if (item.relation !== at) return item
-  return {
-    kind: 'join',
-    type: 'inner',
-    left: item,
-    right: { kind: 'relation', relation: NO_RELATION },
-    on: condition,
-    using: undefined,
-    natural: false,
-    alias: undefined,
-    security: true,
-  }
 }

@@ -15,7 +15,8 @@ import { replaceVars } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
-import { readThrough, relationOf, unfenced, viewRole, wantInside } from './view-options.ts'
+import { guarded } from './guards.ts'
+import { isBarrier, readThrough, relationOf, unfenced, viewRole, wantInside } from './view-options.ts'
 
 const visible = (query: Query): readonly Target[] => query.targets.filter((target) => !target.junk)
 
@@ -100,6 +101,7 @@ export function throughViews(b: BindContext, query: Query): Query {
   if (b.mentions !== undefined) return query
   let current = query
   let cascaded = false
+  let isGuarded = false
   // What is wanted of the view named is wanted of everything below it; its columns are known here only.
   const named = query.relations[query.modify!.relation]!
   const letters = (named.kind === 'subquery' && b.accesses.get(named.viewOid!)) || ''
@@ -122,7 +124,8 @@ export function throughViews(b: BindContext, query: Query): Query {
     const option = checkOption(view)
     const checked = cascaded || option !== undefined
     cascaded ||= option === 'cascaded'
-    current = throughView(current, current.modify!, target, view, checked)
+    isGuarded ||= isBarrier(view)
+    current = throughView(current, current.modify!, target, view, { checked, isGuarded })
     wantBelow(b, view, target.query, letters, current)
   }
 }
@@ -162,7 +165,7 @@ function throughView(
   modify: Modify,
   target: Relation & { readonly kind: 'subquery' },
   view: RelationRow,
-  checked: boolean,
+  { checked, isGuarded }: { readonly checked: boolean; readonly isGuarded: boolean },
 ): Query {
   const source = unfenced(view, target.query)
   const command = query.command as keyof typeof CANNOT
@@ -228,7 +231,8 @@ function throughView(
       if (i === excluded) return { ...relation, columns: base.relation.columns }
       return replaceVars(relation, moved)
     }),
-    where: command === 'insert' ? body.where : both(condition, body.where),
+    from: isGuarded && condition ? body.from.map((item) => guarded(item, modify.relation, condition)) : body.from,
+    where: command === 'insert' || isGuarded ? body.where : both(condition, body.where),
     modify: change,
   }
 }

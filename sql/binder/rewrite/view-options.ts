@@ -6,6 +6,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Query, Relation } from '../../plan/query.ts'
+import { mapTree } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
 
@@ -23,24 +24,23 @@ export const viewRole = (view: RelationRow | undefined): Oid | undefined =>
 /** The query of a view that is read: its privileges noted, its conditions kept before those around it. */
 export function readThrough(b: BindContext, view: RelationRow, query: Query): Query {
   // PostgreSQL's own views read what they please.
-  if (view.oid >= FIRST_USER_OID) wantInside(b, view, query)
-  return fenced(b, view, query)
+  if (view.oid < FIRST_USER_OID) return fenced(view, query)
+  wantInside(b, view, query)
+  // One that it reads may have become a barrier since.
+  const whole = mapTree(query, (node) => {
+    if (!('viewOid' in node) || node.viewOid === undefined) return node
+    const inner = fenced(b.catalog.relation(node.viewOid), node.query)
+    return inner === node.query ? node : { ...node, query: inner }
+  })
+  return fenced(view, whole)
 }
 
-function fenced(b: BindContext, view: RelationRow | undefined, query: Query): Query {
-  let changed = false
-  const relations = query.relations.map((relation): Relation => {
-    if (relation.kind !== 'subquery') return relation
-    const below = relation.viewOid === undefined ? undefined : b.catalog.relation(relation.viewOid)
-    const inner = fenced(b, below, relation.query)
-    if (inner === relation.query) return relation
-    changed = true
-    return { ...relation, query: inner }
-  })
-  const whole = changed ? { ...query, relations } : query
-  if (!isSet(view, 'security_barrier') || whole.offset !== undefined) return whole
-  return { ...whole, isBarrier: true, offset: { kind: 'const', value: 0, type: OID.int8, typmod: -1 } }
-}
+export const isBarrier = (view: RelationRow | undefined): boolean => isSet(view, 'security_barrier')
+
+const fenced = (view: RelationRow | undefined, query: Query): Query =>
+  isBarrier(view) && query.offset === undefined
+    ? { ...query, isBarrier: true, offset: { kind: 'const', value: 0, type: OID.int8, typmod: -1 } }
+    : query
 
 /** A barrier view's query without the OFFSET 0 that it has where another view reads it. */
 export const unfenced = (view: RelationRow, query: Query): Query =>

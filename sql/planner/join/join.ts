@@ -84,10 +84,10 @@ function flatten(
     return
   }
   if (item.type === 'inner' && item.security === true) {
-    // One table, with the conditions of each command that reads it.
+    // One table, with the conditions of its policies and barriers, the innermost first.
     const guards: Expression[] = []
     let inner: FromItem = item
-    for (; inner.kind === 'join'; inner = inner.left) guards.push(...foldedConjuncts(c, inner.on))
+    for (; inner.kind === 'join'; inner = inner.left) guards.unshift(...foldedConjuncts(c, inner.on))
     members.push(baseMember(c, inner.relation, guards))
     return
   }

@@ -80,7 +80,7 @@ function numberOf(definition: SettingDefinition, value: string): number {
   if (unit !== '') {
     const base = definition.unit === undefined ? undefined : BASE_UNIT[definition.unit]
     const factor = base?.table[unit]
-    if (base === undefined || factor === undefined) {
+    if (base === undefined || typeof factor !== 'number') {
       const hint =
         base === undefined
           ? undefined
