@@ -63,7 +63,7 @@ function ignoringCase(source: string, flagsAt: number): FunctionBody {
   return scalar((...args: string[]) => run(...told(args)))
 }
 
-const literal = (text: string): string => text.replace(/[^a-zA-Z_0-9]/g, '\\$&')
+const literal = (text: string): string => text.replace(/[^a-zA-Z_0-9]/gu, '\\$&')
 
 const TEXT_FUNCTIONS: FunctionTable = {
   'regexp_match(citext,citext)': ignoringCase('regexp_match', 2),

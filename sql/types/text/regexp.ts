@@ -16,7 +16,7 @@ const matchesRegex = (s: string, pattern: string): boolean => regex(pattern).tes
 const matchesIgnoringCase = (s: string, pattern: string): boolean => regex(pattern, 'i').test(s)
 
 const groupText = (s: string, match: Match, group: number): string | null =>
-  match[2 * group]! < 0 ? null : s.slice(match[2 * group], match[2 * group + 1])
+  (match[2 * group] ?? -1) < 0 ? null : s.slice(match[2 * group], match[2 * group + 1])
 
 /** The groups of a match, or all of it when the pattern has none. */
 function matchArray(re: Regex, s: string, match: Match): ArrayValue {
@@ -148,8 +148,7 @@ function instr(s: string, pattern: string, start = 1, n = 1, endOption = 0, flag
   refuseGlobal(flags, 'regexp_instr()')
   const re = regex(pattern, flags)
   const match = nth(s, re, start, n)
-  if (match === undefined || group > re.groups) return 0
-  const unit = match[2 * group + endOption]!
+  const unit = match?.[2 * subexpression(re, group) + endOption] ?? -1
   return unit < 0 ? 0 : charIndex(s, unit) + 1
 }
 
@@ -160,8 +159,11 @@ function substr(s: string, pattern: string, start = 1, n = 1, flags = '', group 
   refuseGlobal(flags, 'regexp_substr()')
   const re = regex(pattern, flags)
   const match = nth(s, re, start, n)
-  return match === undefined || group > re.groups ? null : groupText(s, match, group)
+  return match === undefined ? null : groupText(s, match, subexpression(re, group))
 }
+
+/** In a pattern without groups the whole match counts as the first. */
+const subexpression = (re: Regex, group: number): number => (group === 1 && re.groups === 0 ? 0 : group)
 
 function like(s: string, pattern: string, flags: string): boolean {
   refuseGlobal(flags, 'regexp_like()')
