@@ -86,7 +86,7 @@ export function parseTimeZone(text: string): string {
     if (days !== 0) throw invalid('TimeZone', text, 'Cannot specify days in time zone interval.')
     return named(fixedZone(Math.trunc(Number(micros) / MICROS_PER_SECOND)), text)
   }
-  if (/^\s*[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) {
+  if (/^\s*[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(text)) {
     const zone = fixedZone(Math.trunc(Number(text) * 3600))
     if (zone === undefined) throw invalid('TimeZone', text, 'UTC timezone offset is out of range.')
     return zone.name

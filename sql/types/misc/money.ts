@@ -22,11 +22,12 @@ function checked(amount: bigint): Int64 {
 }
 
 /** Sign or parenthesis, currency symbol, digits with separators, cents; further digits round. */
-const AMOUNT = /^\s*\$?\s*([-(+]?)\s*\$?\s*([0-9,]*)(?:\.([0-9,]*))?([\s)$+-]*)$/
+const AMOUNT = /^\s*\$?\s*([-(+]?)\s*\$?\s*([0-9,]*)(?:\.([0-9,]*))?([\s)$+-]*)/
 
 function parseMoney(text: string): Int64 {
   const match = AMOUNT.exec(text)
-  if (match === null) throw sqlError('22P02', `invalid input syntax for type money: "${text}"`)
+  // Anchored at the end, the pattern would try every way to share out the blanks before it failed.
+  if (match?.[0].length !== text.length) throw sqlError('22P02', `invalid input syntax for type money: "${text}"`)
   const [, sign, whole, cents = '', rest] = match
   const fraction = cents.replaceAll(',', '').padEnd(3, '0')
   let amount = BigInt(whole!.replaceAll(',', '') + fraction.slice(0, 2))

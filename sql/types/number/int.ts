@@ -130,9 +130,15 @@ export function lcm8(a: Int64, b: Int64): Int64 {
   return int8abs(int8mul(int8div(a, gcd8(a, b)), b))
 }
 
-const WHITE = /^[ \t\n\v\f\r]+|[ \t\n\v\f\r]+$/g
+const isSpace = (code: number): boolean => code === 32 || (code >= 9 && code <= 13)
 /** Without the white space that C's isspace knows at both ends. */
-export const trimSpace = (text: string): string => text.replace(WHITE, '')
+export function trimSpace(text: string): string {
+  let from = 0
+  let to = text.length
+  while (from < to && isSpace(text.charCodeAt(from))) from++
+  while (to > from && isSpace(text.charCodeAt(to - 1))) to--
+  return text.slice(from, to)
+}
 
 const INTEGER = /^[+-]?[0-9]+$/
 

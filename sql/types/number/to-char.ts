@@ -14,6 +14,8 @@ import { numericToInt4 } from './numeric-functions.ts'
 import { coerceNumeric, numericTypmod, parseNumeric } from './numeric-type.ts'
 import { type Pattern, type Picture, parsePicture } from './picture.ts'
 
+const FLOAT4_DIGITS = 6
+
 const isDigit = (c: string | undefined): boolean => c !== undefined && c >= '0' && c <= '9'
 
 /** The last digit after the point that is not zero; the point's own place when all are; -1 without a point. */
@@ -299,17 +301,18 @@ function floatToChar(a: number, format: string, digitsMax: number): string {
     const whole = roundHalfEven(a)
     return writeRoman(picture, whole >= 1 && whole <= 3999 ? whole : 0)
   }
-  const isSpecial = a - a !== 0
   if (picture.scientific) {
-    if (isSpecial) return scientificHashes(picture)
+    if (!Number.isFinite(a)) return scientificHashes(picture)
     const [mantissa, exponent] = toExponential(a, picture.post).split('e') as [string, string]
-    return `${a < 0 ? '' : ' '}${mantissa}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`
+    return `${Object.is(a, -0) ? '-' : a < 0 ? '' : ' '}${mantissa}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`
   }
   let value = a
   if (picture.isMulti) {
-    value = a * 10 ** picture.multi
+    const factor = Number(`1e${picture.multi}`)
+    value = digitsMax === FLOAT4_DIGITS ? Math.fround(a * Math.fround(factor)) : a * factor
     picture.pre += picture.multi
   }
+  const isSpecial = !Number.isFinite(value)
   const name = Number.isNaN(value) ? 'NaN' : value < 0 ? '-Infinity' : 'Infinity'
   const length = isSpecial ? name.replace('-', '').length : fixed(Math.abs(value), 0).length
   if (length >= digitsMax) picture.post = 0
@@ -454,10 +457,13 @@ const integerToChar = (a: Int64, format: string): string =>
   format === '' ? '' : numericToChar(new Numeric(BigInt(a), 0), format)
 
 export const TO_CHAR_FUNCTIONS: FunctionTable = {
-  int4_to_char: scalar(integerToChar),
+  // PostgreSQL rounds an integer's mantissa as a double's, and a bigint's as a numeric's.
+  int4_to_char: scalar((a: number, format: string) =>
+    /eeee/i.test(format) && parsePicture(format).scientific ? floatToChar(a, format, 15) : integerToChar(a, format),
+  ),
   int8_to_char: scalar(integerToChar),
   numeric_to_char: scalar(numericToChar),
-  float4_to_char: scalar((a: number, format: string) => floatToChar(a, format, 6)),
+  float4_to_char: scalar((a: number, format: string) => floatToChar(a, format, FLOAT4_DIGITS)),
   float8_to_char: scalar((a: number, format: string) => floatToChar(a, format, 15)),
   numeric_to_number: scalar(toNumber),
 }
