@@ -4,6 +4,8 @@
  * on the border between two numbers is not accepted, because it reads back only by the round-half-even rule.
  * Source: PostgreSQL manual, "Floating-Point Types" and extra_float_digits.
  */
+
+import { entryOf } from '../entry.ts'
 import { sqlError } from '../error.ts'
 import { trimSpace } from './int.ts'
 
@@ -159,7 +161,7 @@ function parseHex(text: string): number | undefined {
 function parse(text: string, typeName: string): number {
   const trimmed = DECIMAL.test(text) ? text : trimSpace(text)
   if (DECIMAL.test(trimmed)) return Number(trimmed)
-  const word = WORDS[trimmed.toLowerCase()] ?? parseHex(trimmed)
+  const word = entryOf(WORDS, trimmed.toLowerCase()) ?? parseHex(trimmed)
   if (word === undefined) throw sqlError('22P02', `invalid input syntax for type ${typeName}: "${text}"`)
   return word
 }

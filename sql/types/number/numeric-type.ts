@@ -4,6 +4,7 @@
  *     [scale, or 250 and two bytes of scale, or 251 NaN, 252 Infinity, 253 -Infinity] [digits, two's complement, big-endian]
  */
 import { oid } from '../../../storage/keys/brand.ts'
+import { entryOf } from '../entry.ts'
 import { sqlError } from '../error.ts'
 import type { ByteWriter, Type } from '../type.ts'
 import { Numeric } from '../value.ts'
@@ -22,7 +23,8 @@ const WORDS: Readonly<Record<string, Numeric>> = {
 }
 
 export function parseNumeric(text: string): Numeric {
-  const parsed = n.parseDecimal(text) ?? n.parseDecimal(trimSpace(text)) ?? WORDS[trimSpace(text).toLowerCase()]
+  const parsed =
+    n.parseDecimal(text) ?? n.parseDecimal(trimSpace(text)) ?? entryOf(WORDS, trimSpace(text).toLowerCase())
   if (parsed === undefined) throw sqlError('22P02', `invalid input syntax for type numeric: "${text}"`)
   return parsed
 }

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto'
 import { oid } from '../../../storage/keys/brand.ts'
 import { lookUp } from '../deadline.ts'
+import { entryOf } from '../entry.ts'
 import { sqlError } from '../error.ts'
 import { type AggregateTable, type FunctionTable, scalar } from '../function.ts'
 import { popCount } from '../misc/bits.ts'
@@ -184,7 +185,7 @@ const FORMATS: Readonly<Record<string, Format>> = {
   escape: { encode: encodeEscape, decode: fromEscape },
 }
 function format(name: string): Format {
-  const found = FORMATS[name.toLowerCase()]
+  const found = entryOf(FORMATS, name.toLowerCase())
   if (found === undefined) throw sqlError('22023', `unrecognized encoding: "${name}"`)
   return found
 }

@@ -4,6 +4,7 @@
  */
 
 import { passNode } from '../deadline.ts'
+import { entryOf } from '../entry.ts'
 import { notSupported, sqlError } from '../error.ts'
 import type { TypeContext } from '../type.ts'
 import { decodeUtf8, hexOfBytes, utf8 } from './chars.ts'
@@ -61,7 +62,8 @@ const plain = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g,
 const BY_PLAIN_NAME = new Map(NAMES.map((name) => [plain(name), name]))
 
 /** PostgreSQL's name of a character set, or undefined. */
-export const encodingName = (text: string): string | undefined => BY_PLAIN_NAME.get(plain(text)) ?? ALIASES[plain(text)]
+export const encodingName = (text: string): string | undefined =>
+  BY_PLAIN_NAME.get(plain(text)) ?? entryOf(ALIASES, plain(text))
 export const encodingNumber = (text: string): number => NAMES.indexOf(encodingName(text) ?? '')
 export const encodingOfNumber = (n: number): string => NAMES[n] ?? ''
 

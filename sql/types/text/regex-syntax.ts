@@ -13,6 +13,8 @@
  * than what came before; it is divided there and the rest of the branch begins anew.
  * Source: PostgreSQL manual, "Regular Expression Matching Rules".
  */
+
+import { entryOf } from '../entry.ts'
 import { type CharacterSet, CLASSES, COLLATING, lowerPoint, rangeIgnoringCase, upperPoint } from './regex-characters.ts'
 import { type Border, classNamed, invalid, type RegexFlags, type Token, TokenReader } from './regex-tokens.ts'
 
@@ -317,7 +319,7 @@ class Parser {
     let point: number
     if (token.kind === 'character') point = token.point
     else if (token.kind === 'named' && token.mark !== ':') {
-      const character = [...token.name].length === 1 ? token.name : COLLATING[token.name]
+      const character = [...token.name].length === 1 ? token.name : entryOf(COLLATING, token.name)
       if (character === undefined) throw invalid('invalid collating element')
       point = character.codePointAt(0)!
     } else throw invalid('invalid character range')

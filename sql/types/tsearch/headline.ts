@@ -4,6 +4,8 @@
  * cover is grown or cut to between MinWords and MaxWords, or, with MaxFragments, several are shown.
  * https://www.postgresql.org/docs/15/textsearch-controls.html#TEXTSEARCH-HEADLINE
  */
+
+import { entryOf } from '../entry.ts'
 import { sqlError } from '../error.ts'
 import { bound, type CallContext, type FunctionBody, type FunctionTable } from '../function.ts'
 import { isArray, isObject, jsonb, quoteJson } from '../json/node.ts'
@@ -88,7 +90,7 @@ const TEXT_BYTES_MAX = 32767
 function readOptions(text: string): Options {
   const o = { ...DEFAULTS }
   for (const [name, value] of parseOptions(text)) {
-    const set = SETTERS[name.toLowerCase()]
+    const set = entryOf(SETTERS, name.toLowerCase())
     if (set === undefined) throw sqlError('22023', `unrecognized headline parameter: "${name}"`)
     set(o, value)
   }
