@@ -216,18 +216,23 @@ function widthBucket(operand: number, low: number, high: number, count: number):
   if (low < high) {
     if (operand < low) return 0
     if (operand >= high) return bucketAbove(count)
-    const range = high - low
-    const ratio = isInfinite(range) ? (operand / 2 - low / 2) / (high / 2 - low / 2) : (operand - low) / range
-    return Math.min(Math.trunc(count * ratio), count - 1) + 1
+    return bucketWithin(operand, low, high, count)
   }
   if (low > high) {
     if (operand > low) return 0
     if (operand <= high) return bucketAbove(count)
-    const range = low - high
-    const ratio = isInfinite(range) ? (low / 2 - operand / 2) / (low / 2 - high / 2) : (low - operand) / range
-    return Math.min(Math.trunc(count * ratio), count - 1) + 1
+    return bucketWithin(operand, low, high, count)
   }
   throw sqlError('2201G', 'lower bound cannot equal upper bound')
+}
+
+/** Multiplies before it divides, as PostgreSQL 15 does: 57 / 100 * 100 is less than 57. */
+function bucketWithin(operand: number, low: number, high: number, count: number): number {
+  const scaled = count * (operand - low)
+  const range = high - low
+  const before =
+    isInfinite(scaled) || isInfinite(range) ? count * ((operand / 2 - low / 2) / (high / 2 - low / 2)) : scaled / range
+  return Math.min(Math.trunc(before + 1), count)
 }
 
 function bucketAbove(count: number): number {

@@ -106,7 +106,7 @@ export const int8or = (a: Int64, b: Int64): Int64 =>
   fitsInt32(a) && fitsInt32(b) ? a | b : int8(BigInt(a) | BigInt(b))
 export const int8xor = (a: Int64, b: Int64): Int64 =>
   fitsInt32(a) && fitsInt32(b) ? a ^ b : int8(BigInt(a) ^ BigInt(b))
-export const int8not = (a: Int64): Int64 => (typeof a === 'number' && a > -SAFE ? -1 - a : int8(~BigInt(a)))
+export const int8not = (a: Int64): Int64 => (typeof a === 'number' && a < SAFE ? -1 - a : int8(~BigInt(a)))
 /** The count is taken modulo 64, as the processors PostgreSQL runs on do. */
 export const int8shl = (a: Int64, by: number): Int64 => int8Wrapped(BigInt(a) << BigInt(by & 63))
 export const int8shr = (a: Int64, by: number): Int64 => int8(BigInt(a) >> BigInt(by & 63))
