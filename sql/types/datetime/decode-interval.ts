@@ -167,8 +167,8 @@ function clockMicros(text: string, range: number): bigint {
   const hours = /^\d+$/.test(text.slice(0, colon)) ? wide(BigInt(text.slice(0, colon))) : 0n
   const isLong = hours > 2147483647n
   decodeClock(isLong ? `0${text.slice(colon)}` : text, range === (RANGE.minute | RANGE.second), clock)
-  const rest = BigInt((clock.hour * 60 + clock.minute) * 60_000_000 + clock.second * 1_000_000 + clock.micros)
-  return wide(rest + (isLong ? hours * 3_600_000_000n : 0n))
+  const rest = BigInt(clock.minute * 60_000_000 + clock.second * 1_000_000 + clock.micros)
+  return wide(rest + (isLong ? hours : BigInt(clock.hour)) * 3_600_000_000n)
 }
 
 function decodeFields(text: string, range: number, settings: Settings): Sum {
@@ -208,7 +208,8 @@ function decodeFields(text: string, range: number, settings: Settings): Sum {
             break
           }
         }
-        if (isUnusable) throw failure.format
+        // Years and months need no unit: '1-2 ago'.
+        if (isUnusable && !/\d-/.test(token.text)) throw failure.format
         unit ??= unitOfRange(range)
         const match = /^([+-]?)(\d*)(.*)$/.exec(token.text)
         const [, sign = '', digits = '', rest = ''] = match ?? []

@@ -13,6 +13,7 @@ import {
   EPOCH_JULIAN,
   instantOf,
   isFinite64,
+  isInt64,
   isJulianDate,
   isTimestamp,
   julianDay,
@@ -24,7 +25,7 @@ import {
 import { compareTimeTz, spanOf } from './compare.ts'
 import { checkTimestamp, fromLocal, offsetOfLocal, outOfRange, shortNumber, wrapTime, zoneMeaning } from './convert.ts'
 import { decodeOffset, followedZone } from './decode.ts'
-import { two } from './encode.ts'
+import { two, unixSecond } from './encode.ts'
 import { DecodeFailure, unknownZone } from './failure.ts'
 
 const roundEven = (n: number): number => {
@@ -85,7 +86,7 @@ function offsetOfZoneText(text: string, local: Int64): number {
     if (error.kind === 'zone') throw sqlError('22023', `numeric time zone "${text}" out of range`)
     if (error.kind !== 'format') throw unknownZone(text)
   }
-  return offsetOfLocal(zoneMeaning(text), Number(BigInt(local) / 1_000_000n) + 946_684_800)
+  return offsetOfLocal(zoneMeaning(text), unixSecond(local))
 }
 
 function makeIntervalOf(
@@ -103,6 +104,7 @@ function makeIntervalOf(
     add64(hours * MICROS_PER_HOUR, minutes * MICROS_PER_MINUTE),
     Number.isSafeInteger(micros) ? micros + 0 : BigInt(micros),
   )
+  if (!isInt64(time)) throw outOfRange('interval')
   // Whole numbers wrap around in 32 bits, as PostgreSQL 15 lets them.
   const wrap = (n: number): number => Number(BigInt.asIntN(32, BigInt(n)))
   return new Interval(wrap(years * 12 + months), wrap(weeks * 7 + days), time)
