@@ -23,7 +23,17 @@ import {
   printPretty,
   quoteJson,
 } from './node.ts'
-import { parseSpans, pathIndex, type Span, spanAsText, spanAt, spanElement, spanField, spanText } from './span.ts'
+import {
+  parseOutline,
+  parseSpans,
+  pathIndex,
+  type Span,
+  spanAsText,
+  spanAt,
+  spanElement,
+  spanField,
+  spanText,
+} from './span.ts'
 
 const refused = (message: string) => sqlError('22023', message)
 
@@ -70,8 +80,7 @@ const spanPath = (span: Span, path: ArrayValue) => {
   return names === null ? undefined : spanAt(span, names)
 }
 
-function spanItems(text: string, name: string): readonly Span[] {
-  const span = parseSpans(text)
+function spanItems(span: Span, name: string): readonly Span[] {
   if (span.kind === 'array') return span.items
   throw refused(`cannot call ${name} on a ${span.kind === 'object' ? 'non-array' : 'scalar'}`)
 }
@@ -107,6 +116,7 @@ function* treePairs(value: Jsonb, asText: boolean): Generator<RecordValue> {
 /** json without its null members, and without spaces. */
 function stripSpan(text: string, span: Span): string {
   if (span.kind === 'array') return `[${mapMany(span.items, (item) => stripSpan(text, item)).join()}]`
+  if (span.kind === 'string') return quoteJson(span.value)
   if (span.kind !== 'object') return spanText(text, span)
   const members: string[] = []
   span.keys.forEach((key, i) => {
@@ -202,7 +212,7 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   ),
 
   json_array_length: scalar((text: string) => {
-    const span = parseSpans(text)
+    const span = parseOutline(text)
     if (span.kind === 'array') return span.items.length
     throw refused(`cannot get array length of a ${span.kind === 'object' ? 'non-array' : 'scalar'}`)
   }),
@@ -210,7 +220,7 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
     if (isArray(value.root)) return value.root.length
     throw refused(`cannot get array length of a ${isObject(value.root) ? 'non-array' : 'scalar'}`)
   }),
-  json_typeof: scalar((text: string) => parseSpans(text).kind),
+  json_typeof: scalar((text: string) => parseOutline(text).kind),
   jsonb_typeof: scalar((value: Jsonb) => nodeKind(value.root)),
   json_strip_nulls: scalar((text: string) => stripSpan(text, parseSpans(text))),
   jsonb_strip_nulls: scalar((value: Jsonb) => jsonb(stripNulls(value.root))),
@@ -230,10 +240,10 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   jsonb_each: set<[Jsonb]>(() => (value) => treePairs(value, false)),
   jsonb_each_text: set<[Jsonb]>(() => (value) => treePairs(value, true)),
   json_array_elements: set<[string]>(
-    () => (text) => mapMany(spanItems(text, 'json_array_elements'), (item) => spanText(text, item)),
+    () => (text) => mapMany(spanItems(parseOutline(text), 'json_array_elements'), (item) => spanText(text, item)),
   ),
   json_array_elements_text: set<[string]>(
-    () => (text) => mapMany(spanItems(text, 'json_array_elements_text'), (item) => spanAsText(text, item)),
+    () => (text) => mapMany(spanItems(parseSpans(text), 'json_array_elements_text'), (item) => spanAsText(text, item)),
   ),
   jsonb_array_elements: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), jsonb)),
   jsonb_array_elements_text: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), nodeAsText)),

@@ -14,7 +14,8 @@ import { OID } from '../oids.ts'
 import { type CompositeColumn, columnsOfRecord, compositeColumns, recordOf } from '../record/composite.ts'
 import type { TypeContext } from '../type.ts'
 import type { ArrayValue, Jsonb, JsonNode, RecordValue, Value } from '../value.ts'
-import { isArray, isObject, jsonb, parseTree, printNode } from './node.ts'
+import { isoContext } from './convert.ts'
+import { isArray, isObject, jsonb, parseTree, printNode, quoteJson } from './node.ts'
 import { parseSpans, type Span, spanField, spanText } from './span.ts'
 
 interface View {
@@ -31,7 +32,7 @@ function viewSpan(whole: string, span: Span): View {
   return {
     kind: span.kind === 'number' || span.kind === 'boolean' ? 'scalar' : span.kind,
     text: () => (span.kind === 'string' ? span.value : spanText(whole, span)),
-    json: () => spanText(whole, span),
+    json: () => (span.kind === 'string' ? quoteJson(span.value) : spanText(whole, span)),
     node: () => parseTree(spanText(whole, span)),
     field: (name) => {
       const found = spanField(span, name)
@@ -92,6 +93,9 @@ function populate(
     columns === undefined
       ? populateArray(view, found.elementOid, typmod, context, column)
       : populateRow(view, columns, (base as RecordValue | null | undefined) ?? undefined, context)
+  // Only its input function knows the modifier of a domain over an array, as of numeric(4,1)[].
+  if (found.baseOid !== undefined && columns === undefined && context.type(found.elementOid).typmodIn !== undefined)
+    return found.input(found.output(value, isoContext(context)), typmod, context)
   if (found.checkNull !== undefined) context.checkDomain?.(type, value)
   return value
 }

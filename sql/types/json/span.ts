@@ -27,6 +27,10 @@ const SPANS: Builder<Span> = {
 
 export const parseSpans = (text: string): Span => parseJson(text, SPANS)
 
+const OUTLINE: Builder<Span> = { ...SPANS, decode: false }
+/** The same with empty strings and keys: json may hold escapes that no text can, such as \u0000. */
+export const parseOutline = (text: string): Span => parseJson(text, OUTLINE)
+
 /** The value as json. */
 export const spanText = (text: string, span: Span): string => text.slice(span.start, span.end)
 /** The value as text: a string without its quotes, null as NULL. */
@@ -51,16 +55,18 @@ export function pathIndex(step: string): number | undefined {
   return index >= -0x8000_0000 && index <= 0x7fff_ffff ? index : undefined
 }
 
-export function spanAt(span: Span, path: readonly string[]): Span | undefined {
-  let at: Span | undefined = span
-  for (const step of path) {
-    if (at.kind === 'object') {
-      at = spanField(at, step)
-    } else {
-      const index = at.kind === 'array' ? pathIndex(step) : undefined
-      at = index === undefined ? undefined : spanElement(at, index)
-    }
-    if (at === undefined) return undefined
+/** Of duplicate keys the last one counts under which the rest of the path is found. */
+export function spanAt(span: Span, path: readonly string[], level = 0): Span | undefined {
+  const step = path[level]
+  if (step === undefined) return span
+  if (span.kind !== 'object') {
+    const index = pathIndex(step)
+    const item = index === undefined ? undefined : spanElement(span, index)
+    return item && spanAt(item, path, level + 1)
   }
-  return at
+  for (let at = span.keys.length - 1; at >= 0; at--) {
+    const found = span.keys[at] === step ? spanAt(span.values[at]!, path, level + 1) : undefined
+    if (found !== undefined) return found
+  }
+  return undefined
 }
