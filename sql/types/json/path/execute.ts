@@ -34,13 +34,14 @@ import {
 } from './syntax.ts'
 
 type Truth = true | false | null
+export type Variables = Pick<ReadonlyMap<string, JsonNode>, 'get'>
 /** What is between two steps: JSON, or a moment that .datetime() has read. */
 type Item = JsonNode | Moment
 
 /** What the steps see beside the item. */
 interface Scope {
   readonly root: JsonNode
-  readonly variables: ReadonlyMap<string, JsonNode>
+  readonly variables: Variables
   readonly lax: boolean
   /** Below `**` missing members are no errors even in strict mode. */
   readonly forgiving: boolean
@@ -67,7 +68,7 @@ const ARITHMETIC: Readonly<Record<Arithmetic, (a: Numeric, b: Numeric) => Numeri
 export function* runPath(
   path: JsonPath,
   root: JsonNode,
-  variables: ReadonlyMap<string, JsonNode>,
+  variables: Variables,
   context?: TypeContext,
 ): Generator<JsonNode> {
   const lax = !path.strict
@@ -76,12 +77,7 @@ export function* runPath(
 }
 
 /** Whether a path in lax mode yields anything: it stops at the first item. */
-export function yieldsAny(
-  path: JsonPath,
-  root: JsonNode,
-  variables: ReadonlyMap<string, JsonNode>,
-  context?: TypeContext,
-): boolean {
+export function yieldsAny(path: JsonPath, root: JsonNode, variables: Variables, context?: TypeContext): boolean {
   return anyItem(path.expression, {
     root,
     variables,
@@ -140,7 +136,7 @@ function* evaluate(node: PathNode, scope: Scope): Generator<Item> {
       return
     }
     case 'sign':
-      for (const item of unwrapped(node.arg, scope)) {
+      for (const item of [...unwrapped(node.arg, scope)]) {
         if (!(item instanceof Numeric))
           throw sqlError('2203B', `operand of unary jsonpath operator ${node.op} is not a numeric value`)
         yield node.op === '-' ? numeric.negate(item) : item
@@ -248,7 +244,7 @@ function* subscripted(step: Step & { kind: 'elements' }, item: Item, scope: Scop
     return
   }
   const array = isList(item) ? item : [item]
-  const inside = { ...scope, size: array.length, current: item }
+  const inside = { ...scope, size: array.length }
   const index = (node: PathNode): number => {
     const items = [...evaluate(node, inside)]
     const [found] = items
@@ -303,7 +299,8 @@ function toDouble(item: Item): JsonNode {
         ? 'string argument of jsonpath item method .double() is not a valid representation of a double precision number'
         : 'numeric argument of jsonpath item method .double() is out of range for type double precision',
     )
-  return numeric.parseDecimal(float8ToText(n, 1))!
+  // A number is only checked; a string gets the 15 digits of a cast from double precision.
+  return typeof item === 'string' ? numeric.parseDecimal(float8ToText(n, 0))! : item
 }
 
 /** A number for each object of the document, the same whenever it is met. */

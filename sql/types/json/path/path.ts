@@ -11,7 +11,7 @@ import { receiveText } from '../../text/encodings.ts'
 import type { Type, TypeContext } from '../../type.ts'
 import type { Jsonb, JsonNode, Value } from '../../value.ts'
 import { isObject, jsonb } from '../node.ts'
-import { isSuppressed, runPath, yieldsAny } from './execute.ts'
+import { isSuppressed, runPath, type Variables, yieldsAny } from './execute.ts'
 import { parsePath } from './parse.ts'
 import { type JsonPath, printPath } from './syntax.ts'
 
@@ -51,7 +51,8 @@ export function pathTree(path: string): JsonPath {
   return tree
 }
 
-const NO_VARIABLES: ReadonlyMap<string, JsonNode> = new Map()
+/** The operators take no variables: each one is null there. */
+const NO_VARIABLES: Variables = { get: () => null }
 
 function variablesOf(vars: Jsonb): ReadonlyMap<string, JsonNode> {
   if (isObject(vars.root)) return vars.root
@@ -64,7 +65,7 @@ function variablesOf(vars: Jsonb): ReadonlyMap<string, JsonNode> {
 function collect(
   target: Jsonb,
   path: string,
-  variables: ReadonlyMap<string, JsonNode>,
+  variables: Variables,
   silent: boolean,
   context?: TypeContext,
 ): { items: JsonNode[]; failed: boolean } {
@@ -81,7 +82,7 @@ function collect(
 function exists(
   target: Jsonb,
   path: string,
-  variables: ReadonlyMap<string, JsonNode>,
+  variables: Variables,
   silent: boolean,
   context?: TypeContext,
 ): boolean | null {
@@ -101,7 +102,7 @@ function exists(
 function match(
   target: Jsonb,
   path: string,
-  variables: ReadonlyMap<string, JsonNode>,
+  variables: Variables,
   silent: boolean,
   context?: TypeContext,
 ): boolean | null {
