@@ -5,14 +5,13 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../error.ts'
 import { bound, type CallInfo, type FunctionTable } from '../function.ts'
+import { addressText, readAddress } from '../misc/address.ts'
+import { OID } from '../oids.ts'
 import type { ArrayValue, Value } from '../value.ts'
 import { charLength, trimBlanks } from './chars.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
 
 type Show = (value: Value) => string
-
-const BOOL = 16
-const BPCHAR = 1042
 
 /** The text of a value as its type's output function gives it. */
 function shower(call: CallInfo, type: Oid): Show {
@@ -20,11 +19,14 @@ function shower(call: CallInfo, type: Oid): Show {
   return (value) => found.output(value, call.context)
 }
 
-/** The text a cast to text gives: true rather than t, char(n) without its blanks. */
+/** The text a cast to text gives: true rather than t, char(n) without its blanks, inet with its mask. */
 function caster(call: CallInfo, argument: number): Show {
-  const type = call.argTypes[argument]!
-  if (type === BOOL) return (value) => (value === true ? 'true' : 'false')
-  if (type === BPCHAR) return (value) => trimBlanks(value as string)
+  const given = call.argTypes[argument]!
+  const type = call.context.type(given).baseOid ?? given
+  if (type === OID.inet) return (value) => addressText(readAddress(value as string), true)
+  if (type === OID.xml) return (value) => value as string
+  if (type === OID.bool) return (value) => (value === true ? 'true' : 'false')
+  if (type === OID.bpchar) return (value) => trimBlanks(value as string)
   return shower(call, type)
 }
 
