@@ -14,7 +14,7 @@ import { comparedBy, comparisons } from '../misc/comparison.ts'
 import type { Type } from '../type.ts'
 import type { Int64 } from '../value.ts'
 import { charLength, utf8 } from './chars.ts'
-import { decodeFrom, encodeTo, encodingName, encodingNumber, encodingOfNumber } from './encodings.ts'
+import { decodeFrom, encodeTo, encodingName, encodingNumber, encodingOfNumber, isSingleByte } from './encodings.ts'
 import { findBytes } from './find.ts'
 import { joined, STRETCH, STRING_MAX, TEXT_MAX, tooLong } from './long.ts'
 import { whole } from './whole.ts'
@@ -296,7 +296,12 @@ function targetEncoding(name: string): string {
 function lengthIn(b: Bytes, name: string): number {
   const encoding = encodingName(name)
   if (encoding === undefined) throw sqlError('22023', `invalid encoding name "${name}"`)
-  return charLength(decodeFrom(b, encoding))
+  return isValidAsBytes(b, encoding) ? b.length : charLength(decodeFrom(b, encoding))
+}
+
+/** Whether each byte is a character of that encoding, with or without a counterpart in Unicode. */
+function isValidAsBytes(b: Bytes, encoding: string): boolean {
+  return (encoding === 'SQL_ASCII' || isSingleByte(encoding)) && !b.includes(0)
 }
 
 export const BYTEA_FUNCTIONS: FunctionTable = {
@@ -333,7 +338,10 @@ export const BYTEA_FUNCTIONS: FunctionTable = {
   pg_convert_to: scalar((s: string, name: string) => encodeTo(s, targetEncoding(name))),
   pg_convert: scalar((b: Bytes, from: string, to: string) => {
     const source = sourceEncoding(from)
-    return encodeTo(decodeFrom(b, source), targetEncoding(to))
+    const target = targetEncoding(to)
+    const isKept = source === target || source === 'SQL_ASCII' || target === 'SQL_ASCII'
+    if (isKept && isValidAsBytes(b, source) && isValidAsBytes(b, target)) return b
+    return encodeTo(decodeFrom(b, source), target)
   }),
   length_in_encoding: scalar(lengthIn),
   getdatabaseencoding: scalar(() => 'UTF8'),

@@ -76,7 +76,6 @@ const LABELS: Readonly<Record<string, string>> = {
   LATIN7: 'iso-8859-13',
   LATIN8: 'iso-8859-14',
   LATIN9: 'iso-8859-15',
-  LATIN10: 'iso-8859-16',
   ISO_8859_5: 'iso-8859-5',
   ISO_8859_6: 'iso-8859-6',
   ISO_8859_7: 'iso-8859-7',
@@ -100,7 +99,7 @@ const WIN1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜�
 
 /** Sets of one byte a character, other than ASCII: those that clients and COPY may use. */
 export const isSingleByte = (name: string): boolean =>
-  name in LABELS || name === 'LATIN1' || name === 'LATIN5' || name === 'WIN1252'
+  name in LABELS || name === 'LATIN1' || name === 'LATIN5' || name === 'LATIN10' || name === 'WIN1252'
 
 /** Where LATIN5 is not LATIN1. The platform decodes it as windows-1254, which has more. */
 const LATIN5: Readonly<Record<number, string>> = {
@@ -111,6 +110,10 @@ const LATIN5: Readonly<Record<number, string>> = {
   253: 'ı',
   254: 'ş',
 }
+
+/** From 0xa0 on. Node has no decoder for it. */
+const LATIN10 =
+  '\xa0ĄąŁ€„Š\xa7š©Ș«Ź\xadźŻ°±ČłŽ”¶·žčș»ŒœŸżÀÁÂĂÄĆÆÇÈÉÊËÌÍÎÏĐŃÒÓÔŐÖŚŰÙÚÛÜĘȚßàáâăäćæçèéêëìíîïđńòóôőöśűùúûüęțÿ'
 
 interface SingleByteSet {
   readonly toText: readonly (string | undefined)[]
@@ -125,6 +128,9 @@ function singleByteSet(name: string): SingleByteSet {
   if (!isSingleByte(name)) throw notSupported(`conversion of encoding "${name}"`)
   const decoder = label === undefined ? undefined : new TextDecoder(label)
   const toText = Array.from({ length: 256 }, (_, byte) => {
+    // ICU's IBM866 swaps three control characters.
+    if (byte < 0x80) return String.fromCharCode(byte)
+    if (name === 'LATIN10' && byte >= 0xa0) return LATIN10[byte - 0xa0]
     if (name === 'WIN1252' && byte >= 0x80 && byte < 0xa0)
       return WIN1252[byte - 0x80] === '?' ? undefined : WIN1252[byte - 0x80]
     if (name === 'LATIN5' && LATIN5[byte] !== undefined) return LATIN5[byte]
