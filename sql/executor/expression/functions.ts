@@ -148,7 +148,7 @@ const collationFor = (arg: Expression | Typed, collation: Oid | undefined): Func
 const COMPARES_PARTS: ReadonlySet<string> = new Set(
   `array_eq array_ne array_lt array_le array_gt array_ge array_larger array_smaller array_position array_positions
    array_remove array_replace arrayoverlap arraycontains arraycontained btarraycmp record_lt record_le record_gt record_ge
-   btrecordcmp width_bucket_array`.split(/\s+/),
+   btrecordcmp width_bucket_array array_position_start`.split(/\s+/),
 )
 
 /** A user's function is run by the session, which plans its statements. */

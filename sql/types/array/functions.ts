@@ -167,7 +167,10 @@ const position = (call: CallInfo) => {
   const equal = equalityOf(call.context, elementOf(call, 0))
   return (array: ArrayValue | null, wanted: Value, start: number | null): Value => {
     if (array === null) return null
-    if (start === null) throw sqlError('22004', 'initial position must not be null')
+    if (start === null) {
+      if (elementCount(array) === 0 || (wanted === null && !array.elements.includes(null))) return null
+      throw sqlError('22004', 'initial position must not be null')
+    }
     return positions(array, wanted, start, equal).next().value ?? null
   }
 }
@@ -297,12 +300,12 @@ export const ARRAY_FUNCTIONS: FunctionTable = {
   }),
   array_position: bound<[ArrayValue | null, Value]>((call) => {
     const find = position(call)
-    return (array, wanted) => find(array, wanted, -INT32_MAX)
+    return (array, wanted) => find(array, wanted, -Infinity)
   }),
   array_position_start: bound<[ArrayValue | null, Value, number | null]>(position),
   array_positions: bound<[ArrayValue | null, Value]>((call) => {
     const equal = equalityOf(call.context, elementOf(call, 0))
-    return (array, wanted) => array && ArrayValue.of([...positions(array, wanted, -INT32_MAX, equal)])
+    return (array, wanted) => array && ArrayValue.of([...positions(array, wanted, -Infinity, equal)])
   }),
 
   array_length: scalar((array: ArrayValue, dimension: number) => array.dimensions[dimension - 1] ?? null),

@@ -124,7 +124,7 @@ export function assignSlice(
   source: ArrayValue | null,
 ): ArrayValue | null {
   checkSubscriptCount(bounds.length)
-  if (source === null) return array
+  if (source === null) return array ?? EMPTY_ARRAY
   if (array === null || array.dimensions.length === 0) {
     const dimensions: number[] = []
     const lower: number[] = []

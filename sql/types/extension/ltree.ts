@@ -113,7 +113,7 @@ function commonAncestor(paths: readonly string[]): string | null {
   const all = paths.map(labelsOf)
   const first = all[0]
   if (first === undefined || all.some((labels) => labels.length === 0)) return null
-  let common = Math.min(...all.map((labels) => labels.length - 1))
+  let common = all.reduce((least, labels) => Math.min(least, labels.length - 1), Infinity)
   for (const labels of all)
     for (let i = 0; i < common; i++)
       if (labels[i] !== first[i]) {

@@ -48,12 +48,14 @@ import { isMultirangeType, isRangeType } from './range-type.ts'
 
 /** The subtype of the first range or multirange among the call's arguments and result. */
 function subtypeOf(call: CallInfo): Subtype {
-  for (const oid of [...call.argTypes, call.returnType]) {
+  const ranges = [...call.argTypes, call.returnType].flatMap((oid) => {
     const type = call.context.type(oid)
-    if (isRangeType(type)) return type.subtype
-    if (isMultirangeType(type)) return type.rangeType.subtype
-  }
-  throw sqlError('42804', `type ${call.argTypes[0]} is not a range type`)
+    return isRangeType(type) ? [type] : isMultirangeType(type) ? [type.rangeType] : []
+  })
+  // Bounds and elements may be ranges themselves. Their type is older than the range type over it.
+  const outermost = ranges.sort((a, b) => (b.baseOid ?? b.oid) - (a.baseOid ?? a.oid))[0]
+  if (outermost === undefined) throw sqlError('42804', `type ${call.argTypes[0]} is not a range type`)
+  return outermost.subtype
 }
 
 /** A body that gets the subtype first. */
@@ -232,7 +234,7 @@ const collect = <T extends Range | Multirange>(rangesOf: (value: T) => readonly 
       step: (state, value: T | null) => {
         if (value === null) return state
         const all = (state as Range[] | undefined) ?? []
-        all.push(...rangesOf(value))
+        for (const range of rangesOf(value)) all.push(range)
         return all
       },
       final: (state) => (state === undefined ? null : makeMultirange(subtype, state as Range[])),
