@@ -12,6 +12,8 @@ import { aggregatesEndingWith } from '../../catalog/builtin/builtin.ts'
 import type { AggregateDefinition, Catalog } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
+import { CONFLICT, commonCollation, isCollatable } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
 import { sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -117,7 +119,13 @@ function accumulator(
   const declared = catalog.function(call.function)!.argTypes
   requireExecute(catalog, call.function, context)
   const stateType = settledType(catalog, definition.stateType, declared, types)
-  const typed = (type: Oid) => ({ type, typmod: -1 })
+  const collation = commonCollation(call.args)
+  const typed = (type: Oid): Expression => {
+    const arg: Expression = { kind: 'case-test', type, typmod: -1 }
+    return collation === undefined || collation === CONFLICT || !isCollatable(type)
+      ? arg
+      : { kind: 'relabel', arg, display: 'implicit', type, typmod: -1, collation }
+  }
   const bind = (fn: Oid, args: readonly Oid[], result: Oid): Callable =>
     alone(context, bindNullSafe(callSite(catalog, fn, args.map(typed), result, call.variadic), context))
   const step = bind(definition.step, [stateType, ...stepTypes], stateType)
@@ -142,6 +150,12 @@ function accumulator(
 }
 
 const ARRAYS: ReadonlySet<Oid> = new Set([OID.anyarray, OID.anycompatiblearray])
+const RANGES: ReadonlySet<Oid> = new Set([
+  OID.anyrange,
+  OID.anymultirange,
+  OID.anycompatiblerange,
+  OID.anycompatiblemultirange,
+])
 const ELEMENTS: ReadonlySet<Oid> = new Set([
   OID.anyelement,
   OID.anynonarray,
@@ -156,6 +170,16 @@ function settledType(catalog: Catalog, type: Oid, declared: readonly Oid[], type
   if (!ARRAYS.has(type) && !ELEMENTS.has(type)) return type
   if (same >= 0) return types[same]!
   const other = declared.findIndex((each) => (ARRAYS.has(type) ? ELEMENTS : ARRAYS).has(each))
-  const row = other < 0 ? undefined : catalog.typeRow(types[other]!)
+  if (other < 0) {
+    const bounds = boundsType(catalog, types[declared.findIndex((each) => RANGES.has(each))])
+    return (bounds !== undefined && ARRAYS.has(type) ? catalog.typeRow(bounds)?.array : bounds) ?? type
+  }
+  const row = catalog.typeRow(types[other]!)
   return (ARRAYS.has(type) ? row?.array : row?.element) ?? type
+}
+
+/** The subtype of a range or multirange type. */
+function boundsType(catalog: Catalog, type: Oid | undefined): Oid | undefined {
+  const row = type === undefined ? undefined : catalog.typeRow(type)
+  return row && (row.range?.subtype ?? boundsType(catalog, row.rangeType))
 }
