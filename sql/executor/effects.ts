@@ -32,6 +32,9 @@ export const fitsLoop = (e: Expression, env: CompileEnv): boolean => !mayStop(e,
 /** Whether reading more of a plan's rows than were asked for could be noticed. */
 export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)
 
+/** Whether evaluating an expression once more may give another value, or be noticed. */
+export const isVolatileExpression = (e: Expression, catalog: Catalog): boolean => acts(e, catalog, () => true)
+
 /** Whether running a plan once more may give another answer, or be noticed. */
 export const isVolatilePlan = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, () => true)
 

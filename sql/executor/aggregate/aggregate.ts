@@ -10,9 +10,11 @@ import type { CompileEnv } from '../env.ts'
 import { BATCH_ROWS, type Execution, type Operator, SLICE_OVER, type Steps } from '../operator.ts'
 import { type AggregatePlan, aggregateSite } from './accumulate.ts'
 import { compileFeeder, type Feeder, type Strategy } from './feed.ts'
+import { withVolatileInputsBelow } from './grouping-sets.ts'
 import { Groups, HashedGroups } from './groups.ts'
 
-export function compileAggregate(plan: AggregatePlan, env: CompileEnv): Operator {
+export function compileAggregate(node: AggregatePlan, env: CompileEnv): Operator {
+  const plan = withVolatileInputsBelow(node, env.catalog)
   const sites = plan.aggregates.map((call) => aggregateSite(call, env))
   const strategy = strategyOf(plan)
   const feeder = compileFeeder(plan, strategy, sites, env)
@@ -27,7 +29,7 @@ export function compileAggregate(plan: AggregatePlan, env: CompileEnv): Operator
     depth: number,
   ): Steps {
     const bodies = bodiesOf(x)
-    const all = wanted.map((set) => new HashedGroups(plan, set, bodies, env, x, depth))
+    const all = wanted.map((set) => new HashedGroups(node, set, bodies, env, x, depth))
     try {
       for (const pause of feed(all)) if (pause !== undefined) yield pause
       for (const groups of all) {

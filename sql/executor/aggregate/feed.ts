@@ -17,6 +17,7 @@ import { expressionsOf } from '../plan-walk.ts'
 import { batchLoop, compileRowLoop, type RowBody, rowSource } from '../row-loop.ts'
 import { sameKey, sameValue } from '../same.ts'
 import type { AggregatePlan, AggregateSite } from './accumulate.ts'
+import { sitesOfSet } from './grouping-sets.ts'
 import { type GroupKey, type Groups, type HashedGroups, positionsOf } from './groups.ts'
 
 /** Pauses, and undefined after each stretch of rows. */
@@ -72,10 +73,16 @@ export function compileFeeder(
 function walked(plan: AggregatePlan, strategy: Strategy, sites: readonly AggregateSite[], env: CompileEnv) {
   const keys = compileRow(plan.keys, env)
   const carried = plan.carried?.length ? compileRow(plan.carried, env) : undefined
-  const parts = sites.map((site) => [compileRow(site.inputs, env), compilePredicate(site.filter, env)] as const)
+  const parts = (plan.sets ?? [undefined]).map((_, set) =>
+    sitesOfSet(plan, sites, set).map(
+      (site) => [compileRow(site.inputs, env), compilePredicate(site.filter, env)] as const,
+    ),
+  )
   return function* (x: Execution, all: readonly Groups[], steps: Iterable<Step>): Feeding {
     const [keysOf, carriedOf] = [keys.bind(x), carried?.bind(x)]
-    const bound = parts.map(([values, filter]) => ({ values: values.bind(x), holds: filter.bind(x) }))
+    const ofSets = parts.map((set) =>
+      set.map(([values, filter]) => ({ values: values.bind(x), holds: filter.bind(x) })),
+    )
     const same = strategy === 'sorted' ? sameKey(env, plan.keys.map(keyColumnOf)) : undefined
 
     /** -1: the row has gone to a file. */
@@ -96,6 +103,7 @@ function walked(plan: AggregatePlan, strategy: Strategy, sites: readonly Aggrega
     }
     const feed = (groups: Groups, row: Row): void => {
       const group = strategy === 'plain' ? 0 : groupOf(groups, row)
+      const bound = ofSets[groups.set]!
       for (let k = 0; k < bound.length && group >= 0; k++) {
         if (!bound[k]!.holds(row)) continue
         const args = bound[k]!.values(row)
@@ -171,7 +179,7 @@ function writeGrouped(
           open()
         })
       }
-      sites.forEach((site, k) => writeStep(w, site, `body${k}`, `states${i}_${k}[group]`))
+      sitesOfSet(plan, sites, set).forEach((site, k) => writeStep(w, site, `body${k}`, `states${i}_${k}[group]`))
     })
   })
   return { before: before.join(';\n'), after: '' }

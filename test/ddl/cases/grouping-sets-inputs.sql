@@ -1,0 +1,11 @@
+create sequence s;
+select g, sum(nextval('s')), count(distinct nextval('s')) from generate_series(1, 3) g group by rollup (g) order by 1;
+select g, array_agg(nextval('s') order by nextval('s') desc) filter (where g > 1) from generate_series(1, 3) g group by rollup (g) order by 1;
+select g, count(*) filter (where nextval('s') % 2 = 0) from generate_series(1, 3) g group by rollup (g) order by 1;
+select nextval('s');
+create table many as select n, n % 3 g from generate_series(1, 20000) n;
+analyze many;
+select g, rank(g) within group (order by x), percentile_disc(g / 10.) within group (order by x) from (values (1, 2), (2, 3)) t(g, x) group by rollup (g) order by 1;
+select g, percentile_disc(g / 10.) within group (order by n) from many group by rollup (g) order by 1;
+set work_mem = '64kB';
+select sum(r) filter (where n is null) = sum(r) filter (where n is not null) from (select n, sum((random() * 100)::int) filter (where random() < 0.5) r from many group by rollup (n)) t;
