@@ -32,7 +32,7 @@ function byTime(ownNode: Buffer): string {
 
 function multicastNode(): Buffer {
   const bytes = randomBytes(6)
-  bytes[0]! |= 1
+  bytes[0]! |= 3 // multicast, and locally administered
   return bytes
 }
 
