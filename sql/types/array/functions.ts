@@ -38,13 +38,29 @@ function equalityOf(context: TypeContext, type: Type): (a: Value, b: Value) => b
 }
 
 /** A hash set's membership where the type hashes, for the operators that would else be quadratic. */
-function membership(
-  type: Type,
-  equal: (a: Value, b: Value) => boolean,
-  among: readonly Value[],
-): (v: Value) => boolean {
+function membership(type: Type, equal: (a: Value, b: Value) => boolean): Membership {
   const { hashKey } = type
-  if (!hashKey || among.length < 8) return (value) => among.some((other) => other !== null && equal(value, other))
+  let last: readonly Value[] | undefined
+  let hashed: ((value: Value) => boolean) | undefined
+  return (among, sought) => {
+    // Hashing pays for many values, or for an array that comes again, as a parameter does for each row.
+    const pays = among.length >= HASHED_MIN && (sought >= HASHED_MIN || among === last)
+    if (among !== last) hashed = undefined
+    last = among
+    if (hashKey && pays) return (hashed ??= hashedMembership(among, hashKey))
+    return (value) =>
+      among.some((other) => {
+        passNode()
+        return other !== null && equal(value, other)
+      })
+  }
+}
+
+/** `sought`: how many values will be asked for. */
+type Membership = (among: readonly Value[], sought: number) => (value: Value) => boolean
+const HASHED_MIN = 8
+
+function hashedMembership(among: readonly Value[], hashKey: NonNullable<Type['hashKey']>): (value: Value) => boolean {
   const keys = new Set<unknown>()
   for (const value of among) {
     passNode()
@@ -90,17 +106,11 @@ const equality = (wanted: boolean): FunctionBody =>
   })
 
 /** `relation(a, b)` over the elements' equality; `=` on elements never holds for NULL. */
-const elementwise = (
-  relation: (
-    a: readonly Value[],
-    inB: (among: readonly Value[]) => (v: Value) => boolean,
-    b: readonly Value[],
-  ) => boolean,
-): FunctionBody =>
+const elementwise = (relation: (a: readonly Value[], isIn: Membership, b: readonly Value[]) => boolean): FunctionBody =>
   bound<[ArrayValue, ArrayValue]>((call) => {
     const type = elementOf(call, 0)
-    const equal = equalityOf(call.context, type)
-    return (a, b) => relation(a.elements, (among) => membership(type, equal, among), b.elements)
+    const isIn = membership(type, equalityOf(call.context, type))
+    return (a, b) => relation(a.elements, isIn, b.elements)
   })
 
 const containsAll = (inner: readonly Value[], isIn: (value: Value) => boolean) =>
@@ -273,11 +283,12 @@ export const ARRAY_FUNCTIONS: FunctionTable = {
   array_smaller: choice((order) => order >= 0),
 
   arrayoverlap: elementwise((a, isIn, b) => {
-    const inB = isIn(b)
-    return a.some((value) => value !== null && inB(value))
+    const shorter = a.length < b.length ? a : b
+    const inLonger = isIn(shorter === a ? b : a, shorter.length)
+    return shorter.some((value) => value !== null && inLonger(value))
   }),
-  arraycontains: elementwise((a, isIn, b) => containsAll(b, isIn(a))),
-  arraycontained: elementwise((a, isIn, b) => containsAll(a, isIn(b))),
+  arraycontains: elementwise((a, isIn, b) => containsAll(b, isIn(a, b.length))),
+  arraycontained: elementwise((a, isIn, b) => containsAll(a, isIn(b, a.length))),
 
   array_append: scalar(append),
   array_prepend: scalar(prepend),
