@@ -211,7 +211,11 @@ function fullCase(language: string): CaseMapping {
   return {
     upper: (s) => s.toLocaleUpperCase(language),
     lower: (s) => s.toLocaleLowerCase(language),
-    initcap: (s) => Array.from(words.segment(s), ({ segment }) => capital(segment)).join(''),
+    // Each segment costs as much as its whole text is long, so the text is cut at blanks first.
+    initcap: (s) =>
+      s.replace(/[ \n]*[^ \n]*/g, (part) =>
+        Array.from(words.segment(part), ({ segment }) => capital(segment)).join(''),
+      ),
   }
 }
 

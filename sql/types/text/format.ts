@@ -47,7 +47,7 @@ function variadic(call: CallInfo, first: number): (args: readonly Value[]) => re
 
 const isText = (s: string | null): s is string => s !== null
 
-const SPECIFIER = /%(?:(0*[0-9]+)\$)?(-*)(?:(\*)(?:([0-9]+)(\$?))?|([0-9]+))?([\s\S]?)/gu
+const SPECIFIER = /%(?:([0-9]+)\$)?(-*)(?:(\*)(?:([0-9]+)(\$?))?|([0-9]+))?([\s\S]?)/gu
 const PERCENT_HINT = 'For a single "%" use "%%".'
 
 function position(digits: string | undefined): number | undefined {
