@@ -42,7 +42,7 @@ import {
 } from './convert.ts'
 import { followedZone, offsetOfFields } from './decode.ts'
 import { currentDate } from './now.ts'
-import { bitsOfInstant } from './types.ts'
+import { bitsOfDate, bitsOfInstant } from './types.ts'
 import type { Zone } from './zones.ts'
 
 const negate = (value: Interval): Interval => {
@@ -316,6 +316,9 @@ function inRange(value: Int64, base: Int64, offset: Interval, isSub: boolean, is
 
 // --- the tables ---------------------------------------------------------------------------------------------------
 
+const secondsBetween = scalar(
+  (a: Int64, b: Int64) => (Number(bitsOfInstant(a)) - Number(bitsOfInstant(b))) / MICROS_PER_SECOND,
+)
 const timestampPlus = scalar(timestampPlusInterval)
 const timestamptzPlus = bound(({ context }) => {
   const zone = followedZone(context)
@@ -349,6 +352,9 @@ export const ARITHMETIC_FUNCTIONS: FunctionTable = {
     return (value: Interval, instant: Int64) => timestamptzPlusInterval(instant, value, zone())
   }),
   timestamp_mi: scalar(subtractTimestamps),
+  daterange_subdiff: scalar((a: number, b: number) => bitsOfDate(a) - bitsOfDate(b)),
+  tsrange_subdiff: secondsBetween,
+  tstzrange_subdiff: secondsBetween,
   time_pl_interval: scalar((time: number, value: Interval) => wrapSum(time, value.micros)),
   time_mi_interval: scalar((time: number, value: Interval) => wrapSum(time, negate64(value.micros))),
   time_mi_time: scalar((a: number, b: number) => new Interval(0, 0, a - b)),

@@ -64,7 +64,7 @@ const INT64_MIN = -9223372036854775808n
 /** An instant as the 64 bits that stand for it: the extremes are ±Infinity. */
 export const bitsOfInstant = (value: Int64): Int64 =>
   value === Infinity ? INT64_MAX : value === -Infinity ? INT64_MIN : value
-const bitsOfDate = (value: number): number =>
+export const bitsOfDate = (value: number): number =>
   value === Infinity ? 2147483647 : value === -Infinity ? -2147483648 : value
 
 const precisionIn =

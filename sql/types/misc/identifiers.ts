@@ -79,7 +79,7 @@ export const UNSIGNED32 = {
 } satisfies Partial<Type>
 
 function parseTid(text: string): number {
-  const parts = /^\((-?[0-9]+),([0-9]+)\)$/.exec(trimSpace(text))
+  const parts = /^\( *(-?[0-9]+), *([0-9]+)\)$/.exec(trimSpace(text))
   const block = Number(parts?.[1])
   const offset = Number(parts?.[2])
   if (parts === null || block < -2147483648 || block > 4294967295 || offset > 65535) throw badSyntax('tid', text)
