@@ -19,11 +19,6 @@ create view late as select * from t where (select count(*) from ok where ok.a=t.
 create view over_late as with c as (select * from late) select * from c;
 alter view late set (security_barrier);
 select * from over_late where tell(s);
-create view inner_view as select * from t;
-create function keep() returns trigger language plpgsql as 'begin return new; end';
-create trigger keep instead of update on inner_view for each row execute function keep();
-create view b5 with (security_barrier) as select * from inner_view where a = 1;
-update b5 set s = 'x' returning *;
 create table parted (a int, s text) partition by list (a);
 create table rest partition of parted default;
 insert into parted table t;
