@@ -178,7 +178,7 @@ function languageOf(options: readonly DefElem[], standard: boolean): string {
   throw sqlError('42P13', 'no language specified')
 }
 function checkLanguage(language: string): asserts language is keyof typeof LANGUAGE {
-  if (language in LANGUAGE) return
+  if (Object.hasOwn(LANGUAGE, language)) return
   throw sqlError('42704', `language "${language}" does not exist`, {
     hint: 'Use CREATE EXTENSION to load the language into the database.',
   })

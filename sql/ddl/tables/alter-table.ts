@@ -341,7 +341,7 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
         command.def !== undefined && 'String' in command.def ? (command.def.String.sval ?? '') : ''
       ).toLowerCase()
       const letter = ({ plain: 'p', external: 'e', main: 'm', extended: 'x' } as const)[mode]
-      if (letter === undefined) throw sqlError('22023', `invalid storage type "${mode}"`)
+      if (typeof letter !== 'string') throw sqlError('22023', `invalid storage type "${mode}"`)
       if (letter !== 'p' && ddl.editor.typeRow(column.type)?.storage === 'p')
         throw sqlError(
           '0A000',

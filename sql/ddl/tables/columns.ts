@@ -93,7 +93,7 @@ export function checkColumnType(ddl: Ddl, name: string, type: Oid, within: reado
 function serialType(ddl: Ddl, node: TypeName): Oid | undefined {
   const names = namesOf(node.names)
   if (names.length !== 1 || node.setof === true) return undefined
-  const type = SERIALS[names[0]!]
+  const type = Object.hasOwn(SERIALS, names[0]!) ? SERIALS[names[0]!] : undefined
   if (type === undefined || findType(binder(ddl), undefined, names[0]!) !== undefined) return undefined
   if ((node.arrayBounds?.length ?? 0) > 0) throw sqlError('0A000', 'array of serial is not implemented')
   return type

@@ -146,7 +146,7 @@ function readStatement(r: Reader): Statement {
     r.expect(';')
     return { kind: 'null', line }
   }
-  const reader = first.kind === 'word' ? READERS[first.text] : undefined
+  const reader = first.kind === 'word' && Object.hasOwn(READERS, first.text) ? READERS[first.text] : undefined
   if (reader !== undefined) return reader(r, line, first.start)
   return readSql(r, line)
 }
@@ -564,9 +564,9 @@ function readDirection(r: Reader, isMove: boolean): FetchDirection {
   const isCursor = r.isName && r.is(isMove ? ';' : 'into', 1)
   let direction: FetchDirection = { kind: 'relative', count: 1 }
   if (isCursor) return direction
-  if (simple[text] !== undefined) {
+  if (Object.hasOwn(simple, text)) {
     r.take()
-    direction = simple[text]
+    direction = simple[text]!
   } else if (r.accept('absolute'))
     direction = { kind: 'absolute', count: r.fragment(['from', 'in'], 'expression', 'from') }
   else if (r.accept('relative'))
