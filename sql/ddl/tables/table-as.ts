@@ -7,8 +7,8 @@ import { bindContext, makeStatement, planQuery, routineNamesOf, type Statement }
 import { executeParameters } from '../../session/utilities/prepare.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Value } from '../../types/value.ts'
-import type { Ddl } from '../context.ts'
-import { defineDdl } from '../context.ts'
+import { current, type Ddl, defineDdl, update } from '../context.ts'
+import { changeType } from '../types/types.ts'
 import { createMaterialized } from '../views/materialized.ts'
 import { columnsFrom, settled } from '../views/views.ts'
 import { optionList } from './options.ts'
@@ -53,11 +53,26 @@ async function createTableAs(ddl: Ddl, node: CreateTableAsStmt): Promise<string>
     reading,
     ...(query === node.query ? routineNamesOf(ddl.statement) : {}),
   }
+  const hides = hidesName(ddl, into.rel!.relname!)
   const table = await makeTable(ddl, into, content, node.if_not_exists === true)
   if (table === undefined) return 'CREATE TABLE AS'
   if (into.skipData === true) return 'ExecuteStmt' in node.query! ? 'SELECT 0' : 'CREATE TABLE AS'
-  const rows = await fill(ddl, table, content, parameters)
+  // The query is bound again to fill the table, and must find what it found before there was one.
+  const filled = hides ? renamed(ddl, table, `pg_temp_${table.oid}`) : table
+  const rows = await fill(ddl, filled, content, parameters)
+  if (hides) renamed(ddl, table, table.name)
   return `SELECT ${rows}`
+}
+
+/** Whether a new table of this name may hide a relation or type further down the search path. */
+const hidesName = ({ editor, session }: Ddl, name: string): boolean =>
+  session.searchPath.some(
+    (schema) => (editor.relationByName(schema, name) ?? editor.typeByName(schema, name)) !== undefined,
+  )
+
+function renamed(ddl: Ddl, table: RelationRow, name: string): RelationRow {
+  changeType(ddl, table.rowType, { name })
+  return update(ddl, { ...current(ddl, table.oid), name })
 }
 
 async function makeTable(
