@@ -16,7 +16,7 @@ import type { Execution, MutableRow } from '../../executor/operator.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { forEachChild, rewrite, withoutImplicit } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
-import { sqlError } from '../../types/error.ts'
+import { notSupported, sqlError } from '../../types/error.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
@@ -289,10 +289,10 @@ function changeType(ddl: Ddl, table: RelationRow, number: number, target: Retypi
     return
   }
   const b = binder(ddl)
-  const { default: oldDefault, missing: _, ...rest } = column
+  const { default: oldDefault, missing: _, storageMode: __, ...rest } = column
   let next: ColumnRow = { ...rest, ...target }
   if (oldDefault !== undefined) {
-    const stripped = column.generated === undefined ? withoutImplicit(oldDefault) : oldDefault
+    const stripped = withoutImplicit(oldDefault)
     if (stripped.type !== target.type && !canCoerce(b, [stripped.type], [target.type], 'assignment')) {
       throw sqlError(
         '42804',
@@ -322,7 +322,7 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
   const live = table.columns.filter((each) => !each.dropped)
   const conversions = changes.map(({ number, conversion }) => ({
     at: live.findIndex((each) => each.number === number),
-    convert: bound(ddl, toPositions(conversion, live)),
+    convert: bound(ddl, toPositions(conversion, table.oid, live)),
   }))
   await tableRewritten(ddl, 'ALTER TABLE', table.oid, REWRITTEN.type)
   const isInPlaceThere = changes.every(({ number, target, conversion }) => {
@@ -363,10 +363,14 @@ function retypeIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): v
 }
 
 /** Vars of relation 0 as positions in a row of live columns. */
-const toPositions = (e: Expression, live: readonly ColumnRow[]): Expression =>
+const toPositions = (e: Expression, table: Oid, live: readonly ColumnRow[]): Expression =>
   rewrite(e, (node) => {
     if (node.kind !== 'var' || node.level !== 0) return node
     if (node.column === 0) throw sqlError('0A000', 'cannot convert whole-row table reference')
+    if (node.column < 0) {
+      if (node.type !== OID.oid) throw notSupported('a system column other than tableoid in USING')
+      return { kind: 'const', value: table, type: OID.oid, typmod: -1 }
+    }
     return {
       kind: 'column',
       index: live.findIndex((each) => each.number === node.column),
