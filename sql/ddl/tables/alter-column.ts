@@ -1,6 +1,6 @@
 /** ALTER TABLE … ADD COLUMN, DROP COLUMN, ALTER COLUMN TYPE: what touches the rows that are there. */
 
-import type { AlterTableCmd, Node } from '@pgsql/types'
+import type { AlterTableCmd, Constraint, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
@@ -33,7 +33,7 @@ import { changeSequence } from '../sequences.ts'
 import { followRowShapes } from '../types/row-shapes.ts'
 import { refuseRowUses } from '../types/type-uses.ts'
 import { isImmutable, isVolatile } from '../volatility.ts'
-import { addConstraintToAll, childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
+import { childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
 import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
 import { keyOperators, usedColumns } from './constraints.ts'
 import { exclusionOperator } from './exclusion.ts'
@@ -43,24 +43,30 @@ import { validateCheck, validateForeignKey, validateNotNull } from './validate.t
 
 // ── ADD COLUMN ─────────────────────────────────────────────────────────────────────────────────────────────────
 
-export async function addColumn(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<void> {
-  if (command.def === undefined || !('ColumnDef' in command.def)) return
+/** A constraint that was written with a new column. */
+export interface ColumnConstraint {
+  readonly node: Constraint
+  readonly column: string
+}
+
+/** Gives the column's constraints, to be added later: they may need other columns and keys of the same statement. */
+export async function addColumn(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<ColumnConstraint[]> {
+  if (command.def === undefined || !('ColumnDef' in command.def)) return []
   const def = command.def.ColumnDef
   if (findColumn(table, def.colname!) !== undefined) {
     const message = `column "${def.colname}" of relation "${table.name}" already exists`
     if (command.missing_ok !== true) throw sqlError('42701', message)
-    return notice(ddl, `${message}, skipping`, '42701')
+    notice(ddl, `${message}, skipping`, '42701')
+    return []
   }
   if (['tableoid', 'cmax', 'xmax', 'cmin', 'xmin', 'ctid'].includes(def.colname!))
     throw sqlError('42701', `column name "${def.colname}" conflicts with a system column name`)
   if (table.columns.length >= 1600) throw sqlError('54011', 'tables can have at most 1600 columns')
   const draft = draftColumn(ddl, table.name, def, table.columns.length + 1, table.rowType)
   await putColumn(ddl, table, draft)
-  if (table.kind === 'c') return
+  if (table.kind === 'c') return []
   await addBelow(ddl, table.oid, draft.row.name)
-  const order = { CONSTR_CHECK: 1, CONSTR_PRIMARY: 0, CONSTR_UNIQUE: 0, CONSTR_FOREIGN: 2 } as Record<string, number>
-  for (const each of [...draft.constraints].sort((a, b) => (order[a.contype!] ?? 3) - (order[b.contype!] ?? 3)))
-    await addConstraintToAll(ddl, current(ddl, table.oid), each, { fresh: false, column: draft.row.name }, false)
+  return draft.constraints.map((node) => ({ node, column: draft.row.name }))
 }
 
 /** Those that inherit from the table get the column too, with its default. */

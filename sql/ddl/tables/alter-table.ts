@@ -3,7 +3,7 @@
  * in PostgreSQL's passes: drops first, then types, then columns, then constraints.
  */
 
-import type { AlterTableCmd, AlterTableStmt, ColumnRef, TypeName } from '@pgsql/types'
+import type { AlterTableCmd, AlterTableStmt, ColumnRef, Constraint, TypeName } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { TABLE_LOCK_MODES, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { namesOf } from '../../binder/binder.ts'
@@ -33,7 +33,7 @@ import { changeOwner } from '../owner.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
 import { withSwitchedRule } from '../views/rules.ts'
-import { addColumn, alterTypes, dropColumn } from './alter-column.ts'
+import { addColumn, alterTypes, type ColumnConstraint, dropColumn } from './alter-column.ts'
 import {
   addConstraintToAll,
   checkFamily,
@@ -86,16 +86,14 @@ function pass(command: AlterTableCmd): number {
       return 6
     case 'AT_AddConstraint':
       if (command.def === undefined || !('Constraint' in command.def)) return 6
-      return command.def.Constraint.contype === 'CONSTR_FOREIGN'
-        ? 7
-        : command.def.Constraint.contype === 'CONSTR_CHECK'
-          ? 6
-          : 5
+      return constraintPass(command.def.Constraint)
     default:
       return 8
   }
 }
 const TYPES_PASS = 1
+const constraintPass = ({ contype }: Constraint): number =>
+  contype === 'CONSTR_FOREIGN' ? 7 : contype === 'CONSTR_CHECK' ? 6 : 5
 
 /** USING reads the row as it was before the statement: a column that it names goes after it. */
 const dropsWhatIsRead = ({ subtype, name }: AlterTableCmd, types: readonly AlterTableCmd[]): boolean =>
@@ -128,14 +126,18 @@ export function registerAlterTable(): void {
       const ofColumns = commands.filter(({ subtype }) => subtype !== 'AT_ChangeOwner')
       const cascades = ofColumns.every(({ behavior }) => behavior === 'DROP_CASCADE')
       const typed = ofColumns.length === 0 ? [] : await typedTablesOf(ddl, row, cascades)
-      for (const { command } of ordered) {
+      const waiting: ColumnConstraint[] = []
+      for (const { command, at } of ordered) {
+        await addWaiting(ddl, row.oid, waiting, at)
         for (const { oid } of ofColumns.includes(command) ? [row, ...typed] : [row]) {
-          if (!types.includes(command)) await runOnAll(ddl, oid, command, node, true)
+          if (command.subtype === 'AT_AddColumn') waiting.push(...(await addChecked(ddl, oid, command, isOnly(node))))
+          else if (!types.includes(command)) await runOnAll(ddl, oid, command, node, true)
           else if (command === types[0]) await retype(ddl, oid, types, isOnly(node))
         }
         if (row.foreign !== undefined && command.subtype === 'AT_AddColumn')
           setColumnOptions(ddl, row.oid, command.def!)
       }
+      await addWaiting(ddl, row.oid, waiting, Number.POSITIVE_INFINITY)
       for (const each of [row, ...typed]) requireSyncKept(ddl, each)
       await alterSync(ddl, row.oid, commands)
       return alterTag(node.objtype)
@@ -258,6 +260,22 @@ function checkAction(table: RelationRow, subtype: Subtype): void {
   )
 }
 
+function addChecked(ddl: Ddl, oid: Oid, command: AlterTableCmd, only: boolean): Promise<ColumnConstraint[]> {
+  const table = current(ddl, oid)
+  checkAction(table, 'AT_AddColumn')
+  checkFamily(ddl, table, command, only)
+  return addColumn(ddl, table, command)
+}
+
+/** Adds the constraints of new columns whose pass has come, and takes them off the list. */
+async function addWaiting(ddl: Ddl, oid: Oid, waiting: ColumnConstraint[], upTo: number): Promise<void> {
+  waiting.sort((a, b) => constraintPass(a.node) - constraintPass(b.node))
+  while (waiting.length > 0 && constraintPass(waiting[0]!.node) <= upTo) {
+    const { node, column } = waiting.shift()!
+    await addConstraintToAll(ddl, current(ddl, oid), node, { fresh: false, column }, false)
+  }
+}
+
 async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], only: boolean): Promise<void> {
   const table = current(ddl, oid)
   checkAction(table, 'AT_AlterColumnType')
@@ -301,8 +319,6 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
     case 'AT_GenericOptions':
     case 'AT_AlterColumnGenericOptions':
       return changeForeignOptions(ddl, oid, command.name, itemsOf(command.def))
-    case 'AT_AddColumn':
-      return addColumn(ddl, table, command)
     case 'AT_DropColumn':
       return dropColumn(ddl, table, command, only)
     case 'AT_ColumnDefault':
