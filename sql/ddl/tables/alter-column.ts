@@ -33,7 +33,7 @@ import { changeSequence } from '../sequences.ts'
 import { followRowShapes } from '../types/row-shapes.ts'
 import { refuseRowUses } from '../types/type-uses.ts'
 import { isImmutable, isVolatile } from '../volatility.ts'
-import { childrenOf, mergeColumn, refuseKeyColumn, withoutParent } from './alter-family.ts'
+import { afterParentsDrop, childrenOf, mergeColumn, refuseKeyColumn } from './alter-family.ts'
 import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
 import { keyOperators, usedColumns } from './constraints.ts'
 import { exclusionOperator } from './exclusion.ts'
@@ -152,7 +152,7 @@ export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTab
     const own = findColumn(below, command.name!)
     if (own === undefined) continue
     const { inheritance: _, ...rest } = own
-    const kept = withoutParent(own, only)
+    const kept = afterParentsDrop(own, only)
     if (kept !== undefined) update(ddl, withColumn(below, kept))
     else {
       refuseKeyColumn(below, own.name, 'drop')

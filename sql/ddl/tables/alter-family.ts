@@ -133,6 +133,15 @@ export function withoutParent<T extends { readonly inheritance?: Inheritance }>(
   return inheritance.local || stays ? (rest as T) : undefined
 }
 
+/** What a parent drops with ONLY becomes the child's own, even while another parent has it too. */
+export function afterParentsDrop<T extends { readonly inheritance?: Inheritance }>(
+  part: T,
+  only: boolean,
+): T | undefined {
+  const { inheritance } = part
+  return withoutParent(only && inheritance ? { ...part, inheritance: { ...inheritance, local: true } } : part)
+}
+
 /** A child that has the column already, from elsewhere. Throws 42804. */
 export function mergeColumn(ddl: Ddl, child: RelationRow, own: ColumnRow, parent: ColumnRow): RelationRow {
   const b = binder(ddl)
@@ -186,18 +195,13 @@ async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: Constrain
   for (const { oid: child } of await childrenOf(ddl, table, mode)) {
     // Keys are shared with all levels at once, and who names a partition further down has locked nothing above it.
     if (row.type !== 'c') await lockPartitions(ddl, child, mode)
-    if (row.type === 'c') await shareConstraint(ddl, child, await shareCheck(ddl, table, child, row), false)
+    if (row.type === 'c') await shareCheck(ddl, table, child, row)
     else if (row.type === 'f') await copyForeignKey(ddl, table, row, child)
     else await shareIndex(ddl, row.index!, child)
   }
 }
 
-async function shareCheck(
-  ddl: Ddl,
-  parent: RelationRow,
-  child: RelationRow['oid'],
-  row: ConstraintRow,
-): Promise<ConstraintRow> {
+async function shareCheck(ddl: Ddl, parent: RelationRow, child: RelationRow['oid'], row: ConstraintRow): Promise<void> {
   const table = current(ddl, child)
   const columns = columnsIn(parent, table)
   const check = inChild(row.check!, columns)
@@ -211,9 +215,10 @@ async function shareCheck(
         `constraint "${row.name}" conflicts with ${known.noInherit ? 'non-inherited' : 'NOT VALID'} constraint on relation "${table.name}"`,
       )
     notice(ddl, `merging constraint "${row.name}" with inherited definition`)
-    const merged = { ...known, inheritance: withParent(known) }
-    replaceConstraint(ddl, table, merged)
-    return merged
+    // Those below have it already. A partition keeps no check of its own beside its parent's.
+    const inheritance = table.bound === undefined ? withParent(known) : { count: 1, local: false }
+    replaceConstraint(ddl, table, { ...known, inheritance })
+    return
   }
   const { oid: _, parent: __, ...rest } = row
   const own: ConstraintRow = {
@@ -225,5 +230,5 @@ async function shareCheck(
   }
   if (own.validated) await validateCheck(ddl, table, own)
   append(ddl, child, own)
-  return own
+  await shareConstraint(ddl, child, own, false)
 }

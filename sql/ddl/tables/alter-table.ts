@@ -36,13 +36,13 @@ import { withSwitchedRule } from '../views/rules.ts'
 import { addColumn, alterTypes, type ColumnConstraint, dropColumn } from './alter-column.ts'
 import {
   addConstraintToAll,
+  afterParentsDrop,
   checkFamily,
   childrenOf,
   inheritedFromOutside,
   lockFamily,
   REACHES_CHILDREN,
   refuseKeyColumn,
-  withoutParent,
 } from './alter-family.ts'
 import { attachesTable, attachPartition, detachPartition, disinherit, inherit, isConcurrentDetach } from './attach.ts'
 import { bindDefault, makeOwnedSequence, nextvalOf } from './columns.ts'
@@ -307,7 +307,11 @@ async function runOnAll(
   if (only || !REACHES_CHILDREN.has(command.subtype!)) return
   const validated = command.subtype === 'AT_ValidateConstraint' ? constraintNamed(table, command.name!) : undefined
   if (validated?.noInherit === true || (validated?.type === 'f' && table.partitioning === undefined)) return
-  for (const child of await childrenOf(ddl, table, lockOf(node))) await runOnAll(ddl, child.oid, command, node, false)
+  for (const child of await childrenOf(ddl, table, lockOf(node))) {
+    // A partition's copy of a foreign key may have another name.
+    const copy = validated && child.constraints.find(({ parent }) => parent === validated.oid)
+    await runOnAll(ddl, child.oid, copy === undefined ? command : { ...command, name: copy.name }, node, false)
+  }
 }
 
 async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableStmt): Promise<void> {
@@ -622,7 +626,7 @@ async function dropConstraint(ddl: Ddl, table: RelationRow, command: AlterTableC
     const own = constraintNamed(below, constraint.name)
     if (own === undefined) continue
     const { inheritance: _, ...rest } = own
-    const kept = withoutParent(own, only)
+    const kept = afterParentsDrop(own, only)
     replaceConstraint(ddl, below, kept ?? rest)
     if (kept === undefined) await dropConstraint(ddl, current(ddl, child), command, false)
   }
