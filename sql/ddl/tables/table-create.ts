@@ -7,7 +7,7 @@ import type { Constraint, CreateStmt, Node, RangeVar, TableLikeClause } from '@p
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { countFromStart } from '../../access/row-numbers.ts'
 import { errorAt } from '../../binder/binder.ts'
-import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
+import type { ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { rewrite, sameExpression } from '../../plan/walk.ts'
@@ -213,10 +213,13 @@ async function addOne(
   if (node.contype === 'CONSTR_UNIQUE' && (node.conname === undefined || node.conname === '')) {
     const now = current(ddl, table.oid)
     const names = node.keys?.map((key) => ('String' in key ? key.String.sval : '')) ?? [column]
+    const isAlike = ({ include, nullsNotDistinct }: IndexRow): boolean =>
+      include.length === 0 && nullsNotDistinct === (node.nulls_not_distinct === true)
     const same = now.constraints.some(
       (each) =>
         (each.type === 'p' || each.type === 'u') &&
         !each.deferrable &&
+        isAlike(current(ddl, each.index!).index!) &&
         node.deferrable !== true &&
         each.columns.length === names.length &&
         each.columns.every((number, i) => now.columns[number - 1]!.name === names[i]),
@@ -370,6 +373,7 @@ function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Li
       oid: ddl.editor.nextOid(),
       columns: constraint.columns.map((number) => numbers.get(number) ?? number),
       check: renumber(constraint.check!, numbers),
+      validated: true,
     }
     const known = constraintNamed(current(ddl, table.oid), row.name)
     if (known?.inheritance?.local === false && sameExpression(known.check, row.check)) {

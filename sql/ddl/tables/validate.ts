@@ -1,5 +1,6 @@
 /** Rows that are already there against a new rule: the first that breaks it ends the statement, in PostgreSQL's words. */
 
+import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
 import { referencedCollations } from '../../catalog/types/collations.ts'
@@ -63,8 +64,7 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
   const on = own
     .map((column, i) => {
       const other = theirs[i]!
-      // Left to itself, a query would compare a real with other numbers as double precision.
-      const cast = ddl.editor.function(key.operators[i]!)?.argTypes[1] === OID.float4 ? '::real' : ''
+      const cast = column.type === other.type ? '' : castFor(ddl, key.operators[i]!)
       return `pk.${quoted(other.name)} ${keyEquality(ddl, other.type)} fk.${quoted(column.name)}${cast}${collate(i)}`
     })
     .join(' AND ')
@@ -88,4 +88,10 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
       detail: `Key (${own.map((column) => column.name).join(', ')})=(${values}) is not present in table "${target.name}".`,
     })
   })
+}
+
+/** To the type that a key's function compares. Left to itself, a query takes real for double precision, and char for text. */
+function castFor({ editor }: Ddl, equality: Oid): string {
+  const { kind, namespace, name } = editor.typeRow(editor.function(equality)!.argTypes[1]!)!
+  return kind === 'p' ? '' : `::${quoted(editor.namespace(namespace)!.name)}.${quoted(name)}`
 }
