@@ -2,7 +2,7 @@
 import type { RangeVar } from '@pgsql/types'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
-import { type Ddl, forbidSystemCatalog, noRelation, notice, shownName } from './context.ts'
+import { type Ddl, forbidSystemCatalog, noRelation, notice } from './context.ts'
 import { findColumn } from './indexes/index-make.ts'
 
 const TAGS: Readonly<Record<string, string>> = {
@@ -18,8 +18,8 @@ export const alterTag = (type: string | undefined): string => TAGS[type ?? 'OBJE
 
 /** 42P01, or its NOTICE. */
 export function missing(ddl: Ddl, name: RangeVar, missingOk: boolean): undefined {
-  if (!missingOk) throw noRelation(name)
-  notice(ddl, `relation "${shownName(name)}" does not exist, skipping`)
+  if (!missingOk) throw noRelation(ddl, name)
+  notice(ddl, `relation "${name.relname}" does not exist, skipping`)
   return undefined
 }
 

@@ -11,13 +11,13 @@ import {
   defineDdl,
   itemsOf,
   KIND_WORDS,
+  noRelation,
   openRelation,
   rangeVarOf,
   requireOwner,
   requireRelationOwner,
   requireRole,
   roleOf,
-  shownName,
   stringNode,
 } from './context.ts'
 import { requireEventTrigger } from './events/event-triggers.ts'
@@ -61,7 +61,7 @@ export function registerComment(): void {
 async function requireNamed(ddl: Ddl, names: readonly Node[]): Promise<RelationRow> {
   const name = rangeVarOf(names)
   const row = await openRelation(ddl, name, 'share-update-exclusive')
-  if (row === undefined) throw sqlError('42P01', `relation "${shownName(name)}" does not exist`)
+  if (row === undefined) throw noRelation(ddl, name)
   return row
 }
 

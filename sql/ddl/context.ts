@@ -21,7 +21,7 @@ import { Busy, type Editor } from '../catalog/store/editor.ts'
 import type { Backend } from '../session/backend.ts'
 import { bindContext, type Statement } from '../session/statement.ts'
 import { define, type UtilityCall } from '../session/utility.ts'
-import { type ErrorFields, sqlError } from '../types/error.ts'
+import { type ErrorFields, type SqlError, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import { committedCatalog, lockDependencies } from './drop/dependency-locks.ts'
 import { commandEnds, commandStarts } from './events/event-firing.ts'
@@ -243,10 +243,17 @@ export async function requireOpen(
   allowed?: Allowed,
 ): Promise<RelationRow> {
   const row = await openRelation(ddl, name, mode, allowed)
-  if (row === undefined) throw noRelation(name)
+  if (row === undefined) throw noRelation(ddl, name)
   return row
 }
-export const noRelation = (name: RangeVar) => sqlError('42P01', `relation "${shownName(name)}" does not exist`)
+export const noRelation = (ddl: Pick<Ddl, 'session'>, name: RangeVar): SqlError =>
+  noSchema(ddl, name.schemaname) ?? sqlError('42P01', `relation "${shownName(name)}" does not exist`)
+
+/** 3F000 where something was not found because its schema is not there. */
+export const noSchema = ({ session }: Pick<Ddl, 'session'>, schema: string | undefined): SqlError | undefined =>
+  schema && namespaceNamed(session, schema) === undefined
+    ? sqlError('3F000', `schema "${schema}" does not exist`)
+    : undefined
 
 /** The relation as it stands in this transaction now. */
 export function current(ddl: Ddl, relation: Oid): RelationRow {

@@ -190,7 +190,7 @@ async function tablesOf(
     return out
   }
   const named = node.rels.flatMap((each) => ('VacuumRelation' in each ? [each.VacuumRelation] : []))
-  for (const { relation } of named) if (lookUpRelation(ddl, relation!) === undefined) throw noRelation(relation!)
+  for (const { relation } of named) if (lookUpRelation(ddl, relation!) === undefined) throw noRelation(ddl, relation!)
   for (const { relation, va_cols } of named) {
     const found = lookUpRelation(ddl, relation!)
     if (found !== undefined && !mine(found)) {

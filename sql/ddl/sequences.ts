@@ -2,17 +2,18 @@
 import type { Node } from '@pgsql/types'
 import type { RelationRow, SequenceRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
+import { missing } from './alter-target.ts'
 import {
   type Ddl,
   defineDdl,
   lockName,
+  noRelation,
   notice,
   openRelation,
   rangeVarOf,
   relationNamespace,
   requireOwner,
   roleOf,
-  shownName,
   stringNode,
   update,
 } from './context.ts'
@@ -53,9 +54,7 @@ export function registerSequences(): void {
   defineDdl('AlterSeqStmt', 'ALTER SEQUENCE', async (ddl, node) => {
     const row = await openRelation(ddl, node.sequence!, 'share-row-exclusive')
     if (row === undefined) {
-      const message = `relation "${shownName(node.sequence!)}" does not exist`
-      if (node.missing_ok !== true) throw sqlError('42P01', message)
-      notice(ddl, `${message}, skipping`)
+      missing(ddl, node.sequence!, node.missing_ok === true)
       return 'ALTER SEQUENCE'
     }
     if (row.kind !== 'S') throw sqlError('42809', `"${row.name}" is not a sequence`)
@@ -112,7 +111,7 @@ async function setOwnedBy(ddl: Ddl, row: RelationRow, names: readonly Node[]): P
   }
   const name = rangeVarOf(names.slice(0, -1))
   const table = await openRelation(ddl, name, 'access-share')
-  if (table === undefined) throw sqlError('42P01', `relation "${shownName(name)}" does not exist`)
+  if (table === undefined) throw noRelation(ddl, name)
   if (!['r', 'v', 'p'].includes(table.kind))
     throw sqlError('42809', `sequence cannot be owned by relation "${table.name}"`)
   if (table.owner !== row.owner) throw sqlError('55000', 'sequence must have same owner as table it is linked to')

@@ -532,7 +532,7 @@ async function resolve(
       const row = lookUpRelation(ddl, table)
       const name = stringNode(parts.at(-1))!
       const { schemaname } = table
-      if (missingOk && schemaname !== undefined && schemaNamed(ddl, schemaname) === undefined)
+      if (schemaname !== undefined && schemaNamed(ddl, schemaname) === undefined)
         return skip('3F000', `schema "${schemaname}" does not exist`)
       if (row === undefined) return skip('42P01', `relation "${shownName(table)}" does not exist`)
       const trigger = type === 'OBJECT_TRIGGER' ? row.triggers?.find((each) => each.name === name) : undefined

@@ -19,6 +19,7 @@ import {
   lockPartitions,
   lockRelation,
   lookUpRelation,
+  noRelation,
   notice,
   openRelation,
   requireOpen,
@@ -26,7 +27,6 @@ import {
   requireRelationOwner,
   requireRight,
   requireSchema,
-  shownName,
   update,
   warning,
 } from '../context.ts'
@@ -57,7 +57,7 @@ export function registerIndexes(): void {
         const index = concurrently
           ? lookUpRelation(ddl, node.relation!)
           : await openRelation(ddl, node.relation!, 'access-exclusive', requireIndexOwner)
-        if (index === undefined) throw sqlError('42P01', `relation "${shownName(node.relation!)}" does not exist`)
+        if (index === undefined) throw noRelation(ddl, node.relation!)
         if (concurrently) requireIndexOwner(ddl, index)
         for (const each of [index, ...partitionsBelow(ddl.editor, index)])
           await reindexOne(beginDdl(ddl.session, ddl.call, ddl.statement), each, concurrently)

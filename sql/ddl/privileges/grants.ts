@@ -318,7 +318,7 @@ function targetsOf(ddl: Ddl, node: GrantStmt): (Securable & { relation?: Oid })[
       case 'OBJECT_SEQUENCE': {
         if (!('RangeVar' in each)) throw notSupported('this GRANT')
         const row = lookUpRelation(ddl, each.RangeVar)
-        if (row === undefined) throw noRelation(each.RangeVar)
+        if (row === undefined) throw noRelation(ddl, each.RangeVar)
         if (row.kind === 'i') throw sqlError('42809', `"${row.name}" is an index`)
         if (row.kind === 'c') throw sqlError('42809', `"${row.name}" is a composite type`)
         if (type === 'OBJECT_SEQUENCE' && row.kind !== 'S') throw sqlError('42809', `"${row.name}" is not a sequence`)

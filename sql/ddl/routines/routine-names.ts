@@ -4,7 +4,7 @@ import { resolveTypeName, typeName } from '../../binder/binder.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { routinePath } from '../../catalog/names.ts'
 import { sqlError } from '../../types/error.ts'
-import { binder, type Ddl, qualifiedName, schemaNamed } from '../context.ts'
+import { binder, type Ddl, noSchema, qualifiedName, schemaNamed } from '../context.ts'
 
 export type RoutineKind = 'OBJECT_FUNCTION' | 'OBJECT_PROCEDURE' | 'OBJECT_ROUTINE' | 'OBJECT_AGGREGATE'
 const WORDS: Readonly<Record<RoutineKind, string>> = {
@@ -26,7 +26,7 @@ const KINDS: Readonly<Record<RoutineKind, string>> = {
 export function requireRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs): FunctionRow {
   const found = findRoutine(ddl, type, node)
   if (found !== undefined) return found
-  throw missingRoutine(ddl, type, node)
+  throw noSchema(ddl, qualifiedName(node.objname ?? []).schema) ?? missingRoutine(ddl, type, node)
 }
 
 function missingRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs) {

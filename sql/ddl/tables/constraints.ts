@@ -17,11 +17,11 @@ import {
   lockName,
   lockPartitions,
   lookUpRelation,
+  noRelation,
   notice,
   openRelation,
   requireRight,
   roleOf,
-  shownName,
   update,
 } from '../context.ts'
 import { findColumn, includeColumns, keyOfColumn, putIndex } from '../indexes/index-make.ts'
@@ -368,7 +368,7 @@ async function addForeignKey(ddl: Ddl, tableOid: Oid, node: Constraint, adding: 
 async function referencedTable(ddl: Ddl, name: RangeVar, self: Oid): Promise<RelationRow> {
   if (lookUpRelation(ddl, name)?.oid === self) return current(ddl, self)
   const row = await openRelation(ddl, name, 'share-row-exclusive')
-  if (row === undefined) throw sqlError('42P01', `relation "${shownName(name)}" does not exist`)
+  if (row === undefined) throw noRelation(ddl, name)
   return row
 }
 

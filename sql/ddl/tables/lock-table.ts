@@ -21,7 +21,7 @@ export function registerLockTable(): void {
     for (let at = 0; at < names.length; ) {
       const name = names[at]!
       const table = findToLock(session, name.schemaname, name.relname!)
-      if (table === undefined) throw noRelation(name)
+      if (table === undefined) throw noRelation({ session }, name)
       if (table.kind !== 'r' && table.kind !== 'v')
         throw sqlError('42809', `cannot lock relation "${table.name}"`, {
           detail: `This operation is not supported for ${table.kind === 'i' ? 'indexes' : `${KIND_WORDS[table.kind]}s`}.`,

@@ -274,7 +274,10 @@ async function like(
 ): Promise<Liked> {
   const name = clause.relation!
   const from = await openRelation(ddl, name, 'access-share')
-  if (from === undefined) throw errorAt(binder(ddl), '42P01', noRelation(name).message, name.location)
+  if (from === undefined) {
+    const { code, message } = noRelation(ddl, name)
+    throw errorAt(binder(ddl), code, message, name.location)
+  }
   if (!['r', 'v', 'm', 'c'].includes(from.kind)) {
     throw errorAt(binder(ddl), '42809', `relation "${from.name}" is invalid in LIKE clause`, name.location, {
       detail: `This operation is not supported for ${KIND_WORDS[from.kind] === 'index' ? 'indexes' : `${KIND_WORDS[from.kind]}s`}.`,

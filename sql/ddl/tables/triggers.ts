@@ -28,12 +28,12 @@ import {
   lockRelation,
   lookUpRelation,
   noRelation,
+  noSchema,
   openRelation,
   requireRelationOwner,
   requireRight,
   requireUpgraded,
   schemaNamed,
-  shownName,
   stringNode,
   update,
 } from '../context.ts'
@@ -57,13 +57,13 @@ export function registerTriggers(): void {
 
 async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
   const found = lookUpRelation(ddl, node.relation!)
-  if (found === undefined) throw sqlError('42P01', `relation "${shownName(node.relation!)}" does not exist`)
+  if (found === undefined) throw noRelation(ddl, node.relation!)
   await lockRelation(ddl, found.oid, 'share-row-exclusive')
   const table = ddl.editor.relation(found.oid)!
   const timing = timingOf(node)
   checkRelation(node, table, timing)
   const from = node.constrrel === undefined ? undefined : await openRelation(ddl, node.constrrel, 'access-share')
-  if (node.constrrel !== undefined && from === undefined) throw noRelation(node.constrrel)
+  if (node.constrrel !== undefined && from === undefined) throw noRelation(ddl, node.constrrel)
   requireRight(ddl, 'relation', table.oid, 't')
   if (from !== undefined) requireRight(ddl, 'relation', from.oid, 't')
   if (node.row === true) await lockPartitions(ddl, table.oid, 'share-row-exclusive')
@@ -206,7 +206,8 @@ function functionOf(ddl: Ddl, node: CreateTrigStmt): FunctionRow {
   const found = places
     .map((place) => candidates.find((row) => row.namespace === place))
     .find((row) => row !== undefined)
-  if (found === undefined) throw sqlError('42883', `function ${path.join('.')}() does not exist`)
+  if (found === undefined)
+    throw noSchema(ddl, path.at(-2)) ?? sqlError('42883', `function ${path.join('.')}() does not exist`)
   checkExecute(ddl.session, found, path.join('.'))
   if (found.returnType !== OID.trigger) throw sqlError('42P17', `function ${path.join('.')} must return type trigger`)
   return found
@@ -272,7 +273,7 @@ export async function fireTruncate(
 export async function renameTrigger(ddl: Ddl, node: RenameStmt): Promise<void> {
   const name = node.newname!
   const table = await openRelation(ddl, node.relation!, 'access-exclusive', requireRelationOwner)
-  if (table === undefined) throw noRelation(node.relation!)
+  if (table === undefined) throw noRelation(ddl, node.relation!)
   const trigger = table.triggers?.find((each) => each.name === node.subname)
   if (trigger === undefined)
     throw sqlError('42704', `trigger "${node.subname}" for table "${table.name}" does not exist`)

@@ -85,7 +85,8 @@ function checkFunction(ddl: Ddl, row: ReturnType<typeof requireRoutine>, source:
 function checkCompatible(ddl: Ddl, source: TypeRow, target: TypeRow): void {
   const { editor } = ddl
   const refuse = (message: string) => sqlError('42P17', message)
-  if (editor.role(roleOf(ddl))?.superuser !== true) throw refuse('must be superuser to create a cast WITHOUT FUNCTION')
+  if (editor.role(roleOf(ddl))?.superuser !== true)
+    throw sqlError('42501', 'must be superuser to create a cast WITHOUT FUNCTION')
   if (source.length !== target.length || source.byValue !== target.byValue || source.align !== target.align)
     throw refuse('source and target data types are not physically compatible')
   const among = (kind: TypeRow['kind']) => source.kind === kind || target.kind === kind

@@ -90,6 +90,7 @@ export function registerTypes(): void {
     const name = node.typevar!
     const { namespace } = relationNamespace(ddl, name)
     await lockName(ddl, 'relation', { name: name.relname!, namespace: namespace.oid })
+    freeTypeName(ddl, namespace.oid, name.relname!, false)
     if (ddl.editor.relationByName(namespace.oid, name.relname!) !== undefined)
       throw sqlError('42P07', `relation "${name.relname}" already exists`)
     const columns: ColumnRow[] = []
@@ -100,7 +101,6 @@ export function registerTypes(): void {
         throw sqlError('42701', `column "${row.name}" specified more than once`)
       columns.push(row)
     }
-    freeTypeName(ddl, namespace.oid, name.relname!, false)
     const row: RelationRow = {
       oid: ddl.editor.nextOid(),
       name: name.relname!,
