@@ -19,6 +19,7 @@ import {
   requireRole,
   roleOf,
   stringNode,
+  warning,
 } from './context.ts'
 import { requireEventTrigger } from './events/event-triggers.ts'
 import { ownPublication } from './foreign/publications.ts'
@@ -52,6 +53,12 @@ const RELATIONS: Partial<
 
 export function registerComment(): void {
   defineDdl('CommentStmt', 'COMMENT', async (ddl, node) => {
+    // A dump may be restored into a database of another name.
+    const database = node.objtype === 'OBJECT_DATABASE' ? stringNode(node.object) : undefined
+    if (database !== undefined && ddl.editor.databaseByName(database) === undefined) {
+      warning(ddl, '3D000', `database "${database}" does not exist`)
+      return 'COMMENT'
+    }
     const [classOid, object, sub] = await ownedObject(ddl, node)
     setComment(ddl, classOid, object, sub, node.comment ?? '')
     return 'COMMENT'
@@ -84,6 +91,7 @@ export async function ownedObject(
   switch (type) {
     case 'OBJECT_COLUMN': {
       const names = itemsOf(object)
+      if (names.length < 2) throw sqlError('42601', 'column name must be qualified')
       const row = await requireNamed(ddl, names.slice(0, -1))
       requireRelationOwner(ddl, row)
       if (!['r', 'v', 'm', 'c', 'p'].includes(row.kind))
@@ -163,7 +171,7 @@ export async function ownedObject(
       if (row === undefined) throw sqlError('42704', `type "${names.join('.')}" does not exist`)
       if (type === 'OBJECT_DOMAIN' && row.kind !== 'd') throw sqlError('42809', `"${names.join('.')}" is not a domain`)
       requireOwner(ddl, row.owner, 'type', typeName(binder(ddl), row.oid))
-      return [CLASS.type, row.oid, 0]
+      return [CLASS.type, (object.TypeName.arrayBounds && row.array) || row.oid, 0]
     }
     case 'OBJECT_COLLATION':
       return [CLASS.collation, ownCollation(ddl, object).oid, 0]

@@ -6,6 +6,7 @@ import { typeName } from '../binder/binder.ts'
 import type { FunctionRow, NamespaceRow, RelationRow } from '../catalog/catalog.ts'
 import { withColumnGrants } from '../catalog/privileges/column-grants.ts'
 import { notSupported, sqlError } from '../types/error.ts'
+import { PUBLIC } from '../types/oids.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
 import {
   binder,
@@ -322,7 +323,7 @@ async function alterSchema(ddl: Ddl, node: AlterObjectSchemaStmt): Promise<void>
     ddl.editor.put('function', { ...row, namespace: target.oid })
     return
   }
-  if (!['OBJECT_TABLE', 'OBJECT_VIEW', 'OBJECT_SEQUENCE', 'OBJECT_MATVIEW'].includes(type))
+  if (!['OBJECT_TABLE', 'OBJECT_FOREIGN_TABLE', 'OBJECT_VIEW', 'OBJECT_SEQUENCE', 'OBJECT_MATVIEW'].includes(type))
     throw notSupported(`ALTER ${word(type)} SET SCHEMA`)
   const row = await openRelation(ddl, node.relation!, 'access-exclusive', (_, found) => {
     requireRelationOwner(ddl, found)
@@ -352,7 +353,7 @@ function checkMove(ddl: Ddl, from: Oid, target: NamespaceRow): void {
   requireRight(ddl, 'namespace', target.oid, 'C')
   if (ddl.editor.namespace(from)?.name.startsWith('pg_temp_') === true || target.name.startsWith('pg_temp_'))
     throw sqlError('0A000', 'cannot move objects into or out of temporary schemas')
-  if (target.oid < 16384 && target.name !== 'public')
+  if (target.oid < 16384 && target.oid !== PUBLIC)
     throw sqlError('42501', `permission denied for schema ${target.name}`)
 }
 
@@ -397,8 +398,6 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
     case 'OBJECT_COLUMN':
     case 'OBJECT_ATTRIBUTE': {
       const row = await openRelation(ddl, node.relation!, 'access-exclusive', (_, found) => {
-        if (node.renameType === 'OBJECT_COLUMN' && found.kind === 'c')
-          throw sqlError('42809', `"${found.name}" is a composite type`, { hint: 'Use ALTER TYPE instead.' })
         if (found.kind === 'S' || found.kind === 't')
           throw sqlError('42809', `cannot rename columns of relation "${found.name}"`, {
             detail: 'This operation is not supported for sequences.',

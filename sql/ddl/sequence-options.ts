@@ -156,6 +156,7 @@ export function putSequence(
   ddl: Ddl,
   base: Pick<RelationRow, 'oid' | 'name' | 'namespace' | 'owner' | 'persistence'> & { readonly session?: number },
   sequence: SequenceRow,
+  first = BigInt(sequence.start),
 ): RelationRow {
   const row: RelationRow = {
     ...base,
@@ -168,6 +169,6 @@ export function putSequence(
     sequence,
   }
   ddl.editor.put('relation', row)
-  ddl.session.sequences.create(row)
+  ddl.session.sequences.create(row, first, false)
   return row
 }

@@ -34,7 +34,6 @@ export function registerSequences(): void {
       return 'CREATE SEQUENCE'
     }
     const options = sequenceOptions(ddl, node.options)
-    if (options.restart !== undefined) throw sqlError('42601', 'syntax error at or near "RESTART"')
     const row = putSequence(
       ddl,
       {
@@ -46,6 +45,7 @@ export function registerSequences(): void {
         ...(temporary ? { session: ddl.session.pid } : {}),
       },
       options.row,
+      options.restart,
     )
     if (options.ownedBy !== undefined) await setOwnedBy(ddl, row, options.ownedBy)
     return 'CREATE SEQUENCE'

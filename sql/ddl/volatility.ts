@@ -78,5 +78,7 @@ const ioVolatility = (ddl: Ddl, from: Oid, to: Oid): 'i' | 's' => {
     const row: TypeRow | undefined = ddl.editor.typeRow(type)
     return row?.isArray ? row.element : type
   }
-  return STABLE_TEXT.has(base(from)) || STABLE_TEXT.has(base(to)) ? 's' : 'i'
+  // A time of day is read by the settings, but always written alike.
+  const isTime = from === OID.time || from === OID.timetz
+  return (!isTime && STABLE_TEXT.has(base(from))) || STABLE_TEXT.has(base(to)) ? 's' : 'i'
 }

@@ -13,6 +13,7 @@ import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import { preventInBlock } from '../../session/control.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
+import { PUBLIC } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { removeComment } from '../comment.ts'
 import {
@@ -431,7 +432,7 @@ async function resolve(
       const row = ddl.editor.namespaceByName(name)
       if (row === undefined) return skip('3F000', `schema "${name}" does not exist`)
       requireOwner(ddl, row.owner, 'schema', row.name)
-      if (row.oid < 16384 && row.name !== 'public')
+      if (row.oid < 16384 && row.oid !== PUBLIC)
         throw sqlError('2BP01', `cannot drop schema ${row.name} because it is required by the database system`)
       return { classOid: CLASS.namespace, object: row.oid, sub: 0 }
     }

@@ -30,7 +30,7 @@ import { checkVectorKeys, isVectorMethod } from './index-vector.ts'
 
 /** What no order of rows comes from cannot be clustered by. Throws 0A000. */
 export function checkClusterable({ name, index }: RelationRow): void {
-  if (index!.method !== 'btree')
+  if (index!.method !== 'btree' && index!.method !== 'gist')
     throw sqlError('0A000', `cannot cluster on index "${name}" because access method does not support clustering`)
   if (index!.predicate !== undefined) throw sqlError('0A000', `cannot cluster on partial index "${name}"`)
 }

@@ -7,6 +7,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionsBelow } from '../../catalog/partitions/partitions.ts'
 import { preventInBlock } from '../../session/control.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
+import { truthOf } from '../attributes.ts'
 import {
   type Allowed,
   beginDdl,
@@ -49,7 +50,7 @@ export function registerIndexes(): void {
 
   defineDdl('ReindexStmt', 'REINDEX', async (ddl, node) => {
     const concurrently = (node.params ?? []).some(
-      (each) => 'DefElem' in each && each.DefElem.defname === 'concurrently',
+      (each) => 'DefElem' in each && each.DefElem.defname === 'concurrently' && truthOf(each.DefElem),
     )
     if (concurrently) preventInBlock(ddl.session, ddl.call, 'REINDEX CONCURRENTLY')
     switch (node.kind!) {

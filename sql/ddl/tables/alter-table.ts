@@ -498,7 +498,7 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
       if (!['default', 'pglz', 'lz4'].includes(method))
         throw sqlError('22023', `invalid compression method "${method}"`)
       const type = ddl.editor.typeRow(column.type)
-      if (type?.length !== -1)
+      if (method !== 'default' && type?.length !== -1)
         throw sqlError(
           '0A000',
           `column data type ${ddl.session.context.names.typeName(column.type)} does not support compression`,

@@ -277,6 +277,7 @@ export async function makeOwnedSequence(
       ...(table.session === undefined ? {} : { session: table.session }),
     },
     { ...parsed.row, ownedBy: { table: table.oid, column: column.number, identity } },
+    parsed.restart,
   )
   return made.oid
 }

@@ -13,6 +13,7 @@ import {
 } from '../../catalog/descriptors/placement-options.ts'
 import { sqlError } from '../../types/error.ts'
 import { roundHalfEven } from '../../types/number/int.ts'
+import { elementsOf } from '../attributes.ts'
 import { type Ddl, warning } from '../context.ts'
 
 type Kind =
@@ -218,11 +219,9 @@ export function changeOptions(
   kind: Kind,
   reset: boolean,
 ): string[] | undefined {
-  const named = new Set((nodes ?? []).map((node) => ('DefElem' in node ? optionName(node.DefElem).toLowerCase() : '')))
-  if (reset)
-    for (const name of named)
-      if (PARAMETERS[kind][name] === undefined && name !== 'oids')
-        throw sqlError('22023', `unrecognized parameter "${name}"`)
+  // Those of the TOAST table are not kept, and leave the table's own alone.
+  const own = elementsOf(nodes).filter(({ defnamespace }) => defnamespace !== 'toast')
+  const named = new Set(own.map((each) => optionName(each).toLowerCase()))
   const kept = (before ?? []).filter((each) => !named.has(each.slice(0, each.indexOf('='))))
   const out = reset ? kept : [...kept, ...(optionList(ddl, nodes, kind) ?? [])]
   return out.length === 0 ? undefined : out

@@ -58,7 +58,9 @@ export function registerTypes(): void {
     const value = node.newVal ?? ''
     checkLabel(value)
     // The parser leaves empty labels out; the last word, which stands before one, tells that it was there.
-    const last = [...tokensOf(ddl.statement.text)].findLast(({ kind }) => kind === 'word')?.text.toLowerCase()
+    const last = [...tokensOf(ddl.statement.text)]
+      .findLast(({ kind, text }) => kind === 'word' && /^(value|to|before|after)$/i.test(text))
+      ?.text.toLowerCase()
     const before = node.oldVal ?? ''
     if (last === 'to') {
       await changeLabel(ddl, row, before, value)
