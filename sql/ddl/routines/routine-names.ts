@@ -56,7 +56,10 @@ export function findRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs): 
   )
   const fits = (row: FunctionRow): boolean => KINDS[type].includes(row.kind)
   if (node.args_unspecified === true) {
-    const all = candidates.filter(fits)
+    // One that comes earlier in the search path hides those with the same arguments.
+    const all = candidates
+      .filter(fits)
+      .filter((row, i, rows) => rows.findIndex(({ argTypes }) => sameList(argTypes, row.argTypes)) === i)
     if (all.length > 1)
       throw sqlError('42725', `${WORDS[type]} name "${shown}" is not unique`, {
         hint: `Specify the argument list to select the ${WORDS[type]} unambiguously.`,

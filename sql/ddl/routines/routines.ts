@@ -36,13 +36,14 @@ import type { Query } from '../../plan/query.ts'
 import { checkPlpgsql } from '../../routines/plpgsql/check.ts'
 import { compiling } from '../../routines/plpgsql/plpgsql.ts'
 import { runProcedure } from '../../routines/procedures.ts'
+import { scopeOf } from '../../routines/rights.ts'
 import { routineContext } from '../../routines/sql-language.ts'
 import type { Backend } from '../../session/backend.ts'
 import type { Field } from '../../session/session.ts'
 import { bindContext, fieldOf, isQueryNode, routineNamesOf, type Statement } from '../../session/statement.ts'
 import { define } from '../../session/utility.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
-import { OID, PG_CATALOG } from '../../types/oids.ts'
+import { OID } from '../../types/oids.ts'
 import { RecordValue } from '../../types/value.ts'
 import {
   binder,
@@ -154,11 +155,16 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   if (session.settings.bool('check_function_bodies') || node.sql_body !== undefined) {
     editor.put('function', row)
     if (language === 'plpgsql') {
-      compiling(name, body, ddl.statement.source, () => checkPlpgsql(session, row, ddl.statement.source))
+      compiling(name, body, ddl.statement.source, () =>
+        checking(ddl, row, () => checkPlpgsql(session, row, ddl.statement.source)),
+      )
       return tag
     }
     // Every statement of the body is bound in a context of its own; what they name is gathered.
-    const [queries] = await bindLocked(ddl, ({ relationsUsed }) => checkBody(ddl, row, node, relationsUsed))
+    const [queries] = await bindLocked(ddl, ({ relationsUsed }) => {
+      const check = () => checkBody(ddl, row, node, relationsUsed)
+      return node.sql_body === undefined ? checking(ddl, row, check) : check()
+    })
     if (node.sql_body !== undefined) {
       editor.put('function', {
         ...row,
@@ -169,6 +175,19 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
     }
   } else editor.put('function', row)
   return tag
+}
+
+/**
+ * PostgreSQL checks a body under its function's SET clauses. One that is sound under the session's settings passes too: what it
+ * names may come to be on its own search path before it is called.
+ */
+function checking<T>({ session }: Ddl, row: FunctionRow, check: () => T): T {
+  try {
+    return check()
+  } catch (error) {
+    if (!(error instanceof SqlError) || row.config === undefined) throw error
+    return scopeOf(session, row)(check)
+  }
 }
 
 function languageOf(options: readonly DefElem[], standard: boolean): string {
@@ -449,7 +468,7 @@ function checkReplace(
   if (node.replace !== true)
     throw sqlError('42723', `function "${existing.name}" already exists with same argument types`)
   requireOwner(ddl, existing.owner, word, existing.name)
-  if (existing.oid < FIRST_USER_OID || existing.namespace === PG_CATALOG)
+  if (existing.oid < FIRST_USER_OID)
     throw sqlError('42501', `permission denied: "${existing.name}" is a system function`)
   if (existing.kind !== (isProcedure ? 'p' : 'f'))
     throw sqlError('42809', 'cannot change routine kind', {
@@ -556,16 +575,9 @@ function boundCall(session: Backend, node: FuncCall, statement: Statement) {
   return bound
 }
 function outFields(session: Backend, row: FunctionRow): readonly Field[] | undefined {
-  const fields = (row.argModes ?? []).flatMap((mode, i) =>
-    mode === 'o' || mode === 'b'
-      ? [
-          fieldOf(session.catalog, {
-            name: row.argNames?.[i] || `column${i + 1}`,
-            type: row.allArgTypes![i]!,
-            typmod: -1,
-          }),
-        ]
-      : [],
+  const places = (row.argModes ?? []).flatMap((mode, i) => (mode === 'o' || mode === 'b' ? [i] : []))
+  const fields = places.map((at, i) =>
+    fieldOf(session.catalog, { name: row.argNames?.[at] || `column${i + 1}`, type: row.allArgTypes![at]!, typmod: -1 }),
   )
   return fields.length === 0 ? undefined : fields
 }
