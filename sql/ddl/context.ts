@@ -403,6 +403,9 @@ export function forbidSystemCatalog(row: RelationRow): void {
     throw sqlError('42501', `permission denied: "${row.name}" is a system catalog`)
 }
 export function hasRight(ddl: Ddl, kind: keyof typeof ACL_RIGHTS, object: Oid, letter: string): boolean {
+  // Whoever may make temporary tables may create in the session's schema for them.
+  if (kind === 'namespace' && object === ddl.session.tempNamespace)
+    return letter === 'U' || hasRight(ddl, 'database', ddl.editor.databaseOid, 'T')
   const found = securable(ddl.editor, kind, object)
   return found !== undefined && allows(ddl.editor, roleOf(ddl), found, letter)
 }

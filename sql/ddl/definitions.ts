@@ -1,8 +1,9 @@
 /** CREATE … (name = value, …): statements that share one node, by the kind of object that they define. */
 import type { DefineStmt } from '@pgsql/types'
-import { type Ddl, defineDdl } from './context.ts'
+import { type Ddl, defineDdl, qualifiedName } from './context.ts'
 import { createAggregate } from './routines/aggregates.ts'
 import { createOperator } from './routines/operators.ts'
+import { objectNamespace } from './tables/temporary.ts'
 import { createCollation } from './types/collations.ts'
 import { createConfiguration, createDictionary } from './types/text-search.ts'
 import { createShellType } from './types/types.ts'
@@ -26,6 +27,7 @@ export function registerDefinitions(): void {
     async (ddl, node) => {
       const kind = KINDS[node.kind ?? '']
       if (kind === undefined) throw refusedDefinition(node)
+      await objectNamespace(ddl, qualifiedName(node.defnames ?? []).schema)
       await kind.create(ddl, node)
       return kind.tag
     },

@@ -110,6 +110,10 @@ function hasPrivilege(c: CatalogCallContext, kind: PrivilegeKind, role: Oid, obj
   if (kind.object === 'sequence' && c.catalog.relation(object)?.kind !== 'S') {
     throw sqlError('42809', `"${c.catalog.relation(object)?.name}" is not a sequence`)
   }
+  if (kind.object === 'namespace' && object === c.tempNamespace) {
+    const mayCreate = allows(c.catalog, role, securable(c.catalog, 'database', c.catalog.databaseOid)!, 'T')
+    if (asked.some(({ letter, grantOption }) => !grantOption && (letter === 'U' || mayCreate))) return true
+  }
   return mayUse(c, role, target, asked)
 }
 

@@ -27,7 +27,7 @@ import { bodyStatements, standardBody } from '../../binder/routine-body.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import { isPrintable } from '../../catalog/print/routine-text.ts'
-import { allows, securable } from '../../catalog/privileges/privileges.ts'
+import { mayUseSchema, schemaDenied } from '../../catalog/privileges/privileges.ts'
 import { references } from '../../catalog/system-tables/virtual-depend.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
@@ -48,7 +48,6 @@ import { RecordValue } from '../../types/value.ts'
 import {
   binder,
   bindLocked,
-  creationNamespace,
   type Ddl,
   defineDdl,
   qualifiedName,
@@ -59,7 +58,7 @@ import {
 } from '../context.ts'
 import { keptBody } from '../kept-texts.ts'
 import { changeSettings } from '../privileges/roles.ts'
-import { prepareTemporary } from '../tables/temporary.ts'
+import { objectNamespace } from '../tables/temporary.ts'
 import { followDefaults } from './argument-defaults.ts'
 import { isNative, nativeBody } from './native-functions.ts'
 import { requireRoutine } from './routine-names.ts'
@@ -107,8 +106,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   const options = (node.options ?? []).flatMap((each) => ('DefElem' in each ? [each.DefElem] : []))
   const language = languageOf(options, node.sql_body !== undefined)
   checkLanguage(language)
-  const namespace = creationNamespace(ddl, schema)
-  if (namespace.oid === session.tempNamespace) await prepareTemporary(ddl)
+  const namespace = await objectNamespace(ddl, schema)
   const parameters = parametersOf(ddl, node, isProcedure, language)
   for (const type of [...(parameters.allArgTypes ?? parameters.argTypes), parameters.returnType])
     requireRight(ddl, 'type', type, 'U')
@@ -569,9 +567,9 @@ function alterRoutine(ddl: Ddl, node: AlterFunctionStmt): string {
 function boundCall(session: Backend, node: FuncCall, statement: Statement) {
   const b = { ...bindContext(session, statement.source, statement.givenTypes, false), ...routineNamesOf(statement) }
   const bound = bindProcedureCall(b, node)
-  const schema = securable(session.catalog, 'namespace', bound.row.namespace)
-  if (schema !== undefined && !allows(session.catalog, session.userOid, schema, 'U'))
-    throw sqlError('42501', `permission denied for schema ${session.catalog.namespace(bound.row.namespace)?.name}`)
+  const { namespace } = bound.row
+  if (!mayUseSchema(session.catalog, session.userOid, namespace))
+    throw sqlError('42501', schemaDenied(session.catalog, namespace))
   return bound
 }
 function outFields(session: Backend, row: FunctionRow): readonly Field[] | undefined {

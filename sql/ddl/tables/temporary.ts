@@ -3,11 +3,11 @@
  * own in a transaction of its own when it closes; what a process that died has left is dropped by whoever takes the schema.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
-import { CLASS } from '../../catalog/classes.ts'
+import type { NamespaceRow, RelationRow } from '../../catalog/catalog.ts'
+import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import type { Backend } from '../../session/backend.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
-import { beginDdl, type Ddl } from '../context.ts'
+import { beginDdl, creationNamespace, type Ddl } from '../context.ts'
 import type { ObjectAddress } from '../drop/depend.ts'
 import { dropAll } from '../drop/drop.ts'
 import { replaceStorage } from './storage.ts'
@@ -59,9 +59,15 @@ async function dropTemporary(ddl: Ddl): Promise<void> {
   if (targets.length > 0) await dropAll(ddl, targets)
 }
 
-/** Functions in the schema, and types that are not a table's. */
+const KINDS = ['function', 'operator', 'collation', 'search-configuration', 'search-dictionary'] as const
+
+/** What is in the schema beside tables and their types. */
 function othersOf({ editor, session }: Ddl): ObjectAddress[] {
-  const functions = [...editor.ownAll('function')].filter((row) => row.namespace === session.tempNamespace)
+  const others = KINDS.flatMap((kind) =>
+    [...editor.ownAll(kind)]
+      .filter((row) => row.namespace === session.tempNamespace)
+      .map((row) => ({ classOid: CLASS_OF[kind], object: row.oid, sub: 0 })),
+  )
   const types = [...editor.ownAll('type')].filter(
     (row) =>
       row.namespace === session.tempNamespace &&
@@ -69,15 +75,19 @@ function othersOf({ editor, session }: Ddl): ObjectAddress[] {
       row.kind !== 'm' &&
       (row.kind !== 'c' || editor.relation(row.relation)?.kind === 'c'),
   )
-  return [
-    ...functions.map((row) => ({ classOid: CLASS.function, object: row.oid, sub: 0 })),
-    ...types.map((row) => ({ classOid: CLASS.type, object: row.oid, sub: 0 })),
-  ]
+  return [...others, ...types.map((row) => ({ classOid: CLASS.type, object: row.oid, sub: 0 }))]
+}
+
+/** The schema of a new object that is no relation. In the temporary one it ends with the session. */
+export async function objectNamespace(ddl: Ddl, schema: string | undefined): Promise<NamespaceRow> {
+  const namespace = creationNamespace(ddl, schema)
+  if (namespace.oid === ddl.session.tempNamespace) await prepareTemporary(ddl)
+  return namespace
 }
 
 const prepared = new WeakSet<Backend>()
 
-/** Before a session's first temporary relation: what an earlier owner of the schema left goes, and its own will go when it closes. */
+/** Before a session's first temporary object: what an earlier owner of the schema left goes, and its own will go when it closes. */
 export async function prepareTemporary(ddl: Ddl): Promise<void> {
   const { session } = ddl
   if (prepared.has(session)) return

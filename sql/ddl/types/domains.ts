@@ -23,7 +23,6 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import {
   binder,
-  creationNamespace,
   type Ddl,
   defineDdl,
   lockName,
@@ -38,6 +37,7 @@ import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
 import { bindDefault } from '../tables/columns.ts'
+import { objectNamespace } from '../tables/temporary.ts'
 import { requireUnchanged } from './enum-labels.ts'
 import { requireType } from './type-statements.ts'
 import { refuseUses } from './type-uses.ts'
@@ -104,7 +104,7 @@ function refuse(constraint: Constraint): never {
 
 async function createDomain(ddl: Ddl, node: CreateDomainStmt): Promise<void> {
   const { schema, name } = qualifiedName(node.domainname ?? [])
-  const namespace = creationNamespace(ddl, schema)
+  const namespace = await objectNamespace(ddl, schema)
   await lockName(ddl, 'type', { name, namespace: namespace.oid })
   freeTypeName(ddl, namespace.oid, name, false)
   const b = binder(ddl)

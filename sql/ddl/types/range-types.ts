@@ -19,6 +19,7 @@ import {
   schemaNamed,
 } from '../context.ts'
 import { cutName } from '../names.ts'
+import { objectNamespace } from '../tables/temporary.ts'
 import { freeTypeName, putRangeType } from './types.ts'
 
 export function registerRangeTypes(): void {
@@ -61,7 +62,7 @@ function nameOf(elem: DefElem): readonly Node[] {
 async function createRange(ddl: Ddl, node: CreateRangeStmt): Promise<void> {
   const b = binder(ddl)
   const { schema, name } = qualifiedName(node.typeName ?? [])
-  const namespace = creationNamespace(ddl, schema)
+  const namespace = await objectNamespace(ddl, schema)
   await lockName(ddl, 'type', { name, namespace: namespace.oid })
   freeTypeName(ddl, namespace.oid, name, false)
   const given = attributesOf(ddl, node.params ?? [])

@@ -6,7 +6,6 @@ import { tokensOf } from '../../parser/tokens.js'
 import { sqlError } from '../../types/error.ts'
 import {
   binder,
-  creationNamespace,
   type Ddl,
   defineDdl,
   lockName,
@@ -18,6 +17,7 @@ import {
   update,
 } from '../context.ts'
 import { draftColumn } from '../tables/columns.ts'
+import { objectNamespace, prepareTemporary } from '../tables/temporary.ts'
 import { changeLabel, orderBetween } from './enum-labels.ts'
 import { freeTypeName, putEnumType, putRowType } from './types.ts'
 
@@ -30,7 +30,7 @@ function checkLabel(label: string): void {
 export function registerTypes(): void {
   defineDdl('CreateEnumStmt', 'CREATE TYPE', async (ddl, node) => {
     const { schema, name } = qualifiedName(node.typeName ?? [])
-    const namespace = creationNamespace(ddl, schema)
+    const namespace = await objectNamespace(ddl, schema)
     await lockName(ddl, 'type', { name, namespace: namespace.oid })
     freeTypeName(ddl, namespace.oid, name, false)
     const labels = namesOf(node.vals)
@@ -90,7 +90,8 @@ export function registerTypes(): void {
 
   defineDdl('CompositeTypeStmt', 'CREATE TYPE', async (ddl, node) => {
     const name = node.typevar!
-    const { namespace } = relationNamespace(ddl, name)
+    const { namespace, temporary } = relationNamespace(ddl, name)
+    if (temporary) await prepareTemporary(ddl)
     await lockName(ddl, 'relation', { name: name.relname!, namespace: namespace.oid })
     freeTypeName(ddl, namespace.oid, name.relname!, false)
     if (ddl.editor.relationByName(namespace.oid, name.relname!) !== undefined)
