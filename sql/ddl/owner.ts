@@ -5,6 +5,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { typeName } from '../binder/binder.ts'
 import type { FunctionRow, NamespaceRow, RelationRow } from '../catalog/catalog.ts'
 import { withColumnGrants } from '../catalog/privileges/column-grants.ts'
+import { allows, securable } from '../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { PUBLIC } from '../types/oids.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
@@ -13,7 +14,6 @@ import {
   current,
   type Ddl,
   defineDdl,
-  hasRight,
   itemsOf,
   lockName,
   openRelation,
@@ -60,11 +60,12 @@ const superuser = (ddl: Ddl): boolean => ddl.editor.role(roleOf(ddl))?.superuser
 
 // ── Owner ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** 42501 unless the new owner may have it: the current user belongs to it, and it may create in the schema. */
+/** 42501 unless the new owner may have it: the current user belongs to it, and one of them may create in the schema. */
 function checkNewOwner(ddl: Ddl, owner: Oid, namespace: Oid | undefined): void {
   if (superuser(ddl)) return
   requireMember(ddl, owner)
-  if (namespace !== undefined && !hasRight(ddl, 'namespace', namespace, 'C'))
+  if (namespace === undefined) return
+  if (!allows(ddl.editor, owner, securable(ddl.editor, 'namespace', namespace)!, 'C'))
     requireRight(ddl, 'namespace', namespace, 'C')
 }
 

@@ -9,6 +9,7 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { creationNamespace, lockName, qualifiedName, roleOf } from '../context.ts'
 import { arrayTypeName } from '../names.ts'
+import { owned } from '../privileges/owned-rows.ts'
 
 type Base = Pick<TypeRow, 'oid' | 'name' | 'namespace' | 'owner'>
 
@@ -163,7 +164,7 @@ export function putRangeType(
 export function changeType(ddl: Ddl, type: Oid, change: Partial<Pick<TypeRow, 'name' | 'namespace' | 'owner'>>): void {
   const row = ddl.editor.typeRow(type)
   if (row === undefined) return
-  const moved: TypeRow = { ...row, ...change }
+  const moved: TypeRow = { ...owned(row, change.owner ?? row.owner), ...change }
   const array = row.array === 0 ? undefined : ddl.editor.typeRow(row.array)
   if (change.name !== undefined || change.namespace !== undefined) {
     freeTypeName(ddl, moved.namespace, moved.name, false)
