@@ -4,7 +4,6 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { Pause } from '../../executor/operator.ts'
 import { sqlError } from '../../types/error.ts'
-import { OID } from '../../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { asRow, assignRow, type Columns, columnsOf, columnsOfValue, converted, rowOf, type Target } from './assign.ts'
@@ -15,7 +14,7 @@ import { askedBy, objectTo } from './extra-checks.ts'
 import type { Frame, Task } from './machine.ts'
 import { dynamic, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
 import { attributesOf, notAssigned, type Variable } from './scope.ts'
-import { asCursor, openSource } from './source.ts'
+import { asCursor, columnsOfFields, openSource } from './source.ts'
 import { notOneRow } from './strict.ts'
 import { contextOf } from './texts.ts'
 import { compileTransactionEnd } from './transactions.ts'
@@ -110,14 +109,14 @@ function* execute(
   planned: Planned,
   parameters: readonly Value[],
   to: Destination | undefined,
-  found: number | undefined,
+  found: number,
   next: number,
 ): Task {
   const { command } = planned.prepared.planned
   const hasRows = planned.prepared.fields !== undefined
-  if (to !== undefined && !hasRows) throw sqlError('42601', 'INTO used with a command that cannot return data')
+  if (to !== undefined && !hasRows) throw noData()
   // Of a query that only reads no more rows are wanted than decide; what writes does all its work.
-  const isCounted = to !== undefined && found !== undefined && askedBy(frame.session, 'too_many_rows') !== undefined
+  const isCounted = to !== undefined && askedBy(frame.session, 'too_many_rows') !== undefined
   const wanted = to === undefined || command !== 'select' ? Number.POSITIVE_INFINITY : to.strict || isCounted ? 2 : 1
   let first: Row | undefined
   let count = 0
@@ -139,8 +138,7 @@ function* execute(
       ...(command === 'select' ? { hint: 'If you want to discard the results of a SELECT, use PERFORM instead.' } : {}),
     })
   if (to !== undefined) {
-    // A text that is put together may change several rows and give one.
-    if (to.strict ? count !== 1 : count > 1 && command !== 'select' && found !== undefined)
+    if (to.strict ? count !== 1 : count > 1 && command !== 'select')
       throw notOneRow(frame, planned, parameters, count, to.printsParameters)
     if (isCounted && count > 1)
       objectTo(frame.session, 'too_many_rows', () => notOneRow(frame, planned, parameters, count, to.printsParameters))
@@ -148,32 +146,48 @@ function* execute(
     count = Math.min(count, wanted)
   }
   frame.rowCount = count
-  if (found !== undefined) frame.values[found] = count > 0
+  frame.values[found] = count > 0
   return next
 }
 
-function* utility(
-  frame: Frame,
-  statement: Extract<Ready, { utility: unknown }>,
-  to: Destination | undefined,
-  next: number,
-  values: readonly Value[] = frame.values.slice(),
-): Task {
-  const { rows, tag } = yield* utilityRows(frame, statement, values)
-  if (to !== undefined) {
-    if (rows.length === 0) throw sqlError('42601', 'INTO used with a command that cannot return data')
-    assignRow(frame, to.targets, rows[0], textColumns(rows[0]!))
-  }
-  // CREATE TABLE AS, CREATE MATERIALIZED VIEW and COPY tell their rows in the tag.
-  frame.rowCount = Number(/ (\d+)$/.exec(tag)?.[1] ?? rows.length)
+const noData = () => sqlError('42601', 'INTO used with a command that cannot return data')
+
+function* utility(frame: Frame, statement: Ready, to: Destination | undefined, next: number): Task {
+  deliver(frame, yield* outcomeOf(frame, statement, frame.values.slice()), to)
   return next
 }
-/** EXPLAIN, SHOW: texts. */
-const textColumns = (row: Row): Columns => ({
-  names: row.map(() => '?column?'),
-  types: row.map(() => OID.text),
-  typmods: row.map(() => -1),
-})
+
+/** Of a statement that has run to its end. */
+interface Outcome {
+  readonly count: number
+  readonly first?: Row | undefined
+  /** Undefined: it is of a kind that gives no rows. */
+  readonly columns?: Columns | undefined
+}
+
+function* outcomeOf(frame: Frame, ready: Ready, values: readonly Value[]): Generator<Pause, Outcome, undefined> {
+  if ('utility' in ready) {
+    const { rows, fields, tag } = yield* utilityRows(frame, ready, values)
+    // CREATE TABLE AS, CREATE MATERIALIZED VIEW and COPY tell their rows in the tag.
+    const count = Number(/ (\d+)$/.exec(tag)?.[1] ?? rows.length)
+    return { count, first: rows[0], columns: fields.length === 0 ? undefined : columnsOfFields(fields) }
+  }
+  let first: Row | undefined
+  const steps = queryRows(frame, ready, values)
+  let step = steps.next()
+  for (; !step.done; step = steps.next()) {
+    if (Array.isArray(step.value)) first ??= step.value[0]?.slice()
+    else yield step.value
+  }
+  return { count: step.value, first, columns: ready.prepared.fields && columnsOf(ready.prepared) }
+}
+
+function deliver(frame: Frame, { count, first, columns }: Outcome, to: Destination | undefined): void {
+  frame.rowCount = count
+  if (to === undefined) return
+  if (columns === undefined) throw noData()
+  assignRow(frame, to.targets, first, columns)
+}
 
 function compilePerform(c: Compiler, { line, query }: StatementOf<'perform'>): void {
   c.place(line, 'at PERFORM')
@@ -229,27 +243,25 @@ function compileExecute(c: Compiler, { line, text: fragment, into, using: fragme
   })
 }
 
+/** Every statement runs to its end; INTO takes the first row of the last one. */
 function* executeText(frame: Frame, text: string, using: Using, to: Destination | undefined, next: number): Task {
+  let last: Ready | undefined
+  let outcome: Outcome = { count: 0 }
   for (const ready of dynamic(frame, text, using.types, using.values)) {
     if ('utility' in ready && isSelectInto(ready.utility.node))
       throw sqlError('0A000', 'EXECUTE of SELECT ... INTO is not implemented', {
         hint: 'You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS instead.',
       })
-    if ('utility' in ready) yield* utility(frame, ready, to, next, using.values)
-    else if (to !== undefined) yield* execute(frame, ready, using.values, to, undefined, next)
-    else frame.rowCount = yield* counted(frame, ready, using.values)
+    last = ready
+    outcome = yield* outcomeOf(frame, ready, using.values)
   }
+  if (to?.strict && outcome.columns !== undefined && outcome.count !== 1 && last !== undefined && 'prepared' in last)
+    throw notOneRow(frame, last, using.values, outcome.count, to.printsParameters)
+  deliver(frame, outcome, to)
   return next
 }
 const isSelectInto = (node: Node): boolean =>
   'CreateTableAsStmt' in node && node.CreateTableAsStmt.is_select_into === true
-
-function* counted(frame: Frame, ready: Planned, values: readonly Value[]): Generator<Pause, number, undefined> {
-  const steps = queryRows(frame, ready, values)
-  let step = steps.next()
-  for (; !step.done; step = steps.next()) if (!Array.isArray(step.value)) yield step.value
-  return step.value
-}
 
 /** The one statement of a text, whose rows are to be looped over. */
 export const dynamicCursor = (frame: Frame, text: Value, { types, values }: Using): Ready =>

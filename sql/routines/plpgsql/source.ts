@@ -4,6 +4,7 @@
  *     FOR line IN EXECUTE 'EXPLAIN ' || query LOOP …
  */
 import type { Pause } from '../../executor/operator.ts'
+import type { Field } from '../../session/session.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
@@ -53,13 +54,14 @@ export function* openSource(
   if (!('utility' in ready))
     return { columns: columnsOf(ready.prepared), steps: queryRows(frame, ready, parameters, demand) }
   const { rows, fields } = yield* utilityRows(frame, ready, parameters)
-  const columns = {
-    names: fields.map(({ name }) => name),
-    types: fields.map(({ type }) => type.oid),
-    typmods: fields.map(({ typmod }) => typmod),
-  }
-  return { columns, steps: given(rows) }
+  return { columns: columnsOfFields(fields), steps: given(rows) }
 }
+
+export const columnsOfFields = (fields: readonly Field[]): Columns => ({
+  names: fields.map(({ name }) => name),
+  types: fields.map(({ type }) => type.oid),
+  typmods: fields.map(({ typmod }) => typmod),
+})
 
 function* given(rows: readonly Row[]): Steps {
   if (rows.length > 0) yield rows.map((row) => [...row])
