@@ -54,6 +54,7 @@ function targetOf(c: Compiler, scope: Compiler['scope'], node: Node | undefined,
   const given = node !== undefined && 'NamedArgExpr' in node ? node.NamedArgExpr.arg! : node
   const fields = given !== undefined && 'ColumnRef' in given ? (given.ColumnRef.fields ?? []) : []
   const path = fields.flatMap((field) => ('String' in field ? [field.String.sval ?? ''] : []))
+  if (given !== undefined && 'ParamRef' in given) path.push(`$${given.ParamRef.number}`)
   const found = path.length === 0 ? undefined : scope.find(path)
   if (found === undefined || found.variable.constant)
     throw sqlError(

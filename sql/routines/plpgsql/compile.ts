@@ -129,7 +129,7 @@ function compileHandled(c: Compiler, block: Block, handlers: readonly Handler[],
   handlers.forEach((handler, i) => {
     c.set(starts[i]!)
     const outer = c.scope
-    c.scope = new Scope(outer, undefined)
+    c.scope = new Scope(outer, block.label)
     const state = c.variable('sqlstate', OID.text, { constant: true })
     const message = c.variable('sqlerrm', OID.text, { constant: true })
     c.scope.add('sqlstate', state)

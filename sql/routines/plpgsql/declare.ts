@@ -61,7 +61,7 @@ export function readScroll(r: Reader): boolean | undefined {
 /** A type up to one of these signs; `name%TYPE`, `name%ROWTYPE`. */
 function readType(r: Reader, ends: readonly string[]): TypeText {
   const { start } = r.peek()
-  if (r.isName) {
+  if (r.isName || r.peek().kind === 'parameter') {
     let ahead = 1
     while (r.is('.', ahead)) ahead += 2
     if (r.is('%', ahead) && (r.is('type', ahead + 1) || r.is('rowtype', ahead + 1))) {

@@ -17,7 +17,6 @@ import {
   canCoerce,
   coerceTo,
   overSubquery,
-  typeName,
 } from '../../binder/binder.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { jsonCastsBehind } from '../../catalog/types/json-casts.ts'
@@ -248,10 +247,10 @@ const settled = (b: BindContext, e: Expression): Expression =>
 export function assigned(b: BindContext, e: Expression, { type, typmod }: Wanted): Expression {
   if (e.type === type && (typmod === -1 || e.typmod === typmod) && !isDomain(b, type)) return e
   if (type === OID.record) return e
-  if (e.type === OID.unknown || canCoerce(b, [e.type], [type], 'assignment'))
+  // Only ROW(…) can be cast field by field: the fields of another record are not known before it is there.
+  const isOpaque = e.type === OID.record && e.kind !== 'row'
+  if (e.type === OID.unknown || (!isOpaque && canCoerce(b, [e.type], [type], 'assignment')))
     return coerceTo(b, e, type, typmod, 'assignment', 'implicit')
-  if (e.type === OID.record || e.type === OID.void)
-    throw sqlError('42804', `cannot cast type ${typeName(b, e.type)} to ${typeName(b, type)}`)
   const text: Expression = { kind: 'coerce-io', arg: e, display: 'implicit', type: OID.text, typmod: -1 }
   const read: Expression = { kind: 'coerce-io', arg: text, display: 'implicit', type: baseType(b, type), typmod: -1 }
   return coerceTo(b, read, type, typmod, 'assignment', 'implicit')

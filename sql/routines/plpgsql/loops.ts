@@ -196,7 +196,9 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
     const i = frame.values[at] as number
     if (i >= all.length) return done.at
     frame.values[at] = i + 1
-    const element = slice > 0 ? type.type : (frame.session.catalog.typeRow(type.type)?.element ?? OID.text)
+    const { catalog } = frame.session
+    const whole = catalog.baseType(type.type)
+    const element = slice > 0 ? whole : (catalog.typeRow(whole)?.element ?? OID.text)
     const value = all[i]!
     if (targets.length === 1) assignValue(frame, targets[0]!, value, element)
     else if (value instanceof RecordValue) assignRow(frame, targets, value.values, columnsOfValue(value))

@@ -66,9 +66,11 @@ function compileRaise(c: Compiler, statement: StatementOf<'raise'>): void {
       if (text === null) throw sqlError('22004', 'RAISE statement option cannot be null')
       given.set(name, text)
     }
-    const state = given.has('errcode') ? codeOf(given.get('errcode')!) : code
+    const stated = (given.has('errcode') ? codeOf(given.get('errcode')!) : code) ?? '00000'
+    const state = stated === '00000' ? undefined : stated
     const words = message?.replaceAll(/%%|%/g, (sign) => (sign === '%%' ? '%' : texts.shift()!))
-    const shown = words ?? given.get('message') ?? condition ?? state!
+    const shown =
+      words ?? given.get('message') ?? condition ?? given.get('errcode') ?? (level === 'exception' ? 'P0001' : stated)
     const fields: ErrorFields = Object.fromEntries(
       Object.entries(FIELDS).flatMap(([option, field]) => {
         const text = given.get(option as RaiseOption)

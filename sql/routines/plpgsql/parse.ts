@@ -33,7 +33,7 @@ export function parseBody(source: string): Body {
     if (option === 'variable_conflict' && /^(error|use_variable|use_column)$/.test(value))
       conflict = value as Body['conflict']
     else if (option === 'print_strict_params') printsParameters = value === 'on'
-    else throw r.unexpected()
+    else if (option !== 'option' || value !== 'dump') throw r.unexpected()
   }
   const label = readLabel(r)
   const block = readBlock(r, label)
@@ -95,7 +95,7 @@ function readHandler(r: Reader): Handler {
 
 function readStatements(r: Reader, ends: readonly string[]): Statement[] {
   const statements: Statement[] = []
-  while (!ends.some((end) => r.is(end))) {
+  while (!ends.some((end) => r.is(end)) || r.is(':=', 1)) {
     if (r.peek().kind === 'end') throw r.unexpected()
     statements.push(readStatement(r))
   }
@@ -288,17 +288,17 @@ function readFor(r: Reader, line: number, label: string | undefined): Statement 
 
 /** `c LOOP` or `c(…) LOOP`, as a cursor is written; takes nothing. */
 function cursorAhead(r: Reader): { readonly name: Name; readonly arguments: CursorArguments | undefined } | undefined {
-  const name: Name = { path: [r.peek().text], at: r.peek().start }
-  if (r.is('loop', 1)) return { name, arguments: undefined }
-  if (!r.is('(', 1)) return undefined
-  const inner = new Reader(r.source.slice(0, endOfParentheses(r)))
-  while (inner.peek().start < name.at) inner.take()
-  inner.take()
+  const length = r.is('.', 1) ? 3 : 1
+  const name: Name = { path: length === 1 ? [r.peek().text] : [r.peek().text, r.peek(2).text], at: r.peek().start }
+  if (r.is('loop', length)) return { name, arguments: undefined }
+  if (!r.is('(', length)) return undefined
+  const inner = new Reader(r.source.slice(0, endOfParentheses(r, length)))
+  while (inner.peek().start < r.peek(length).start) inner.take()
   return { name, arguments: readArguments(inner) }
 }
-function endOfParentheses(r: Reader): number {
+function endOfParentheses(r: Reader, from: number): number {
   let depth = 0
-  for (let ahead = 1; ; ahead++) {
+  for (let ahead = from; ; ahead++) {
     const token = r.peek(ahead)
     if (token.kind === 'end') return token.end
     depth += r.is('(', ahead) ? 1 : r.is(')', ahead) ? -1 : 0
@@ -415,7 +415,7 @@ function readAssert(r: Reader, line: number): Statement {
 const CURRENT_ITEMS: ReadonlySet<string> = new Set(['row_count', 'pg_context'])
 const STACKED_ITEMS: ReadonlySet<string> = new Set([
   ...['pg_exception_context', 'pg_exception_detail', 'pg_exception_hint', 'returned_sqlstate', 'column_name'],
-  ...['constraint_name', 'pg_datatype_name', 'message_text', 'table_name', 'schema_name'],
+  ...['constraint_name', 'pg_datatype_name', 'message_text', 'table_name', 'schema_name', 'pg_context'],
 ])
 
 function readDiagnostics(r: Reader, line: number): Statement {

@@ -68,8 +68,7 @@ export class Reader {
   /** `a`, `a.b`, `$1`. */
   name(): Name {
     const at = this.peek().start
-    if (this.peek().kind === 'parameter') return { path: [this.take().text], at }
-    const path = [this.identifier()]
+    const path = [this.peek().kind === 'parameter' ? this.take().text : this.identifier()]
     while (this.is('.') && ['word', 'quoted'].includes(this.peek(1).kind)) {
       this.take()
       path.push(this.identifier())

@@ -286,7 +286,7 @@ function compileReturnNext(c: Compiler, { line, value, at }: StatementOf<'return
     if (value !== undefined)
       throw c.error('RETURN NEXT cannot have a parameter in function with OUT parameters', at, '42804')
     const types = outs.map((each) => each.type)
-    const names = outs.map((each) => each.name)
+    const names = outs.map((each, i) => each.name || `column${i + 1}`)
     const rowNow = (frame: Frame): Value =>
       outs.length === 1
         ? frame.values[outs[0]!.slot]!
@@ -383,10 +383,13 @@ function maker(
   of: Columns,
   refusal = 'structure of query does not match function result type',
 ): (row: Row) => Value {
-  const { outs, kind, type } = returns
+  const { kind, type } = returns
+  // The only OUT parameter, if it is a row, takes the query's columns as its fields, or one column that is such a row.
+  const isSpread = kind === 'row' && (of.types.length !== 1 || of.types[0] !== type)
+  const outs = isSpread ? [] : returns.outs
   const wanted =
     outs.length > 0
-      ? outs.map((each) => ({ name: each.name, type: each.type, typmod: each.typmod }))
+      ? outs.map((each, i) => ({ name: each.name || `column${i + 1}`, type: each.type, typmod: each.typmod }))
       : kind === 'value'
         ? [{ name: '', type, typmod: -1 }]
         : kind === 'row'
