@@ -32,7 +32,7 @@ import {
   type Statement,
 } from '../session/statement.ts'
 import { withInterludes } from '../types/deadline.ts'
-import { notSupported, sqlError } from '../types/error.ts'
+import { sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
 import { OID } from '../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../types/value.ts'
@@ -166,13 +166,6 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
   all.set(key, routine)
   return routine
 }
-
-const words = (tag: string): string =>
-  tag
-    .replace(/^CreateStmt$/, 'CreateTable')
-    .replace(/Stmt$/, '')
-    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
-    .toUpperCase()
 
 // ── Functions ──────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -361,10 +354,8 @@ export async function runSqlProcedure(
       const sink: Sink = { ...silentSink(session), row: (values) => void rows.push([...values]) }
       session.transaction.refreshCatalog()
       if (!statement.isQuery) {
-        // A utility statement begins within the scope and may go on outside of it only where none was asked for.
-        if (row.securityDefiner || (row.config?.length ?? 0) > 0)
-          throw notSupported(`${words(statement.tag)} in a procedure with SECURITY DEFINER or SET`)
-        await runner.apart(() => runner.runStatement(statement, args, sink, true, true))
+        const start = () => runner.runStatement(statement, args, sink, true, true)
+        await runner.apart(() => scope(() => keepingScope(session, start)))
         continue
       }
       const prepare = () => prepareStatement(session, row, statement, types, isLast ? row.returnType : undefined)

@@ -3,6 +3,7 @@
  * and FETCH, MOVE and CLOSE use as those of SQL. A cursor that is declared with its query is opened with that.
  */
 import type { FetchStmt, Node } from '@pgsql/types'
+import type { Portals } from '../../session/portal.ts'
 import { selectInto } from '../../session/select-into.ts'
 import { makeStatement, type Statement as Prepared } from '../../session/statement.ts'
 import { closeCursor } from '../../session/utilities/cursors.ts'
@@ -140,7 +141,7 @@ function* open(
   const given = frame.values[variable.slot] as string | null
   if (given !== null && portals.has(given)) throw sqlError('42P03', `cursor "${given}" already in use`)
   if (given === null && variable.constant) throw sqlError('22005', `variable "${variable.name}" is declared CONSTANT`)
-  const name = given ?? freeName(portals.named)
+  const name = given ?? freeName(portals)
   const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0]!)
   if (!givesRows) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
   yield* utilityRows(frame, declaring(ofFrame(frame, inner), name, scroll), parameters)
@@ -159,12 +160,14 @@ function declaring(inner: Prepared, name: string, scroll: boolean | undefined): 
   }
 }
 
-const NAMES_TRIED_MAX = 100
+const lastNumbers = new WeakMap<Portals, number>()
 
-function freeName(portals: ReadonlyMap<string, unknown>): string {
-  // A function that leaves its cursor open may have been called for thousands of rows.
-  for (let i = portals.size > NAMES_TRIED_MAX ? portals.size : 1; ; i++)
-    if (!portals.has(`<unnamed portal ${i}>`)) return `<unnamed portal ${i}>`
+/** No name is given twice: a variable keeps its cursor's name after CLOSE, and may open it again. */
+function freeName(portals: Portals): string {
+  let number = (lastNumbers.get(portals) ?? 0) + 1
+  while (portals.has(`<unnamed portal ${number}>`)) number++
+  lastNumbers.set(portals, number)
+  return `<unnamed portal ${number}>`
 }
 
 // ── FETCH ──────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -253,24 +256,23 @@ export function compileCursorLoop(
   const targets = loopTargets(c, loop.targets)
   const number = c.loops++
   const { query, scroll } = cursor.declaration
-  if (NAMES_CURSORS.test(c.source)) {
-    c.emit((next) => (frame) => {
-      fill(frame)
-      const inner = withVariables(c, frame, cursor.scope, query)
-      return openPortal(frame, number, variable, inner, scroll, next)
-    })
-  } else {
-    const ready = c.query(query, cursor.scope)
-    c.emit((next) => (frame) => {
-      fill(frame)
+  const uses = c.source.toLowerCase().match(CURSOR_USES) ?? []
+  const isNamed = uses.some(
+    (use) => use.startsWith('current') || use.split(/[\s".]+/).includes(variable.name.toLowerCase()),
+  )
+  const ready = c.query(query, cursor.scope)
+  c.emit((next) => (frame) => {
+    fill(frame)
+    // A portal would end with its transaction.
+    if (uses.length === 0 || (!isNamed && mayCommit(c, frame)))
       return openLoop(c, frame, number, variable, ready(frame), next)
-    })
-  }
+    return openPortal(frame, number, variable, withVariables(c, frame, cursor.scope, query), scroll, next)
+  })
   compileTaking(c, loop, number, targets, compileAll)
 }
 
 /** Where the body could name the cursor, it has to be one: WHERE CURRENT OF, FETCH. */
-const NAMES_CURSORS = /\bcurrent\s+of\b|\b(?:fetch|move|close)\b/i
+const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b[^;]*/g
 
 function* openPortal(
   frame: Frame,

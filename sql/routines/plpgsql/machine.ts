@@ -65,7 +65,7 @@ export interface Code {
 
 interface Active {
   readonly site: HandlerSite
-  readonly mark: ReturnType<Backend['transaction']['statementMark']>
+  mark: ReturnType<Backend['transaction']['statementMark']>
   /** How many errors were being handled when the block began. */
   readonly handling: number
   /** The mark of the tables that were in use then. */

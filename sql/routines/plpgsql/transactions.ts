@@ -5,7 +5,7 @@
 
 import { sqlError } from '../../types/error.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
-import { type Frame, type Task, waitFor } from './machine.ts'
+import { Frame, type Task, waitFor } from './machine.ts'
 import { renew } from './queries.ts'
 import { OpenRows } from './taking.ts'
 
@@ -34,6 +34,9 @@ function* end(frame: Frame, kind: 'commit' | 'rollback', chain: boolean, next: n
     if (committing !== undefined) yield* waitFor(session, committing)
   }
   session.ensureTransaction()
+  // A caller's block with EXCEPTION can now take back only what the new transaction does, but all of that.
+  for (const caller of session.callers)
+    if (caller instanceof Frame) for (const block of caller.active) block.mark = transaction.statementMark()
   if (chain) {
     transaction.setIsolation(isolationName)
     transaction.readOnly = readOnly
