@@ -36,7 +36,7 @@ import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { answered } from '../call.ts'
-import type { Generation } from './generation.ts'
+import { type Generation, generationOf } from './generation.ts'
 import type { Frame } from './machine.ts'
 import { type Planned, queryRows } from './queries.ts'
 import { isAsBefore, type Scope, type Watched } from './scope.ts'
@@ -283,7 +283,7 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
       if (left > 0 && --left === 0) run = compile('often')
       // A function that reads tables sees what has been written until now.
       if (isVolatile) frame.session.transaction.ensure().beginStatement()
-      return run(frame.values)
+      return afterCalls(frame, run(frame.values))
     }
     return { evaluate, often: undefined }
   }
@@ -291,8 +291,14 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
   return { evaluate: (frame) => run(frame.values), often: () => compile('often') }
 }
 
+/** A function may have changed the catalog or the search path: what was prepared before would read a table that is gone. */
+function afterCalls(frame: Frame, value: Value): Value {
+  frame.generation = generationOf(frame.session)
+  return value
+}
+
 const runsRoutine = (catalog: Catalog, row: FunctionRow): boolean =>
-  isRunBySession(row) || jsonCastsBehind(catalog, row).length > 0
+  isRunBySession(row) || row.name === 'set_config' || jsonCastsBehind(catalog, row).length > 0
 
 /** A part that is constant and fails (1/0) fails when the expression is prepared, as it does while PostgreSQL plans. */
 function failEarly(e: Expression, session: Backend): void {
@@ -325,7 +331,7 @@ function asQuery(
 ): Pick<Ready, 'evaluate' | 'planned' | 'often'> {
   const prepared = planQuery(frame.session, b, query, false)
   const planned: Planned = { prepared, fragment, again }
-  return { evaluate: (at) => answered(at.session, () => oneValue(at, planned)) as Value, planned }
+  return { evaluate: (at) => afterCalls(at, answered(at.session, () => oneValue(at, planned)) as Value), planned }
 }
 
 function* oneValue(frame: Frame, planned: Planned) {

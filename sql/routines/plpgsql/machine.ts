@@ -215,6 +215,8 @@ export function* run(frame: Frame, first?: Stop): Generator<Pause, void, undefin
           const { value, done } = inside(session, frame, next)
           if (done) {
             frame.at = value
+            // Its functions and triggers may have changed the catalog or the search path.
+            frame.generation = generationOf(session)
             break
           }
           if (value === SLICE_OVER) yield* giveWay(frame)
