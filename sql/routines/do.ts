@@ -1,4 +1,6 @@
 /** DO: a block without a name, run once (PostgreSQL 15 manual, "DO"). */
+
+import { mayEndTransaction } from '../session/control.ts'
 import { define } from '../session/utility.ts'
 import { sqlError } from '../types/error.ts'
 import { compileInline, compiling, runBody } from './plpgsql/plpgsql.ts'
@@ -20,7 +22,7 @@ export function registerDo(): void {
     if (language !== 'plpgsql') throw sqlError('42704', `language "${language}" does not exist`)
     const text = body
     const compiled = compiling('inline_code_block', text, statement.source, () => compileInline(session, text))
-    const isTop = !session.transaction.inBlock && !call.several
+    const isTop = mayEndTransaction(session, call)
     session.transaction.ensure()
     await session.waits.drive(runBody(session, compiled, [], { isVolatile: true, isTop }))
     return 'DO'

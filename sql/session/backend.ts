@@ -206,7 +206,14 @@ export abstract class Backend implements ContextHost {
     return this.context.mustAnswer
   }
   /** A function's utility statement runs on when its callers have left the list: their lines, and who they were. */
-  aroundUtility: { readonly lines: readonly string[]; readonly callers: readonly object[] } | undefined
+  aroundUtility:
+    | {
+        readonly lines: readonly string[]
+        readonly callers: readonly object[]
+        /** It runs inside of a statement or block, whose transaction it may not end. */
+        readonly isAtomic: boolean
+      }
+    | undefined
   readonly tablesInUse = new TablesInUse()
   /** Functions that stopped inside an expression, which is to be evaluated again. */
   readonly stopped = new Set<Generator<unknown, unknown, undefined>>()

@@ -409,3 +409,7 @@ function confirmed(session: Backend, tag: string): string {
   if (unconfirmed !== undefined) throw unconfirmed
   return tag
 }
+
+/** Whether the body that CALL or DO runs may commit and roll back. */
+export const mayEndTransaction = (session: Backend, call: UtilityCall): boolean =>
+  !session.transaction.inBlock && !call.several && session.aroundUtility?.isAtomic !== true

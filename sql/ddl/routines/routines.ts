@@ -39,6 +39,7 @@ import { runProcedure } from '../../routines/procedures.ts'
 import { scopeOf } from '../../routines/rights.ts'
 import { routineContext } from '../../routines/sql-language.ts'
 import type { Backend } from '../../session/backend.ts'
+import { mayEndTransaction } from '../../session/control.ts'
 import type { Field } from '../../session/session.ts'
 import { bindContext, fieldOf, isQueryNode, routineNamesOf, type Statement } from '../../session/statement.ts'
 import { define } from '../../session/utility.ts'
@@ -82,7 +83,7 @@ export function registerRoutines(): void {
       const x = session.runner.newExecution(session.transaction.ensure(), 0, call.parameters)
       const env = compileEnv(session.catalog, 'once')
       const values = args.map((arg) => evaluate(arg, [], x, env))
-      const isTop = !session.transaction.inBlock && !call.several
+      const isTop = mayEndTransaction(session, call)
       const result = await session.waits.drive(runProcedure(session, row, values, isTop))
       const out = result instanceof RecordValue ? result.values : undefined
       const fields = outFields(session, row)

@@ -66,7 +66,7 @@ export class Compiler implements Surroundings {
   endsTransactions = false
   /** That of the call's arguments: variables have it unless they state their own. */
   collation: Oid | undefined
-  /** CALL is somewhere inside: the procedure may end the transaction too. */
+  /** CALL or DO is somewhere inside: the procedure may end the transaction too. */
   callsProcedures = false
   #place: Place = { line: 0, what: undefined }
 

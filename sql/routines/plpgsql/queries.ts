@@ -43,7 +43,7 @@ import { contextIn, contextOf, inQuery, type Surroundings } from './texts.ts'
 import type { Fragment } from './tree.ts'
 
 /** What runs a statement: a call of a function in PL/pgSQL, or a built-in function that was given a query's text. */
-export type Asking = Pick<Frame, 'session' | 'isVolatile' | 'generation' | 'transitions'>
+export type Asking = Pick<Frame, 'session' | 'isVolatile' | 'generation' | 'transitions'> & { readonly isTop?: boolean }
 
 export interface Planned<F extends Asking = Frame> {
   readonly prepared: PreparedQuery
@@ -324,6 +324,7 @@ export function* utilityRows(
   session.aroundUtility = {
     lines: [...(fragment === undefined ? [] : [contextOf(fragment)]), ...session.contextNow()],
     callers: [...session.callers, ...(outer?.callers ?? [])],
+    isAtomic: frame.isTop !== true,
   }
   try {
     const running = keepingScope(session, () =>

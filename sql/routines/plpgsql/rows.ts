@@ -87,7 +87,9 @@ const destination = (c: Compiler, into: Into | undefined): Destination | undefin
   }
 
 function compileStatement(c: Compiler, { line, query, into }: StatementOf<'sql'>): void {
-  c.place(line, 'at SQL statement')
+  const isBlock = /^do\b/i.test(query.text)
+  c.place(line, isBlock ? 'at DO' : 'at SQL statement')
+  c.callsProcedures ||= isBlock
   const ready = c.query(query)
   const to = destination(c, into)
   const { slot } = c.found

@@ -35,7 +35,7 @@ function* end(frame: Frame, kind: 'commit' | 'rollback', chain: boolean, next: n
   }
   session.ensureTransaction()
   // A caller's block with EXCEPTION can now take back only what the new transaction does, but all of that.
-  for (const caller of session.callers)
+  for (const caller of [...session.callers, ...(session.aroundUtility?.callers ?? [])])
     if (caller instanceof Frame) for (const block of caller.active) block.mark = transaction.statementMark()
   if (chain) {
     transaction.setIsolation(isolationName)
