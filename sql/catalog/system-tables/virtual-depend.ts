@@ -81,7 +81,11 @@ function walk(
   if (kind === 'var') {
     const relation = queries[record['level'] as number]?.relations[record['relation'] as number]
     const target =
-      relation === undefined ? (queries.length === 0 ? table?.oid : undefined) : (relation.oid ?? relation.viewOid)
+      relation === undefined
+        ? record['level'] === queries.length
+          ? table?.oid
+          : undefined
+        : (relation.oid ?? relation.viewOid)
     if (target !== undefined) add(address(CLASS.relation, target, Math.max(0, record['column'] as number)))
     let place = (record['column'] as number) - 1
     for (const { call, columns, composite } of relation?.calls ?? []) {
@@ -254,6 +258,8 @@ function* typeDependencies(view: CatalogView, row: TypeRow): Iterable<Dependency
     const used = [address(CLASS.type, row.range.subtype), address(CLASS.function, row.range.difference)]
     for (const to of used) if (mayGo(to.classOid, to.object)) yield { from: self, to, type: 'n' }
   }
+  const collation = row.range?.collation ?? row.collation
+  if (!row.isArray && isUser(collation)) yield { from: self, to: address(CLASS.collation, collation), type: 'n' }
   if (row.kind === 'd' && mayGo(CLASS.type, row.baseType))
     yield { from: self, to: address(CLASS.type, row.baseType), type: 'n' }
   for (const to of references(view, row.domain?.default, undefined))
