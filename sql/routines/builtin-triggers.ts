@@ -3,7 +3,7 @@
  * (9.28), and the extension moddatetime. Written in C there, they say with XX000 what they were wrongly used for.
  */
 import { oid } from '../../storage/keys/brand.ts'
-import type { RelationRow } from '../catalog/catalog.ts'
+import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import type { Backend } from '../session/backend.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
@@ -47,7 +47,10 @@ function suppressRedundant(session: Backend, event: TriggerEvent): Row | undefin
 const liveColumns = (session: Backend, event: TriggerEvent): RelationRow['columns'] =>
   session.catalog.relation(event.on.table)!.columns.filter((column) => !column.dropped)
 
-const TEXTS: ReadonlySet<number> = new Set([OID.text, OID.varchar, OID.bpchar])
+function isText({ catalog }: Backend, type: ColumnRow['type']): boolean {
+  const base = catalog.baseType(type)
+  return base === OID.text || base === OID.bpchar || catalog.cast(base, OID.text)?.method === 'b'
+}
 
 /** Arguments: the column to fill, the configuration (its name, or a column that has it), and the columns with texts. */
 function updateVector(session: Backend, event: TriggerEvent, byColumn: boolean): Row | undefined {
@@ -70,11 +73,11 @@ function updateVector(session: Backend, event: TriggerEvent, byColumn: boolean):
     if (!isRight) throw sqlError('42804', `column "${columns[at]!.name}" is not of ${what} type`)
   }
   const into = place(target, 'tsvector column')
-  requireType(into, columns[into]!.type === TSVECTOR, 'tsvector')
+  requireType(into, session.catalog.baseType(columns[into]!.type) === TSVECTOR, 'tsvector')
   let configuration: Value
   if (byColumn) {
     const at = place(config, 'configuration column')
-    requireType(at, columns[at]!.type === REGCONFIG, 'regconfig')
+    requireType(at, session.catalog.baseType(columns[at]!.type) === REGCONFIG, 'regconfig')
     configuration = row[at]!
     if (configuration === null) throw sqlError('22004', `configuration column "${config}" must not be null`)
   } else {
@@ -86,7 +89,7 @@ function updateVector(session: Backend, event: TriggerEvent, byColumn: boolean):
   const texts: string[] = []
   for (const name of sources) {
     const at = place(name, 'column')
-    requireType(at, TEXTS.has(columns[at]!.type), 'a character')
+    requireType(at, isText(session, columns[at]!.type), 'a character')
     isNeeded ||= event.assigned?.has(columns[at]!.number) !== false
     const text = row[at]!
     if (text !== null) texts.push(text as string)

@@ -88,7 +88,7 @@ export class TriggerRun {
     this.readsVersions = triggers.some((trigger) => namesSystemColumns(env.catalog.function(trigger.function)!))
     this.#triggers = triggers.map((trigger) => ({
       trigger,
-      holds: trigger.when && compilePredicate(overBoth(trigger.when, table), env).bind(x),
+      holds: trigger.when && compilePredicate(overBoth(trigger.when, table, env), env).bind(x),
     }))
   }
 
@@ -358,7 +358,7 @@ function firingTriggers(table: RelationRow, settings: Execution['context']['sett
 }
 
 /** A condition over the old row and the new one, side by side. */
-function overBoth(when: Expression, table: RelationRow): Expression {
+function overBoth(when: Expression, table: RelationRow, { catalog }: CompileEnv): Expression {
   const position = positionsOf(table)
   const live = table.columns.filter((column) => !column.dropped)
   const lower = (e: Expression): Expression => {
@@ -367,10 +367,18 @@ function overBoth(when: Expression, table: RelationRow): Expression {
     if (e.column < 0) return { kind: 'const', value: table.oid, type: OID.oid, typmod: -1 }
     if (e.column > 0)
       return { kind: 'column', index: first + position[e.column]!, type: e.type, typmod: e.typmod, ...collationPart(e) }
-    const fields = live.map(
-      (column, i): Expression => ({ kind: 'column', index: first + i, type: column.type, typmod: column.typmod }),
+    // In a partition it is a row of the partitioned table, whose columns may have another order.
+    const whole = catalog.relation(catalog.typeRow(e.type)!.relation) ?? table
+    const columns = whole.columns.filter((column) => !column.dropped)
+    const fields = columns.map(
+      ({ name, type, typmod }): Expression => ({
+        kind: 'column',
+        index: first + live.findIndex((own) => own.name === name),
+        type,
+        typmod,
+      }),
     )
-    return { kind: 'row', fields, names: live.map((column) => column.name), type: e.type, typmod: -1 }
+    return { kind: 'row', fields, names: columns.map((column) => column.name), type: e.type, typmod: -1 }
   }
   return lower(when)
 }
