@@ -13,6 +13,7 @@ import { preventInBlock } from '../session/control.ts'
 import { SequenceCache } from '../session/sequences.ts'
 import { sqlError } from '../types/error.ts'
 import { collatorFor, isByteOrder } from '../types/text/collator.ts'
+import { elementsOf } from './attributes.ts'
 import {
   type Ddl,
   defineDdl,
@@ -234,6 +235,9 @@ export function registerDatabases(): void {
   defineDdl('AlterDatabaseStmt', 'ALTER DATABASE', (ddl, node) => {
     const row = requireDatabase(ddl, node.dbname!)
     requireOwner(ddl, row.owner, 'database', row.name)
+    // What is stored relies on the locale, and OWNER TO has checks of its own.
+    const fixed = elementsOf(node.options).find(({ defname }) => /^(owner|lc_collate|.*locale.*)$/.test(defname!))
+    if (fixed !== undefined) throw sqlError('42601', `option "${fixed.defname}" not recognized`)
     const { change } = optionsOf(ddl, node.options)
     if (change.allowConnections === false && row.oid === ddl.editor.databaseOid)
       throw sqlError('22023', 'cannot disallow connections for current database')

@@ -153,7 +153,10 @@ export function registerRoles(): void {
       ...change,
     }
     ddl.editor.put('role', row)
-    for (const group of options.memberOf) addMember(ddl, group, row.oid, false, grantor)
+    for (const group of options.memberOf) {
+      requireAdmin(ddl, ddl.editor.role(group)!)
+      addMember(ddl, group, row.oid, false, grantor)
+    }
     for (const member of options.members) addMember(ddl, row.oid, member, false, grantor)
     for (const member of options.admins) addMember(ddl, row.oid, member, true, grantor)
     return 'CREATE ROLE'
@@ -270,9 +273,13 @@ export function changeSettings(
   node: VariableSetStmt,
   mayNameAbsent = true,
 ): string[] {
-  if (node.kind === 'VAR_RESET_ALL') return []
+  const isReserved = (name: string): boolean =>
+    !ddl.session.isSuperuser && settingDefinition(name)?.context === 'superuser'
+  if (node.kind === 'VAR_RESET_ALL') return before.filter((each) => isReserved(each.slice(0, each.indexOf('='))))
   const name = node.name!.toLowerCase()
   const others = before.filter((each) => each.slice(0, each.indexOf('=')).toLowerCase() !== name)
+  if (others.length < before.length && isReserved(name))
+    throw sqlError('42501', `permission denied to set parameter "${name}"`)
   if (node.kind === 'VAR_RESET' || node.kind === 'VAR_SET_DEFAULT') return others
   const value = node.kind === 'VAR_SET_CURRENT' ? ddl.session.settings.get(name) : listText(name, node.args ?? [])
   // What SET would refuse is refused here: it is set and taken back.
