@@ -27,7 +27,7 @@ import { findColumn } from './indexes/index-make.ts'
 import { objectNumber, requireObjectOwner } from './large-objects.ts'
 import { NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
 import { ownOperator } from './routines/operators.ts'
-import { requireRoutine } from './routines/routine-names.ts'
+import { requireCallable } from './routines/routine-names.ts'
 import { ownStatistics } from './statistics.ts'
 import { requireCast } from './types/casts.ts'
 import { ownCollation } from './types/collations.ts'
@@ -212,7 +212,7 @@ export async function ownedObject(
     case 'OBJECT_ROUTINE':
     case 'OBJECT_AGGREGATE': {
       if (!('ObjectWithArgs' in object)) throw notSupported('this COMMENT')
-      const row = requireRoutine(ddl, type, object.ObjectWithArgs)
+      const row = requireCallable(ddl, type, object.ObjectWithArgs)
       requireOwner(ddl, row.owner, row.kind === 'p' ? 'procedure' : 'function', row.name)
       return [CLASS.function, row.oid, 0]
     }

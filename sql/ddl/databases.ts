@@ -69,7 +69,7 @@ function optionsOf(ddl: Ddl, nodes: readonly Node[] | undefined): Options {
         if (!isDefault) template = text
         break
       case 'encoding':
-        if (!isDefault && !['utf8', 'utf-8', 'unicode', '6'].includes(text.toLowerCase()))
+        if (!isDefault && !['utf8', 'unicode', '6'].includes(text.toLowerCase().replaceAll(/[^a-z0-9]/g, '')))
           throw sqlError('0A000', `encoding "${text}" is not supported: databases are UTF8`)
         break
       case 'locale':
@@ -96,13 +96,13 @@ function optionsOf(ddl: Ddl, nodes: readonly Node[] | undefined): Options {
         if (!isDefault && text !== 'pg_default') throw sqlError('42704', `tablespace "${text}" does not exist`)
         break
       case 'allow_connections':
-        change.allowConnections = truth(text)
+        change.allowConnections = isDefault || truth(text)
         break
       case 'is_template':
         change.isTemplate = truth(text)
         break
       case 'connection_limit': {
-        const limit = Number(text)
+        const limit = isDefault ? -1 : Number(text)
         if (limit < -1) throw sqlError('22023', `invalid connection limit: ${limit}`)
         change.connectionLimit = limit
         break
@@ -242,6 +242,13 @@ export function registerDatabases(): void {
     if (change.allowConnections === false && row.oid === ddl.editor.databaseOid)
       throw sqlError('22023', 'cannot disallow connections for current database')
     ddl.editor.put('database', { ...row, ...change })
+    return 'ALTER DATABASE'
+  })
+
+  defineDdl('AlterDatabaseRefreshCollStmt', 'ALTER DATABASE', (ddl, node) => {
+    const row = requireDatabase(ddl, node.dbname!)
+    requireOwner(ddl, row.owner, 'database', row.name)
+    notice(ddl, 'version has not changed')
     return 'ALTER DATABASE'
   })
 

@@ -39,6 +39,8 @@ import { checkClusterable, findColumn } from './indexes/index-make.ts'
 import { requireNotInUse } from './tables/in-use.ts'
 import { refillIndex } from './tables/storage.ts'
 
+const PG_CHECKPOINT = 4544 as Oid
+
 export function registerMaintenance(): void {
   define('VacuumStmt', async (session, node, call, statement) => {
     const options = new Map(
@@ -107,7 +109,7 @@ export function registerMaintenance(): void {
   })
 
   define('CheckPointStmt', (session) => {
-    if (!session.isSuperuser)
+    if (!ownedBy(session.catalog, session.userOid, PG_CHECKPOINT))
       throw sqlError('42501', 'must be superuser or have privileges of pg_checkpoint to do CHECKPOINT')
     // Every commit is durable when it is acknowledged: there is nothing to write.
     return 'CHECKPOINT'

@@ -39,7 +39,7 @@ import { NAMED_TYPES, ownNamed, partsOf, placeNamed } from './named-objects.ts'
 import { aclOwner, owned } from './privileges/owned-rows.ts'
 import { requireDatabase } from './privileges/roles.ts'
 import { moveOperator, ownOperator } from './routines/operators.ts'
-import { isRoutineKind, requireRoutine } from './routines/routine-names.ts'
+import { isRoutineKind, requireCallable } from './routines/routine-names.ts'
 import { changeStatistics, ownStatistics } from './statistics.ts'
 import { inheritedFromOutside, lockFamily } from './tables/alter-family.ts'
 import { constraintNamed } from './tables/constraint-rows.ts'
@@ -554,7 +554,7 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
 function ownRoutine(ddl: Ddl, type: string, object: Node | undefined): FunctionRow {
   if (!isRoutineKind(type) || object === undefined || !('ObjectWithArgs' in object))
     throw notSupported(`ALTER ${word(type)}`)
-  const row = requireRoutine(ddl, type, object.ObjectWithArgs)
+  const row = requireCallable(ddl, type, object.ObjectWithArgs)
   requireOwner(ddl, row.owner, row.kind === 'p' ? 'procedure' : 'function', row.name)
   if (row.oid < 16384) throw notSupported('altering a built-in function')
   return row

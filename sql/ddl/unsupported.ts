@@ -17,7 +17,6 @@ const NAMES = {
   AlterTableSpaceOptionsStmt: 'ALTER TABLESPACE',
   AlterObjectDependsStmt: 'ALTER ... DEPENDS ON EXTENSION',
   AlterTableMoveAllStmt: 'ALTER TABLE ALL IN TABLESPACE',
-  AlterDatabaseRefreshCollStmt: 'ALTER DATABASE ... REFRESH COLLATION VERSION',
   SecLabelStmt: 'SECURITY LABEL',
   LoadStmt: 'LOAD',
 } as const

@@ -413,11 +413,7 @@ async function resolve(
       const row = dropType(ddl, object.TypeName)
       if (row === undefined) return skip('42704', `type "${names.join('.')}" does not exist`)
       if (type === 'OBJECT_DOMAIN' && row.kind !== 'd') throw sqlError('42809', `"${names.join('.')}" is not a domain`)
-      const namespace = ddl.editor.namespace(row.namespace)
-      if (
-        !ownedBy(ddl.editor, roleOf(ddl), row.owner) &&
-        !(namespace !== undefined && ownedBy(ddl.editor, roleOf(ddl), namespace.owner))
-      )
+      if (!ownedBy(ddl.editor, roleOf(ddl), row.owner) && !ownsSchema(ddl, row.namespace))
         throw sqlError('42501', `must be owner of type ${typeName(binder(ddl), row.oid)}`)
       if (row.oid < 16384)
         throw sqlError(
@@ -454,7 +450,7 @@ async function resolve(
         return skip('42704', `collation "${name}"${missingOk ? '' : ' for encoding "UTF8"'} does not exist`)
       if (row.oid < 16384)
         throw sqlError('2BP01', `cannot drop collation ${name} because it is required by the database system`)
-      requireOwner(ddl, row.owner ?? oid(10), 'collation', row.name)
+      if (!ownsSchema(ddl, row.namespace)) requireOwner(ddl, row.owner ?? oid(10), 'collation', row.name)
       return { classOid: CLASS.collation, object: row.oid, sub: 0 }
     }
     case 'OBJECT_FUNCTION':
@@ -486,7 +482,7 @@ async function resolve(
           '2BP01',
           `cannot drop function ${row.name}(${row.argTypes.map((arg) => typeName(binder(ddl), arg)).join(',')}) because it is required by the database system`,
         )
-      requireOwner(ddl, row.owner, word, row.name)
+      if (!ownsSchema(ddl, row.namespace)) requireOwner(ddl, row.owner, word, row.name)
       return { classOid: CLASS.function, object: row.oid, sub: 0 }
     }
     case 'OBJECT_EVENT_TRIGGER': {
@@ -509,7 +505,7 @@ async function resolve(
       if (isThere && unknown !== undefined) return skip(unknown.code, unknown.message)
       const row = isThere ? findOperator(ddl, named) : undefined
       if (row?.owner === undefined) return nowhere()
-      requireOwner(ddl, row.owner, 'operator', row.name)
+      if (!ownsSchema(ddl, row.namespace)) requireOwner(ddl, row.owner, 'operator', row.name)
       return { classOid: CLASS.operator, object: row.oid, sub: 0 }
     }
     case 'OBJECT_CAST': {
@@ -522,7 +518,8 @@ async function resolve(
     case 'OBJECT_STATISTIC_EXT': {
       const found = findStatistics(ddl, itemsOf(object))
       if (found === undefined) return nowhere()
-      requireOwner(ddl, found.object.owner, 'statistics object', found.object.name)
+      if (!ownsSchema(ddl, found.object.namespace))
+        requireOwner(ddl, found.object.owner, 'statistics object', found.object.name)
       return { classOid: CLASS.statisticsObject, object: found.object.oid, sub: 0 }
     }
     case 'OBJECT_TRIGGER':
@@ -578,6 +575,12 @@ async function resolve(
   }
 }
 
+/** A schema's owner may drop all that is in it. */
+function ownsSchema(ddl: Ddl, namespace: Oid): boolean {
+  const row = ddl.editor.namespace(namespace)
+  return row !== undefined && ownedBy(ddl.editor, roleOf(ddl), row.owner)
+}
+
 /** IF EXISTS: a type that is not there is no routine of it. */
 function dropRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs): FunctionRow | undefined {
   try {
@@ -618,8 +621,7 @@ async function resolveRelation(
         { hint: seen.foreign === undefined ? HINTS[seen.kind] : 'Use DROP FOREIGN TABLE to remove a foreign table.' },
       )
     }
-    const namespace = ddl.editor.namespace(seen.namespace)
-    const mine = namespace !== undefined && ownedBy(ddl.editor, roleOf(ddl), namespace.owner) && seen.oid >= 16384
+    const mine = ownsSchema(ddl, seen.namespace) && seen.oid >= 16384
     if (!mine) requireOwner(ddl, seen.owner, KIND_WORDS[seen.kind], seen.name)
     forbidSystemCatalog(seen)
   }

@@ -22,6 +22,7 @@ import { PG_CATALOG } from '../../types/oids.ts'
 import { setComment } from '../comment.ts'
 import {
   creationNamespace,
+  currentSchema,
   type Ddl,
   defaultsToTemporary,
   defineDdl,
@@ -159,7 +160,7 @@ function homeFor(ddl: Ddl, name: string, given: string | undefined, fixed: strin
     throw sqlError('0A000', 'extensions in a temporary schema are not supported', {
       hint: 'Name another one with SCHEMA.',
     })
-  return schema === undefined ? creationNamespace(ddl, undefined) : requireSchema(ddl, schema)
+  return schema === undefined ? (currentSchema(ddl) ?? creationNamespace(ddl, undefined)) : requireSchema(ddl, schema)
 }
 
 /** ALTER EXTENSION … UPDATE. What a later release of this server has more functions of gets them. */

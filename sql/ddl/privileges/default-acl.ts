@@ -41,7 +41,7 @@ export function grantDefaults(editor: Editor, mark: number): void {
     if (row === undefined || old !== undefined) continue
     if (kind === 'relation') {
       const made = editor.relation((row as RelationRow).oid)
-      if (made === undefined || made.acl !== undefined || made.session !== undefined) continue
+      if (made === undefined || made.acl !== undefined) continue
       if (!['r', 'v', 'm', 'p', 'S'].includes(made.kind)) continue
       const acl = aclOfNew(editor, made.owner, made.namespace, made.kind === 'S' ? 'S' : 'r')
       if (acl !== undefined) editor.put('relation', { ...made, acl })

@@ -3,7 +3,7 @@ import type { AlterDefaultPrivilegesStmt, GrantStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { ACL_RIGHTS, defaultAcl, grantAcl, PRIVILEGE_NAMES, revokeAcl } from '../../catalog/privileges/acl.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
-import { type Ddl, requireMember, requireRight, requireSchema, roleFrom, roleOf, stringNode } from '../context.ts'
+import { type Ddl, requireMember, requireSchema, roleFrom, roleOf, stringNode } from '../context.ts'
 import { ANYWHERE, find, KINDS, same } from './default-acl.ts'
 
 export function alterDefaultPrivileges(ddl: Ddl, node: AlterDefaultPrivilegesStmt): void {
@@ -23,10 +23,7 @@ export function alterDefaultPrivileges(ddl: Ddl, node: AlterDefaultPrivilegesStm
     throw sqlError('0LP01', 'cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS')
   for (const role of roles ?? [roleOf(ddl)]) {
     requireMember(ddl, role)
-    for (const schema of schemas ?? [ANYWHERE]) {
-      if (schema !== ANYWHERE && ddl.editor.role(role)?.superuser !== true) requireRight(ddl, 'namespace', schema, 'C')
-      change(ddl, action, kind, role, schema)
-    }
+    for (const schema of schemas ?? [ANYWHERE]) change(ddl, action, kind, role, schema)
   }
 }
 

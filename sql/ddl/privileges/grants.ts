@@ -31,7 +31,7 @@ import {
 } from '../context.ts'
 import { changeLargeObject, lockLargeObject, objectNumber, requireLargeObject } from '../large-objects.ts'
 import { requireNamed } from '../named-objects.ts'
-import { findRoutine, requireRoutine } from '../routines/routine-names.ts'
+import { requireCallable } from '../routines/routine-names.ts'
 import { requireType } from '../types/type-statements.ts'
 import { alterDefaultPrivileges } from './default-privileges.ts'
 import { requireDatabase } from './roles.ts'
@@ -56,6 +56,7 @@ const LETTERS: Readonly<Record<string, string>> = Object.fromEntries(
     ...(name === 'TEMPORARY' ? [['temp', letter]] : []),
   ]),
 )
+const OF_TABLES_ONLY: ReadonlySet<string> = new Set(['insert', 'delete', 'truncate', 'references', 'trigger'])
 const PLURAL: Partial<Record<AclObject, string>> = {
   relation: 'table',
   sequence: 'sequence',
@@ -104,6 +105,7 @@ function grant(ddl: Ddl, node: GrantStmt): void {
     throw sqlError('0A000', 'grantor must be current user')
   for (const target of targetsOf(ddl, node)) {
     const whole: string[] = []
+    let isPartial = false
     let all = (node.privileges?.length ?? 0) === 0
     for (const each of node.privileges ?? []) {
       if (!('AccessPriv' in each)) continue
@@ -113,8 +115,11 @@ function grant(ddl: Ddl, node: GrantStmt): void {
         continue
       }
       if (name === undefined || name === '') all = true
+      else if (node.objtype === 'OBJECT_TABLE' && target.kind === 'sequence' && OF_TABLES_ONLY.has(name))
+        isPartial = true
       else whole.push(letterOf(name, target.kind))
     }
+    if (isPartial) warning(ddl, '0LP01', `sequence "${target.name}" only supports USAGE, SELECT, and UPDATE privileges`)
     if (!all && whole.length === 0) continue
     const letters = all ? ACL_RIGHTS[target.kind].all : whole.join('')
     change(ddl, node, target, letters, all, grantees)
@@ -222,6 +227,8 @@ function change(
   const before = acl
   for (const grantee of grantees) {
     if (node.is_grant === true) acl = grantAcl(acl, grantee, grantor, usable, node.grant_option === true)
+    // An owner may always grant: what it has granted does not hang on its own entry.
+    else if (grantee === target.owner) acl = revokeAcl(acl, grantee, grantor, usable, node.grant_option === true)
     else acl = revoke(ddl, acl, grantee, grantor, usable, node.grant_option === true, node.behavior === 'DROP_CASCADE')
   }
   if (acl === before && target.acl !== undefined) return
@@ -337,11 +344,7 @@ function targetsOf(ddl: Ddl, node: GrantStmt): (Securable & { relation?: Oid })[
       case 'OBJECT_PROCEDURE':
       case 'OBJECT_ROUTINE': {
         if (!('ObjectWithArgs' in each)) throw notSupported('this GRANT')
-        const node = each.ObjectWithArgs
-        const named = node.args_unspecified === true ? undefined : findRoutine(ddl, 'OBJECT_ROUTINE', node)
-        // An aggregate is a function here.
-        const isAggregate = type === 'OBJECT_FUNCTION' && named?.aggregate !== undefined
-        return functionTarget(ddl, isAggregate ? named : requireRoutine(ddl, type, node))
+        return functionTarget(ddl, requireCallable(ddl, type, each.ObjectWithArgs))
       }
       default:
         throw notSupported(`GRANT ON ${type.replace('OBJECT_', '').replaceAll('_', ' ')}`)

@@ -17,6 +17,7 @@ import type { ObjectAddress } from '../drop/depend.ts'
 import { drop } from '../drop/drop.ts'
 import { dropLargeObjects, reassignLargeObjects } from '../large-objects.ts'
 import { giveTo } from '../owner.ts'
+import { changeStatistics } from '../statistics.ts'
 import { changeType } from '../types/types.ts'
 import { forgetDefaults } from './default-acl.ts'
 import { ONLY_OWNED, owned } from './owned-rows.ts'
@@ -120,6 +121,9 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
   for (const kind of [...ONLY_OWNED, ...NAMED_KINDS] as const)
     for (const row of [...editor.ownAll(kind)])
       if (row.owner === role) editor.put(kind, owned({ ...row, owner: role }, owner))
+  for (const { oid, statisticsObjects = [] } of [...editor.ownAll('relation')])
+    for (const object of statisticsObjects)
+      if (object.owner === role) changeStatistics(ddl, { table: current(ddl, oid), object }, { owner })
   for (const row of [...editor.databases()]) if (row.owner === role) editor.put('database', owned(row, owner))
 }
 
@@ -157,6 +161,5 @@ function revokeAll(ddl: Ddl, role: Oid): void {
   put('namespace', editor.ownAll('namespace'))
   for (const kind of NAMED_KINDS) put(kind, editor.ownAll(kind))
   forgetDefaults(editor, role)
-  const database = editor.database(editor.databaseOid)
-  if (database !== undefined) put('database', [database])
+  put('database', editor.databases())
 }

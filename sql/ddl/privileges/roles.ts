@@ -96,6 +96,8 @@ function verifier(ddl: Ddl, password: string, name: string): string {
 function isoText(ddl: Ddl, text: string): string {
   const value = ddl.editor.type(OID.timestamptz).input(text, -1, ddl.session.context)
   if (value === Number.POSITIVE_INFINITY) return 'infinity'
+  // Logins of every release compare it as a date.
+  if (value === Number.NEGATIVE_INFINITY) return '0001-01-01T00:00:00.000Z'
   return new Date(Number(value) / 1000 + Date.UTC(2000, 0, 1)).toISOString()
 }
 

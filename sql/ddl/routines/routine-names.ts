@@ -29,6 +29,15 @@ export function requireRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs
   throw noSchema(ddl, qualifiedName(node.objname ?? []).schema) ?? missingRoutine(ddl, type, node)
 }
 
+/** The same where FUNCTION names aggregates too: for a comment, a privilege, a new name, owner or schema. */
+export function requireCallable(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs): FunctionRow {
+  const rows = ddl.editor.functionsByName(qualifiedName(node.objname ?? []).name)
+  const mayBeAggregate =
+    type === 'OBJECT_FUNCTION' && (node.args_unspecified !== true || rows.every(({ kind }) => kind === 'a'))
+  const found = mayBeAggregate ? findRoutine(ddl, 'OBJECT_ROUTINE', node) : undefined
+  return found?.kind === 'a' ? found : requireRoutine(ddl, type, node)
+}
+
 function missingRoutine(ddl: Ddl, type: RoutineKind, node: ObjectWithArgs) {
   const { shown, types } = nameOf(ddl, node)
   if (node.args_unspecified === true) return sqlError('42883', `could not find a ${WORDS[type]} named "${shown}"`)

@@ -127,12 +127,14 @@ export function ownCollation(ddl: Ddl, object: Node | undefined): CollationRow {
   const row = ddl.editor.collation(findCollation(binder(ddl), namesOf(itemsOf(object))))!
   if (row.owner === undefined) throw notSupported('altering a built-in collation')
   requireOwner(ddl, row.owner, 'collation', row.name)
-  requireRight(ddl, 'namespace', row.namespace, 'C')
   return row
 }
 
-export const renameCollation = (ddl: Ddl, object: Node | undefined, name: string): void =>
-  place(ddl, { ...ownCollation(ddl, object), name })
+export function renameCollation(ddl: Ddl, object: Node | undefined, name: string): void {
+  const row = ownCollation(ddl, object)
+  requireRight(ddl, 'namespace', row.namespace, 'C')
+  place(ddl, { ...row, name })
+}
 export function moveCollation(ddl: Ddl, row: CollationRow, namespace: Oid): void {
   if (namespace !== row.namespace) place(ddl, { ...row, namespace })
 }
