@@ -280,8 +280,8 @@ function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retypin
       detail: `Column "${column.name}" is a generated column.`,
     })
   }
-  // A composite type has no rows to convert.
-  const from = table.kind === 'c' ? { ...column, ...target } : column
+  // A composite type or foreign table has no rows to convert.
+  const from = table.kind === 'c' || table.foreign !== undefined ? { ...column, ...target } : column
   return { number: column.number, target, conversion: using(ddl, table, from, target, def.raw_default) }
 }
 

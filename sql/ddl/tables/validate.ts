@@ -1,4 +1,7 @@
-/** Rows that are already there against a new rule: the first that breaks it ends the statement, in PostgreSQL's words. */
+/**
+ * Rows that are already there against a new rule: the first that breaks it ends the statement, in PostgreSQL's words. A foreign
+ * table's rules are taken on trust.
+ */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
@@ -17,6 +20,7 @@ const place = (ddl: Ddl, table: RelationRow) => ({
 
 /** 23502. A row of NULLs is no NULL here, though IS NULL says so. */
 export async function validateNotNull(ddl: Ddl, table: RelationRow, column: ColumnRow): Promise<void> {
+  if (table.foreign !== undefined) return
   const found = await firstRow(
     ddl,
     ownQuery(
@@ -34,6 +38,7 @@ export async function validateNotNull(ddl: Ddl, table: RelationRow, column: Colu
 
 /** 23514: a row for which the condition is false (NULL will do). */
 export async function validateCheck(ddl: Ddl, table: RelationRow, constraint: ConstraintRow): Promise<void> {
+  if (table.foreign !== undefined) return
   const text = `SELECT 1 FROM ONLY ${fullName(ddl, table)} WHERE true`
   const query = bind(bindContext(ddl.session, text, [], true), parseOne(text))
   const broken = { ...query, where: { kind: 'not' as const, arg: constraint.check!, type: OID.bool, typmod: -1 } }

@@ -337,7 +337,7 @@ async function columnsOfDomain(ddl: Ddl, domain: TypeRow, altered: TypeRow): Pro
     const columns = row.columns.filter((column) => !column.dropped && column.type === domain.oid)
     if (columns.length === 0) continue
     if (row.kind === 'c') refuseUses(ddl, row.rowType, words)
-    if (row.kind !== 'r' && row.kind !== 'm') continue
+    if ((row.kind !== 'r' && row.kind !== 'm') || row.foreign !== undefined) continue
     await lockRelation(ddl, row.oid, 'share')
     found.push(...columns.map((column) => ({ table: row, column })))
   }
