@@ -5,7 +5,7 @@
 const TEXT = `
 warning 01000; dynamic_result_sets_returned 0100C; implicit_zero_bit_padding 01008;
 null_value_eliminated_in_set_function 01003; privilege_not_granted 01007; privilege_not_revoked 01006;
-string_data_right_truncation 01004,22001; deprecated_feature 01P01; no_data 02000;
+string_data_right_truncation 22001,01004; deprecated_feature 01P01; no_data 02000;
 no_additional_dynamic_result_sets_returned 02001; sql_statement_not_yet_complete 03000; connection_exception 08000;
 connection_does_not_exist 08003; connection_failure 08006; sqlclient_unable_to_establish_sqlconnection 08001;
 sqlserver_rejected_establishment_of_sqlconnection 08004; transaction_resolution_unknown 08007;

@@ -59,7 +59,7 @@ export async function addExclusion(ddl: Ddl, tableOid: Oid, node: Constraint, ad
     predicate: node.where_clause && bindPredicate(ddl, table, node.where_clause),
     clustered: false,
     immediate: !deferrable,
-    options: optionList(ddl, node.options, 'index'),
+    options: optionList(ddl, node.options, method === 'gist' ? method : 'index'),
   })
   const row: ConstraintRow = {
     oid: ddl.editor.nextOid(),
