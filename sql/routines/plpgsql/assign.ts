@@ -16,7 +16,7 @@ import { assigned, executionOf, type Wanted } from './expressions.ts'
 import { objectToWidth } from './extra-checks.ts'
 import type { Generation } from './generation.ts'
 import type { Frame } from './machine.ts'
-import { attributesOf, type FieldType, fieldsOf, noField, notAssigned, type Variable } from './scope.ts'
+import { attributesOf, type FieldType, fieldsOf, noField, notAssigned, type Variable, withNamedType } from './scope.ts'
 
 /** A variable, or a field of one that is a row. */
 export interface Target {
@@ -130,13 +130,13 @@ export function assignValue(frame: Frame, target: Target, value: Value, type: Oi
   }
   if (variable.shape === 'scalar' || type === variable.type || (variable.shape !== 'record' && !isRowType(frame, type)))
     put(frame, variable, converted(frame, value, type, typmod, variable))
-  else putChecked(frame, variable, rowFor(frame, variable, value))
+  else putChecked(frame, variable, rowFor(frame, variable, value, type))
 }
 
-function rowFor(frame: Frame, variable: Variable, value: Value): Value {
+function rowFor(frame: Frame, variable: Variable, value: Value, type: Oid): Value {
   if (value === null) return null
   if (!(value instanceof RecordValue)) throw sqlError('42804', 'cannot assign non-composite value to a record variable')
-  if (variable.shape === 'record') return value
+  if (variable.shape === 'record') return withNamedType(frame.session.catalog, value, type)
   return rowOf(frame, attributesOf(frame.session.catalog, variable.type)!, value.values, columnsOfValue(value))
 }
 

@@ -126,6 +126,33 @@ export function attributesOf(catalog: Catalog, type: Oid): readonly FieldType[] 
 }
 const attributes = new WeakMap<RelationRow, readonly FieldType[]>()
 
+/** A record that was given a row of a named type is of that type. Its list of names, which its changed copies share, tells which. */
+const namedTypes = new WeakMap<readonly string[], Oid>()
+const namesOfFields = new WeakMap<readonly FieldType[], readonly string[]>()
+
+export function withNamedType(catalog: Catalog, row: RecordValue, type: Oid): RecordValue {
+  const fields = attributesOf(catalog, type)
+  if (fields?.length !== row.values.length) return row
+  let names = namesOfFields.get(fields)
+  if (names === undefined) {
+    names = fields.map(({ name }) => name)
+    namesOfFields.set(fields, names)
+    namedTypes.set(names, catalog.baseType(type))
+  }
+  return new RecordValue(row.values, row.types, names, row.collations)
+}
+
+const typeByNames = (names: readonly string[] | undefined): Oid | undefined => names && namedTypes.get(names)
+
+/** `record` again once the named type has other fields than the row. */
+function typeOfRecord(catalog: Catalog, value: Value): Oid {
+  if (!(value instanceof RecordValue)) return OID.record
+  const type = typeByNames(value.names)
+  const fields = type === undefined ? undefined : attributesOf(catalog, type)
+  const fits = (field: FieldType, i: number): boolean => field.type === value.types[i] && field.name === value.names![i]
+  return fields?.length === value.types.length && fields.every(fits) ? type! : OID.record
+}
+
 /** System columns of OLD and NEW are no fields of their rows, but variables beside them. */
 export const systemField = (row: Variable, column: string): string => `${row.slot}.${column}`
 
@@ -187,9 +214,10 @@ export class VariablesInSight implements Variables {
       ...ownCollation(variable),
     }
     if (rest.length === 0) {
-      if (variable.shape === 'record') this.#watch(variable)
       this.#mention(variable)
-      return e
+      if (variable.shape !== 'record') return e
+      this.#watch(variable)
+      return { ...e, type: typeOfRecord(this.#catalog, this.#values[variable.slot]!) }
     }
     const [name, ...more] = rest as [string, ...string[]]
     const fields = this.fields(variable.slot + 1)
@@ -235,6 +263,7 @@ export function isAsBefore(watched: readonly Watched[], values: readonly Value[]
   for (const each of watched) {
     const value = values[each.slot]
     const record = value instanceof RecordValue ? value : undefined
+    if (record?.names !== each.names && typeByNames(record?.names) !== typeByNames(each.names)) return false
     if (record?.types === each.types) continue
     const { types } = each
     if (record === undefined || types === undefined || types.length !== record.types.length) return false
