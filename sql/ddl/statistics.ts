@@ -6,12 +6,14 @@ import type { AlterStatsStmt, CreateStatsStmt, Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bindTableExpression, typeName } from '../binder/binder.ts'
 import type { RelationRow, StatisticsObjectRow } from '../catalog/catalog.ts'
+import { columnsIn } from '../catalog/partitions/partitions.ts'
 import type { Expression } from '../plan/expression.ts'
 import { sameExpression } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import {
   binder,
   creationNamespace,
+  current,
   type Ddl,
   defineDdl,
   itemsOf,
@@ -25,6 +27,8 @@ import {
   update,
   warning,
 } from './context.ts'
+import { nameAddition, objectName } from './names.ts'
+import { inChild } from './tables/inherit.ts'
 
 const KINDS: Readonly<Record<string, StatisticsObjectRow['kinds'][number]>> = {
   ndistinct: 'd',
@@ -138,6 +142,32 @@ function requireOrder(ddl: Ddl, type: Oid, what: string, where: string): void {
     '0A000',
     `${what} cannot be used in ${where} because its type ${typeName(b, type)} has no default btree operator class`,
   )
+}
+
+/** LIKE … INCLUDING STATISTICS. */
+export function copyStatistics(ddl: Ddl, from: RelationRow, to: Oid): void {
+  for (const { kinds, columns, expressions } of from.statisticsObjects ?? []) {
+    const table = current(ddl, to)
+    const { namespace, owner } = table
+    const numbers = columnsIn(from, table)
+    const parts = nameAddition([
+      ...columns.map((number) => from.columns[number - 1]!.name),
+      ...expressions.map(() => 'expr'),
+    ])
+    let name = objectName(table.name, parts, 'stat')
+    for (let pass = 1; statisticsNamed(ddl, namespace, name) !== undefined; pass++)
+      name = objectName(table.name, parts, `stat${pass}`)
+    const copy: StatisticsObjectRow = {
+      oid: ddl.editor.nextOid(),
+      name,
+      namespace,
+      owner,
+      kinds,
+      columns: columns.map((number) => numbers[number]!).sort((a, b) => a - b),
+      expressions: inChild(expressions, numbers),
+    }
+    update(ddl, { ...table, statisticsObjects: [...(table.statisticsObjects ?? []), copy] })
+  }
 }
 
 async function alterStatistics(ddl: Ddl, node: AlterStatsStmt): Promise<string> {

@@ -32,6 +32,7 @@ import {
 } from '../context.ts'
 import { growGraph } from '../drop/dependency-graph.ts'
 import { copyIndex } from '../indexes/index-copy.ts'
+import { copyStatistics } from '../statistics.ts'
 import { freeTypeName, putRowType } from '../types/types.ts'
 import { type ColumnDraft, checkColumnType, draftColumn, finishColumn } from './columns.ts'
 import { append, constraintNamed } from './constraint-rows.ts'
@@ -194,6 +195,7 @@ export async function createTable(
   for (const each of sorted.filter(({ node: { contype } }) => contype !== 'CONSTR_FOREIGN'))
     await addOne(ddl, row, each)
   for (const each of liked) await likeIndexes(ddl, row, each)
+  for (const each of liked) if ((each.options & LIKE.statistics) !== 0) copyStatistics(ddl, each.from, row.oid)
   for (const each of sorted.filter(({ node: { contype } }) => contype === 'CONSTR_FOREIGN'))
     await addOne(ddl, row, each)
   if (isPartition) await inheritParts(ddl, row.oid, parents[0]!)
