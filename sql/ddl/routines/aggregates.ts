@@ -20,7 +20,7 @@ import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { elementsOf, integerOf, nameNodes, textOf, truthOf, typeOf } from '../attributes.ts'
-import { binder, creationNamespace, type Ddl, qualifiedName, roleOf, warning } from '../context.ts'
+import { binder, creationNamespace, type Ddl, qualifiedName, requireOwner, roleOf, warning } from '../context.ts'
 import { declaredParameters } from './routines.ts'
 
 const ATTRIBUTES = new Set(
@@ -184,6 +184,7 @@ function checkReplace(
 ): void {
   const { name } = existing
   if (node.replace !== true) throw sqlError('42723', `function "${name}" already exists with same argument types`)
+  requireOwner(ddl, existing.owner, 'function', name)
   if (existing.kind !== 'a') {
     const word = { f: 'a function', p: 'a procedure', w: 'a window function' }[existing.kind]
     throw sqlError('42809', 'cannot change routine kind', { detail: `"${name}" is ${word}.` })
