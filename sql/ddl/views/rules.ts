@@ -75,7 +75,11 @@ async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): P
   const others = (table.rules ?? []).filter((each) => each.oid !== rule.oid)
   // Bound once for a statement that it would follow: what is wrong with it is said now, and what it names is known.
   const path = binder(ddl).searchPath.map((object) => ({ classOid: CLASS.namespace, object, sub: 0 }))
-  update(ddl, { ...current(ddl, table.oid), rules: [{ ...rule, uses: path }] })
+  const tried: RuleRow[] = [{ ...rule, enabled: 'A', uses: path }]
+  // A view need not be able to take that statement itself: other rules may see to it.
+  if (table.kind === 'v' && (!rule.instead || when !== undefined))
+    tried.push({ oid: table.oid, name: '', event, instead: true, enabled: 'A', actions: [], uses: [] })
+  update(ddl, { ...current(ddl, table.oid), rules: tried })
   const query = await bindSample(ddl, sample(table, event, node))
   const bound = references(ddl.editor, query, undefined).filter((each) => each.object !== table.oid)
   const uses = usesOfActions(ddl, table, actions, bound)
@@ -101,11 +105,14 @@ function sample(table: RelationRow, event: RuleRow['event'], node: RuleStmt): No
   const returning = returns ? { returningClause: { exprs: [all] } } : {}
   if (event === 'insert') return { InsertStmt: { relation, override: 'OVERRIDING_NOT_SET', ...returning } }
   if (event === 'delete') return { DeleteStmt: { relation, ...returning } }
-  const column = table.columns.find(
-    (each) => !each.dropped && each.generated === undefined && each.identity === undefined,
-  )
+  const live = table.columns.filter((each) => !each.dropped)
+  const plain = live.find((each) => each.generated === undefined && each.identity === undefined)
+  const column = plain ?? live[0]
   if (column === undefined) throw notSupported('a rule ON UPDATE of a table without columns')
-  const val: Node = { ColumnRef: { fields: [{ String: { sval: table.name } }, { String: { sval: column.name } }] } }
+  const val: Node =
+    plain === undefined
+      ? { SetToDefault: {} }
+      : { ColumnRef: { fields: [{ String: { sval: table.name } }, { String: { sval: column.name } }] } }
   const { alias: _, ...named } = relation
   return { UpdateStmt: { relation: named, targetList: [{ ResTarget: { name: column.name, val } }], ...returning } }
 }
