@@ -15,6 +15,7 @@ export interface DroppedObject {
   readonly object: Oid
   readonly sub: number
   readonly isOriginal: boolean
+  readonly isNormal: boolean
   readonly isTemporary: boolean
   readonly type: string
   readonly schema: string | null

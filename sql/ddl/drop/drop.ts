@@ -37,6 +37,7 @@ import {
   stringNode,
   update,
 } from '../context.ts'
+import { noteDropped } from '../events/changed-objects.ts'
 import { eventTriggerNamed } from '../events/event-triggers.ts'
 import { forgetMember, ownPublication, publicationNamed } from '../foreign/publications.ts'
 import { findNamed, NAMED_TYPES, ownNamed, partsOf } from '../named-objects.ts'
@@ -100,6 +101,7 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
       continue
     }
     if (!quiet) reportDrop(ddl, list, targets, cascade)
+    noteDropped(ddl, list)
     const mark = ddl.editor.mark()
     const rewritten = new Map<Oid, RelationRow>()
     // Rows are moved while the types of the columns that go are still there to read them with.

@@ -21,6 +21,7 @@ import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../../catalog/descriptors/named-objects.ts'
 import { formatType, functionSignature, namespaceNamed, quoteIdentifier, quoteQualified } from '../../catalog/names.ts'
 import type { Change, Editor } from '../../catalog/store/editor.ts'
+import type { ObjectAddress } from '../../catalog/system-tables/virtual-depend.ts'
 import type { Backend } from '../../session/backend.ts'
 import type { ChangedObject, DroppedObject } from '../../session/ddl-event.ts'
 
@@ -82,6 +83,10 @@ export function addressesOf(
       )
   const made = fates.filter((fate) => fate.old === undefined)
   const created = tag.startsWith('CREATE') || tag === 'SELECT INTO' ? made.flatMap((fate) => creation(fate, tag)) : []
+  // What comes with these is not told, or has told of itself.
+  if (created.length > 0 && ['CREATE TYPE', 'CREATE INDEX', 'CREATE SCHEMA'].includes(tag)) return created.slice(0, 1)
+  // IF NOT EXISTS has found one.
+  if (tag.startsWith('CREATE') && fates.length === 0) return []
   if (created.length > 0) return created.sort((a, b) => ORDER.indexOf(a.tag) - ORDER.indexOf(b.tag))
   const part = partsOf(fates, tag)
   if (part !== undefined) return [part]
@@ -167,7 +172,23 @@ function relationNamed(ddl: Command, node: unknown): RelationRow | undefined {
 
 // ── What is gone ───────────────────────────────────────────────────────────────────────────────────────────────
 
-export function droppedBy(editor: Editor, changes: readonly Change[], tag: string): readonly DroppedObject[] {
+/** Why something goes: the command names it, it is a part of what goes (`silent`), or else CASCADE takes it. */
+interface Reason {
+  readonly address: ObjectAddress
+  readonly original: boolean
+  readonly silent: boolean
+}
+const reasons = new WeakMap<Command, Map<string, Reason>>()
+
+export function noteDropped(ddl: Command, list: readonly Reason[]): void {
+  if (ddl.editor.ownCount('event-trigger') === 0) return
+  const known = reasons.get(ddl) ?? new Map<string, Reason>()
+  for (const each of list) known.set(`${each.address.classOid} ${each.address.object} ${each.address.sub}`, each)
+  reasons.set(ddl, known)
+}
+
+export function droppedBy(ddl: Command, changes: readonly Change[]): readonly DroppedObject[] {
+  const { editor } = ddl
   const fates = fatesOf(changes).filter((fate) => fate.old !== undefined)
   const schemas = new Map<Oid, string>()
   for (const { kind, old } of fates) if (kind === 'namespace') schemas.set(old!.oid, (old as NamespaceRow).name)
@@ -181,7 +202,6 @@ export function droppedBy(editor: Editor, changes: readonly Change[], tag: strin
     return formatType({ catalog: editor, searchPath: [] }, type)
   }
   const dropped: DroppedObject[] = []
-  const word = tag.startsWith('DROP ') ? tag.slice('DROP '.length).toLowerCase() : undefined
   const add = (
     classOid: Oid,
     object: Oid,
@@ -191,12 +211,21 @@ export function droppedBy(editor: Editor, changes: readonly Change[], tag: strin
     identity: string,
     sub = 0,
   ) => {
-    const isAsked =
-      type.replace('-', ' ').replace(/ object$/, '') === word ||
-      (word === 'domain' && type === 'type') ||
-      word === 'routine'
-    const isOriginal = word === undefined ? sub > 0 : isAsked && !identity.endsWith('[]')
-    dropped.push({ classOid, object, sub, isOriginal, isTemporary: schema === 'pg_temp', type, schema, name, identity })
+    const reason = reasons.get(ddl)?.get(`${classOid} ${object} ${sub}`)
+    const isOriginal = reason?.original === true
+    const isNormal = !isOriginal && reason?.silent === false
+    dropped.push({
+      classOid,
+      object,
+      sub,
+      isOriginal,
+      isNormal,
+      isTemporary: schema === 'pg_temp',
+      type,
+      schema,
+      name,
+      identity,
+    })
   }
   // What belongs to an object is taken away before it.
   for (const { kind, oid: object, old, row } of fates.toReversed()) {

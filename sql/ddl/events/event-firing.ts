@@ -62,7 +62,7 @@ export async function commandStarts(ddl: Command, tag: string): Promise<void> {
 export async function commandEnds(ddl: Command, node: unknown, tag: string, mark: number): Promise<void> {
   if (!isTold(ddl, tag)) return
   const changes = ddl.editor.changes.slice(mark)
-  const dropped = droppedBy(ddl.editor, changes, tag)
+  const dropped = droppedBy(ddl, changes)
   if (dropped.length > 0) await fire(ddl, 'sql_drop', tag, { kind: 'drop', dropped })
   const commands = tag.startsWith('DROP') ? [] : addressesOf(ddl, node, changes, tag)
   await fire(ddl, 'ddl_command_end', tag, { kind: 'end', commands })

@@ -53,7 +53,7 @@ function* dropped(session: Backend): Iterable<readonly Value[]> {
       each.object,
       each.sub,
       each.isOriginal,
-      false,
+      each.isNormal,
       each.isTemporary,
       each.type,
       each.schema,
