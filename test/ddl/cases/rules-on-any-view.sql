@@ -1,0 +1,22 @@
+-- A rule may stand on a view that cannot be written without others.
+create table a(x int);
+create table b(x int);
+create table log(x int);
+create view v as select x from a union all select x from b;
+create rule r1 as on insert to v where new.x>0 do instead insert into a values (new.x);
+create rule r2 as on insert to v where new.x<=0 do instead insert into b values (new.x);
+create rule r3 as on insert to v do instead nothing;
+create rule r4 as on insert to v do also insert into log values (new.x);
+insert into v values (1),(-1);
+table a;
+table b;
+table log;
+create view w as select x+1 y, x from a;
+create rule u as on update to w do also insert into log values (new.x);
+update w set x=5;
+table log;
+drop table log;
+create table i(id int generated always as identity);
+create rule n as on update to i do instead nothing;
+create table l2(x int, t text default 'd');
+update b set x=2;

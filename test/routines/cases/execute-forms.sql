@@ -1,0 +1,21 @@
+-- EXECUTE runs every statement to its end; INTO takes from the last.
+create table t(a int, b text);
+do $$declare x int; begin execute 'insert into t values (1); select 5' into x; raise notice '%', x; end$$;
+do $$declare x int; begin execute 'set local work_mem=1000; select 6' into x; raise notice '%', x; end$$;
+do $$declare x int; begin execute 'select ''a''; select 7' into strict x; raise notice '%', x; end$$;
+do $$declare x int; n int; begin execute 'select generate_series(1,3)' into x; get diagnostics n=row_count; raise notice '% %', x, n; end$$;
+create sequence s;
+do $$declare x int; begin execute 'select nextval(''s'') from generate_series(1,3)' into x; end$$;
+select currval('s');
+do $$declare x int; begin select nextval('s') from generate_series(1,3) into x; end$$;
+select currval('s');
+do $$declare r record; begin execute 'show timezone' into r; raise notice '%', r."TimeZone" is null; end$$;
+do $$declare r record; x int; d date; k cursor for select 1 a, date '2020-01-01' d; begin open k; execute 'fetch k' into r; raise notice '% %', r.a+1, r.d; execute 'fetch k' into x; raise notice '%', x; end$$;
+do $$declare n int; begin perform 1; execute ''; get diagnostics n=row_count; raise notice '%', n; end$$;
+do $$declare j jsonb; begin execute 'explain (format json) select 1' into j; raise notice '%', jsonb_typeof(j); end$$;
+do $$declare x int:=4; begin execute 'create table u as select $1 a' using x; create table u2 as select x; end$$;
+table u;
+table u2;
+do $$declare a int:=4; begin create view v as select a from t; create index on t(a) where a>0; alter table t add check (a>0); end$$;
+do $$declare x int; begin execute 'select $1 + 1' into x using '5'; exception when others then raise notice '%', sqlstate; end$$;
+do $$declare x int; begin with w as (insert into t values (1),(2) returning a) select a into x from w; raise notice '%', x; end$$;

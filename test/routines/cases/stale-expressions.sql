@@ -1,0 +1,27 @@
+-- Expressions are prepared anew after a callee has changed what they read.
+create table t(a int);
+insert into t values (1);
+create function clear() returns void language plpgsql as $$begin truncate t; end$$;
+do $$declare n int:=0; begin while exists (select from t) loop perform clear(); n:=n+1; end loop; raise notice '%', n; end$$;
+create function tr(n int) returns int language plpgsql as $$begin truncate t; insert into t values (n); return n; end$$;
+do $$begin for i in 1..3 loop raise notice '% % %', tr(i), (select sum(a) from t), tr(i*10); end loop; end$$;
+create table big as select generate_series(1,2500) a;
+do $$declare r record; n int:=0; begin for r in select * from big loop if r.a%1000=1 then do 'begin commit; end'; end if; n:=n+1; end loop; raise notice '%', n; end$$;
+create procedure pc() language plpgsql as $$begin commit; end$$;
+create function g() returns trigger language plpgsql as $$begin execute 'call pc()'; return new; end$$;
+create trigger g before insert on t for each row execute function g();
+insert into t values (1),(2);
+do $$declare z text; begin for i in 1..2 loop z:=set_config('timezone',case i when 1 then 'UTC' else 'Asia/Tokyo' end,true); raise notice '%', to_timestamp(0)::text; end loop; end$$;
+create role ann;
+create table sec(a int);
+create function rd() returns bigint language plpgsql as $$begin return (select count(*) from sec); end$$;
+select rd();
+set role ann;
+select rd();
+reset role;
+drop role ann;
+create function nw() returns timestamptz language plpgsql as $$begin return now(); end$$;
+select nw()=now();
+select nw()=now();
+create sequence s;
+do $$declare x int; begin for i in 1..2 loop x:=nextval('s'); commit; end loop; raise notice '%', x; end$$;
