@@ -104,7 +104,7 @@ export class SequenceCache {
   /** A new sequence, or ALTER SEQUENCE RESTART (under a new storage id, so that it rolls back with its transaction). */
   create(row: RelationRow, value: Int64 = row.sequence!.start, called = false): void {
     const name = `${this.#database}/${row.storageId}`
-    const fresh = storedState(row, value, called)
+    const fresh = storedState(row, int64(BigInt(value)), called)
     // Sessions may know the state already: it stays the one there is.
     const known = this.#states.get(name)
     if (known === undefined) this.#states.set(name, fresh)
