@@ -13,6 +13,7 @@
 import type { Socket } from 'node:net'
 import type { LentSocket } from '../../sql/executor/exchange/loans.ts'
 import type { Passage } from '../../sql/session/nodes/passage.ts'
+import { SIGNATURE } from '../../sql/session/nodes/signature.ts'
 import {
   type Away,
   type Format,
@@ -109,6 +110,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
   #absence: Absence | undefined
   /** What the client has been told that its session holds; undefined: it is not told. */
   #holds: string | undefined
+  /** Another node wants the signature of the next Parse: the digest that its rows must have, or '' for any. */
+  #wantedDigest: string | undefined
 
   constructor(wire: Wire, log: Log, onClose: () => void, tellsHolds = false) {
     this.#holds = tellsHolds ? '' : undefined
@@ -378,12 +381,20 @@ export class Connection implements CopyHost, Lendable, Pumped {
   }
 
   #parse(body: Body): MaybePromise<void> {
+    const wanted = this.#wantedDigest
+    this.#wantedDigest = undefined
     const name = body.name()
     const sql = body.string()
     const types = readOids(body)
     body.finish()
-    const waiting = this.#session!.parse(name, sql, types)
-    if (waiting !== undefined) return waiting.then(() => messages.parseComplete(this.#output.to))
+    const waiting = this.#session!.parse(name, sql, types, wanted === '' ? undefined : wanted)
+    if (waiting !== undefined) return waiting.then(() => this.#parseComplete(name, wanted === ''))
+    this.#parseComplete(name, wanted === '')
+  }
+
+  #parseComplete(name: string, tellsSignature: boolean): void {
+    const signature = tellsSignature ? this.#session!.signatureOf?.(name) : undefined
+    if (signature !== undefined) messages.parameterStatus(this.#output.to, SIGNATURE, JSON.stringify(signature))
     messages.parseComplete(this.#output.to)
   }
 
@@ -462,6 +473,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     const name = body.name()
     body.finish()
     if (kind === STATEMENT) this.#session!.closeStatement(name)
+    else if (kind === PORTAL && name.startsWith(SIGNATURE)) this.#wantedDigest = name.slice(SIGNATURE.length)
     else if (kind === PORTAL) this.#session!.closePortal(name)
     else throw new MessageError('08P01', `invalid CLOSE message subtype ${kind}`)
     messages.closeComplete(this.#output.to)

@@ -3,6 +3,8 @@
  * skipped behind an error. So each is in doubt until its answer comes; what has none by the end of its batch is undone, the last first.
  * The client's next batch waits for that.
  */
+import type { Signature } from '../../sql/session/session.ts'
+
 const COMMAND_COMPLETE = 0x43
 const HEADER = 5
 
@@ -12,6 +14,8 @@ interface Doubt {
   readonly tags?: readonly string[]
   readonly isForClient: boolean
   undo(): void
+  /** Called with the signature that comes ahead of a ParseComplete. */
+  learn?(signature: Signature): void
 }
 
 export class Doubts {
@@ -38,6 +42,10 @@ export class Doubts {
   completed(): boolean {
     const at = this.#open.findIndex(({ tags }) => tags === undefined)
     return at < 0 || this.#open.splice(at, 1)[0]!.isForClient
+  }
+
+  learn(signature: Signature): void {
+    this.#open.find(({ tags }) => tags === undefined)?.learn?.(signature)
   }
 
   /** Of each other message. */

@@ -14,7 +14,7 @@
  * the first one in it that has to be answered here.
  *
  * Prepared statements are known where they were sent to; where one is missing its Parse is sent again, and the answer to that kept
- * from the client.
+ * from the client. It has to take and give there what it did at first (sql/session/nodes/signature.ts).
  */
 
 import type { Socket } from 'node:net'
@@ -23,7 +23,8 @@ import { type Line, PREPARATION } from '../../sql/session/nodes/cluster.ts'
 import { LEFTOVERS } from '../../sql/session/nodes/leftovers.ts'
 import type { Passage } from '../../sql/session/nodes/passage.ts'
 import { ANYWHERE, type Reach } from '../../sql/session/nodes/reach.ts'
-import type { MaybePromise, Session } from '../../sql/session/session.ts'
+import { SIGNATURE } from '../../sql/session/nodes/signature.ts'
+import type { MaybePromise, Session, Signature } from '../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
 import { sqlError } from '../../sql/types/error.ts'
 import { standardized, withBackslashesDoubled } from '../../sql/types/text/backslashes.ts'
@@ -88,6 +89,8 @@ interface Prepared {
   /** What had the name when the client sent this: it stays if this fails. */
   replaces: Prepared | undefined
   reach?: Reach
+  /** Of a named one, once it is not only here. A node of an earlier release tells none. */
+  signature?: Signature | undefined
 }
 
 export interface RelayHost {
@@ -299,7 +302,8 @@ export class Relay {
       known.isHere = true
       return false
     }
-    const parsed = this.#host.session.parse(name!, this.#textNow(known, known.sql), typesOf(known.parse))
+    const types = known.signature?.parameterTypes ?? typesOf(known.parse)
+    const parsed = this.#host.session.parse(name!, this.#textNow(known, known.sql), types, known.signature?.rowsDigest)
     return parsed === undefined ? arrived() : parsed.then(arrived)
   }
 
@@ -408,13 +412,13 @@ export class Relay {
   }
 
   #parseNow(known: Prepared): Buffer {
-    const { parse, hadStandardStrings } = known
-    if (hadStandardStrings === undefined) return parse
+    const { parse, signature } = known
     const from = parse.indexOf(0, HEADER) + 1
     const to = parse.indexOf(0, from)
     // In whatever encoding: no byte of another character is a quote or a backslash.
     const text = Buffer.from(this.#textNow(known, parse.toString('latin1', from, to)), 'latin1')
-    return message(PARSE, Buffer.concat([parse.subarray(HEADER, from), text, parse.subarray(to)]))
+    const types = signature === undefined ? parse.subarray(to + 1) : typeList(signature.parameterTypes)
+    return message(PARSE, Buffer.concat([parse.subarray(HEADER, from), text, Buffer.of(0), types]))
   }
 
   #asksOther(frame: Frame): MaybePromise<boolean> {
@@ -608,8 +612,13 @@ export class Relay {
   }
 
   #closeHere(name: string, prepared: Prepared): void {
+    this.#keepSignature(name, prepared)
     if (prepared.isHere) this.#host.session.closeStatement(name)
     prepared.isHere = false
+  }
+
+  #keepSignature(name: string, prepared: Prepared): void {
+    if (prepared.isHere && name !== '') prepared.signature ??= this.#host.session.signatureOf?.(name)
   }
 
   /** By an empty statement. */
@@ -633,18 +642,26 @@ export class Relay {
   /** `isForClient`: its own Parse follows, and is to be refused if the name is taken. */
   #parseThere(name: string, prepared: Prepared, isForClient: boolean): void {
     const replaces = isForClient ? prepared.replaces : undefined
-    if (!isForClient) this.#trunk!.write(this.#parseNow(prepared))
     if (replaces !== undefined) this.#closeHere(name, replaces)
     if (replaces?.isThere === false) {
       this.#takeNameThere(name)
       this.#toClose.add(name)
     }
+    if (name !== '') {
+      this.#keepSignature(name, prepared)
+      this.#trunk!.write(message(CLOSE, Buffer.from(`P${SIGNATURE}${prepared.signature?.rowsDigest ?? ''}\0`)))
+      this.#doubts.add({ batch: this.#batch, isForClient: false, undo() {} })
+    }
+    if (!isForClient) this.#trunk!.write(this.#parseNow(prepared))
     prepared.isThere = prepared.wasSent = true
+    const learn = (signature: Signature): void => {
+      prepared.signature = signature
+    }
     const undo = (): void => {
       prepared.isThere = false
       if (isForClient && this.#prepared.get(name) === prepared) this.#takeBack(name, replaces)
     }
-    this.#doubts.add({ batch: this.#batch, isForClient, undo }, name !== '' || !isForClient)
+    this.#doubts.add({ batch: this.#batch, isForClient, undo, learn }, name !== '' || !isForClient)
   }
 
   /** Of a Parse that has had no effect. */
@@ -729,7 +746,8 @@ export class Relay {
       if (name === 'client_encoding') this.#host.encodingChanged(value!)
       if (name === LEFTOVERS) this.#isForGood = this.#hasStateThere = true
       if (name === COMMITTING) this.#committing = value
-      if (name === LEFTOVERS || name === COMMITTING) return false
+      if (name === SIGNATURE) this.#doubts.learn(JSON.parse(value!) as Signature)
+      if (name === LEFTOVERS || name === COMMITTING || name === SIGNATURE) return false
     }
     // Nobody has asked for it: that session ends by itself.
     else if (type === ERROR && !this.#isPassing && !this.#isForGood) return false
@@ -841,10 +859,14 @@ function message(type: number, body: Buffer): Buffer {
 }
 
 function unnamedParse(sql: string, types: readonly Oid[]): Buffer {
+  return message(PARSE, Buffer.concat([Buffer.from(`\0${sql}\0`), typeList(types)]))
+}
+
+function typeList(types: readonly Oid[]): Buffer {
   const list = Buffer.alloc(2 + 4 * types.length)
   list.writeUInt16BE(types.length)
   for (const [i, type] of types.entries()) list.writeUInt32BE(type, 2 + 4 * i)
-  return message(PARSE, Buffer.concat([Buffer.from(`\0${sql}\0`), list]))
+  return list
 }
 
 /** The types that a Parse message gives its parameters. */

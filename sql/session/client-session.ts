@@ -9,9 +9,10 @@ import { sqlError } from '../types/error.ts'
 import { quoteIdent } from '../types/text/quote.ts'
 import { Backend } from './backend.ts'
 import { ExtendedQuery } from './extended-query.ts'
+import { digestOf } from './nodes/signature.ts'
 import { Runner } from './run.ts'
 import type { Runs } from './runs.ts'
-import type { Field, Format, Lendable, MaybePromise, Session, Sink } from './session.ts'
+import type { Field, Format, Lendable, MaybePromise, Session, Signature, Sink } from './session.ts'
 import { SimpleQuery } from './simple-query.ts'
 
 export class ClientSession extends Backend implements Session {
@@ -58,8 +59,12 @@ export class ClientSession extends Backend implements Session {
   query(sql: string, sink: Sink): MaybePromise<void> {
     return this.#simple.query(sql, sink)
   }
-  parse(name: string, sql: string, parameterTypes: readonly Oid[]): MaybePromise<void> {
-    return this.extended.parse(name, sql, parameterTypes)
+  parse(name: string, sql: string, parameterTypes: readonly Oid[], rowsDigest?: string): MaybePromise<void> {
+    return this.extended.parse(name, sql, parameterTypes, rowsDigest)
+  }
+  signatureOf(name: string): Signature | undefined {
+    const known = this.prepared.get(name)
+    return known && { parameterTypes: known.types, rowsDigest: digestOf(known.fields) }
   }
   bind(
     portal: string,

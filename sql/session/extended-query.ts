@@ -9,6 +9,7 @@ import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import { clockMicros } from './call-context.ts'
+import { digestOf } from './nodes/signature.ts'
 import { newPortal, type Portal } from './portal.ts'
 import type { Named, NamedQueries } from './runs.ts'
 import { type Field, type Format, type MaybePromise, type Sink, wrongCount } from './session.ts'
@@ -44,13 +45,14 @@ export class ExtendedQuery implements NamedQueries {
     return this.#session.guard(() => this.#session.runner.restartable(work))
   }
 
-  parse(name: string, written: string, parameterTypes: readonly Oid[]): MaybePromise<void> {
+  parse(name: string, written: string, parameterTypes: readonly Oid[], rowsDigest?: string): MaybePromise<void> {
     this.#session.queryText = written
     return this.#binding(() => {
       // What is wrong with the statement is said first.
       const store = (statement: Statement, fields?: readonly Field[]): void => {
         if (name !== '' && this.#session.prepared.has(name))
           throw sqlError('42P05', `prepared statement "${name}" already exists`)
+        if (rowsDigest !== undefined && rowsDigest !== digestOf(fields)) throw changedResult()
         this.keepPrepared(name, statement, fields, false, written)
       }
       const sql = this.#session.strings.ofClient(written)

@@ -66,7 +66,9 @@ export interface Session {
   /** A simple Query: any number of statements. */
   query(sql: string, sink: Sink): MaybePromise<void>
 
-  parse(name: string, sql: string, parameterTypes: readonly Oid[]): MaybePromise<void>
+  parse(name: string, sql: string, parameterTypes: readonly Oid[], rowsDigest?: string): MaybePromise<void>
+  /** For `parse` on another node, which throws 0A000 for other rows (nodes/signature.ts). undefined: there is no such statement. */
+  signatureOf?(name: string): Signature | undefined
   /** `values[i]` is valid only during the call; null is NULL. Formats as in Bind: none, one for all, or one each. */
   bind(
     portal: string,
@@ -263,3 +265,9 @@ export interface Database {
 
 export const wrongCount = (statement: string, given: number, wanted: number): string =>
   `bind message supplies ${given} parameters, but prepared statement "${statement}" requires ${wanted}`
+
+/** What a client was told of a prepared statement. */
+export interface Signature {
+  readonly parameterTypes: readonly Oid[]
+  readonly rowsDigest: string
+}

@@ -12,9 +12,35 @@ const prepare = (sql: string) => [parse('a', sql), sync]
 const COPY = 'copy t from stdin'
 const DATA = [message('d', Buffer.from('1\n')), message('c', Buffer.alloc(0))]
 const each = (...texts: string[]) => texts.map((text) => [query(text)])
+const TABLE = each('drop table if exists y; create table y (a int, b int); insert into y values (1, 2)')
+const RESHAPE = 'alter table y drop a, add c text'
+const inBlock = (turn: Buffer[]) => [...each('begin'), turn, ...each('commit')]
+const BY_INT4 = [bind('', 'a', [Buffer.of(0, 0, 0, 1)], [1]), execute(), sync]
 
 /** Each turn is sent at once, and answered before the next. Then the statement runs. */
 const CASES = {
+  'other rows in a block': [...TABLE, prepare('table y'), RUN, ...each(RESHAPE), ...inBlock(RUN), ...inBlock(RUN)],
+  'other rows after a block': [...TABLE, ...inBlock(prepare('table y')), ...each(RESHAPE), RUN],
+  'other rows undo a write': [
+    ...TABLE,
+    prepare('table y'),
+    ...each(RESHAPE),
+    [...once('delete from y'), ...RUN],
+    ...each('select count(*) from y'),
+  ],
+  'the first rows again': [...TABLE, prepare('table y'), ...each(RESHAPE), ...inBlock(RUN), ...TABLE, ...inBlock(RUN)],
+  'a parameter keeps its type in a block': [
+    ...TABLE,
+    prepare('select b from y where a = $1'),
+    ...each('alter table y alter a type real'),
+    ...inBlock(BY_INT4),
+  ],
+  'and after one': [
+    ...TABLE,
+    ...inBlock(prepare('select b from y where a = $1')),
+    ...each('alter table y alter a type real'),
+    BY_INT4,
+  ],
   'a refused DISCARD ALL': [prepare('select 1'), ...each('begin', 'discard all', 'rollback', 'begin')],
   'a name stays taken': [prepare('select 1'), ...each(`${FAILS}; deallocate a`), prepare('select 2')],
   'one of two deallocations': [prepare(WRITE), ...each(`deallocate a; ${FAILS}; deallocate all`), prepare('select 2')],
@@ -50,7 +76,7 @@ async function hold(server: TestServer, turns: readonly Buffer[][], options = ''
     for (const [type] of turn) if (type === 0x51 || type === 0x53) lines.push(...(await client.until('Z')))
   }
   client.close()
-  return lines.filter((line) => !line.startsWith('S '))
+  return lines.filter((line) => !line.startsWith('S alopex.session_token'))
 }
 
 test(
@@ -58,7 +84,7 @@ test(
   async () => {
     const start = nodeStarter()
     const primary = await start('primary', '--mode', 'primary')
-    await ask(primary, 'create table t (n int not null)')
+    await ask(primary, 'create table t (n int not null); create table y ()')
     const replica = await start('replica', '--mode', 'replica', ...following(primary))
     await waitForReplicas(primary, '1h')
     for (const [name, turns] of Object.entries(CASES)) {
