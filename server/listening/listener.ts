@@ -343,7 +343,7 @@ class PgListener implements Listener {
         return {}
       } catch (error) {
         strand.destroy()
-        return { refusal: (error as Error).message }
+        return { refusal: (error as Error).message, code: error instanceof SqlError ? error.code : undefined }
       }
     }
     new Bundle(socket, this.#pump, accept, output.tls)

@@ -24,8 +24,10 @@ export interface Opening {
   /** Where the client has connected from. Nodes of earlier releases do not tell. */
   readonly client?: { readonly clientAddress: string | undefined; readonly clientPort: number | undefined }
 }
-/** `refusal`: undefined when this node does not coordinate. */
-export type Opened = { readonly pid: number; readonly secret: number } | { readonly refusal?: string }
+/** `refusal`: undefined when this node does not coordinate. `code`: its SQLSTATE, which earlier releases do not tell. */
+export type Opened =
+  | { readonly pid: number; readonly secret: number }
+  | { readonly refusal?: string; readonly code?: string | undefined }
 
 const KINDS = ['data', 'open', 'opened', 'credit', 'end', 'reset'] as const
 type Kind = StrandFrame | 'open' | 'opened'

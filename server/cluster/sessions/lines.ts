@@ -10,6 +10,11 @@ import { addressOf, type Contact } from '../members/contact.ts'
 import { type Roster, SILENCE_MS } from '../members/roster.ts'
 import { type Call, callFor, callForBundle, callThrough } from '../store/copy.ts'
 
+/** The role or the database is gone or closed, or a setting is no longer allowed: waiting does not help. */
+const LASTING_REFUSALS: ReadonlySet<unknown> = new Set(['28000', '3D000', '55000', '42501', '22023'])
+/** More than one, since a node that was just elected may not have applied its whole log. */
+const REFUSALS_MAX = 3
+
 export interface LinesOptions {
   readonly roster: Roster
   readonly secret: Buffer
@@ -30,6 +35,7 @@ export class Lines {
   async toPrimary(caller: Caller): Promise<Line> {
     const { roster } = this.#options
     let why: string | undefined
+    let refusals = 0
     for (const began = performance.now(); ; ) {
       const { leader } = roster.group
       const primary = leader && roster.contacts().get(leader)
@@ -37,11 +43,14 @@ export class Lines {
         const way = this.#wayOf(caller, 'primary')
         const calling = this.#callPrimary(leader, primary, way).catch((error: Error) => {
           why = error.message
+          if (LASTING_REFUSALS.has(error.cause)) refusals++
           return undefined
         })
         const line = await this.#whileItLeads(leader, calling)
         if (line !== undefined) return this.#watched(line, leader, 'primary')
       }
+      if (refusals >= REFUSALS_MAX)
+        throw sqlError('57P03', 'the primary no longer accepts this session', { detail: why, hint: 'Connect again.' })
       const waited = performance.now() - began
       if (waited >= SILENCE_MS && !roster.canElect)
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {

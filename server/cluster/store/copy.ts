@@ -153,7 +153,7 @@ export async function callThrough(bundle: Bundle, node: Address, call: Call): Pr
   }
   strand.destroy()
   if (opened.refusal === undefined) return undefined
-  throw new Error(opened.refusal)
+  throw new Error(opened.refusal, { cause: opened.code })
 }
 
 /** A start-up packet has 10,000 bytes. Where the defaults do not fit beside the client's settings, the other node takes those that it has now. */
@@ -244,7 +244,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
   } catch (error) {
     await client.end().catch(() => {})
     const { code, message } = error as { code?: string; message: string }
-    const isRefused = code === '28P01' || code === '28000'
+    const isRefused = code === '28P01' || (code === '28000' && way.isForClient !== true)
     const why =
       isRefused && login !== undefined ? (keys === undefined ? NOT_LET_IN : `${message} (--tls-ca there?)`) : message
     throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}`, { cause: code })
