@@ -30,6 +30,7 @@ import { sqlError } from '../../sql/types/error.ts'
 import { standardized, withBackslashesDoubled } from '../../sql/types/text/backslashes.ts'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { Doubts } from './doubts.ts'
+import { EXECUTE, FLUSH } from './frontend.ts'
 import { errorResponse, readyForQuery } from './messages.ts'
 import { Body } from './reader.ts'
 import type { WireSink } from './sink.ts'
@@ -93,6 +94,15 @@ interface Prepared {
   signature?: Signature | undefined
 }
 
+/** Waits for answers that are not for the client. */
+interface Quiet {
+  readonly resolve: () => void
+  readonly reject: (error: Error) => void
+  /** The type of the last one. */
+  until: number
+  failed: boolean
+}
+
 export interface RelayHost {
   readonly session: Session
   readonly sink: WireSink
@@ -153,8 +163,7 @@ export class Relay {
   hasSaidGoodbye = false
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
-  /** Answers that are for nobody but this. */
-  #quiet: { readonly resolve: () => void; readonly reject: (error: Error) => void; failed: boolean } | undefined
+  #quiet: Quiet | undefined
   #parts: Buffer[] = []
   #partsBytes = 0
 
@@ -472,10 +481,12 @@ export class Relay {
   /** False: nobody is there, and this node answers. `block`: the statements that begin one there. */
   async #begin(block?: string): Promise<boolean> {
     await this.#calling
+    const sets = this.#passage.giveUpSettings()
     if (!(await this.#call(() => this.#passage.connect()))) return false
     this.#hasPassedOn = true
     if (this.#passage.passesAll) this.#isInBatch = false
     if (block !== undefined) await this.#ask(block)
+    if (sets.length > 0) await this.#beginBatch(sets)
     this.#isPassing = true
     this.#passage.leave()
     return true
@@ -549,9 +560,25 @@ export class Relay {
 
   /** A simple query of this connection's own. */
   #ask(sql: string): Promise<void> {
+    return this.#sendQuietly([message(QUERY, Buffer.from(`${sql}\0`))], READY)
+  }
+
+  /** Their implicit transaction stays open for the client's messages. */
+  #beginBatch(statements: readonly string[]): Promise<void> {
+    const unnamed = this.#prepared.get('')
+    if (unnamed !== undefined) unnamed.isThere = false
+    const run = [message(BIND, Buffer.alloc(8)), message(EXECUTE, Buffer.alloc(5))]
+    const end = [message(CLOSE, Buffer.from('S\0')), message(FLUSH, Buffer.alloc(0))]
+    return this.#sendQuietly(
+      [...statements.flatMap((sql) => [unnamedParse(PREPARATION + sql, []), ...run]), ...end],
+      CLOSE_COMPLETE,
+    )
+  }
+
+  #sendQuietly(messages: readonly Buffer[], until: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#quiet = { resolve, reject, failed: false }
-      this.#trunk!.write(message(QUERY, Buffer.from(`${sql}\0`)))
+      this.#quiet = { resolve, reject, until, failed: false }
+      for (const each of messages) this.#trunk!.write(each)
       this.flush()
     })
   }
@@ -710,14 +737,8 @@ export class Relay {
 
   #isForClient(bytes: Buffer, at: number, end: number): boolean {
     const type = bytes[at]!
-    const quiet = this.#quiet
-    if (quiet !== undefined) {
-      if (type === ERROR) quiet.failed = true
-      if (type !== READY) return false
-      this.#quiet = undefined
-      if (quiet.failed)
-        quiet.reject(sqlError('0A000', 'this session’s settings could not be passed on to another node'))
-      else quiet.resolve()
+    if (this.#quiet !== undefined) {
+      this.#hearQuietly(this.#quiet, type)
       return false
     }
     this.#doubts.hear(bytes, at, end)
@@ -760,6 +781,19 @@ export class Relay {
       this.#hasFailed = true
     }
     return true
+  }
+
+  #hearQuietly(quiet: Quiet, type: number): void {
+    if (type === ERROR) quiet.failed = true
+    if (quiet.failed && quiet.until !== READY) {
+      quiet.until = READY
+      this.#trunk?.write(message(SYNC, Buffer.alloc(0)))
+      this.flush()
+    }
+    if (type !== quiet.until) return
+    this.#quiet = undefined
+    if (quiet.failed) quiet.reject(sqlError('0A000', 'this session’s settings could not be passed on to another node'))
+    else quiet.resolve()
   }
 
   /** Syncs that come before the end of the data are ignored there. A client may have sent that end already, and more behind it. */

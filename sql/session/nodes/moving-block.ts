@@ -36,7 +36,7 @@ export function statementsOf({ transaction, settings }: Block): string {
   return [`begin isolation level ${isolationName} read only ${deferrable ? '' : 'not '}deferrable`, ...steps].join('; ')
 }
 
-function setting({ name, value, local }: SettingChange): string {
+export function setting({ name, value, local }: SettingChange): string {
   const set = `set ${local ? 'local ' : ''}${name.split('.').map(identifier).join('.')} to`
   if (value === undefined) return `${set} default`
   const values = LISTS_OF_NAMES.has(name) ? splitIdentifiers(value) : [value]

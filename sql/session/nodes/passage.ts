@@ -21,7 +21,7 @@ import type { MaybePromise } from '../session.ts'
 import type { Strings } from '../strings.ts'
 import { literal } from './ascii.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
-import { type Block, canMove, statementsOf } from './moving-block.ts'
+import { type Block, canMove, setting, statementsOf } from './moving-block.ts'
 import { ANYWHERE, mayLast, type Reach, reachOf } from './reach.ts'
 
 const KEPT_MAX = 1000
@@ -202,6 +202,14 @@ export class Passage {
     const statements = isBare ? 'begin' : statementsOf(this.#host)
     this.#host.giveUpBlock()
     this.#host.watchIdling(false)
+    return statements
+  }
+
+  /** A pipeline goes on there, and may still fail: what it has set is undone here. Gives the statements that set it there. */
+  giveUpSettings(): readonly string[] {
+    const { transaction, settings } = this.#host
+    const statements = transaction.block === 'implicit' ? settings.ofTransaction().map(setting) : []
+    if (statements.length > 0) this.#host.giveUpBlock()
     return statements
   }
 

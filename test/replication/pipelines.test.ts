@@ -1,0 +1,69 @@
+/** A pipeline that begins on a replica and goes on on the primary is one transaction. The primary's own session says what is right. */
+import { expect, test } from 'vitest'
+import { bind, execute, flush, parse, query, RawClient, sync } from '../server/raw-client.ts'
+import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
+import type { TestServer } from '../support/server.ts'
+
+const STATE =
+  "current_user, current_setting('app.tenant', true), current_setting('search_path'), current_setting('timezone')"
+const WRITE = `update public.t set n = 1 returning ${STATE}`
+const SETS = [
+  ['set role clerk'],
+  ['set session authorization clerk'],
+  ["set search_path = 'a b', public", "set timezone = 'Asia/Tokyo'"],
+  ["select set_config('app.tenant', 'it''s', false)"],
+  ['reset all'],
+  ["set client_encoding = 'LATIN1'"],
+]
+const ENDS = [[], ['select 1 / 0'], ['commit', 'select 1 / 0'], ['begin', 'rollback']]
+
+const pipeline = (statements: readonly string[]): Buffer[] => [
+  ...statements.flatMap((sql) => [parse('', sql), bind('', ''), execute()]),
+  sync,
+]
+
+async function answer(client: RawClient, ...messages: Buffer[]): Promise<string[]> {
+  client.send(...messages)
+  return (await client.until('Z')).filter((line) => !line.startsWith('S alopex.session_token'))
+}
+
+const open = (server: TestServer, user: string): Promise<RawClient> =>
+  RawClient.start(server.port, { user, database: 'postgres' })
+
+async function hold(server: TestServer, statements: readonly string[]): Promise<string[]> {
+  const client = await open(server, 'postgres')
+  const lines = [
+    ...(await answer(client, query("set app.tenant = 'first'"))),
+    ...(await answer(client, ...pipeline(statements))),
+    ...(await answer(client, query(`select ${STATE}, chr(233)`))),
+    ...(await answer(client, query(WRITE))),
+  ]
+  client.close()
+  return lines
+}
+
+test(
+  'its settings last only if it commits',
+  async () => {
+    const start = nodeStarter()
+    const primary = await start('primary', '--mode', 'primary')
+    await ask(
+      primary,
+      'create table t as select 1 as n; grant all on t to public; create role clerk; create user z in role clerk',
+    )
+    const replica = await start('replica', '--mode', 'replica', ...following(primary))
+    await waitForReplicas(primary, '1h')
+    for (const statements of SETS.flatMap((sets) => ENDS.map((end) => [...sets, WRITE, ...end])))
+      expect(await hold(replica, statements), statements.join('; ')).toEqual(await hold(primary, statements))
+
+    // The primary refuses what the replica has allowed.
+    const client = await open(replica, 'z')
+    client.send(...pipeline(['set role clerk']).slice(0, -1), flush)
+    await client.until('C')
+    await ask(primary, 'revoke clerk from z')
+    expect(await answer(client, ...pipeline([WRITE]))).toEqual([expect.stringContaining('E ERROR 0A000'), 'Z I'])
+    expect(await answer(client, ...pipeline([WRITE]))).toContainEqual(expect.stringContaining('D z|'))
+    client.close()
+  },
+  LIMIT_MS,
+)
