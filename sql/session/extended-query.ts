@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
-import { sqlError } from '../types/error.ts'
+import { SqlError, sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
@@ -31,6 +31,8 @@ import { aborted } from './transaction.ts'
 import { closeCursor } from './utilities/cursors.ts'
 import { rowSink } from './utilities/query.ts'
 import { utilityFor } from './utility.ts'
+
+const WRONG_LENGTH = 'incorrect binary data format'
 
 export class ExtendedQuery implements NamedQueries {
   readonly #session: Backend
@@ -221,11 +223,23 @@ export class ExtendedQuery implements NamedQueries {
       const format = formats.length === 0 ? 0 : formats.length === 1 ? formats[0]! : formats[i]!
       result.push(
         format === 1
-          ? type.receive(value, 0, value.length, -1, this.#session.context)
+          ? this.#receive(types[i]!, value, i + 1)
           : type.input(decodeUtf8(value), -1, this.#session.context),
       )
     }
     return result
+  }
+
+  /** Types have one error for a wrong length. PostgreSQL has one for too few bytes, and one for too many. */
+  #receive(type: Oid, bytes: Buffer, number: number): Value {
+    const { catalog, context } = this.#session
+    try {
+      return catalog.type(type).receive(bytes, 0, bytes.length, -1, context)
+    } catch (error) {
+      if (!(error instanceof SqlError && error.code === '22P03' && error.message.startsWith(WRONG_LENGTH))) throw error
+      if (bytes.length < catalog.typeRow(type)!.length) throw sqlError('08P01', 'insufficient data left in message')
+      throw sqlError('22P03', `${WRONG_LENGTH} in bind parameter ${number}`)
+    }
   }
 
   describeStatement(name: string): MaybePromise<{ parameters: readonly Oid[]; fields: readonly Field[] | undefined }> {
