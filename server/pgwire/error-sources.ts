@@ -6,7 +6,7 @@
  *       1392 parserOpenTable 42P01@ relation "%" does not exist
  *       line routine SQLSTATE message                         % stands for any text, @: with a place in the statement
  *
- * An error that is not in the list has none of these fields.
+ * An error that is not in the list has none of these fields, unless it comes from RAISE, which can say anything.
  */
 export interface ErrorSource {
   readonly file: string
@@ -21,12 +21,20 @@ interface Entry extends ErrorSource {
   readonly letters: number
 }
 
+const AT_RAISE = /^PL\/pgSQL function .* at RAISE(?:\n|$)/
+
 let known: Map<string, readonly Entry[]> | undefined
 
-export function errorSource(code: string, message: string, hasPosition: boolean): ErrorSource | undefined {
+export function errorSource(
+  code: string,
+  message: string,
+  hasPosition: boolean,
+  context = '',
+): ErrorSource | undefined {
   known ??= readSources()
   const fitting = known.get(code)?.filter(({ parts }) => fits(message, parts))
-  return fitting?.find((entry) => entry.hasPosition === hasPosition) ?? fitting?.[0]
+  const listed = fitting?.find((entry) => entry.hasPosition === hasPosition) ?? fitting?.[0]
+  return listed ?? (AT_RAISE.test(context) ? known.get('P0001')?.at(-1) : undefined)
 }
 
 function fits(message: string, parts: readonly string[]): boolean {

@@ -208,7 +208,7 @@ function report(to: To, type: number, severity: string, code: string, message: s
     const value = fields[field]
     if (value !== undefined) string(to, letter + clean(String(value)))
   }
-  const source = errorSource(code, message, fields.position !== undefined)
+  const source = errorSource(code, message, fields.position !== undefined, fields.context)
   if (source !== undefined) {
     string(to, `F${source.file}`)
     string(to, `L${source.line}`)

@@ -39,3 +39,10 @@ test('what PostgreSQL does not say has none', () => {
   expect(routine('0A000', 'index access method "gin" is not supported')).toBeUndefined()
   expect(routine('XX000', 'internal error: column')).toBeUndefined()
 })
+
+test('RAISE is the source of its notices and errors, whatever their code', () => {
+  const context = 'PL/pgSQL function f() line 2 at RAISE'
+  for (const code of ['00000', '01000', 'U0001'])
+    expect(errorSource(code, 'anything', false, context)?.routine).toBe('exec_stmt_raise')
+  expect(errorSource('XX000', 'anything', false, `SQL function "g"\n${context}`)).toBeUndefined()
+})
