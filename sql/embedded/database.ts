@@ -20,6 +20,7 @@ import { FIRST_USER_OID, NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import { readCommonObjects } from '../catalog/builtin/builtin.ts'
 import type { DatabaseRow, RoleRow } from '../catalog/catalog.ts'
 import { installCatalogFunctions } from '../catalog/functions/functions.ts'
+import { allows } from '../catalog/privileges/privileges.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store/store.ts'
 import { registerDdl } from '../ddl/ddl.ts'
 import { Counters } from '../executor/counters.ts'
@@ -420,6 +421,15 @@ class Node implements EmbeddedDatabase, Server {
     if (!row.allowConnections)
       throw sqlError('55000', `database "${options.database}" is not currently accepting connections`, {
         severity: 'FATAL',
+      })
+    // The node that the client has connected to has asked already, and a REVOKE does not end open sessions.
+    if (
+      options.isPassedOn !== true &&
+      !allows(this.catalogs.catalog(row.oid), role.oid, { kind: 'database', owner: row.owner, acl: row.acl }, 'c')
+    )
+      throw sqlError('42501', `permission denied for database "${options.database}"`, {
+        severity: 'FATAL',
+        detail: 'User does not have CONNECT privilege.',
       })
     this.#checkLimit(
       row.connectionLimit,
