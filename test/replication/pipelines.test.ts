@@ -13,7 +13,14 @@ const SETS = [
   ["set search_path = 'a b', public", "set timezone = 'Asia/Tokyo'"],
   ["select set_config('app.tenant', 'it''s', false)"],
   ['reset all'],
+  ['discard all'],
+  ['set role clerk', 'reset role', "set search_path = ''"],
+  ['set session authorization z', 'set role clerk', 'reset session authorization'],
   ["set client_encoding = 'LATIN1'"],
+]
+const STAYING = [
+  ['set alopex.pass_writes = off', 'commit', 'set alopex.pass_writes = on', WRITE],
+  ['set session_replication_role = replica', 'set role clerk', 'reset all', 'reset role', WRITE],
 ]
 const ENDS = [[], ['select 1 / 0'], ['commit', 'select 1 / 0'], ['begin', 'rollback']]
 
@@ -53,7 +60,7 @@ test(
     )
     const replica = await start('replica', '--mode', 'replica', ...following(primary))
     await waitForReplicas(primary, '1h')
-    for (const statements of SETS.flatMap((sets) => ENDS.map((end) => [...sets, WRITE, ...end])))
+    for (const statements of [...STAYING, ...SETS.flatMap((sets) => ENDS.map((end) => [...sets, WRITE, ...end]))])
       expect(await hold(replica, statements), statements.join('; ')).toEqual(await hold(primary, statements))
 
     // The primary refuses what the replica has allowed.

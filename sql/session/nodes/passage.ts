@@ -18,6 +18,8 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { sqlError } from '../../types/error.ts'
 import type { MaybePromise } from '../session.ts'
+import { settingDefinition } from '../settings/definitions.ts'
+import type { SettingChange } from '../settings/settings.ts'
 import type { Strings } from '../strings.ts'
 import { literal } from './ascii.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
@@ -25,6 +27,12 @@ import { type Block, canMove, setting, statementsOf } from './moving-block.ts'
 import { ANYWHERE, mayLast, type Reach, reachOf } from './reach.ts'
 
 const KEPT_MAX = 1000
+
+/** This node routes by the first two. RESET ALL also resets what only a superuser may name in a SET. */
+const staysHere = ({ name, value }: SettingChange): boolean =>
+  name === 'alopex.pass_writes' ||
+  name === 'alopex.read_from' ||
+  (value === undefined && settingDefinition(name)?.context === 'superuser')
 
 interface PassageHost extends Block {
   watchIdling(isIdle: boolean): void
@@ -208,9 +216,10 @@ export class Passage {
   /** A pipeline goes on there, and may still fail: what it has set is undone here. Gives the statements that set it there. */
   giveUpSettings(): readonly string[] {
     const { transaction, settings } = this.#host
-    const statements = transaction.block === 'implicit' ? settings.ofTransaction().map(setting) : []
-    if (statements.length > 0) this.#host.giveUpBlock()
-    return statements
+    const changes = transaction.block === 'implicit' ? settings.ofTransaction() : []
+    if (changes.length === 0 || changes.some(staysHere)) return []
+    this.#host.giveUpBlock()
+    return changes.map(setting)
   }
 
   /** The block has not arrived there. */
