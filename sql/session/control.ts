@@ -120,7 +120,9 @@ export function registerControl(): void {
           warn(session, '25P01', 'there is no transaction in progress')
           return 'ROLLBACK'
         }
-        return session.server.prepared.prepare(session, node.gid!).then(() => confirmed(session, 'PREPARE TRANSACTION'))
+        return session.server.prepared
+          .prepare(session, node.gid ?? '')
+          .then(() => confirmed(session, 'PREPARE TRANSACTION'))
       }
       case 'TRANS_STMT_COMMIT_PREPARED':
       case 'TRANS_STMT_ROLLBACK_PREPARED': {
@@ -129,7 +131,7 @@ export function registerControl(): void {
         preventInBlock(session, call, tag)
         if (isCommit) session.server.cluster?.checkCommit()
         return session.server.prepared
-          .end(session, node.gid!, isCommit)
+          .end(session, node.gid ?? '', isCommit)
           .then(() => (isCommit ? confirmed(session, tag) : tag))
       }
     }

@@ -119,3 +119,12 @@ test('locks come back no stronger than they were, so two transactions still shar
   for (const name of ['refers', 'changes']) await client.query(`COMMIT PREPARED '${name}'`)
   expect(await rows(client, 'SELECT sum(n)::int FROM parent JOIN child USING (id)')).toEqual([[3]])
 })
+
+test('its name may be empty', { timeout: 300_000 }, async () => {
+  const first = await connect()
+  await first.query('CREATE TABLE nameless (n int)')
+  await first.query(`BEGIN; INSERT INTO nameless VALUES (1); PREPARE TRANSACTION ''`)
+  const second = await restart()
+  await second.query(`COMMIT PREPARED ''`)
+  expect(await rows(second, 'TABLE nameless')).toEqual([[1]])
+})
