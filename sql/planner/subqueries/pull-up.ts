@@ -148,7 +148,7 @@ function usesOf(query: Query, relation: number, column: number): Uses {
 function mayMove(level: Level, { expression: e, junk }: Target, uses: () => Uses): boolean {
   if (junk) return false
   if (!isVolatile(level, e)) return !isLarge(e) || uses().all <= 1
-  if (!isRepeatable(level.shared.catalog, e) || !level.shared.applies('subqueries-last')) return false
+  if (!isRepeatable(level.shared.catalog, e, true) || !level.shared.applies('subqueries-last')) return false
   const { all, shown } = uses()
   return all <= 1 && all === shown
 }

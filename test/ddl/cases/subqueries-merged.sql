@@ -49,3 +49,4 @@ select * from t, (select 2 k) p where a = k for update of t;
 create view fenced with (security_barrier) as select a, 1 / (a - 2) as r from t where exists (select from e where e.a = t.a);
 select * from fenced where 1 / (a - 2) < 5 and a < 3;
 select q from (with c as (select * from t) select a as q, (select b from c where c.a >= o.a) from t o) s order by 1;
+select r from (select a, (with recursive s as (select a k union select 2 / (a - 2) from s) select min(k) from s) r from t) q join e on q.a in (e.a, -e.a);
