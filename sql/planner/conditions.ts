@@ -92,6 +92,29 @@ export function inOrderOfWork(outside: readonly Expression[], inside: readonly E
   return outside.toSpliced(first < 0 ? outside.length : first, 0, ...inside)
 }
 
+/** LIKE, ILIKE, ~ and ~* of texts, and their negations. */
+const MATCHES: ReadonlySet<number> = new Set([850, 851, 1633, 1634, 1254, 1256, 1238, 1239])
+
+/**
+ * PostgreSQL asks the cheaper condition first, and queries count on that: `1 / b > 0 AND b <> 0`. Only those that cannot fail move
+ * ahead here, so a guard that is written first holds too.
+ */
+export function guardsFirst(catalog: Catalog, conditions: readonly Expression[]): readonly Expression[] {
+  if (conditions.length < 2) return conditions
+  const isSafe = (e: Expression): boolean => {
+    const isMatch = e.kind === 'call' && MATCHES.has(e.function) && e.args[1]!.kind === 'const'
+    const asked = isMatch ? e.args[0]! : e
+    const mayFailAlone = (node: Expression) =>
+      node.kind !== 'const' && node.kind !== 'param' && relationsIn(node).size === 0
+    return neverFails(catalog, asked) && !some(asked, mayFailAlone)
+  }
+  const first = conditions.findIndex((e) => workOf(e) > 1 && !isSafe(e))
+  if (first < 0) return conditions
+  const rest = conditions.slice(first)
+  const ahead = new Set(rest.filter((e) => workOf(e) < workOf(rest[0]!) && isSafe(e)))
+  return [...conditions.slice(0, first), ...ahead, ...rest.filter((e) => !ahead.has(e))]
+}
+
 /** In calls of built-in functions. */
 export function workOf(e: Expression): number {
   let work = e.kind === 'coerce-io' ? 2 : e.kind !== 'call' ? 0 : e.function < FIRST_USER_OID ? 1 : USERS_CALL

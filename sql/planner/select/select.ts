@@ -13,7 +13,7 @@ import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
 import { forEachChild, sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { callsVolatile, isVolatile } from '../conditions.ts'
+import { callsVolatile, guardsFirst, isVolatile } from '../conditions.ts'
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
@@ -112,7 +112,8 @@ export function planRows(
     estimator,
     relations: query.relations,
     ...(prefers === undefined ? {} : { prefers }),
-    scan: (relation, own, available, slotOf, guards) => {
+    scan: (relation, written, available, slotOf, guards) => {
+      const own = guardsFirst(level.shared.catalog, written)
       const spell = (list: readonly Expression[]): readonly Expression[] =>
         used.get(relation)?.has(0) ? list.map((e) => spellRow(level, query, relation, e, rows)) : list
       const first = spell(guards)

@@ -128,7 +128,7 @@ export function pullUpSubqueries(level: Level, query: Query): Query {
 
 interface Uses {
   readonly all: number
-  /** In the select list of a query that changes and locks nothing. */
+  /** In the select list of a query that changes and locks nothing, outside of aggregates. */
   readonly shown: number
 }
 
@@ -137,7 +137,7 @@ function usesOf(query: Query, relation: number, column: number): Uses {
   replaceVars(query, (of, read) => void (all += Number(of === relation && read === column)), -1)
   const count = (e: Expression): void => {
     if (e.kind === 'var' && e.level === 0 && e.relation === relation && e.column === column) shown++
-    forEachChild(e, count)
+    if (e.kind !== 'aggregate' && e.kind !== 'window') forEachChild(e, count)
   }
   if (query.command === 'select' && query.rowLocks.length === 0)
     for (const each of query.targets) count(each.expression)
@@ -156,7 +156,7 @@ function mayMove(level: Level, { expression: e, junk }: Target, uses: () => Uses
 const COPIED_NODES_MAX = 1000
 
 /** Too large to be copied: in a chain of queries that each read a column twice, it doubles with each. */
-export function isLarge(e: Expression): boolean {
+function isLarge(e: Expression): boolean {
   let nodes = 0
   return some(e, () => ++nodes > COPIED_NODES_MAX)
 }

@@ -54,10 +54,14 @@ function mayTell({ shared }: Level, { targets, relations }: Query, at: number, e
     const { expression } = targets[column - 1]!
     return expression.kind === 'var' && expression.level === 0 && relations[expression.relation]!.kind === 'table'
   }
-  // `a = 5 AND f()` inside an OR would call f only where a hidden row has 5.
-  const branches = some(e, (node) => node.kind === 'or' || node.kind === 'and')
-  return branches || !neverFails(shared.catalog, e) || columnsOf(raiseExpression(e, 1), at)?.every(isStored) !== true
+  // Also what reads no row: in `a = 5 AND b = f()`, f is called only if a hidden row has 5.
+  const isSilent = (node: Expression): boolean =>
+    node.kind === 'call' || node.kind === 'any-array'
+      ? shared.catalog.function(node.function)?.leakproof === true
+      : SILENT.has(node.kind) || (node.kind === 'relabel' && shared.catalog.baseType(node.type) === node.type)
+  return some(e, (node) => !isSilent(node)) || columnsOf(raiseExpression(e, 1), at)?.every(isStored) !== true
 }
+const SILENT: ReadonlySet<Expression['kind']> = new Set(['var', 'const', 'param', 'and', 'or', 'not', 'is-null'])
 
 /** Not what could fail or be noticed: it would be asked of rows that WHERE leaves out, and of groups that another part of HAVING does. */
 export function havingAsWhere(level: Level, query: Query): Query {

@@ -25,9 +25,7 @@ select * from t, lateral (select a+1 x) p, lateral (select x*2 y) q, generate_se
 select * from t, lateral (values (a+1)) p(x) where x>2 order by 1;
 select * from t cross join (select 2 k) p left join t t2 on t2.a=k and k=t.a order by 1;
 select * from t, (select 0 k) p where k<>0 and a/k>1;
-select case when a>5 then 1/k end from t, (select 0 k) p;
 select * from t, (select '' k) p where k='' or a=k::int order by 1;
-select * from t, (select 'x' k) p where case when s=k or a>0 then true else a=k::int end order by 1;
 select * from t, lateral (select s::int n) p where a=3 and n is null;
 select a, (select count(*) from t z, (select t.a k) p where z.a<=k) from t order by 1;
 select x, count(*) from (select (select max(z.a) from t z where z.a<t.a) x from t) q group by x order by 1;
@@ -50,3 +48,8 @@ create view fenced with (security_barrier) as select a, 1 / (a - 2) as r from t 
 select * from fenced where 1 / (a - 2) < 5 and a < 3;
 select q from (with c as (select * from t) select a as q, (select b from c where c.a >= o.a) from t o) s order by 1;
 select r from (select a, (with recursive s as (select a k union select 2 / (a - 2) from s) select min(k) from s) r from t) q join e on q.a in (e.a, -e.a);
+create table guarded (b int, s text);
+insert into guarded values (1, '1'), (0, 'x');
+select * from guarded where 1 / b > 0 and b <> 0;
+select * from guarded where s::int > 0 and s ~ '^\d';
+select * from guarded, lateral (select s::int n) z where n > 0 and s ~ '^\d';

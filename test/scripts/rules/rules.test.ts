@@ -68,3 +68,19 @@ test('no bitmap of a third of a table is gathered for each row of a semijoin', a
   expect(plan).toContain('Semi Join')
   expect(plan).not.toContain('Bitmap')
 })
+
+test('a constant of a single row fails only where a row comes to it', async () => {
+  const { rows } = await without('', 'SELECT count(CASE WHEN id < 0 THEN 1 / k END) FROM customer, (SELECT 0 AS k) p')
+  expect(rows).toContain('0')
+})
+
+test('what may fail is not asked behind a barrier, where it would tell of hidden rows', async () => {
+  await database.ask(
+    'CREATE VIEW few WITH (security_barrier) AS SELECT o.* FROM orders o JOIN customer c ON c.id = o.id',
+  )
+  const { rows } = await without(
+    '',
+    "SELECT count((SELECT 1 FROM few WHERE id = g AND total = ('x' || g)::int)) FROM generate_series(600, 601) g",
+  )
+  expect(rows).toContain('0')
+})
