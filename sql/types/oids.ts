@@ -24,7 +24,6 @@ const oids = {
   float4: 700,
   float8: 701,
   unknown: 705,
-  inet: 869,
   bpchar: 1042,
   varchar: 1043,
   date: 1082,
