@@ -257,8 +257,9 @@ export function compileCursorLoop(
   const number = c.loops++
   const { query, scroll } = cursor.declaration
   const uses = c.source.toLowerCase().match(CURSOR_USES) ?? []
-  const isNamed = uses.some(
-    (use) => use.startsWith('current') || use.split(/[\s".]+/).includes(variable.name.toLowerCase()),
+  const handedOn = c.source.toLowerCase().match(PLAIN_ASSIGNMENTS) ?? []
+  const isNamed = [...uses, ...handedOn].some(
+    (use) => use.startsWith('current') || use.split(/[\s"'.=]+/).includes(variable.name.toLowerCase()),
   )
   const ready = c.query(query, cursor.scope)
   c.emit((next) => (frame) => {
@@ -273,6 +274,8 @@ export function compileCursorLoop(
 
 /** Where the body could name the cursor, it has to be one: WHERE CURRENT OF, FETCH. */
 const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b[^;]*/g
+/** `other := name;`: the cursor may be used through another variable. */
+const PLAIN_ASSIGNMENTS = /(?:=|\bdefault\b)\s*[^\s;=.]+(?=\s*;)/g
 
 function* openPortal(
   frame: Frame,
