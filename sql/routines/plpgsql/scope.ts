@@ -169,6 +169,8 @@ export interface Watched {
   types: readonly Oid[] | undefined
   readonly names: readonly string[] | undefined
   readonly collations: readonly Oid[] | undefined
+  /** It is used as a whole, so its named type has to stay too. */
+  isWhole: boolean
 }
 
 /** A variable that a text names, or with `field` the field of one. */
@@ -216,7 +218,7 @@ export class VariablesInSight implements Variables {
     if (rest.length === 0) {
       this.#mention(variable)
       if (variable.shape !== 'record') return e
-      this.#watch(variable)
+      this.#watch(variable).isWhole = true
       return { ...e, type: typeOfRecord(this.#catalog, this.#values[variable.slot]!) }
     }
     const [name, ...more] = rest as [string, ...string[]]
@@ -250,11 +252,14 @@ export class VariablesInSight implements Variables {
       this.mentions.push(mention)
   }
 
-  #watch({ slot }: Variable): void {
-    if (this.watched.some((each) => each.slot === slot)) return
+  #watch({ slot }: Variable): Watched {
+    const known = this.watched.find((each) => each.slot === slot)
+    if (known !== undefined) return known
     const value = this.#values[slot]
     const record = value instanceof RecordValue ? value : undefined
-    this.watched.push({ slot, types: record?.types, names: record?.names, collations: record?.collations })
+    const watched = { slot, types: record?.types, names: record?.names, collations: record?.collations, isWhole: false }
+    this.watched.push(watched)
+    return watched
   }
 }
 
@@ -263,7 +268,7 @@ export function isAsBefore(watched: readonly Watched[], values: readonly Value[]
   for (const each of watched) {
     const value = values[each.slot]
     const record = value instanceof RecordValue ? value : undefined
-    if (record?.names !== each.names && typeByNames(record?.names) !== typeByNames(each.names)) return false
+    if (each.isWhole && typeByNames(record?.names) !== typeByNames(each.names)) return false
     if (record?.types === each.types) continue
     const { types } = each
     if (record === undefined || types === undefined || types.length !== record.types.length) return false
