@@ -6,7 +6,7 @@
  */
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query } from '../../plan/query.ts'
-import { nodesOf, sameExpression } from '../../plan/walk.ts'
+import { nodesOf, sameExpression, type TreeNode } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
@@ -32,7 +32,7 @@ function withoutRow(level: Level, query: Query, at: number): Query | undefined {
 }
 
 /** `1 / k` with 0 for k would fail before any row has come to it. */
-function failsAsConstant({ shared }: Level, node: ReturnType<typeof nodesOf>[number]): boolean {
+function failsAsConstant({ shared }: Level, node: TreeNode): boolean {
   if (
     node.kind !== 'coerce-io' &&
     (node.kind !== 'call' || node.setReturning || shared.catalog.function(node.function)?.volatility !== 'i')
