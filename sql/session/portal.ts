@@ -70,6 +70,8 @@ export interface CursorState {
   readonly hold: boolean
   /** Its rows are all in `rows`: it lives on after its transaction. */
   held: boolean
+  /** A FOR loop of PL/pgSQL reads it, and goes on after a COMMIT or ROLLBACK. */
+  isOfLoop?: true
   /** May move backwards: then `rows` has every row read so far. */
   readonly scroll: boolean
   readonly binary: boolean

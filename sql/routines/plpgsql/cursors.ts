@@ -256,26 +256,18 @@ export function compileCursorLoop(
   const targets = loopTargets(c, loop.targets)
   const number = c.loops++
   const { query, scroll } = cursor.declaration
-  const uses = c.source.toLowerCase().match(CURSOR_USES) ?? []
-  const handedOn = c.source.toLowerCase().match(PLAIN_ASSIGNMENTS) ?? []
-  const isNamed = [...uses, ...handedOn].some(
-    (use) => use.startsWith('current') || use.split(/[\s"'.=]+/).includes(variable.name.toLowerCase()),
-  )
+  const mayBeNamed = CURSOR_USES.test(c.source)
   const ready = c.query(query, cursor.scope)
   c.emit((next) => (frame) => {
     fill(frame)
-    // A portal would end with its transaction.
-    if (uses.length === 0 || (!isNamed && mayCommit(c, frame)))
-      return openLoop(c, frame, number, variable, ready(frame), next)
+    if (!mayBeNamed) return openLoop(c, frame, number, variable, ready(frame), next)
     return openPortal(frame, number, variable, withVariables(c, frame, cursor.scope, query), scroll, next)
   })
   compileTaking(c, loop, number, targets, compileAll)
 }
 
 /** Where the body could name the cursor, it has to be one: WHERE CURRENT OF, FETCH. */
-const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b[^;]*/g
-/** `other := name;`: the cursor may be used through another variable. */
-const PLAIN_ASSIGNMENTS = /(?:=|\bdefault\b)\s*[^\s;=.]+(?=\s*;)/g
+const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b/i
 
 function* openPortal(
   frame: Frame,
@@ -288,7 +280,9 @@ function* openPortal(
   yield* open(frame, variable, inner, frame.values.slice(), scroll, next)
   const name = portalName(frame, variable)
   ;(frame.loops[number] as OpenRows | undefined)?.close()
-  frame.loops[number] = new OpenRows(columnsOf(frame.session.portals.get(name)!.prepared!), portalRows(frame, name))
+  const portal = frame.session.portals.get(name)!
+  portal.cursor!.isOfLoop = true
+  frame.loops[number] = new OpenRows(columnsOf(portal.prepared!), portalRows(frame, name))
   return next
 }
 

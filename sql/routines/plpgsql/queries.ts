@@ -348,7 +348,7 @@ export const commandOf = (tag: string): string =>
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
     .toUpperCase()
 
-function* ownWork<T>(frame: Asking, promise: Promise<T>): Generator<Pause, T, undefined> {
+export function* ownWork<T>(frame: Asking, promise: Promise<T>): Generator<Pause, T, undefined> {
   for (const steps = waitFor(frame.session, promise); ; ) {
     const { value, done } = steps.next()
     if (done) return value

@@ -373,7 +373,7 @@ async function readAll(session: Backend, portal: Portal, sink: Sink): Promise<vo
 }
 
 /** At commit: the rest is kept without the transaction. */
-async function holdRows(session: Backend, portal: Portal, sink: Sink): Promise<void> {
+export async function holdRows(session: Backend, portal: Portal, sink: Sink): Promise<void> {
   await readAll(session, portal, sink)
   portal.execution = undefined
   portal.steps = undefined
