@@ -357,12 +357,16 @@ class Node implements EmbeddedDatabase, Server {
     const { cluster } = this
     if (cluster?.isReplica !== true) return undefined
     if (passesAll(cluster)) return cluster.catchUp().then(() => this.#followCatalog())
+    const role = this.#role(user)
+    const row = this.catalogs.catalog(NO_DATABASE).databaseByName(database)
     const isHere =
-      this.#role(user) !== undefined &&
-      this.catalogs.catalog(NO_DATABASE).databaseByName(database) !== undefined &&
-      cluster.toldAt < cluster.caughtUpAt
+      role !== undefined && row !== undefined && this.#mayConnect(role, row) && cluster.toldAt < cluster.caughtUpAt
     if (isHere) return undefined
     return cluster.catchUp()
+  }
+
+  #mayConnect(role: RoleRow, { owner, acl }: DatabaseRow): boolean {
+    return allows(this.catalogs.catalog(NO_DATABASE), role.oid, { kind: 'database', owner, acl }, 'c')
   }
 
   /** In a distributed cluster descriptors arrive before the word that they may be shown. */
@@ -423,10 +427,7 @@ class Node implements EmbeddedDatabase, Server {
         severity: 'FATAL',
       })
     // The node that the client has connected to has asked already, and a REVOKE does not end open sessions.
-    if (
-      options.isPassedOn !== true &&
-      !allows(this.catalogs.catalog(row.oid), role.oid, { kind: 'database', owner: row.owner, acl: row.acl }, 'c')
-    )
+    if (options.isPassedOn !== true && !this.#mayConnect(role, row))
       throw sqlError('42501', `permission denied for database "${options.database}"`, {
         severity: 'FATAL',
         detail: 'User does not have CONNECT privilege.',
