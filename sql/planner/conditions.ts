@@ -96,8 +96,8 @@ export function inOrderOfWork(outside: readonly Expression[], inside: readonly E
 const MATCHES: ReadonlySet<number> = new Set([850, 851, 1633, 1634, 1254, 1256, 1238, 1239])
 
 /**
- * PostgreSQL asks the cheaper condition first, and queries count on that: `1 / b > 0 AND b <> 0`. Only those that cannot fail move
- * ahead here, so a guard that is written first holds too.
+ * PostgreSQL asks the cheaper condition first, and queries count on that: `1 / b > 0 AND b <> 0`. Only those that cannot fail, and
+ * matches of a constant pattern, move ahead here, so a guard that is written first holds too.
  */
 export function guardsFirst(catalog: Catalog, conditions: readonly Expression[]): readonly Expression[] {
   if (conditions.length < 2) return conditions
