@@ -31,6 +31,8 @@ const PRINTS = new Map<number, Print>([
   [OID.jsonb, asItIs],
   [OID.vector, asItIs],
   [OID.halfvec, asItIs],
+  [OID.int2vector, (text) => arrayJson(text, ' ', number)],
+  [OID.oidvector, (text) => arrayJson(text, ' ', quoted)],
   [OID.timestamp, moment],
   [OID.timestamptz, moment],
 ])

@@ -51,8 +51,8 @@ describe('POST /v1/query', () => {
     const values = `true, null::int, 9007199254740993, 1.50, 'NaN'::float8, '-Infinity'::numeric, 1e-7::float8, e'a"\\\\\\n\\u00e9😀', '\\x00ff'::bytea,
       '{"a": [1, 2]}'::jsonb, '2024-01-02'::date, '2024-01-02 03:04:05.6'::timestamp, '2024-01-02 03:04:05+02'::timestamptz, 'infinity'::timestamptz,
       '0044-03-15 12:00+00 BC'::timestamptz, '1 day'::interval, array[[1, null], [3, 4]], array['a b', 'NULL', null, '', e'"\\\\{'], '{}'::int[], '[0:1]={1,2}'::int[],
-      array['{"a": 1}'::jsonb], array[now() - now()], array['2024-01-02 03:04'::timestamp], array['(1,1),(0,0)'::box, '(2,2),(0,0)'], '1 2'::int2vector`
-    const names = Array.from({ length: 25 }, (_, i) => `c${i}`)
+      array['{"a": 1}'::jsonb], array[now() - now()], array['2024-01-02 03:04'::timestamp], array['(1,1),(0,0)'::box, '(2,2),(0,0)'], '1 2'::int2vector, '3 4'::oidvector, ''::oidvector`
+    const names = Array.from({ length: 27 }, (_, i) => `c${i}`)
     const from = `(values (${values})) v (${names})`
     const { text } = await query(`select * from ${from}`)
     expect(JSON.parse(text).rows[0]).toEqual((await sql(server, `select to_json(v) from ${from}`))[0]![0])
