@@ -4,6 +4,9 @@
  */
 import { defineConfig } from 'vitest/config'
 
+// PGHOST and its kin would send the commands under test to a server of the developer's own.
+for (const name of Object.keys(process.env)) if (/^PG[A-Z]/.test(name)) delete process.env[name]
+
 export default defineConfig({
   test: {
     setupFiles: ['test/support/parser.ts', 'test/support/properties.ts', 'test/support/tiny-ranges.ts'],
