@@ -55,7 +55,7 @@ import { callFunction } from './function-call.ts'
 import * as messages from './messages.ts'
 import { readInto } from './read-buffer.ts'
 import { Body, type FrameReader, MessageError } from './reader.ts'
-import { Relay } from './relay.ts'
+import { Relay } from './relay/relay.ts'
 import { type CopyHost, IdleSink, WireSink } from './sink.ts'
 import { Strand } from './strand.ts'
 import type { Output } from './writer.ts'
@@ -554,13 +554,13 @@ export class Connection implements CopyHost, Lendable, Pumped {
   }
 
   isElsewhere(statement: string): boolean {
-    return this.#relay?.isElsewhere(statement) === true
+    return this.#relay?.statements.isElsewhere(statement) === true
   }
   forgetUnnamed(): void {
-    this.#relay?.forgetUnnamed()
+    this.#relay?.statements.forgetUnnamed()
   }
   parsed(sql: string, types: readonly Oid[]): void {
-    this.#relay?.parsedHere(sql, types)
+    this.#relay?.statements.parsedHere(sql, types)
   }
 
   pass(messages: string): void {

@@ -1,9 +1,9 @@
 /**
- * A relay (relay.ts) notes what its messages do to the other node's prepared statements as it sends them. They may fail there, or be
+ * A relay (statements.ts) notes what its messages do to the other node's prepared statements as it sends them. They may fail there, or be
  * skipped behind an error. So each is in doubt until its answer comes; what has none by the end of its batch is undone, the last first.
  * The client's next batch waits for that.
  */
-import type { Signature } from '../../sql/session/session.ts'
+import type { Signature } from '../../../sql/session/session.ts'
 
 const COMMAND_COMPLETE = 0x43
 const HEADER = 5

@@ -12,47 +12,49 @@
  *
  * The primary has a replica answer what only reads (alopex.read_from), from the begin of a batch of messages, which a Sync ends, to
  * the first one in it that has to be answered here.
- *
- * Prepared statements are known where they were sent to; where one is missing its Parse is sent again, and the answer to that kept
- * from the client. It has to take and give there what it did at first (sql/session/nodes/signature.ts).
  */
 
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Line, PREPARATION } from '../../sql/session/nodes/cluster.ts'
-import { LEFTOVERS } from '../../sql/session/nodes/leftovers.ts'
-import type { Passage } from '../../sql/session/nodes/passage.ts'
-import { ANYWHERE, type Reach } from '../../sql/session/nodes/reach.ts'
-import { SIGNATURE } from '../../sql/session/nodes/signature.ts'
-import type { MaybePromise, Session, Signature } from '../../sql/session/session.ts'
-import { askOutcome, COMMITTING } from '../../sql/session/sqlstate-of.ts'
-import { sqlError } from '../../sql/types/error.ts'
-import { standardized, withBackslashesDoubled } from '../../sql/types/text/backslashes.ts'
-import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { type Line, PREPARATION } from '../../../sql/session/nodes/cluster.ts'
+import { LEFTOVERS } from '../../../sql/session/nodes/leftovers.ts'
+import type { Passage } from '../../../sql/session/nodes/passage.ts'
+import { ANYWHERE, type Reach } from '../../../sql/session/nodes/reach.ts'
+import { SIGNATURE } from '../../../sql/session/nodes/signature.ts'
+import type { MaybePromise, Session, Signature } from '../../../sql/session/session.ts'
+import { askOutcome, COMMITTING } from '../../../sql/session/sqlstate-of.ts'
+import { sqlError } from '../../../sql/types/error.ts'
+import {
+  BIND,
+  CLOSE,
+  COPY_DATA,
+  COPY_DONE,
+  COPY_FAIL,
+  DESCRIBE,
+  EXECUTE,
+  FLUSH,
+  FUNCTION_CALL,
+  PARSE,
+  QUERY,
+  STATEMENT,
+  SYNC,
+  TERMINATE,
+} from '../frontend.ts'
+import { errorResponse, readyForQuery } from '../messages.ts'
+import { Body } from '../reader.ts'
+import type { WireSink } from '../sink.ts'
+import { Trunk } from '../trunk.ts'
+import type { Output } from '../writer.ts'
 import { Doubts } from './doubts.ts'
-import { EXECUTE, FLUSH } from './frontend.ts'
-import { errorResponse, readyForQuery } from './messages.ts'
-import { Body } from './reader.ts'
-import type { WireSink } from './sink.ts'
-import { Trunk } from './trunk.ts'
-import type { Output } from './writer.ts'
+import { type Frame, HEADER, message, unnamedParse } from './frames.ts'
+import { RelayedStatements } from './statements.ts'
 
 const char = (text: string): number => text.charCodeAt(0)
-const [BIND, CLOSE, DESCRIBE, PARSE, QUERY, SYNC, TERMINATE] = ['B', 'C', 'D', 'P', 'Q', 'S', 'X'].map(char) as [
-  number,
-  number,
-  number,
-  number,
-  number,
-  number,
-  number,
-]
-const FUNCTION_CALL = char('F')
 /** They may name a statement, and so decide where what follows them goes. */
 const ROUTED: ReadonlySet<number> = new Set([QUERY, PARSE, BIND, DESCRIBE, CLOSE, FUNCTION_CALL])
-/** They begin nothing that a Sync would have to end: CopyData, CopyDone, CopyFail, Flush. */
-const BEGIN_NOTHING: ReadonlySet<number> = new Set(['d', 'c', 'f', 'H'].map(char))
-const END_COPY: ReadonlySet<number> = new Set(['c', 'f'].map(char))
+/** They begin nothing that a Sync would have to end. */
+const BEGIN_NOTHING: ReadonlySet<number> = new Set([COPY_DATA, COPY_DONE, COPY_FAIL, FLUSH])
+const END_COPY: ReadonlySet<number> = new Set([COPY_DONE, COPY_FAIL])
 /** Each is answered with a ReadyForQuery. */
 const endsBatch = (type: number): boolean => type === SYNC || type === QUERY || type === FUNCTION_CALL
 const PARSE_COMPLETE = char('1')
@@ -62,7 +64,6 @@ const ERROR = char('E')
 const PARAMETER_STATUS = char('S')
 const READY = char('Z')
 const IDLE = char('I')
-const HEADER = 5
 /** A field of errors, whatever the language. */
 const FATAL = '\0VFATAL\0'
 const BARE_BEGIN = /^\s*begin\s*;?\s*\0$/i
@@ -71,28 +72,6 @@ const DISCARD_ALL = /^\s*discard\s+all\s*;?\s*\0$/i
 const SHORT_BYTES = 128
 /** So long a login or a SET waits for a replica that no query has asked for yet. */
 const PROMPT_MS = 100
-
-/** A message of the client's, with its header: it is kept, or sent. */
-interface Frame {
-  readonly type: number
-  readonly bytes: Buffer
-}
-
-interface Prepared {
-  readonly parse: Buffer
-  readonly sql: string
-  /** standard_conforming_strings as it was then, if the text has a backslash. */
-  readonly hadStandardStrings: boolean | undefined
-  isHere: boolean
-  isThere: boolean
-  /** Its Parse has reached a node. It does not where none can be asked. */
-  wasSent: boolean
-  /** What had the name when the client sent this: it stays if this fails. */
-  replaces: Prepared | undefined
-  reach?: Reach
-  /** Of a named one, once it is not only here. A node of an earlier release tells none. */
-  signature?: Signature | undefined
-}
 
 /** Waits for answers that are not for the client. */
 interface Quiet {
@@ -120,10 +99,10 @@ export class Relay {
   readonly #passage: Passage
   readonly #host: RelayHost
   readonly #body = new Body()
-  readonly #prepared = new Map<string, Prepared>()
-  /** What the last message that was answered here may have deallocated, or failed to prepare. */
-  #doomed: readonly (readonly [string, Prepared])[] = []
   readonly #doubts = new Doubts()
+  readonly statements: RelayedStatements
+  /** Of the last simple query. */
+  #reach: Reach | undefined
   #line: Line | undefined
   /** Its socket. */
   #trunk: Trunk | undefined
@@ -170,6 +149,11 @@ export class Relay {
   constructor(passage: Passage, host: RelayHost) {
     this.#passage = passage
     this.#host = host
+    this.statements = new RelayedStatements(host.session, passage, {
+      doubts: this.#doubts,
+      batch: () => this.#batch,
+      write: (bytes) => this.#trunk!.write(bytes),
+    })
     passage.cancel = () => {
       if (this.#isPassing) this.#line?.cancel()
     }
@@ -177,22 +161,8 @@ export class Relay {
 
   /** It need not see the client's next queries: another thread may answer them. */
   get isAtRest(): boolean {
-    if (this.#passage.isOfPrimary) return !this.#hasCalled && this.#prepared.size === 0
-    return !this.#isPassing && !this.#isForGood && this.#doomed.length === 0
-  }
-
-  isElsewhere(statement: string): boolean {
-    return this.#prepared.get(statement)?.isHere === false
-  }
-
-  /** The unnamed statement, of a Parse that it has not seen. */
-  parsedHere(sql: string, types: readonly Oid[]): void {
-    if (!this.#passage.isOfPrimary) this.#keep('', unnamedParse(sql, types), sql).isHere = true
-  }
-
-  /** A Query ends it, wherever either of them runs. */
-  forgetUnnamed(): void {
-    if (this.#prepared.delete('')) this.#host.session.closeStatement('')
+    if (this.#passage.isOfPrimary) return !this.#hasCalled && this.statements.isEmpty
+    return !this.#isPassing && !this.#isForGood && !this.statements.hasDoomed
   }
 
   get hasStateThere(): boolean {
@@ -216,14 +186,14 @@ export class Relay {
       })
     }
     // A portal's Describe comes before its Execute.
-    if (this.#doomed.length > 0 && ROUTED.has(type) && (type !== DESCRIBE || buffer[start] === char('S')))
-      this.#forgetDoomed()
+    if (this.statements.hasDoomed && ROUTED.has(type) && (type !== DESCRIBE || buffer[start] === STATEMENT))
+      this.statements.forgetDoomed()
     const ends = endsBatch(type)
-    if (!this.#passage.isOpen && this.#prepared.size === 0 && !this.#isPassing) {
+    if (!this.#passage.isOpen && this.statements.isEmpty && !this.#isPassing) {
       this.#isInBatch = !ends
       return false
     }
-    if (type === QUERY) this.forgetUnnamed()
+    if (type === QUERY) this.statements.forgetUnnamed()
     this.#body.decode = decode
     // Nothing of these is kept, and where they go is decided.
     if (this.#isPassing && !this.#passage.isOfPrimary && type !== QUERY && type !== PARSE && type !== CLOSE)
@@ -273,7 +243,7 @@ export class Relay {
     if (isForOther) return this.#send(frame)
     return this.#return().then((isWhole) => {
       if (isWhole) return this.#answerHere(frame)
-      if (frame.type === PARSE) this.#takeBack(this.#statementOf(frame)!)
+      if (frame.type === PARSE) this.statements.takeBack(this.#statementOf(frame)!)
       this.#host.skip()
       return true
     })
@@ -300,36 +270,9 @@ export class Relay {
 
   #answerHere(frame: Frame): MaybePromise<boolean> {
     this.#isInBatch = !endsBatch(frame.type)
-    // DEALLOCATE wants to find what the client has prepared, wherever that is.
     const name = this.#statementOf(frame)
-    const names = this.#reachOf(frame, this.#prepared.get(name!))?.deallocates
-    if (names !== undefined) this.#doom(this.#named(names), name)
-    const known = name === undefined ? undefined : this.#prepared.get(name)
-    if (frame.type === PARSE) this.#beforeParseHere(name!, known!)
-    if (frame.type === PARSE || known === undefined || known.isHere) return false
-    const arrived = (): false => {
-      known.isHere = true
-      return false
-    }
-    const types = known.signature?.parameterTypes ?? typesOf(known.parse)
-    const parsed = this.#host.session.parse(name!, this.#textNow(known, known.sql), types, known.signature?.rowsDigest)
-    return parsed === undefined ? arrived() : parsed.then(arrived)
-  }
-
-  /** A name that is taken on either node is refused, and what has it stays. */
-  #beforeParseHere(name: string, fresh: Prepared): void {
-    fresh.isHere = fresh.wasSent = true
-    if (name === '') return
-    const kept = fresh.replaces ?? fresh
-    this.#prepared.set(name, kept)
-    this.#doom([[name, kept]])
-  }
-
-  /** Empty statements stand in for those that are not here, but for the one that is about to run. */
-  #doom(statements: readonly (readonly [string, Prepared])[], running?: string): void {
-    this.#doomed = statements
-    for (const [name, { isHere }] of statements)
-      if (!isHere && name !== running) void this.#host.session.parse(name, '', [])
+    const reach = this.#reachOf(frame, name)
+    return this.statements.beforeAnswerHere(frame.type, name, reach)?.then(() => false) ?? false
   }
 
   // ── What belongs where ─────────────────────────────────────────────────────────────────────────────────────────
@@ -343,32 +286,17 @@ export class Relay {
       body.name()
       return body.name()
     }
-    return body.byte() === char('S') ? body.name() : undefined
+    return body.byte() === STATEMENT ? body.name() : undefined
   }
 
   /** The others belong to a statement or portal that was sent before them. */
   #chooses({ type, bytes }: Frame): boolean {
-    return [QUERY, PARSE, BIND, FUNCTION_CALL].includes(type) || (type === DESCRIBE && bytes[HEADER] === char('S'))
+    return type === DESCRIBE ? bytes[HEADER] === STATEMENT : type !== CLOSE && ROUTED.has(type)
   }
 
   /** Of a message that runs a statement. */
-  #reachOf({ type }: Frame, known: Prepared | undefined): Reach | undefined {
-    return type === QUERY ? this.#reach : type === BIND ? known?.reach : undefined
-  }
-
-  #named(names: 'all' | readonly string[]): readonly (readonly [string, Prepared])[] {
-    return [...this.#prepared].filter(([name]) => name !== '' && (names === 'all' || names.includes(name)))
-  }
-
-  /** Those that the session has lost. The other node drops its own before its next statement. */
-  #forgetDoomed(): void {
-    for (const [name, { isHere, isThere }] of this.#doomed) {
-      if (!this.#passage.hasParsed(name)) {
-        this.#prepared.delete(name)
-        if (isThere) this.#toClose.add(name)
-      } else if (!isHere) this.#host.session.closeStatement(name)
-    }
-    this.#doomed = []
+  #reachOf({ type }: Frame, statement: string | undefined): Reach | undefined {
+    return type === QUERY ? this.#reach : type === BIND ? this.statements.get(statement)?.reach : undefined
   }
 
   /** Keeps what is prepared, and whether the session stays there. */
@@ -379,7 +307,7 @@ export class Relay {
     const body = this.#body.open(bytes, HEADER, bytes.length)
     if (type === PARSE) body.name()
     const sql = body.string()
-    const prepared = type === PARSE ? this.#keep(name!, bytes, sql) : undefined
+    const prepared = type === PARSE ? this.statements.keep(name!, bytes, sql) : undefined
     const noted = (found: Reach): Reach => {
       if (prepared === undefined) this.#reach = found
       else prepared.reach = found
@@ -392,44 +320,6 @@ export class Relay {
     return reach instanceof Promise ? reach.then(noted) : noted(reach)
   }
 
-  /** The same message may be looked at twice. */
-  #keep(name: string, parse: Buffer, sql: string): Prepared {
-    const before = this.#prepared.get(name)
-    if (before?.parse === parse) return before
-    const hadStandardStrings = sql.includes('\\') ? this.#hasStandardStrings : undefined
-    let replaces = name === '' ? undefined : before?.wasSent === true ? before : before?.replaces
-    if (before !== undefined) before.replaces = undefined
-    // A function has deallocated it.
-    if (replaces?.isHere === true && !this.#passage.hasParsed(name)) {
-      if (replaces.isThere) this.#toClose.add(name)
-      replaces = undefined
-    }
-    const prepared = { parse, sql, hadStandardStrings, isHere: false, isThere: false, wasSent: false, replaces }
-    this.#prepared.set(name, prepared)
-    return prepared
-  }
-
-  get #hasStandardStrings(): boolean {
-    return this.#host.session.reportedParameters.get('standard_conforming_strings') === 'on'
-  }
-
-  /** A statement that is parsed a second time has to mean what it did the first. */
-  #textNow({ hadStandardStrings }: Prepared, sql: string): string {
-    if (hadStandardStrings === undefined || hadStandardStrings === this.#hasStandardStrings) return sql
-    if (hadStandardStrings) return withBackslashesDoubled(sql)
-    return standardized(sql, { isStandard: false, allowsEscapedQuote: true }).text
-  }
-
-  #parseNow(known: Prepared): Buffer {
-    const { parse, signature } = known
-    const from = parse.indexOf(0, HEADER) + 1
-    const to = parse.indexOf(0, from)
-    // In whatever encoding: no byte of another character is a quote or a backslash.
-    const text = Buffer.from(this.#textNow(known, parse.toString('latin1', from, to)), 'latin1')
-    const types = signature === undefined ? parse.subarray(to + 1) : typeList(signature.parameterTypes)
-    return message(PARSE, Buffer.concat([parse.subarray(HEADER, from), text, Buffer.of(0), types]))
-  }
-
   #asksOther(frame: Frame): MaybePromise<boolean> {
     // A batch that has begun here ends here.
     const mayLeave = !(this.#passage.isOfPrimary && this.#isInBatch)
@@ -437,15 +327,12 @@ export class Relay {
     if (frame.type === FUNCTION_CALL) return leaves({ ...ANYWHERE, isForPrimary: true })
     if (frame.type === CLOSE) {
       const name = this.#statementOf(frame)
-      const known = name === undefined ? undefined : this.#prepared.get(name)
-      if (known?.isThere === true) this.#toClose.add(name!)
-      if (name !== undefined) this.#prepared.delete(name)
+      if (name !== undefined) this.statements.close(name)
       return false
     }
     if (frame.type === BIND || frame.type === DESCRIBE) {
       // A portal is described where it was bound.
-      const name = this.#statementOf(frame)
-      const known = name === undefined ? undefined : this.#prepared.get(name)
+      const known = this.statements.get(this.#statementOf(frame))
       if (known === undefined) return false
       if (this.#passage.passesAll) return this.#host.session.transactionStatus === 'I'
       const reach = this.#passage.reach(known.sql)
@@ -453,14 +340,10 @@ export class Relay {
     }
     const reach = this.#note(frame)
     // Only the primary knows whether it still has a name.
-    const isTaken = frame.type === PARSE && this.#prepared.get(this.#statementOf(frame)!)?.replaces?.isThere === true
+    const isTaken = frame.type === PARSE && this.statements.get(this.#statementOf(frame))?.replaces?.isThere === true
     const decide = (found: Reach | undefined): boolean => leaves(isTaken ? { ...found!, isForPrimary: true } : found!)
     return reach instanceof Promise ? reach.then(decide) : decide(reach)
   }
-  /** Closed by the client, and known on the primary still. */
-  readonly #toClose = new Set<string>()
-  /** Of the last simple query. */
-  #reach: Reach | undefined
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
@@ -517,8 +400,7 @@ export class Relay {
       this.#line = line
       this.#settings = ''
       this.#token = undefined
-      for (const prepared of this.#prepared.values()) prepared.isThere = false
-      this.#toClose.clear()
+      this.statements.forgetThere()
       const isPumped = this.#host.output.pumped !== undefined
       this.#trunk = new Trunk(line.socket as Socket, isPumped, (chunk, start, end) =>
         this.#received(chunk.subarray(start, end)),
@@ -565,8 +447,7 @@ export class Relay {
 
   /** Their implicit transaction stays open for the client's messages. */
   #beginBatch(statements: readonly string[]): Promise<void> {
-    const unnamed = this.#prepared.get('')
-    if (unnamed !== undefined) unnamed.isThere = false
+    this.statements.forgetUnnamedThere()
     const run = [message(BIND, Buffer.alloc(8)), message(EXECUTE, Buffer.alloc(5))]
     const end = [message(CLOSE, Buffer.from('S\0')), message(FLUSH, Buffer.alloc(0))]
     return this.#sendQuietly(
@@ -587,18 +468,11 @@ export class Relay {
     const { type, bytes } = frame
     const trunk = this.#trunk!
     const name = this.#statementOf(frame)
-    const known = name === undefined ? undefined : this.#prepared.get(name)
-    const reach = this.#reachOf(frame, known)
+    const reach = this.#reachOf(frame, name)
     if (reach?.leavesState === true) this.#isForGood = this.#hasStateThere = true
     if (reach !== undefined) this.#passage.forgetHere(reach)
-    if (this.#toClose.size > 0 && this.#chooses(frame))
-      for (const closed of [...this.#toClose]) this.#closeThere(closed)
-    if (type === CLOSE) {
-      const undo = this.#forget(known === undefined ? [] : [[name!, known]])
-      this.#doubts.add({ batch: this.#batch, isForClient: true, undo }, known !== undefined && name !== '')
-    } else if (known !== undefined && (type === PARSE || !known.isThere)) this.#parseThere(name!, known, type === PARSE)
-    if (reach?.deallocates === 'all') this.#deallocateThere('all')
-    else if (reach?.deallocates !== undefined) for (const gone of reach.deallocates) this.#deallocateThere([gone])
+    if (this.#chooses(frame)) this.statements.sendCloses()
+    this.statements.beforeSending(type, name, reach)
     if (endsBatch(type)) {
       if (type !== SYNC && this.#isUnsynced) this.#doubts.loseCount()
       this.#isUnsynced = false
@@ -616,85 +490,9 @@ export class Relay {
     return trunk.flow()?.then(() => true) ?? true
   }
 
-  #deallocateThere(names: 'all' | readonly [string]): void {
-    const gone = this.#named(names)
-    for (const [name, { isThere }] of gone) if (!isThere) this.#takeNameThere(name)
-    const tags = names === 'all' ? ['DEALLOCATE ALL', 'DISCARD ALL'] : ['DEALLOCATE']
-    this.#doubts.add({ batch: this.#batch, tags, isForClient: true, undo: this.#forget(gone) })
-  }
-
-  /** Gives what brings them back. */
-  #forget(statements: readonly (readonly [string, Prepared])[]): () => void {
-    for (const [name, prepared] of statements) {
-      this.#prepared.delete(name)
-      this.#closeHere(name, prepared)
-    }
-    return () => {
-      for (const [name, prepared] of statements) {
-        if (name === '' || this.#prepared.has(name)) continue
-        this.#prepared.set(name, prepared)
-        if (!prepared.isThere) this.#toClose.add(name)
-      }
-    }
-  }
-
-  #closeHere(name: string, prepared: Prepared): void {
-    this.#keepSignature(name, prepared)
-    if (prepared.isHere) this.#host.session.closeStatement(name)
-    prepared.isHere = false
-  }
-
-  #keepSignature(name: string, prepared: Prepared): void {
-    if (prepared.isHere && name !== '') prepared.signature ??= this.#host.session.signatureOf?.(name)
-  }
-
-  /** By an empty statement. */
-  #takeNameThere(name: string): void {
-    this.#closeThere(name)
-    this.#trunk!.write(message(PARSE, Buffer.from(`${name}\0\0\0\0`)))
-    this.#doubts.add({ batch: this.#batch, isForClient: false, undo() {} })
-  }
-
   /** The connection has no more for now. */
   flush(): void {
     this.#trunk?.flush()
-  }
-
-  #closeThere(name: string): void {
-    this.#toClose.delete(name)
-    this.#trunk!.write(message(CLOSE, Buffer.from(`S${name}\0`)))
-    this.#doubts.add({ batch: this.#batch, isForClient: false, undo: () => this.#toClose.add(name) })
-  }
-
-  /** `isForClient`: its own Parse follows, and is to be refused if the name is taken. */
-  #parseThere(name: string, prepared: Prepared, isForClient: boolean): void {
-    const replaces = isForClient ? prepared.replaces : undefined
-    if (replaces !== undefined) this.#closeHere(name, replaces)
-    if (replaces?.isThere === false) {
-      this.#takeNameThere(name)
-      this.#toClose.add(name)
-    }
-    if (name !== '') {
-      this.#keepSignature(name, prepared)
-      this.#trunk!.write(message(CLOSE, Buffer.from(`P${SIGNATURE}${prepared.signature?.rowsDigest ?? ''}\0`)))
-      this.#doubts.add({ batch: this.#batch, isForClient: false, undo() {} })
-    }
-    if (!isForClient) this.#trunk!.write(this.#parseNow(prepared))
-    prepared.isThere = prepared.wasSent = true
-    const learn = (signature: Signature): void => {
-      prepared.signature = signature
-    }
-    const undo = (): void => {
-      prepared.isThere = false
-      if (isForClient && this.#prepared.get(name) === prepared) this.#takeBack(name, replaces)
-    }
-    this.#doubts.add({ batch: this.#batch, isForClient, undo, learn }, name !== '' || !isForClient)
-  }
-
-  /** Of a Parse that has had no effect. */
-  #takeBack(name: string, before = this.#prepared.get(name)?.replaces): void {
-    if (before === undefined) this.#prepared.delete(name)
-    else this.#prepared.set(name, before)
   }
 
   // ── From the other node ────────────────────────────────────────────────────────────────────────────────────────
@@ -883,28 +681,4 @@ async function ifPrompt(calling: Promise<Line | undefined>): Promise<Line | unde
   const line = await Promise.race([calling, sleep(PROMPT_MS, undefined, { ref: false })])
   if (line === undefined) void calling.then((late) => late?.socket.destroy())
   return line
-}
-
-function message(type: number, body: Buffer): Buffer {
-  const header = Buffer.alloc(HEADER)
-  header[0] = type
-  header.writeInt32BE(body.length + 4, 1)
-  return Buffer.concat([header, body])
-}
-
-function unnamedParse(sql: string, types: readonly Oid[]): Buffer {
-  return message(PARSE, Buffer.concat([Buffer.from(`\0${sql}\0`), typeList(types)]))
-}
-
-function typeList(types: readonly Oid[]): Buffer {
-  const list = Buffer.alloc(2 + 4 * types.length)
-  list.writeUInt16BE(types.length)
-  for (const [i, type] of types.entries()) list.writeUInt32BE(type, 2 + 4 * i)
-  return list
-}
-
-/** The types that a Parse message gives its parameters. */
-function typesOf(parse: Buffer): Oid[] {
-  const at = parse.indexOf(0, parse.indexOf(0, HEADER) + 1) + 1
-  return Array.from({ length: parse.readUInt16BE(at) }, (_, i) => oid(parse.readUInt32BE(at + 2 + 4 * i)))
 }
