@@ -7,6 +7,7 @@
  */
 import type { MergeStmt, MergeWhenClause, Node } from '@pgsql/types'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { joinOf } from '../../plan/joins.ts'
 import { EMPTY_QUERY, type MergeAction, type Query } from '../../plan/query.ts'
 import { notSupported } from '../../types/error.ts'
 import { type BindContext, errorAt, located, ownPlace, wantAccess } from '../context.ts'
@@ -84,18 +85,7 @@ export function bindMerge(
     command: 'merge',
     ctes: ctes.map(finishCte),
     relations: scope.relations,
-    from: [
-      {
-        kind: 'join',
-        type: inserts ? 'right' : 'inner',
-        left: { kind: 'relation', relation: 0 },
-        right: source!,
-        on,
-        using: undefined,
-        natural: false,
-        alias: undefined,
-      },
-    ],
+    from: [joinOf(inserts ? 'right' : 'inner', { kind: 'relation', relation: 0 }, source!, on)],
     modify: {
       relation: 0,
       insertColumns: [],

@@ -10,6 +10,7 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { joinOf } from '../../plan/joins.ts'
 import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
 import { raiseExpression, rewrite, sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -169,14 +170,5 @@ function grouped({ inner, key, aggregate, rest }: Groupable): Relation {
 
 function joined(left: FromItem, relation: number, { equality, key }: Groupable): FromItem {
   const args = equality.args.map((arg) => (arg === key ? { ...key, relation, column: 1 } : raiseExpression(arg, -1)))
-  return {
-    kind: 'join',
-    type: 'left',
-    left,
-    right: { kind: 'relation', relation },
-    on: { ...equality, args },
-    using: undefined,
-    natural: false,
-    alias: undefined,
-  }
+  return joinOf('left', left, { kind: 'relation', relation }, { ...equality, args })
 }

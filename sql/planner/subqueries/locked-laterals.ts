@@ -9,7 +9,8 @@
  * As in PostgreSQL, functions in FROM and subqueries with groups, an order or a limit keep the rows that they gave.
  */
 import type { Expression } from '../../plan/expression.ts'
-import { type FromItem, NO_RELATION, type Query, type Relation } from '../../plan/query.ts'
+import { type Join, NOTHING } from '../../plan/joins.ts'
+import type { FromItem, Query, Relation } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { callsVolatile, conjunction, conjuncts, relationsIn } from '../conditions.ts'
@@ -17,8 +18,6 @@ import type { Level } from '../level.ts'
 import { relationsUnder } from '../recheck.ts'
 import { tableOidOf } from '../whole-row.ts'
 import { emptied, isSimple, joinAll, lowerOuter, pullUpSubqueries, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
-
-type Join = Extract<FromItem, { kind: 'join' }>
 
 /** A lateral relation in the terms of the query around it. */
 interface Body {
@@ -80,8 +79,6 @@ function spelledOut(level: Level, relation: Relation | undefined, base: number):
   const columns = replaceVars(body.columns, (at, column) => (at === base ? only.rows[0]![column - 1] : undefined))
   return readsAny(columns, (at) => at === base) ? body : { columns, relations: [], from: [], where }
 }
-
-const NOTHING: FromItem = { kind: 'relation', relation: NO_RELATION }
 
 function readsAny(tree: unknown, wanted: (relation: number) => boolean): boolean {
   let found = false

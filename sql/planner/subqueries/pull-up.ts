@@ -11,7 +11,8 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { comparison } from '../../plan/calls.ts'
 import { CONFLICT, collationPart, commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
+import { filtered, joinOf } from '../../plan/joins.ts'
+import { EMPTY_QUERY, type FromItem, type Query, type Relation, type Target } from '../../plan/query.ts'
 import {
   forEachChild,
   mapChildren,
@@ -217,35 +218,15 @@ export const emptied = ({ alias, aliased, columns }: Relation): Relation => ({
 
 /** FROM a, b WHERE p as one inner join tree. */
 export function joinAll(items: readonly FromItem[], where: Expression | undefined): FromItem {
-  const tree = items.reduce(
-    (left, right): FromItem => ({
-      kind: 'join',
-      type: 'inner',
-      left,
-      right,
-      on: undefined,
-      using: undefined,
-      natural: false,
-      alias: undefined,
-    }),
-  )
+  const tree = items.reduce((left, right) => joinOf('inner', left, right, undefined))
   if (where === undefined) return tree
   if (tree.kind === 'join' && tree.type === 'inner' && tree.security !== true)
     return {
       ...tree,
       on: tree.on === undefined ? where : { kind: 'and', args: [tree.on, where], type: OID.bool, typmod: -1 },
     }
-  // Joined with nothing, so that the condition has a place: it is no part of an outer join's, nor of a policy.
-  return {
-    kind: 'join',
-    type: 'inner',
-    left: tree,
-    right: { kind: 'relation', relation: NO_RELATION },
-    on: where,
-    using: undefined,
-    natural: false,
-    alias: undefined,
-  }
+  // It is no part of an outer join's condition, nor of a policy.
+  return filtered(tree, where)
 }
 
 /** The subquery as part of the enclosing query: its own vars renumbered, those of enclosing levels one level nearer. */
