@@ -565,7 +565,7 @@ export function callsInPlace({ planned }: PreparedQuery, catalog: Catalog): bool
 }
 
 /** Whether users' functions are called: a volatile one may write and wait, so that the statement may have to run again. */
-function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | undefined {
+export function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'other' | undefined {
   if (typeof tree !== 'object' || tree === null) return undefined
   const node = tree as { kind?: unknown; function?: unknown }
   passNode()

@@ -15,7 +15,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
 import { asOwner } from '../../routines/rights.ts'
-import { bindContext, planQuery } from '../../session/statement.ts'
+import { bindContext, callsRoutine, type PreparedQuery, planQuery } from '../../session/statement.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import {
   bindLocked,
@@ -58,7 +58,8 @@ export async function createMaterialized(ddl: Ddl, node: CreateTableAsStmt): Pro
   const options = optionList(ddl, into.options, 'table')
   const columns = columnsFrom(ddl, shown)
   const row = putTable(ddl, { ...base, columns, ...(options === undefined ? {} : { options }) })
-  const rows = into.skipData === true ? undefined : await fill(ddl, b, row, query)
+  const rows =
+    into.skipData === true ? undefined : await run(ddl, planQuery(ddl.session, b, insertion(row, query), false))
   let at = 0
   const targets = query.targets.map((target) => (target.junk ? target : { ...target, name: shown[at++]!.name }))
   become(ddl, current(ddl, row.oid), { ...query, targets }, rows !== undefined)
@@ -85,10 +86,11 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
     become(ddl, current(ddl, row.oid), query, true)
     return
   }
+  const { indexes } = row
+  const former = withIndexes(ddl, row)
   const table = asTable(ddl, { ...replaceStorage(ddl, row), indexes: [] })
   refuseOlderReaders(ddl, table)
-  if (keeps) await asOwner(ddl.session, row.owner, () => fillFromView(ddl, table, row))
-  const { indexes } = row
+  if (keeps) await asOwner(ddl.session, row.owner, () => fillBeside(ddl, table, former))
   const filled = become(ddl, { ...current(ddl, table.oid), indexes }, query, keeps)
   // A function that waits in an index does not have the query run again.
   for (const each of indexes)
@@ -98,30 +100,73 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
 const asTable = (ddl: Ddl, { view: _, populated: __, ...rest }: RelationRow): RelationRow =>
   update(ddl, { ...rest, kind: 'r' })
 
-function fillFromView(ddl: Ddl, table: RelationRow, view: RelationRow): Promise<number> {
+const withIndexes = (ddl: Ddl, view: RelationRow): RelationRow[] => [
+  view,
+  ...view.indexes.map((each) => current(ddl, each)),
+]
+
+function definitionOf(ddl: Ddl, view: RelationRow): { b: BindContext; query: Query } {
   ddl.editor.rebase()
   const b = bindContext(ddl.session, '', [], true)
-  return fill(ddl, b, table, readView(b, view))
+  return { b, query: readView(b, view) }
+}
+
+/** `former`: the view and its indexes as they were. So they stay meanwhile, for functions that the query calls. */
+async function fillBeside(ddl: Ddl, table: RelationRow, former: readonly RelationRow[]): Promise<void> {
+  const { b, query } = definitionOf(ddl, former[0]!)
+  const insert = planQuery(ddl.session, b, insertion(table, query), false)
+  if (!insert.callsRoutine) return void (await run(ddl, insert))
+  const coming = former.map((each) => current(ddl, each.oid))
+  for (const { populated: _, ...each } of former) update(ddl, each)
+  ddl.editor.rebase()
+  await run(ddl, { ...insert, catalogVersion: ddl.session.catalog.version })
+  for (const each of coming) update(ddl, each)
 }
 
 /** Where they lie, so that older snapshots keep theirs. */
 async function replaceRows(ddl: Ddl, view: RelationRow): Promise<void> {
   const { session } = ddl
   const mark = session.transaction.statementMark()
+  const former = withIndexes(ddl, view)
   try {
     const table = asTable(ddl, view)
     const all = ownQuery(ddl, `DELETE FROM ${fullName(ddl, table)}`)
-    const deletion = planQuery(session, bindContext(session, '', [], true), all, false)
-    await session.runner.runQuery(ddl.statement, deletion, [], ddl.call.sink, false)
-    await fillFromView(ddl, table, view)
+    const { b, query } = definitionOf(ddl, view)
+    const insert = insertion(table, query)
+    const mayReadItself = callsRoutine(query, session.catalog) !== undefined
+    for (const each of mayReadItself ? [computedBefore(all, insert, query)] : [all, insert])
+      await run(ddl, planQuery(session, b, each, false))
   } catch (error) {
     if (!(error instanceof SqlError) || error.code !== '23505') throw error
     // Rows that are equal as a whole have an error of their own.
     session.transaction.takeBack(mark)
     const table = asTable(ddl, { ...replaceStorage(ddl, view), indexes: [] })
-    await fillFromView(ddl, table, view)
+    await fillBeside(ddl, table, former)
     await refuseDuplicates(ddl, table)
     throw error
+  }
+}
+
+/** One statement in three steps: the rows of the insert's query, the deletion, the insert. */
+function computedBefore(deletion: Query, insert: Query, query: Query): Query {
+  const step = { aliased: false, materialized: 'always', recursive: false, references: 1, isFirst: true } as const
+  const [name, columns] = ['*new rows*', outputColumns(query)]
+  return {
+    ...insert,
+    ctes: [
+      { ...step, name, query, columns },
+      { ...step, name: '*old rows*', query: deletion, columns: [] },
+    ],
+    relations: insert.relations.with(1, {
+      kind: 'cte',
+      name,
+      level: 0,
+      self: false,
+      alias: name,
+      aliased: false,
+      columns,
+      lateral: false,
+    }),
   }
 }
 
@@ -157,11 +202,10 @@ const become = (ddl: Ddl, table: RelationRow, query: Query, populated: boolean):
   update(ddl, { ...table, kind: 'm', view: { query }, ...(populated ? {} : { populated: false }) })
 
 /** INSERT of the query's rows into the table. */
-async function fill(ddl: Ddl, b: BindContext, table: RelationRow, query: Query): Promise<number> {
-  const { session } = ddl
+function insertion(table: RelationRow, query: Query): Query {
   const columns = outputColumns(query)
   const target = table.columns.map(({ name, type, typmod }) => ({ name, type, typmod }))
-  const insert: Query = {
+  return {
     ...EMPTY_QUERY,
     command: 'insert',
     relations: [
@@ -190,8 +234,11 @@ async function fill(ddl: Ddl, b: BindContext, table: RelationRow, query: Query):
       returning: [],
     },
   }
-  const prepared = planQuery(session, b, insert, false)
-  const tag = await session.runner.runQuery(ddl.statement, prepared, [], ddl.call.sink, false)
+}
+
+/** Answers how many rows it has changed. */
+async function run(ddl: Ddl, prepared: PreparedQuery): Promise<number> {
+  const tag = await ddl.session.runner.runQuery(ddl.statement, prepared, [], ddl.call.sink, false)
   return Number(tag.slice(tag.lastIndexOf(' ') + 1))
 }
 
