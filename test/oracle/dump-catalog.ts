@@ -43,8 +43,7 @@ async function main(url: string): Promise<void> {
   for (const table of tables) {
     const name = table['relname']!
     if (LEFT_OUT.has(name)) continue
-    const where = name === 'pg_rewrite' ? `where rulename = '_RETURN'` : ''
-    const { columns, rows } = await tableRows(ask, table['nspname']!, name, where)
+    const { columns, rows } = await tableRows(ask, table['nspname']!, name)
     if (rows.length > 0) write(name, columns, rows)
   }
 

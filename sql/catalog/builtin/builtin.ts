@@ -27,6 +27,7 @@ import { LANGUAGE } from '../languages.ts'
 import { aclFromText } from '../privileges/acl.ts'
 import { OWN_VIEWS } from '../system-tables/own-views.ts'
 import { builtinDomain } from './builtin-domains.ts'
+import { PG_SETTINGS, SETTINGS_RULES } from './settings-rules.ts'
 import { columnOf, type DataTable, dataTable, dataText, type FieldReader, fields, reader } from './tsv.ts'
 
 /** A value computed on first use. */
@@ -487,6 +488,7 @@ export const relations = new Table<RelationRow>('pg_class', (r) => {
     indexes: [],
     ...index,
     ...(sql === undefined ? {} : { view: { sql } }),
+    ...(self === PG_SETTINGS ? { rules: SETTINGS_RULES } : {}),
     ...(kind === 'r' || kind === 't' ? { virtual: true } : {}),
     ...acl(r.texts('relacl')),
   }

@@ -1,0 +1,20 @@
+-- UPDATE of pg_settings is SET.
+update pg_settings set setting = '8MB' where name = 'work_mem';
+show work_mem;
+begin;
+update pg_settings set setting = 'off' where name in ('enable_seqscan', 'enable_sort');
+show enable_sort;
+rollback;
+show enable_sort;
+update pg_settings set setting = 'much' where name = 'work_mem';
+update pg_settings set name = 'other', setting = '1MB' where name = 'work_mem';
+update pg_settings set setting = '1' where name = 'port';
+delete from pg_settings;
+create role settings_user;
+set role settings_user;
+update pg_settings set setting = 'replica' where name = 'session_replication_role';
+update pg_settings set setting = '9MB' where name = 'work_mem';
+reset role;
+drop role settings_user;
+show work_mem;
+select rulename from pg_rules where tablename = 'pg_settings' order by 1;
