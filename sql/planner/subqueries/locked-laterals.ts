@@ -72,7 +72,7 @@ function spelledOut(level: Level, relation: Relation | undefined, base: number):
     return { columns: relation.rows[0]!, relations: [], from: [], where: undefined }
   if (relation?.kind !== 'subquery' || relation.query.rowLocks.length > 0) return undefined
   if (!isSimple(level, { ...relation.query, targets: [], from: [NOTHING] })) return undefined
-  const { targets, relations, from, where } = lowerOuter(pullUpSubqueries(level, relation.query), base)
+  const { targets, relations, from, where } = lowerOuter(pullUpSubqueries(level, relation.query, true), base)
   const body = { columns: targets.map((target) => target.expression), relations, from, where }
   const [only] = relations
   if (relations.length !== 1 || only?.kind !== 'values' || only.rows.length !== 1 || where !== undefined) return body

@@ -84,11 +84,12 @@ function rewriteRelation(
 
 /**
  * All that can be pulled up at once, the innermost first: a chain of n subqueries costs n walks over what is left of it,
- * not over what it was written as.
+ * not over what it was written as. `isWithinLocks`: a query around it locks rows.
  */
-export function pullUpSubqueries(level: Level, query: Query): Query {
+export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = false): Query {
   if (query.setOperation !== undefined || !level.shared.applies('pull-up-subqueries')) return query
   if (!query.relations.some((relation) => relation.kind === 'subquery')) return query
+  const locks = isWithinLocks || query.rowLocks.length > 0
   const pulled = new Map<number, Query>()
   const nullable = new Set<number>()
   const seen: number[] = []
@@ -109,11 +110,13 @@ export function pullUpSubqueries(level: Level, query: Query): Query {
     // A view's triggers want its rows as it gives them.
     if (at === query.modify?.relation) continue
     if (relation.kind !== 'subquery') continue
+    // As in PostgreSQL it keeps the rows that it gave: as a join it would drop a row that has changed during a wait.
+    if (locks && relation.query.ctes.length > 0 && readsOutside(relation.query, -1)) continue
     const own = withCtesInlined(level, relation.query)
     if (!isSimple(level, { ...own, targets: [] })) continue
     whole ??= wholeRowsUsed(query)
     if (whole.has(at) || (nullable.has(at) && relation.lateral)) continue
-    const inner = pullUpSubqueries(level, own)
+    const inner = pullUpSubqueries(level, own, locks)
     if (!inner.targets.every((target, i) => mayMove(level, target, () => usesOf(query, at, i + 1)))) continue
     // On the nullable side of an outer join a computed column would not become NULL.
     const plain = ({ expression }: Target): boolean => expression.kind === 'var' && expression.level === 0
