@@ -127,6 +127,9 @@ export function bindFieldOrMethod(
   if (rowFields(b, row)?.some((field) => field.name === name)) return bindField(b, row, name, location)
   const method = containers().method(b, scope, row, name, location)
   if (method !== undefined) return method
+  // Unlike in PostgreSQL, a column that FROM has renamed still answers to its own name.
+  const bare = { ...row }
+  if (rowFields(b, bare)?.some((field) => field.name === name)) return bindField(b, bare, name, location)
   const alias = row.kind === 'var' && row.column === 0 ? aliasOf(scope, row.level, row.relation) : undefined
   if (alias !== undefined) throw errorAt(b, '42703', `column ${alias}.${name} does not exist`, location)
   return bindField(b, row, name, location)

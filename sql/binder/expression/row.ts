@@ -38,12 +38,19 @@ const shapes = new WeakMap<Expression, readonly RowField[]>()
 
 /** Notes the fields of a column of type record (expandRecordVariable): they are known where the row was made. */
 export function noteShape(b: BindContext, scope: Scope, e: Expression): void {
-  if (e.type !== OID.record || e.kind !== 'var') return
+  if (e.kind !== 'var' || (e.type !== OID.record && e.column !== 0)) return
   let at: Scope | undefined = scope
   for (let i = 0; i < e.level; i++) at = at?.parent
   const relation = at?.relations[e.relation]
   const fields = relation && shapeOf(b, relation, e.column, (name, level) => cteBase(at, name, level))
-  if (fields !== undefined) shapes.set(e, fields)
+  if (fields === undefined) return
+  // A table's row has the names that FROM gave its columns.
+  const own = e.type === OID.record ? fields : rowFields(b, e)
+  if (own?.length === fields.length)
+    shapes.set(
+      e,
+      own.map((field, i) => ({ ...field, name: fields[i]!.name })),
+    )
 }
 
 const cteBase = (scope: Scope | undefined, name: string, level: number): Query | undefined => {

@@ -533,7 +533,7 @@ class Happening {
       return select
     const typed = (value: Node, i: number): Node => {
       const to = columnAt(i)
-      return to === undefined || 'SetToDefault' in value ? value : this.#assigned(to, value)
+      return to === undefined ? value : this.#assigned(to, value)
     }
     return { ...select, valuesLists: lists.map((list): Node => ({ List: { items: list.map(typed) } })) }
   }

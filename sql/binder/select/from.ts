@@ -45,7 +45,7 @@ import { outColumns, rowFields } from '../expression/row.ts'
 import { namesOf, resolveTypeName } from '../expression/typename.ts'
 import { bindXmlTable } from '../expression/xml.ts'
 import { readThrough } from '../rewrite/view-options.ts'
-import { createScope, findCte, type Item, itemOf, type Scope, within } from '../scope.ts'
+import { findCte, type Item, itemOf, type Scope, within } from '../scope.ts'
 import { columnName } from './column-name.ts'
 import { hybridSearch } from './hybrid-search.ts'
 
@@ -204,7 +204,7 @@ function bindSample(b: BindContext, scope: Scope, node: RangeTableSample, binder
   if (args.length !== 1)
     throw errorAt(b, '2202H', `tablesample method ${method} requires 1 argument, not ${args.length}`, node.location)
   const number = (each: Node, type: Oid, what: string): Expression => {
-    const e = bindExpression(b, createScope(undefined, 'from'), each)
+    const e = bindExpression(b, { ...scope, items: [], clause: 'from' }, each)
     if (e.type !== OID.unknown && !canCoerce(b, [e.type], [type], 'assignment')) {
       const words = `argument of ${what} must be type ${typeName(b, type)}, not type ${typeName(b, e.type)}`
       throw errorAt(b, '42804', words, placeOf(e))

@@ -1,0 +1,22 @@
+-- Columns by the names that FROM gave them, and an outer query's in TABLESAMPLE.
+create table t (gone int, a int, b text default 'd');
+alter table t drop gone;
+insert into t values (1), (2);
+select (x).a, (x).b, (x.*).a, a(x) from t x(b,a);
+select (x).* from t x(b,a);
+select (x).c from t x(c,d);
+select pct, count(a) from (values (0),(100)) v(pct), lateral (select * from t tablesample bernoulli (pct)) ss group by pct;
+select pct, (select count(*) from t tablesample system (pct)) from (values (0),(100)) v(pct);
+select pct, a from (select * from (values (0),(100)) v(pct)) v left join lateral (select * from t tablesample bernoulli (pct)) ss on true order by 1,2;
+select pct, a from (select a*100-100 pct from t) v, lateral (select * from t tablesample bernoulli (pct) repeatable (pct)) ss order by 1,2;
+select * from t o where exists (select from t tablesample bernoulli (o.a*100-100));
+select * from t o where a in (select a from t tablesample bernoulli (o.a*100-100));
+select to_json(x), (select (x).a) from t x (b, a);
+create view v as select (x).a as second from t x (b, a);
+select pg_get_viewdef('v');
+create view w as select (select count(*) from t tablesample bernoulli (o.a * 100 - 100)) from t o;
+select pg_get_viewdef('w');
+table w;
+select * from t o, t tablesample system (o.a);
+select * from t o where exists (select from t tablesample bernoulli (o.a * 100 - 100) where t.a = o.a);
+select a, exists (select from t tablesample bernoulli (o.a * 100 - 100) where t.a = o.a) from t o;
