@@ -319,6 +319,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       },
       terminate: (error) => this.terminate(error),
       tellHolds: () => this.#tellHolds(),
+      typeBehind: (passed) => this.#reader.typeBehind(passed),
     })
   }
 

@@ -37,6 +37,9 @@ const JOIN_BYTES = 4096
 const LONG_BYTES = 1 << 20
 const LONG_PART = 16
 
+/** Room for a few messages that carry only names. */
+const LOOK_AHEAD_BYTES = 512
+
 const EMPTY = Buffer.alloc(0)
 
 const LARGE_TYPES = 'QFBPd'
@@ -162,6 +165,15 @@ export class FrameReader {
     this.backlog -= length + 1
     if (to === this.#chunkEnd) this.#advance()
     return true
+  }
+
+  /** The type of the first message behind the current one that is none of these; undefined: it has not come yet. */
+  typeBehind(passed: ReadonlySet<number>): number | undefined {
+    const parts = [this.#chunk.subarray(this.#position, this.#chunkEnd), ...this.#waiting]
+    const ahead = Buffer.concat(parts, Math.min(this.backlog, LOOK_AHEAD_BYTES))
+    for (let at = 0; at + 5 <= ahead.length; at += 1 + ahead.readUInt32BE(at + 1))
+      if (!passed.has(ahead[at]!)) return ahead[at]
+    return undefined
   }
 
   /** Bytes that follow the current message. For the check that nothing was sent in plain text before TLS. */

@@ -74,3 +74,46 @@ test(
   },
   LIMIT_MS,
 )
+
+test(
+  'it has one isolation level, one snapshot and one commit',
+  async () => {
+    const start = nodeStarter()
+    const primary = await start('primary', '--mode', 'primary')
+    await ask(primary, 'create table t (n int unique); insert into t values (1)')
+    const replica = await start('replica', '--mode', 'replica', ...following(primary))
+    await waitForReplicas(primary, '1h')
+    const refusal = (code: string) => expect.stringContaining(`E ERROR ${code}`)
+    for (const [server, from] of [
+      [replica, 'nearest'],
+      [primary, 'replica'],
+    ] as const) {
+      const client = await open(server, 'postgres')
+      const run = (...statements: string[]) => answer(client, ...pipeline(statements))
+      await run(`set alopex.read_from = '${from}'`)
+      for (const level of ['repeatable read', 'serializable']) {
+        await run(`set default_transaction_isolation = '${level}'`)
+        expect(await run('select pg_is_in_recovery()')).toContain('D t')
+        client.send(...pipeline(['select n from t']).slice(0, -1), flush)
+        await client.until('C')
+        await ask(primary, 'update t set n = n + 10')
+        expect(await run('update t set n = 2')).toContainEqual(refusal('40001'))
+      }
+      await run('reset default_transaction_isolation')
+      for (const set of ['set transaction read only', 'set transaction_read_only = on'])
+        expect(await run(set, 'delete from t')).toContainEqual(refusal('25006'))
+      expect(
+        await run(
+          'set transaction isolation level serializable',
+          "update t set n = n returning current_setting('transaction_isolation')",
+        ),
+      ).toContain('D serializable')
+      for (const build of ['create index concurrently on t (n)', 'reindex table concurrently t']) {
+        expect(await run('delete from t', build, 'select 1 / 0')).toContainEqual(refusal('22012'))
+        expect(await run('select count(*) from t')).toContain('D 1')
+      }
+      client.close()
+    }
+  },
+  LIMIT_MS,
+)

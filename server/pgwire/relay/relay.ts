@@ -41,7 +41,7 @@ import {
   TERMINATE,
 } from '../frontend.ts'
 import { errorResponse, readyForQuery } from '../messages.ts'
-import { Body } from '../reader.ts'
+import { Body, type FrameReader } from '../reader.ts'
 import type { WireSink } from '../sink.ts'
 import { Trunk } from '../trunk.ts'
 import type { Output } from '../writer.ts'
@@ -55,6 +55,8 @@ const ROUTED: ReadonlySet<number> = new Set([QUERY, PARSE, BIND, DESCRIBE, CLOSE
 /** They begin nothing that a Sync would have to end. */
 const BEGIN_NOTHING: ReadonlySet<number> = new Set([COPY_DATA, COPY_DONE, COPY_FAIL, FLUSH])
 const END_COPY: ReadonlySet<number> = new Set([COPY_DONE, COPY_FAIL])
+/** What may follow a Bind without beginning another statement. */
+const OF_PORTAL: ReadonlySet<number> = new Set([DESCRIBE, EXECUTE, CLOSE, FLUSH])
 /** Each is answered with a ReadyForQuery. */
 const endsBatch = (type: number): boolean => type === SYNC || type === QUERY || type === FUNCTION_CALL
 const PARSE_COMPLETE = char('1')
@@ -93,6 +95,7 @@ export interface RelayHost {
   terminate(error: Error): void
   /** Before a ReadyForQuery, once the session has state on the primary. */
   tellHolds(): void
+  typeBehind: FrameReader['typeBehind']
 }
 
 export class Relay {
@@ -320,6 +323,12 @@ export class Relay {
     return reach instanceof Promise ? reach.then(noted) : noted(reach)
   }
 
+  /** A snapshot cannot move to another node: one that its transaction keeps is taken on the primary, unless no write can follow. */
+  #withWhatFollows(reach: Reach): Reach {
+    const isKept = reach.takesSnapshot && this.#passage.keepsSnapshot && this.#host.typeBehind(OF_PORTAL) !== SYNC
+    return isKept ? { ...reach, isForPrimary: true, isQuery: false } : reach
+  }
+
   #asksOther(frame: Frame): MaybePromise<boolean> {
     // A batch that has begun here ends here.
     const mayLeave = !(this.#passage.isOfPrimary && this.#isInBatch)
@@ -336,7 +345,8 @@ export class Relay {
       if (known === undefined) return false
       if (this.#passage.passesAll) return this.#host.session.transactionStatus === 'I'
       const reach = this.#passage.reach(known.sql)
-      return reach instanceof Promise ? reach.then(leaves) : leaves(reach)
+      const decide = (found: Reach): boolean => leaves(frame.type === BIND ? this.#withWhatFollows(found) : found)
+      return reach instanceof Promise ? reach.then(decide) : decide(reach)
     }
     const reach = this.#note(frame)
     // Only the primary knows whether it still has a name.

@@ -102,6 +102,14 @@ export class Passage {
     return this.#readsFrom !== 'primary' && !this.isBehind && this.#host.settings.number('alopex.max_staleness') < 0
   }
 
+  /** Outside of a block: the statements up to the next Sync share one snapshot, and may write. */
+  get keepsSnapshot(): boolean {
+    const { transaction, settings } = this.#host
+    if (transaction.inBlock || settings.quick.defaultReadOnly) return false
+    const level = transaction.block === 'idle' ? settings.quick.defaultIsolation : transaction.isolationName
+    return level === 'repeatable read' || level === 'serializable'
+  }
+
   /** `isForGood`: something of the session is there that is not here. */
   leaves(reach: Reach, isForGood: boolean): boolean {
     const { transaction, tempNamespace } = this.#host

@@ -17,6 +17,8 @@ export interface Reach {
   readonly sets: boolean
   /** Any node that has the data can answer it. */
   readonly isQuery: boolean
+  /** It is one of the statements that read on a replica. */
+  readonly takesSnapshot: boolean
   /** Prepared statements that are gone afterwards. */
   readonly deallocates?: 'all' | readonly string[] | undefined
   /** Cursors that are gone afterwards, or whose names are those of new ones. */
@@ -32,6 +34,7 @@ export const ANYWHERE: Reach = {
   leavesState: false,
   sets: false,
   isQuery: false,
+  takesSnapshot: false,
 }
 
 /** Statements that a replica runs; of SELECT and the like it depends on what is in them. */
@@ -96,7 +99,7 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     writes ||= found.isForPrimary
   }
   const { leavesState, sets, isOwn, readsSequence } = found
-  const isForPrimary = writes || leavesState
+  const isForPrimary = writes || leavesState || (nodes.length === 1 && setsTransaction(nodes[0]!))
   const movesBlock = leavesState || (writes && found.movesBlock)
   const isQuery = !isForPrimary && !sets && !isOwn && !readsSequence && nodes.length > 0 && nodes.every(reads)
   const named = nodes.length === 1 ? namedBy(nodes[0]!) : {}
@@ -107,11 +110,17 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     leavesState,
     sets,
     isQuery,
+    takesSnapshot: nodes.some((node) => DEPENDS.has(Object.keys(node)[0]!)),
     deallocates: endedBy(nodes, statementOf),
     closes: endedBy(nodes, cursorOf),
     ...named,
   }
 }
+
+/** In a pipeline it holds for the writes that follow. */
+const setsTransaction = (node: Node): boolean =>
+  'VariableSetStmt' in node &&
+  /^transaction(?:_isolation|_read_only|_deferrable)?$/i.test(node.VariableSetStmt.name ?? '')
 
 function namedBy(node: Node): Pick<Reach, 'cursor' | 'prepared'> {
   if ('FetchStmt' in node) return { cursor: node.FetchStmt.portalname }
