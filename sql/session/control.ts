@@ -26,6 +26,12 @@ export function preventInBlock(session: Backend, call: UtilityCall, command: str
   if (call.nested) throw sqlError('25001', `${command} cannot be executed from a function`)
 }
 
+/** The same for a command that commits on its way. False: it must not, since its pipeline has written and may yet fail. */
+export function mayCommitOnItsWay(session: Backend, call: UtilityCall, command: string): boolean {
+  preventInBlock(session, call, command)
+  return session.transaction.txn?.hasWrites !== true && !session.transaction.hasCatalogChanges
+}
+
 /** Whether what lasts until the transaction's end lasts longer than the statement: several statements of one Query share a transaction. */
 const isAmongOthers = (session: Backend, call: UtilityCall): boolean =>
   session.transaction.inBlock || call.several || call.nested

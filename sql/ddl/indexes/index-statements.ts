@@ -5,7 +5,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { isIndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionsBelow } from '../../catalog/partitions/partitions.ts'
-import { preventInBlock } from '../../session/control.ts'
+import { mayCommitOnItsWay, preventInBlock } from '../../session/control.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { truthOf } from '../attributes.ts'
 import {
@@ -49,10 +49,10 @@ export function registerIndexes(): void {
   })
 
   defineDdl('ReindexStmt', 'REINDEX', async (ddl, node) => {
-    const concurrently = (node.params ?? []).some(
+    const isAsked = (node.params ?? []).some(
       (each) => 'DefElem' in each && each.DefElem.defname === 'concurrently' && truthOf(each.DefElem),
     )
-    if (concurrently) preventInBlock(ddl.session, ddl.call, 'REINDEX CONCURRENTLY')
+    const concurrently = isAsked && mayCommitOnItsWay(ddl.session, ddl.call, 'REINDEX CONCURRENTLY')
     switch (node.kind!) {
       case 'REINDEX_OBJECT_INDEX': {
         const index = concurrently
@@ -193,8 +193,7 @@ async function reindexBeside(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): 
 
 async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
   const committed = committedCatalog(ddl)
-  const concurrently = node.concurrent === true
-  if (concurrently) preventInBlock(ddl.session, ddl.call, 'CREATE INDEX CONCURRENTLY')
+  const concurrently = node.concurrent === true && mayCommitOnItsWay(ddl.session, ddl.call, 'CREATE INDEX CONCURRENTLY')
   if (concurrently && lookUpRelation(ddl, node.relation!)?.partitioning !== undefined)
     throw sqlError('0A000', `cannot create index on partitioned table "${node.relation!.relname}" concurrently`)
   const method = node.accessMethod === undefined || node.accessMethod === '' ? 'btree' : node.accessMethod

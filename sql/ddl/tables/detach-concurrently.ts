@@ -12,7 +12,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
 import { ancestorsOf, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
-import { preventInBlock } from '../../session/control.ts'
+import { mayCommitOnItsWay } from '../../session/control.ts'
 import { sqlError } from '../../types/error.ts'
 import { beginDdl, current, type Ddl, lockRelation, update } from '../context.ts'
 import { nextTransaction, untilUnseen, untilUnused } from '../indexes/index-concurrently.ts'
@@ -22,7 +22,8 @@ import { checkName, usedColumns } from './constraints.ts'
 import { releasePartition } from './foreign-parts.ts'
 
 export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
-  preventInBlock(ddl.session, ddl.call, 'ALTER TABLE ... DETACH CONCURRENTLY')
+  if (!mayCommitOnItsWay(ddl.session, ddl.call, 'ALTER TABLE ... DETACH CONCURRENTLY'))
+    throw sqlError('25001', 'ALTER TABLE ... DETACH CONCURRENTLY cannot be executed within a pipeline')
   const child = await requirePartition(ddl, parent, command, 'share-update-exclusive')
   if (partitionsOf(ddl.editor, parent).fallback !== undefined)
     throw sqlError('55000', 'cannot detach partitions concurrently when a default partition exists')
