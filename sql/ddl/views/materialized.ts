@@ -87,10 +87,7 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
     return
   }
   const { indexes } = row
-  const former = withIndexes(ddl, row)
-  const table = asTable(ddl, { ...replaceStorage(ddl, row), indexes: [] })
-  refuseOlderReaders(ddl, table)
-  if (keeps) await asOwner(ddl.session, row.owner, () => fillBeside(ddl, table, former))
+  const table = await asOwner(ddl.session, row.owner, () => fillAnew(ddl, row, keeps))
   const filled = become(ddl, { ...current(ddl, table.oid), indexes }, query, keeps)
   // A function that waits in an index does not have the query run again.
   for (const each of indexes)
@@ -100,34 +97,31 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
 const asTable = (ddl: Ddl, { view: _, populated: __, ...rest }: RelationRow): RelationRow =>
   update(ddl, { ...rest, kind: 'r' })
 
-const withIndexes = (ddl: Ddl, view: RelationRow): RelationRow[] => [
-  view,
-  ...view.indexes.map((each) => current(ddl, each)),
-]
-
 function definitionOf(ddl: Ddl, view: RelationRow): { b: BindContext; query: Query } {
   ddl.editor.rebase()
   const b = bindContext(ddl.session, '', [], true)
   return { b, query: readView(b, view) }
 }
 
-/** `former`: the view and its indexes as they were. So they stay meanwhile, for functions that the query calls. */
-async function fillBeside(ddl: Ddl, table: RelationRow, former: readonly RelationRow[]): Promise<void> {
-  const { b, query } = definitionOf(ddl, former[0]!)
-  const insert = planQuery(ddl.session, b, insertion(table, query), false)
-  if (!insert.callsRoutine) return void (await run(ddl, insert))
-  const coming = former.map((each) => current(ddl, each.oid))
-  for (const { populated: _, ...each } of former) update(ddl, each)
-  ddl.editor.rebase()
-  await run(ddl, { ...insert, catalogVersion: ddl.session.catalog.version })
-  for (const each of coming) update(ddl, each)
+/** Gives the view new storage, as a table without indexes. Functions that its query calls still see the former rows. */
+async function fillAnew(ddl: Ddl, { populated: _, ...view }: RelationRow, withData: boolean): Promise<RelationRow> {
+  const { session } = ddl
+  update(ddl, view)
+  const before = ddl.editor.mark()
+  const table = asTable(ddl, { ...replaceStorage(ddl, view), indexes: [] })
+  refuseOlderReaders(ddl, table)
+  if (!withData) return table
+  const { b, query } = definitionOf(ddl, view)
+  const insert = planQuery(session, b, insertion(table, query), false)
+  const fill = () => run(ddl, { ...insert, catalogVersion: session.catalog.version })
+  await (insert.callsRoutine ? session.transaction.withoutChanges(before, fill) : fill())
+  return table
 }
 
 /** Where they lie, so that older snapshots keep theirs. */
 async function replaceRows(ddl: Ddl, view: RelationRow): Promise<void> {
   const { session } = ddl
   const mark = session.transaction.statementMark()
-  const former = withIndexes(ddl, view)
   try {
     const table = asTable(ddl, view)
     const all = ownQuery(ddl, `DELETE FROM ${fullName(ddl, table)}`)
@@ -140,9 +134,7 @@ async function replaceRows(ddl: Ddl, view: RelationRow): Promise<void> {
     if (!(error instanceof SqlError) || error.code !== '23505') throw error
     // Rows that are equal as a whole have an error of their own.
     session.transaction.takeBack(mark)
-    const table = asTable(ddl, { ...replaceStorage(ddl, view), indexes: [] })
-    await fillBeside(ddl, table, former)
-    await refuseDuplicates(ddl, table)
+    await refuseDuplicates(ddl, await fillAnew(ddl, view, true))
     throw error
   }
 }
