@@ -8,7 +8,7 @@
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import { sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { isVolatile } from '../conditions.ts'
 import { layoutOf } from '../layout.ts'
@@ -46,6 +46,7 @@ function nearRows(level: Level, query: Query, limit: Expression): FirstRows | un
   const orders = [ordersOf(query), ...windows.map(keysOf)]
   const order = orders.reduce((longest, each) => (each.length > longest.length ? each : longest))
   if (!orders.every((each) => satisfies(order, each))) return undefined
+  if (order.some((key) => some(key.expression, (e) => e.kind === 'window'))) return undefined
   // An unordered window takes the rows as they come, before ORDER BY.
   if (order.length > 0 && windows.some(({ orderBy }) => orderBy.length === 0)) return undefined
   const reaches = callsOf(query).map((call) => reachOf(level, query, call, order))

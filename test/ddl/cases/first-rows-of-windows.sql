@@ -21,3 +21,5 @@ execute first_rows(9223372036854775807);
 select id, generate_series(99, v) from t order by id desc limit 4 offset 1;
 select id, generate_series(1, 2) from t order by a, id fetch first 3 rows with ties;
 select id, generate_series(1, v) n from t order by n desc, id limit 2;
+select id, rank() over (order by v desc) r from t order by v desc, id, r limit 2;
+select id, row_number() over (partition by b order by id) r from t order by b, id, 1 + lag(v) over (partition by b order by id) limit 2;
