@@ -12,7 +12,7 @@ import type { Key, Oid } from '../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Page, type Txn } from '../../storage/kv/kv.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
-import { keyOrder } from './index-build.ts'
+import { EntryRun } from './entry-run.ts'
 import { columnByte, directoryPrefix, packPrefix } from './keys.ts'
 import type { Term } from './methods/terms.ts'
 
@@ -129,13 +129,14 @@ export class PackRun {
     for (const [column, known] of this.#ids.entries()) {
       const [terms, ids] = [[...known.keys()], [...known.values()]]
       const prefix = this.#packs + columnByte(column)
-      const order = yield* keyOrder(terms)
-      for (let i = 0; i < order.length; i++) {
-        const id = ids[order[i]!]!
+      const sorted = yield* inOrder(terms)
+      for (let i = 0; i < sorted.count; i++) {
+        const at = sorted.buffer.readUInt32LE(sorted.keyStart(i) + sorted.keyBytes(i))
+        const id = ids[at]!
         const end = places[id]!
         for (let from = end - counts[id]!; from < end; from += PACK_ROWS) {
           const length = writeGaps(rows, from, Math.min(end, from + PACK_ROWS))
-          this.#txn.put(numbered(prefix + terms[order[i]!]!, this.#firstRow + rows[from]!), scratch, length)
+          this.#txn.put(numbered(prefix + terms[at]!, this.#firstRow + rows[from]!), scratch, length)
         }
         if (i % STRETCH === 0 || counts[id]! > PACK_ROWS) yield
       }
@@ -250,3 +251,16 @@ const offsetAt = (block: string, at: number): number =>
   (block.charCodeAt(at + 1) << 8) |
   (block.charCodeAt(at + 2) << 16) |
   (block.charCodeAt(at + 3) << 24)
+
+/** Each with its position as its value. */
+function* inOrder(terms: readonly string[]): Generator<void, EntryRun, undefined> {
+  const run = new EntryRun()
+  const position = Buffer.alloc(4)
+  for (let i = 0; i < terms.length; i++) {
+    position.writeUInt32LE(i)
+    run.add(terms[i]!, terms[i]!.length, position, 0, position.length)
+    if (i % STRETCH === 0) yield
+  }
+  yield* run.sort()
+  return run
+}

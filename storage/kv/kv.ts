@@ -404,10 +404,10 @@ export interface Txn {
   /** The key must be locked ('update' or 'no-key-update') by this transaction, or new to the world by a bulk load. `value` is copied, and never empty (that is a deletion mark). */
   put(key: Key, value: Uint8Array, length?: number): void
   /**
-   * For bulk loads: `put` of a key given as bytes, and of the value [start, end) of a buffer, when the key is above all that
-   * the transaction has written; else nothing happens and the answer is false.
+   * For bulk loads, quickest in key order: `put` of a key and the value that follows it in a buffer. False: the transaction had written
+   * that key before.
    */
-  append(key: Uint8Array, keyBytes: number, value: Uint8Array, start: number, end: number): boolean
+  putBytes(from: Buffer, start: number, keyBytes: number, valueBytes: number): boolean
   remove(key: Key): void
   /** Before a row is put at a key where it was not before, in its own right or `from` another one: for `whereIs`. */
   noteNewRow(key: Key, from?: Key): void

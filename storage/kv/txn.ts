@@ -602,12 +602,12 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#bulk?.written(key)
   }
 
-  append(key: Uint8Array, keyBytes: number, value: Uint8Array, start: number, end: number): boolean {
-    invariant(end > start, 'an empty value is a deletion mark')
+  putBytes(from: Buffer, start: number, keyBytes: number, valueBytes: number): boolean {
+    invariant(valueBytes > 0, 'an empty value is a deletion mark')
     const writes = this.#writes ?? this.#buffer()
-    if (writes.bytes + end - start > this.#room) this.#askForRoom(writes.bytes + end - start)
+    if (writes.bytes + valueBytes > this.#room) this.#askForRoom(writes.bytes + valueBytes)
     if (this.#bulk !== undefined) this.#store.lockTables.rows.raiseBulkTop(LAST_KEY)
-    return writes.append(key, keyBytes, value, start, end)
+    return writes.putBytes(from, start, keyBytes, valueBytes)
   }
 
   remove(key: Key): void {

@@ -162,24 +162,38 @@ export class WriteBuffer {
     this.#enter(key, at)
   }
 
-  /** Writes a key, given as bytes, that is above all others, with the value [start, end); false when it is not above them. */
-  append(key: Uint8Array, keyBytes: number, value: Uint8Array, start: number, end: number): boolean {
-    const last = this.#leaves.length - 1
-    const leaf = this.#leaves[last]!
-    if (leaf.count > 0 && this.#compareBytes(key, keyBytes, leaf.entries[leaf.count - 1]!) <= 0) return false
-    const at = this.#room(keyBytes, end - start, end - start)
+  /** The same of a key and the value that follows it in a buffer. False: the key was there. */
+  putBytes(from: Buffer, start: number, keyBytes: number, valueBytes: number): boolean {
+    const at = this.#room(keyBytes, valueBytes, valueBytes)
     const chunk = this.#chunks[at >>> UNIT_BITS]!
     const to = chunk.bytes
-    let j = at - chunk.base + HEADER_BYTES
-    for (let i = 0; i < keyBytes; i++, j++) to[j] = key[i]!
-    if (end - start <= COPY_LOOP_MAX) for (let i = start; i < end; i++, j++) to[j] = value[i]!
-    else to.set(value.subarray(start, end), j)
-    this.#top = undefined
-    this.#leaf = last
-    this.#slot = leaf.count
-    this.#insert(at)
-    this.#record(at, NONE)
-    return true
+    const first = at - chunk.base + HEADER_BYTES
+    const bytes = keyBytes + valueBytes
+    if (bytes <= COPY_LOOP_MAX) for (let i = 0; i < bytes; i++) to[first + i] = from[start + i]!
+    else to.set(new Uint8Array(from.buffer, from.byteOffset + start, bytes), first)
+    const count = this.#count
+    if (this.#stepsTo(at)) {
+      this.#top = undefined
+      this.#insert(at)
+      this.#record(at, NONE)
+    } else this.#enter(this.keyOf(at), at)
+    return this.#count > count
+  }
+
+  /** Walks on from the last write to the place of an entry's key; false when that lies before, is far or is taken. */
+  #stepsTo(entry: number): boolean {
+    let leaf = this.#leaves[this.#leaf]
+    if (leaf === undefined || this.#slot >= leaf.count) return false
+    for (let steps = 0; steps < SEARCH_COST; steps++) {
+      const order = this.#compareEntries(entry, leaf.entries[this.#slot]!)
+      if (order <= 0) return order < 0 && steps > 0
+      if (++this.#slot < leaf.count) continue
+      leaf = this.#leaves[this.#leaf + 1]
+      if (leaf === undefined || this.#compareEntries(entry, leaf.entries[0]!) < 0) return true
+      this.#leaf++
+      this.#slot = 0
+    }
+    return false
   }
 
   /** The key is gone: a mark that hides what is stored. */
@@ -362,18 +376,19 @@ export class WriteBuffer {
     return key.length - length
   }
 
-  /** The same of a key given as bytes. */
-  #compareBytes(key: Uint8Array, keyBytes: number, at: number): number {
-    const chunk = this.#chunks[at >>> UNIT_BITS]!
-    const start = at - chunk.base
-    const length = chunk.words[start >>> 2]!
-    const bytes = chunk.bytes
-    const common = Math.min(length, keyBytes)
-    for (let i = 0, j = start + HEADER_BYTES; i < common; i++, j++) {
-      const order = key[i]! - bytes[j]!
+  #compareEntries(a: number, b: number): number {
+    const left = this.#chunks[a >>> UNIT_BITS]!
+    const right = this.#chunks[b >>> UNIT_BITS]!
+    const x = a - left.base
+    const y = b - right.base
+    const end = HEADER_BYTES + Math.min(left.words[x >>> 2]!, right.words[y >>> 2]!)
+    let i = HEADER_BYTES
+    while (i < end && left.words[(x + i) >>> 2] === right.words[(y + i) >>> 2]) i += 4
+    for (; i < end; i++) {
+      const order = left.bytes[x + i]! - right.bytes[y + i]!
       if (order !== 0) return order
     }
-    return keyBytes - length
+    return left.words[x >>> 2]! - right.words[y >>> 2]!
   }
 
   /** The entry of a key; undefined when this buffer has not written it. */

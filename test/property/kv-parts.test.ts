@@ -41,11 +41,9 @@ function play(steps: readonly Step[], buffer: WriteBuffer): Model {
   for (const it of steps) {
     if (it.kind === 'put') {
       const value = bytesOf(it.value)
-      const isAbove =
-        value.length % 2 === 1 &&
-        buffer.append(Buffer.from(`${it.key}..`, 'latin1'), it.key.length, value, 0, value.length)
-      if (isAbove) expect([...model.keys()].every((key) => key < it.key)).toBe(true)
-      else buffer.put(it.key, value)
+      const both = Buffer.concat([Buffer.from(`..${it.key}`, 'latin1'), value])
+      if (value.length % 2 === 0) buffer.put(it.key, value)
+      else expect(buffer.putBytes(both, 2, it.key.length, value.length)).toBe(!model.has(it.key))
       model.set(it.key, it.value)
     } else if (it.kind === 'remove') {
       buffer.remove(it.key)

@@ -537,8 +537,7 @@ test('new rows hold their locks by being written, whatever order they come in an
     insert(one, n % 2 === 0 ? 2 * n : 4000 - 2 * n)
     insert(two, 2 * n + 1)
   }
-  const key = Buffer.from(row(9000), 'latin1')
-  expect(two.append(key, key.length, Buffer.from('x'), 0, 1)).toBe(true)
+  expect(two.putBytes(Buffer.from(`${row(9000)}x`, 'latin1'), 0, row(9000).length, 1)).toBe(true)
   insert(one, 8000)
   expect(kv.locks().length).toBeLessThan(100)
   const held = [...Array(500).keys()].flatMap((n) => [4 * n, 4000 - 2 * (2 * n + 1)]).concat(8000)

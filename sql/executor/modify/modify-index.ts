@@ -62,12 +62,12 @@ export function* buildIndex(
       done.rows++
       if (asBytes) {
         const length = run.writeEntry(row, buffer, from, at)
-        if (length > 0) runs.addEntry(run.entryBytes, length, buffer, from, at)
+        if (length > 0) runs.add(run.entryBytes, length, buffer, from, at)
         continue
       }
       const rowKey = buffer.latin1Slice(from, at) as Key
       if (run.writer.terms !== undefined) {
-        for (const each of run.termEntries(row, rowKey)) runs.add(each, run.termLength(each, rowKey).latin1Slice(0, 1))
+        for (const each of run.termEntries(row, rowKey)) runs.add(each, each.length, run.termLength(each, rowKey))
         continue
       }
       const entry = run.entry(row, rowKey)
@@ -76,7 +76,8 @@ export function* buildIndex(
         if (seen.has(run.bare)) throw duplicated(x, table, index, run.values(row))
         seen.add(run.bare)
       }
-      runs.add(entry, run.writer.vector === undefined ? rowKey : run.value.latin1Slice(0, run.length))
+      if (run.writer.vector === undefined) runs.add(entry, entry.length, buffer, from, at)
+      else runs.add(entry, entry.length, run.value, 0, run.length)
     }
     if (runs.full) yield* written(runs, x)
     if (x.sliceOver()) yield SLICE_OVER
@@ -220,7 +221,7 @@ export function* rewriteTable(
         copy.reset()
         copy.bytes(buffer.subarray(at, rowEnd(source.layout, buffer, at)))
         target.stamps.write(copy, key, x.txn)
-        runs.addBytes(key, copy.written())
+        runs.add(key, key.length, copy.written())
         count++
         continue
       }
@@ -229,7 +230,7 @@ export function* rewriteTable(
       const key = run.newKey(next)
       const encoded = target.write(next)
       target.stamps.write(encoded, key, x.txn)
-      runs.addBytes(key, encoded.written())
+      runs.add(key, key.length, encoded.written())
       count++
     }
     if (runs.full) yield* written(runs, x)
