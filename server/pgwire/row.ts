@@ -1,40 +1,26 @@
 /**
  * A result's shape on the wire: its RowDescription, built once, and how each column of a DataRow is encoded, chosen once
  * from the column's type and format. Numbers, booleans and strings are written where they belong; every other type goes
- * through its `output` or `send`.
+ * through its printer or `send`.
  */
 import type { Field, Format } from '../../sql/session/session.ts'
 import type { ResettableByteWriter } from '../../sql/types/bytes.ts'
+import { type Printer, printerOf } from '../../sql/types/printers.ts'
 import type { TypeContext } from '../../sql/types/type.ts'
 import type { Row, Value } from '../../sql/types/value.ts'
 import { beginMessage, endMessage, formatOf } from './messages.ts'
 
-const ENCODE_OUTPUT = 0
+const ENCODE_TEXT = 0
 const ENCODE_SEND = 1
-const ENCODE_INTEGER = 2
-const ENCODE_STRING = 3
-const ENCODE_BOOLEAN = 4
-const ENCODE_INT16 = 5
-const ENCODE_INT32 = 6
-const ENCODE_INT64 = 7
-const ENCODE_BOOLEAN_BYTE = 8
-const ENCODE_BYTES = 9
-const ENCODE_FLOAT64 = 10
+const ENCODE_STRING = 2
+const ENCODE_INT16 = 3
+const ENCODE_INT32 = 4
+const ENCODE_INT64 = 5
+const ENCODE_BOOLEAN_BYTE = 6
+const ENCODE_BYTES = 7
+const ENCODE_FLOAT64 = 8
 
-/** Built-in types with a direct way, by pg_type.oid: bool bytea int8 int2 int4 text oid json float8 bpchar varchar name uuid. */
-const TEXT_ENCODERS: ReadonlyMap<number, number> = new Map([
-  [16, ENCODE_BOOLEAN],
-  [20, ENCODE_INTEGER],
-  [21, ENCODE_INTEGER],
-  [23, ENCODE_INTEGER],
-  [26, ENCODE_INTEGER],
-  [19, ENCODE_STRING],
-  [25, ENCODE_STRING],
-  [114, ENCODE_STRING],
-  [1042, ENCODE_STRING],
-  [1043, ENCODE_STRING],
-  [2950, ENCODE_STRING],
-])
+/** Built-in types with a direct way, by pg_type.oid: bool bytea int8 int2 int4 oid float8 name text json bpchar varchar. */
 const BINARY_ENCODERS: ReadonlyMap<number, number> = new Map([
   [16, ENCODE_BOOLEAN_BYTE],
   [17, ENCODE_BYTES],
@@ -56,18 +42,17 @@ export class RowShape {
   /** The whole RowDescription message. */
   readonly description: Buffer
   readonly #encoders: Uint8Array
+  readonly #printers: readonly Printer[]
 
   constructor(fields: readonly Field[], formats: readonly Format[], description: Buffer) {
     this.fields = fields
     this.formats = formats
     this.description = description
+    this.#printers = fields.map(({ type }) => printerOf(type))
     this.#encoders = new Uint8Array(fields.length)
     for (let i = 0; i < fields.length; i++) {
       const type = fields[i]!.type
-      this.#encoders[i] =
-        formatOf(formats, i) === 1
-          ? (BINARY_ENCODERS.get(type.oid) ?? ENCODE_SEND)
-          : (TEXT_ENCODERS.get(type.oid) ?? ENCODE_OUTPUT)
+      this.#encoders[i] = formatOf(formats, i) === 1 ? (BINARY_ENCODERS.get(type.oid) ?? ENCODE_SEND) : ENCODE_TEXT
     }
   }
 
@@ -92,19 +77,9 @@ export class RowShape {
 
   #column(to: ResettableByteWriter, i: number, encoder: number, value: Value, context: TypeContext): void {
     switch (encoder) {
-      case ENCODE_INTEGER:
-        if (typeof value === 'number' && value >= -0x8000_0000 && value <= 0x7fff_ffff) writeInteger(to, value)
-        else writeString(to, String(value))
-        return
       case ENCODE_STRING:
         writeString(to, value as string)
         return
-      case ENCODE_BOOLEAN: {
-        const at = to.reserve(5)
-        setInt32(to.buffer, at, 1)
-        to.buffer[at + 4] = value === true ? 0x74 : 0x66
-        return
-      }
       case ENCODE_INT16: {
         const at = to.reserve(6)
         const n = value as number
@@ -145,8 +120,11 @@ export class RowShape {
         to.setInt32(at, to.length - at - 4)
         return
       }
-      default:
-        writeString(to, this.fields[i]!.type.output(value, context))
+      default: {
+        const at = to.reserve(4)
+        this.#printers[i]!(value, to, context)
+        setInt32(to.buffer, at, to.length - at - 4)
+      }
     }
   }
 }
@@ -163,44 +141,3 @@ function writeString(to: ResettableByteWriter, text: string): void {
   to.text(text)
   setInt32(to.buffer, at, to.length - at - 4)
 }
-
-/** The digits of an integer of at most 32 bits, after their count. */
-function writeInteger(to: ResettableByteWriter, n: number): void {
-  const at = to.reserve(15)
-  const bytes = to.buffer
-  let first = at + 4
-  let rest = n
-  if (n < 0) {
-    bytes[first++] = 0x2d
-    rest = -n
-  }
-  let last = first + decimalDigits(rest)
-  setInt32(bytes, at, last - at - 4)
-  to.truncate(last)
-  do {
-    const tenth = (rest / 10) | 0
-    bytes[--last] = 0x30 + rest - tenth * 10
-    rest = tenth
-  } while (last > first)
-}
-
-const decimalDigits = (n: number): number =>
-  n < 100_000
-    ? n < 100
-      ? n < 10
-        ? 1
-        : 2
-      : n < 1000
-        ? 3
-        : n < 10_000
-          ? 4
-          : 5
-    : n < 10_000_000
-      ? n < 1_000_000
-        ? 6
-        : 7
-      : n < 100_000_000
-        ? 8
-        : n < 1_000_000_000
-          ? 9
-          : 10

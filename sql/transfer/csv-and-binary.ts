@@ -9,6 +9,7 @@
 import { createByteWriter } from '../types/bytes.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
+import { type Printer, printerOf } from '../types/printers.ts'
 import { badSequence, badSequenceAt, cutCharacterBytes } from '../types/text/chars.ts'
 import { encodeTo, isSingleByte } from '../types/text/encodings.ts'
 import { doubled } from '../types/text/long.ts'
@@ -429,6 +430,20 @@ function headLine(options: CopyOptions, names: readonly string[], context: TypeC
   return Buffer.from(writer.take())
 }
 
+/** Types whose texts are never empty, and have only digits, letters, blanks and `.:+/-`. */
+const FIGURES: ReadonlySet<number> = new Set([
+  OID.bool,
+  OID.int2,
+  OID.int4,
+  OID.int8,
+  OID.numeric,
+  OID.float8,
+  OID.date,
+  OID.timestamp,
+  OID.timestamptz,
+  OID.uuid,
+])
+
 function csvWriter(
   options: CopyOptions,
   names: readonly string[],
@@ -451,6 +466,12 @@ function csvWriter(
     return quote + (quote === escapeChar ? body : body.replaceAll(quote, () => escapeChar + quote)) + quote
   }
   const to = createByteWriter()
+  const mayQuoteFigures = nullText !== '' || /[\w .:+/-]/.test(delimiter + quote)
+  const printers = types.map((type, i): Printer => {
+    if (FIGURES.has(type.oid) && !mayQuoteFigures && !forced.has(i) && context.settings.dateStyle === 'ISO')
+      return printerOf(type)
+    return (value) => to.text(csv(type.output(value, context), forced.has(i)))
+  })
   return {
     head:
       options.header === false ? undefined : Buffer.from(`${names.map((name) => csv(name, false)).join(delimiter)}\n`),
@@ -458,7 +479,8 @@ function csvWriter(
       to.reset()
       for (let i = 0; i < types.length; i++) {
         if (i > 0) to.text(delimiter)
-        to.text(values[i] === null ? nullText : csv(types[i]!.output(values[i]!, context), forced.has(i)))
+        if (values[i] === null) to.text(nullText)
+        else printers[i]!(values[i]!, to, context)
       }
       to.text('\n')
       return to.written()

@@ -12,10 +12,12 @@ import { isAscii as isAllAscii } from 'node:buffer'
 import { lastView } from '../access/row.ts'
 import type { RowBatch } from '../executor/operator.ts'
 import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
+import { lookUp } from '../types/deadline.ts'
 import { SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
+import { printerOf, printInteger } from '../types/printers.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
-import { mapPieces } from '../types/text/long.ts'
+import { STRETCH } from '../types/text/long.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
 
@@ -101,6 +103,8 @@ export class CopyTextReader {
   readonly #table: string
   readonly #columns: readonly CopyColumn[]
   readonly #readers: readonly FieldReader[]
+  /** A new array would begin as one of numbers, and be converted with each row. */
+  readonly #blank: readonly Value[]
   readonly #delimiter: number
   /** Refuse a NULL: of columns that may. */
   readonly #checkNull: readonly (((context: TypeContext) => void) | undefined)[]
@@ -119,6 +123,7 @@ export class CopyTextReader {
     this.#table = table
     this.#columns = columns
     this.#readers = columns.map((column) => fieldReader(column, context))
+    this.#blank = columns.map(() => null)
     this.#checkNull = columns.map(({ type }) => type.checkNull)
     this.#context = context
     this.#delimiter = options.delimiter.charCodeAt(0)
@@ -181,7 +186,7 @@ export class CopyTextReader {
     const delimiter = this.#delimiter
     const limit = bytes.length
     const view = this.#view
-    const row = new Array<Value>(columns)
+    const row = this.#blank.slice()
     let column = 0
     let start = from
     for (let i = from; i < limit; i++) {
@@ -434,10 +439,13 @@ export class CopyTextWriter {
     this.#writers = columns.map(({ type }) => {
       const isInteger = type.oid === OID.int2 || type.oid === OID.int4 || type.oid === OID.int8
       // No digit can be the delimiter, but the sign can.
-      if (isInteger && options.delimiter !== '-') return writeInteger
-      if (type.oid === OID.text || type.oid === OID.varchar || type.oid === OID.bpchar)
-        return (value, to) => writeText(value as string, to, delimiter)
-      return (value, to) => writeText(type.output(value, context), to, delimiter)
+      if (isInteger && options.delimiter !== '-') return printInteger
+      const print = printerOf(type)
+      return (value, to) => {
+        const start = to.length
+        print(value, to, context)
+        escapeFrom(start, to, delimiter)
+      }
     })
   }
 
@@ -465,59 +473,29 @@ export class CopyTextWriter {
   }
 }
 
-function writeInteger(value: NonNullable<Value>, to: ResettableByteWriter): void {
-  if (typeof value !== 'number' || value > 0x7fff_ffff || value < -0x7fff_ffff) {
-    to.text(String(value))
-    return
-  }
-  let n = value < 0 ? -value : value
-  let digits = 1
-  for (let power = 10; n >= power; power *= 10) digits++
-  const length = value < 0 ? digits + 1 : digits
-  const at = to.reserve(length)
+/** \b to \r, from character 8 on. */
+const CONTROL_LETTERS = 'btnvfr'
+
+/** Puts backslashes into what was written last, moving it from its end on. */
+function escapeFrom(start: number, to: ResettableByteWriter, delimiter: number): void {
+  const { buffer: written, length } = to
+  const view = viewOf(written)
+  let missing = 0
+  for (let i = skipPlain(view, start, length, delimiter); i < length; i = skipPlain(view, i + 1, length, delimiter))
+    if (isEscaped(written[i]!, delimiter)) missing++
+  if (missing === 0) return
+  to.reserve(missing)
   const { buffer } = to
-  for (let i = at + length - 1; digits > 0; digits--, i--) {
-    const rest = (n / 10) | 0
-    buffer[i] = 0x30 + n - rest * 10
-    n = rest
-  }
-  if (value < 0) buffer[at] = 0x2d
-}
-
-const SHORT: ReadonlyMap<string, string> = new Map([
-  ['\b', '\\b'],
-  ['\f', '\\f'],
-  ['\n', '\\n'],
-  ['\r', '\\r'],
-  ['\t', '\\t'],
-  ['\v', '\\v'],
-  ['\\', '\\\\'],
-])
-
-function writeText(text: string, to: ResettableByteWriter, delimiter: number): void {
-  const start = to.length
-  to.text(text)
-  const { buffer, length } = to
-  for (let i = skipPlain(viewOf(buffer), start, length, delimiter); i < length; i++) {
-    if (isEscaped(buffer[i]!, delimiter)) {
-      to.truncate(start)
-      to.text(mapPieces(text, (piece) => escapedText(piece, delimiter)))
-      return
-    }
+  for (let i = length - 1; missing > 0; i--) {
+    const c = buffer[i]!
+    if (isEscaped(c, delimiter)) {
+      buffer[i + missing] = c >= 8 && c <= 13 ? CONTROL_LETTERS.charCodeAt(c - 8) : c
+      buffer[i + --missing] = BACKSLASH
+    } else buffer[i + missing] = c
+    if (i % STRETCH === STRETCH - 1) lookUp()
   }
 }
 
 const viewOf = lastView()
-
-function escapedText(text: string, delimiter: number): string {
-  let out = ''
-  let from = 0
-  for (let i = 0; i < text.length; i++) {
-    if (!isEscaped(text.charCodeAt(i), delimiter)) continue
-    out += text.slice(from, i) + (SHORT.get(text[i]!) ?? `\\${text[i]}`)
-    from = i + 1
-  }
-  return out + text.slice(from)
-}
 
 const isEscaped = (c: number, delimiter: number): boolean => c === BACKSLASH || c === delimiter || (c >= 8 && c <= 13)

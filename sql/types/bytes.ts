@@ -116,7 +116,7 @@ class GrowingByteWriter implements ResettableByteWriter {
       this.bytes(this.encode(s))
       return
     }
-    if (count > 48) {
+    if (count > 24) {
       this.longText(s)
       return
     }

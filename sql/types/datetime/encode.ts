@@ -65,7 +65,7 @@ export function offsetText(offset: number): string {
 const scratch = newFields()
 
 const [HYPHEN, SPACE, COLON] = [0x2d, 0x20, 0x3a]
-const hasFourDigits = (year: number): boolean => year >= 1 && year <= 9999
+export const hasFourDigits = (year: number): boolean => year >= 1 && year <= 9999
 const digit = (n: number, place: number): number => 0x30 + (((n / place) | 0) % 10)
 
 /** 2024-02-29 13:05:00, made at once: one that is put together of pieces has to be copied again before it is sent. */
@@ -141,17 +141,18 @@ function fieldsText(f: Fields, offset: number | undefined, zoneName: () => strin
 
 const noName = (): string => ''
 
-function setLocal(instant: Int64, offset: number): void {
+/** Valid until the next call of this module. */
+export function localFields(instant: Int64, offset: number): Fields {
   const local = offset === 0 ? instant : add64(instant, offset * MICROS_PER_SECOND)
   const day = dayOf(local)
   setFromJulian(day + EPOCH_JULIAN, scratch)
   setFromTime(timeOfDay(local, day), scratch)
+  return scratch
 }
 
 export function timestampText(instant: Int64, settings: Settings): string {
   if (typeof instant === 'number' && !Number.isFinite(instant)) return infinityText(instant)
-  setLocal(instant, 0)
-  return fieldsText(scratch, undefined, noName, settings)
+  return fieldsText(localFields(instant, 0), undefined, noName, settings)
 }
 
 /** The Unix second an instant falls in. */
@@ -168,6 +169,10 @@ export function timestamptzText(instant: Int64, zone: Zone, settings: Settings):
   if (typeof instant === 'number' && !Number.isFinite(instant)) return infinityText(instant)
   const second = unixSecond(instant)
   const offset = zone.offsetAt(second)
-  setLocal(instant, offset)
-  return fieldsText(scratch, offset, () => zone.nameAt(second).text.slice(0, ZONE_NAME_MAX), settings)
+  return fieldsText(
+    localFields(instant, offset),
+    offset,
+    () => zone.nameAt(second).text.slice(0, ZONE_NAME_MAX),
+    settings,
+  )
 }

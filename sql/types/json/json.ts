@@ -48,7 +48,8 @@ const jsonbType: Type = {
   input: (text) => jsonb(parseTree(text)),
   output: (value) => printNode((value as Jsonb).root),
   receive: (from, start, end, _typmod, context) => {
-    const version = start < end ? from[start]! : 0
+    if (start === end) throw sqlError('08P01', 'insufficient data left in message')
+    const version = from[start]!
     if (version !== JSONB_VERSION) throw sqlError('XX000', `unsupported jsonb version number ${version}`)
     return jsonb(parseTree(receiveText(from, start + 1, end, context)))
   },

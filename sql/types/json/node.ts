@@ -43,8 +43,8 @@ export const makeObject: (pairs: readonly (readonly [string, JsonNode])[]) => Js
 export function inKeyOrder<T>(pairs: readonly (readonly [string, T])[]): Map<string, T> {
   let sorted = true
   for (let i = 1; i < pairs.length && sorted; i++) sorted = compareKeys(pairs[i - 1]![0], pairs[i]![0]) < 0
-  const last = mapOf(pairs)
-  return sorted ? last : mapOf([...last].sort((a, b) => compareKeys(a[0], b[0])))
+  // The sort is stable, so of equal keys the last one is set last.
+  return mapOf(sorted ? pairs : pairs.toSorted((a, b) => compareKeys(a[0], b[0])))
 }
 
 function mapOf<T>(pairs: readonly (readonly [string, T])[]): Map<string, T> {
@@ -61,7 +61,7 @@ const SMALL_NUMBERS: readonly Numeric[] = Array.from({ length: 1024 }, (_, n) =>
 
 /** Documents share their small numbers: a large one has far fewer objects for collections to move. */
 export const integerNode = (n: number | bigint): Numeric =>
-  n >= 0 && n < SMALL_NUMBERS.length ? SMALL_NUMBERS[Number(n)]! : new Numeric(BigInt(n), 0)
+  n >= 0 && n < SMALL_NUMBERS.length ? SMALL_NUMBERS[Number(n)]! : new Numeric(n, 0)
 
 const SHORT_INTEGER = /^\d{1,9}$/
 

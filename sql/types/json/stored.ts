@@ -29,6 +29,12 @@ function writeCount(n: number, to: ByteWriter): void {
 }
 
 function writeText(text: string, to: ByteWriter): void {
+  if (text.length * 3 < 128) {
+    const at = to.reserve(1)
+    to.text(text)
+    to.buffer[at] = to.length - at - 1
+    return
+  }
   writeCount(Buffer.byteLength(text), to)
   to.text(text)
 }
@@ -43,6 +49,29 @@ function signedBytes(n: bigint): Buffer {
   return Buffer.from(hex, 'hex')
 }
 
+/** What Buffer reads and writes as a number. */
+const NUMBER_BYTES_MAX = 6
+
+function writeNumber({ units, scale }: Numeric, to: ByteWriter): void {
+  if (scale === 0 && typeof units === 'number' && (units | 0) === units) {
+    to.uint8(INT32)
+    to.int32(units)
+    return
+  }
+  to.uint8(DECIMAL)
+  writeCount(scale, to)
+  for (let length = 1, limit = 128; typeof units === 'number' && length <= NUMBER_BYTES_MAX; length++, limit *= 256) {
+    if (units < -limit || units >= limit) continue
+    to.uint8(length)
+    const at = to.reserve(length)
+    to.buffer.writeIntBE(units, at, length)
+    return
+  }
+  const bytes = signedBytes(BigInt(units))
+  writeCount(bytes.length, to)
+  to.bytes(bytes)
+}
+
 export function writeNode(node: JsonNode, to: ByteWriter): void {
   if (node === null) {
     to.uint8(NULL)
@@ -52,16 +81,7 @@ export function writeNode(node: JsonNode, to: ByteWriter): void {
     to.uint8(STRING)
     writeText(node, to)
   } else if (node instanceof Numeric) {
-    if (node.scale === 0 && node.digits >= -0x8000_0000n && node.digits <= 0x7fff_ffffn) {
-      to.uint8(INT32)
-      to.int32(Number(node.digits))
-      return
-    }
-    const bytes = signedBytes(node.digits)
-    to.uint8(DECIMAL)
-    writeCount(node.scale, to)
-    writeCount(bytes.length, to)
-    to.bytes(bytes)
+    writeNumber(node, to)
   } else if (isArray(node)) {
     to.uint8(ARRAY)
     writeCount(node.length, to)
@@ -116,6 +136,7 @@ class NodeReader {
         const scale = this.#count()
         const length = this.#count()
         this.#at += length
+        if (length <= NUMBER_BYTES_MAX) return new Numeric(this.#from.readIntBE(this.#at - length, length), scale)
         const hex = this.#from.toString('hex', this.#at - length, this.#at)
         return new Numeric(BigInt.asIntN(length * 8, BigInt(`0x${hex}`)), scale)
       }

@@ -13,6 +13,7 @@ export interface Address {
 
 export const maskOf = ({ size, mask }: Address): bigint => ((1n << BigInt(mask)) - 1n) << BigInt(size - mask)
 
+const DOT = 0x2e
 const MASK = /^[0-9]{1,3}$/
 
 /** Text as a user writes it. Throws 22P02. */
@@ -39,9 +40,14 @@ export function cidrOf(address: Address, what: () => string): Address {
 }
 
 function octetsOf(text: string, most: number): number[] | undefined {
-  const parts = text.split('.')
-  if (parts.length > most || !parts.every((part) => /^[0-9]{1,3}$/.test(part) && Number(part) <= 255)) return undefined
-  return parts.map(Number)
+  const octets: number[] = []
+  for (let i = 0, digits = 0, octet = 0; i <= text.length; i++) {
+    const code = i < text.length ? text.charCodeAt(i) : DOT
+    if (code >= 0x30 && code <= 0x39 && ++digits <= 3) octet = octet * 10 + code - 0x30
+    else if (code === DOT && digits > 0 && octet <= 255 && octets.push(octet) <= most) digits = octet = 0
+    else return undefined
+  }
+  return octets
 }
 
 /** The mask of a network without one: by its class, and no less than what is written. */
@@ -57,9 +63,9 @@ function version4(text: string, given: string | undefined, isCidr: boolean): Add
   if (octets === undefined) return undefined
   const mask = given !== undefined ? Number(given) : isCidr ? classMask(octets) : 32
   if (mask > 32 || (!isCidr && Math.floor(mask / 8) > octets.length)) return undefined
-  let bits = 0n
-  for (let i = 0; i < 4; i++) bits = (bits << 8n) | BigInt(octets[i] ?? 0)
-  return { size: 32, mask, bits }
+  let bits = 0
+  for (let i = 0; i < 4; i++) bits = bits * 256 + (octets[i] ?? 0)
+  return { size: 32, mask, bits: BigInt(bits) }
 }
 
 function version6(text: string, given: string | undefined): Address | undefined {
@@ -110,7 +116,10 @@ export function addressText(address: Address, withMask: boolean): string {
   return mask === size && !withMask ? text : `${text}/${mask}`
 }
 
-const dotted = (bits: bigint): string => [24n, 16n, 8n, 0n].map((shift) => (bits >> shift) & 0xffn).join('.')
+function dotted(bits: bigint): string {
+  const n = Number(BigInt.asUintN(32, bits))
+  return `${n >>> 24}.${(n >>> 16) & 0xff}.${(n >>> 8) & 0xff}.${n & 0xff}`
+}
 
 function colonned(bits: bigint): string {
   const words = Array.from({ length: 8 }, (_, i) => Number((bits >> BigInt(112 - 16 * i)) & 0xffffn))

@@ -38,12 +38,16 @@ function write(value: Value, to: ByteWriter): void {
 }
 
 function writeBits(bits: bigint, bytes: number, to: ByteWriter): void {
-  const at = to.reserve(bytes)
-  for (let i = 0; i < bytes; i++) to.buffer[at + i] = Number((bits >> BigInt(8 * (bytes - 1 - i))) & 0xffn)
+  for (let below = 8 * bytes - 32; below >= 0; below -= 32) to.int32(wordOf(bits, below))
 }
 
+/** The 32 bits above so many others. */
+const wordOf = (bits: bigint, below: number): number =>
+  Number(BigInt.asIntN(32, below === 0 ? bits : bits >> BigInt(below)))
+
 function readBits(from: Buffer, start: number, bytes: number): bigint {
-  return BigInt(`0x${from.toString('hex', start, start + bytes)}`)
+  if (bytes === 4) return BigInt(from.readUInt32BE(start))
+  return (from.readBigUInt64BE(start) << 64n) | from.readBigUInt64BE(start + 8)
 }
 
 /** Two bits for each bit of the network (1 and 2; 0 ends it), then the address: bytes in the order of the values. */
@@ -51,13 +55,18 @@ function encodeKey(value: Value, to: KeyEncoder): void {
   const { size, bits, mask } = readAddress(value as string)
   const key = new Uint8Array(1 + size / 4 + size / 8)
   key[0] = size === 32 ? 4 : 6
-  for (let i = 0; i < size; i++) {
-    const bit = Number((bits >> BigInt(size - 1 - i)) & 1n)
+  for (let i = 0, word = 0; i < size; i++, word <<= 1) {
+    if (i % 32 === 0) word = wordOf(bits, size - 32 - i)
+    const bit = word >>> 31
     if (i < mask) key[1 + (i >> 2)]! |= (bit + 1) << (6 - 2 * (i & 3))
     if (bit === 1) key[1 + size / 4 + (i >> 3)]! |= 0x80 >> (i & 7)
   }
   to.raw(key)
 }
+
+/** A cidr may stand for an inet. */
+const respelled = (text: string, isCidr: boolean): string =>
+  text.includes('/') === isCidr ? text : addressText(readAddress(text), isCidr)
 
 const AF_INET = 2 // of the binary format; version 6 is one more
 
@@ -69,7 +78,7 @@ function networkType(name: 'inet' | 'cidr', number: number): Type {
     elementOid: oid(0),
     delimiter: ',',
     input: (text) => addressText(parseAddress(text, isCidr), isCidr),
-    output: (value) => addressText(readAddress(value as string), isCidr),
+    output: (value) => respelled(value as string, isCidr),
     receive(from, start, end) {
       const [family, mask, , bytes] = [from[start], from[start + 1] ?? 0, 0, from[start + 3] ?? 0]
       const size = family === AF_INET ? 32 : 128
@@ -90,7 +99,7 @@ function networkType(name: 'inet' | 'cidr', number: number): Type {
       writeBits(bits, size / 8, to)
     },
     compare: compareNetworks,
-    hashKey: (value) => addressText(readAddress(value as string), false),
+    hashKey: (value) => respelled(value as string, false),
     storage: {
       kind: 'bytes',
       write,

@@ -110,7 +110,75 @@ export function float4ToText(n: number, extraDigits: number): string {
   if (named !== undefined) return named
   const size = Math.abs(n)
   if (extraDigits <= 0) return general(size, n < 0, Math.max(6 + extraDigits, 1))
-  return layOut(n < 0, shortestFloat4(size), 6)
+  return everydayFloat4(n) ?? layOut(n < 0, shortestFloat4(size), 6)
+}
+
+const POWERS = Array.from({ length: 14 }, (_, i) => 10 ** i)
+const ZEROS = ['', '0', '00', '000']
+
+/** Of two that are equally near the even one, as PostgreSQL has it. */
+function nearest(n: number): number {
+  const whole = Math.round(n)
+  return whole - n === 0.5 && whole % 2 === 1 ? whole - 1 : whole
+}
+
+/**
+ * PostgreSQL's text of a float4, the shortest decimal that reads back. Between 1e-4 and 1e5 it is found by arithmetic:
+ * the nearest decimal of p digits is one exact division of doubles, more digits only come nearer, so the least p that
+ * reads back is the answer. What is at a border between two float4s goes the long way.
+ */
+function everydayFloat4(n: number): string | undefined {
+  const size = n < 0 ? -n : n
+  if (!(size >= 1e-4 && size < 1e5)) return undefined
+  if (Number.isInteger(n)) return String(n)
+  view.setFloat64(0, size)
+  // A power of two: the border below is nearer than the one above.
+  if ((view.getInt32(0) & 0xf_ffff) === 0 && view.getInt32(4) === 0) return undefined
+  const exponent =
+    size < 1
+      ? size >= 0.1
+        ? -1
+        : size >= 0.01
+          ? -2
+          : size >= 0.001
+            ? -3
+            : -4
+      : size < 10
+        ? 0
+        : size < 100
+          ? 1
+          : size < 1000
+            ? 2
+            : size < 10_000
+              ? 3
+              : 4
+  let digits = 7
+  let power = POWERS[digits - 1 - exponent]!
+  let whole = nearest(size * power)
+  let decimal = whole / power
+  if (Math.fround(decimal) === size) {
+    while (digits > 1 && digits - 2 - exponent >= 0) {
+      const lower = POWERS[digits - 2 - exponent]!
+      const shorter = nearest(size * lower)
+      if (Math.fround(shorter / lower) !== size) break
+      digits--
+      power = lower
+      whole = shorter
+      decimal = shorter / lower
+    }
+  } else {
+    while (digits < 9 && Math.fround(decimal) !== size) {
+      power = POWERS[digits++ - exponent]!
+      whole = nearest(size * power)
+      decimal = whole / power
+    }
+  }
+  view.setFloat64(0, decimal)
+  if ((view.getInt32(4) & 0x1fff_ffff) === 0x1000_0000 || whole >= POWERS[digits]!) return undefined
+  const sign = n < 0 ? '-' : ''
+  const text = String(whole)
+  if (exponent < 0) return `${sign}0.${ZEROS[-1 - exponent]!}${text}`
+  return `${sign}${text.slice(0, exponent + 1)}.${text.slice(exponent + 1)}`
 }
 
 const FLOAT4_NORMAL_MIN = 2 ** -126
@@ -159,7 +227,8 @@ function parseHex(text: string): number | undefined {
 }
 
 function parse(text: string, typeName: string): number {
-  const trimmed = DECIMAL.test(text) ? text : trimSpace(text)
+  if (DECIMAL.test(text)) return Number(text)
+  const trimmed = trimSpace(text)
   if (DECIMAL.test(trimmed)) return Number(trimmed)
   const word = entryOf(WORDS, trimmed.toLowerCase()) ?? parseHex(trimmed)
   if (word === undefined) throw sqlError('22P02', `invalid input syntax for type ${typeName}: "${text}"`)

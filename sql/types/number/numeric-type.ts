@@ -34,6 +34,9 @@ const precisionOf = (typmod: number): number => ((typmod - 4) >> 16) & 0xffff
 const scaleOf = (typmod: number): number => (((typmod - 4) & 0x7ff) ^ 1024) - 1024
 export const numericTypmod = (precision: number, scale: number): number => ((precision << 16) | (scale & 0x7ff)) + 4
 
+/** By precision, as far as a safe integer can reach it. */
+const BOUNDS = Array.from({ length: 16 }, (_, digits) => 10 ** digits)
+
 const fieldOverflow = (detail: string) => sqlError('22003', 'numeric field overflow', { detail })
 
 /** Rounds to the typmod's scale and checks its precision (22003). */
@@ -47,7 +50,7 @@ export function coerceNumeric(a: Numeric, typmod: number): Numeric {
   }
   const rounded = a.scale === scale ? a : n.round(a, scale)
   const limit = precision - scale
-  if (typeof rounded.units === 'number' && scale >= 0 && precision < 16 && Math.abs(rounded.units) < 10 ** precision)
+  if (typeof rounded.units === 'number' && scale >= 0 && Math.abs(rounded.units) < (BOUNDS[precision] ?? Infinity))
     return rounded
   if (n.decimalLength(rounded.digits) - rounded.scale > limit && rounded.digits !== 0n) {
     const bound = limit === 0 ? '1' : `10^${limit}`

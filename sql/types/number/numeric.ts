@@ -332,15 +332,33 @@ export function toText(a: Numeric): string {
 const SYNTAX = /^([+-]?)([0-9]*)(?:\.([0-9]*))?(?:[eE]([+-]?[0-9]+))?$/
 const EXPONENT_LIMIT = 1073741823
 
+const SAFE_DIGITS = 15
+
+/** Of a few digits, with a minus sign and a point at most. */
+function shortDecimal(text: string): Numeric | undefined {
+  const { length } = text
+  const isNegative = text.startsWith('-')
+  let units = 0
+  let digits = 0
+  let point = -1
+  for (let i = Number(isNegative); i < length; i++) {
+    const digit = text.charCodeAt(i) - 0x30
+    if (digit >= 0 && digit <= 9 && digits++ < SAFE_DIGITS) units = units * 10 + digit
+    else if (point < 0 && text[i] === '.') point = digits
+    else return undefined
+  }
+  return digits === 0 ? undefined : new Numeric(isNegative ? -units : units, point < 0 ? 0 : digits - point)
+}
+
 /** The number of a plain decimal text, or undefined when it is none. 22003 when the format cannot hold it. */
 export function parseDecimal(text: string): Numeric | undefined {
+  const short = shortDecimal(text)
+  if (short !== undefined) return short
   const parts = SYNTAX.exec(text)
   if (parts === null) return undefined
   const fraction = parts[3] ?? ''
   const all = parts[2]! + fraction
   if (all === '') return undefined
-  if (all.length < 16 && parts[4] === undefined)
-    return new Numeric(parts[1] === '-' ? -Number(all) : Number(all), fraction.length)
   let digits = all.length < 16 ? BigInt(Number(all)) : BigInt(all)
   if (parts[1] === '-') digits = -digits
   if (parts[4] === undefined) return numeric(digits, fraction.length)

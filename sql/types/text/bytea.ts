@@ -30,7 +30,8 @@ const kept = (b: Buffer): Bytes => (b.buffer.byteLength === b.length ? new Uint8
 const compareBytes = (a: Bytes, b: Bytes): number => Buffer.compare(a, b)
 
 function toHex(b: Bytes): string {
-  const source = buffer(b)
+  // V8 keeps a short array inside its heap, and would have to move it out for a view.
+  const source = b.length <= 64 ? Buffer.from(b) : buffer(b)
   if (source.length <= STRETCH) return source.toString('hex')
   if (source.length * 2 > STRING_MAX) throw tooLong()
   const some: string[] = []
@@ -48,7 +49,8 @@ function fromHex(text: string): Bytes {
     const bytes = longHex(text)
     if (bytes !== undefined) return bytes
   }
-  const digits = HEX_PAIRS.test(text) ? text : text.replace(/[ \n\t\r]/g, '')
+  if (text.length % 2 === 0 && !/[^0-9a-fA-F]/.test(text)) return own(Buffer.from(text, 'hex'))
+  const digits = text.replace(/[ \n\t\r]/g, '')
   if (!HEX_PAIRS.test(digits)) {
     const bad = /[^0-9a-fA-F \n\t\r]/u.exec(text)
     if (bad !== null) throw sqlError('22023', `invalid hexadecimal digit: "${bad[0]}"`)
