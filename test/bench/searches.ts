@@ -69,7 +69,7 @@ export function searchSteps(rows: number, rounds: number): Step[] {
   ])
 }
 
-async function milliseconds(server: TestServer, statements: readonly string[]): Promise<number> {
+export async function milliseconds(server: TestServer, statements: readonly string[]): Promise<number> {
   const client = await DiscardClient.connect(server)
   try {
     let total = 0

@@ -8,6 +8,7 @@ import { pgbench, psql } from '../support/psql.ts'
 import type { TestServer } from '../support/server.ts'
 import { CHURN } from './churn.ts'
 import type { Side, Step } from './contest.ts'
+import { ordinaryRowSteps } from './ordinary-rows.ts'
 import { schemaSteps } from './schema-changes.ts'
 import { searchSteps } from './searches.ts'
 import { STALL_TABLE, STATEMENTS, waitsBeside } from './stalls.ts'
@@ -40,6 +41,7 @@ export const steps = (plan: Plan): Step[] => [
   memory('memory, after all this', { floorValue: 700, aimValue: 400 }),
   ...startUps(plan),
   ...searchSteps(plan.scale * 100_000, plan.rounds),
+  ...ordinaryRowSteps(plan.scale * 50_000, plan.rounds),
 ]
 
 /** One run of psql that must succeed. */
