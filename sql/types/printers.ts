@@ -70,7 +70,7 @@ export function printInteger(value: Value, to: ByteWriter): void {
   }
 }
 
-const numeric: Shortcut = (value, to) => {
+export function printShortNumeric(value: Value, to: ByteWriter): boolean {
   const { units, scale, special } = value as Numeric
   if (special !== undefined || typeof units !== 'number' || scale > WORD_DIGITS) return false
   if (units < 0) to.uint8(MINUS)
@@ -150,8 +150,8 @@ const PRINTERS: ReadonlyMap<number, Printer> = new Map<number, Printer>([
   ...[OID.name, OID.text, OID.bpchar, OID.varchar, OID.json, OID.uuid].map((type) => [type, printString] as const),
 ])
 
-const SHORTCUTS: ReadonlyMap<number, Shortcut> = new Map([
-  [OID.numeric, numeric],
+const SHORTCUTS: ReadonlyMap<number, Shortcut> = new Map<number, Shortcut>([
+  [OID.numeric, printShortNumeric],
   [OID.float8, double],
   [OID.date, date],
   [OID.timestamp, timestamp],

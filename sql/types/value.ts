@@ -106,9 +106,21 @@ export class Interval {
 /** A JSON tree with exact numbers; an object's keys in jsonb's order (by length, then bytes), each once. */
 export type JsonNode = null | boolean | string | Numeric | readonly JsonNode[] | ReadonlyMap<string, JsonNode>
 export class Jsonb {
-  readonly root: JsonNode
+  /** Undefined only in a StoredJsonb, until it is asked for. */
+  protected tree: JsonNode | undefined
   constructor(root: JsonNode) {
-    this.root = root
+    this.tree = root
+  }
+  get root(): JsonNode {
+    return this.tree as JsonNode
+  }
+  get isObject(): boolean {
+    return this.root instanceof Map
+  }
+  /** Undefined: it has no such key, or is no object. */
+  member(key: string): JsonNode | undefined {
+    const { root } = this
+    return root instanceof Map ? root.get(key) : undefined
   }
 }
 

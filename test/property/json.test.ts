@@ -50,8 +50,29 @@ describe('jsonb', () => {
   it('text, binary and storage give the value back', () => {
     fc.assert(
       fc.property(values, (value) => {
-        for (const way of [throughText, throughBinary, throughStorage]) expect(way(jsonb, value)).toEqual(value)
+        for (const way of [throughText, throughBinary, throughStorage])
+          expect((way(jsonb, value) as Jsonb).root).toEqual(value.root)
       }),
+      { numRuns: 500 },
+    )
+  })
+  it('a stored one answers from its bytes as its tree does', () => {
+    const keys = fc.oneof(fc.constantFrom('', 'a', 'aa', 'é', '"', '\\\n', 'é'.repeat(70)), strings)
+    const objects = fc
+      .dictionary(keys, fc.oneof(trees, keys, fc.double(), fc.maxSafeInteger()))
+      .map((each) => read(JSON.stringify(each)))
+    fc.assert(
+      fc.property(
+        fc.array(fc.oneof(objects, values), { maxLength: 3 }),
+        fc.array(keys, { maxLength: 16, size: 'max' }),
+        (all, asked) => {
+          const stored = all.map((value) => throughStorage(jsonb, throughStorage(jsonb, value)) as Jsonb)
+          for (const key of asked)
+            expect(stored.map((each) => each.member(key))).toEqual(all.map((each) => each.member(key)))
+          const facts = (each: Jsonb) => [jsonb.output(each, CONTEXT), each.isObject, each.root]
+          expect(stored.map(facts)).toEqual(all.map(facts))
+        },
+      ),
       { numRuns: 500 },
     )
   })

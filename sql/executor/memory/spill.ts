@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import { fileErrorWords } from '../../types/file-error.ts'
+import { StoredJsonb } from '../../types/json/stored-value.ts'
 import {
   ArrayValue,
   BitString,
@@ -61,6 +62,7 @@ const TAG = {
   document: 22,
   query: 23,
   figure: 24,
+  storedJsonb: 25,
 } as const // prettier-ignore
 const SPECIALS = [undefined, 'NaN', 'Infinity', '-Infinity'] as const
 
@@ -76,6 +78,11 @@ export class Encoder {
   buffer: Buffer = Buffer.allocUnsafe(1 << 12)
   length = 0
   #view = viewOf(this.buffer)
+  readonly #isForFile: boolean
+  /** Otherwise a node of an earlier release may read it. */
+  constructor(isForFile = false) {
+    this.#isForFile = isForFile
+  }
   reserve(bytes: number): void {
     if (this.length + bytes <= this.buffer.length) return
     const larger = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.length + bytes))
@@ -179,6 +186,11 @@ export class Encoder {
       this.float64(v.months)
       this.float64(v.days)
       this.value(v.micros)
+    } else if (v instanceof StoredJsonb && this.#isForFile) {
+      this.tag(TAG.storedJsonb)
+      this.uint32(v.bytes.length)
+      this.reserve(v.bytes.length)
+      this.length += this.buffer.latin1Write(v.bytes, this.length)
     } else if (v instanceof Jsonb) {
       this.tag(TAG.jsonb)
       this.value(v.root)
@@ -308,6 +320,11 @@ export class Decoder {
         return new Interval(this.float64(), this.float64(), this.value() as number | bigint)
       case TAG.jsonb:
         return new Jsonb(this.value() as JsonNode)
+      case TAG.storedJsonb: {
+        const length = this.uint32()
+        this.at += length
+        return new StoredJsonb(this.#from.latin1Slice(this.at - length, this.at))
+      }
       case TAG.array:
         return new ArrayValue(this.list(), this.list() as number[], this.list() as number[])
       case TAG.record: {
@@ -387,7 +404,7 @@ export function spillTo(path: string): void {
 export class SpillFile {
   rows = 0
   readonly #open: Set<SpillFile>
-  readonly #encoder = new Encoder()
+  readonly #encoder = new Encoder(true)
   readonly #counters: Counters
   readonly #bytesMax: number
   readonly #spilled: Execution['spilled']

@@ -12,7 +12,7 @@ import { type ArrayValue, type Jsonb, type JsonNode, Numeric, RecordValue } from
 import { concatenate, deleteIndex, deleteKeys, deletePath, insertPath, setPath, stripNulls } from './change.ts'
 import {
   compareTrees,
-  containsNode,
+  contains,
   isArray,
   isObject,
   isScalar,
@@ -46,13 +46,11 @@ function step(node: JsonNode, name: string): JsonNode | undefined {
 }
 
 /** The node at the end of a path; a NULL in the path leads nowhere. */
-function nodeAt(node: JsonNode, path: readonly (string | null)[]): JsonNode | undefined {
-  let at: JsonNode | undefined = node
-  for (const name of path) {
-    if (name === null) return undefined
-    at = step(at, name)
-    if (at === undefined) return undefined
-  }
+function nodeAt(value: Jsonb, path: readonly (string | null)[]): JsonNode | undefined {
+  if (path.includes(null)) return undefined
+  const isMember = path.length > 0 && value.isObject
+  let at = isMember ? value.member(path[0]!) : value.root
+  for (let i = Number(isMember); i < path.length && at !== undefined; i++) at = step(at, path[i]!)
   return at
 }
 
@@ -126,8 +124,9 @@ function stripSpan(text: string, span: Span): string {
   return `{${members.join()}}`
 }
 
-function hasKey(node: JsonNode, key: string): boolean {
-  if (isObject(node)) return node.has(key)
+function hasKey(value: Jsonb, key: string): boolean {
+  if (value.isObject) return value.member(key) !== undefined
+  const node = value.root
   return isArray(node) ? node.includes(key) : node === key
 }
 
@@ -198,18 +197,12 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   json_array_element_text: onSpans(spanElement, spanAsText),
   json_extract_path: onSpans(spanPath, spanText),
   json_extract_path_text: onSpans(spanPath, spanAsText),
-  jsonb_object_field: scalar((value: Jsonb, name: string) =>
-    wrap(isObject(value.root) ? value.root.get(name) : undefined),
-  ),
-  jsonb_object_field_text: scalar((value: Jsonb, name: string) =>
-    textOf(isObject(value.root) ? value.root.get(name) : undefined),
-  ),
+  jsonb_object_field: scalar((value: Jsonb, name: string) => wrap(value.member(name))),
+  jsonb_object_field_text: scalar((value: Jsonb, name: string) => textOf(value.member(name))),
   jsonb_array_element: scalar((value: Jsonb, index: number) => wrap(elementAt(value.root, index))),
   jsonb_array_element_text: scalar((value: Jsonb, index: number) => textOf(elementAt(value.root, index))),
-  jsonb_extract_path: scalar((value: Jsonb, path: ArrayValue) => wrap(nodeAt(value.root, path.elements as string[]))),
-  jsonb_extract_path_text: scalar((value: Jsonb, path: ArrayValue) =>
-    textOf(nodeAt(value.root, path.elements as string[])),
-  ),
+  jsonb_extract_path: scalar((value: Jsonb, path: ArrayValue) => wrap(nodeAt(value, path.elements as string[]))),
+  jsonb_extract_path_text: scalar((value: Jsonb, path: ArrayValue) => textOf(nodeAt(value, path.elements as string[]))),
 
   json_array_length: scalar((text: string) => {
     const span = parseOutline(text)
@@ -221,7 +214,7 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
     throw refused(`cannot get array length of a ${isObject(value.root) ? 'non-array' : 'scalar'}`)
   }),
   json_typeof: scalar((text: string) => parseOutline(text).kind),
-  jsonb_typeof: scalar((value: Jsonb) => nodeKind(value.root)),
+  jsonb_typeof: scalar((value: Jsonb) => (value.isObject ? 'object' : nodeKind(value.root))),
   json_strip_nulls: scalar((text: string) => stripSpan(text, parseSpans(text))),
   jsonb_strip_nulls: scalar((value: Jsonb) => jsonb(stripNulls(value.root))),
   jsonb_pretty: scalar((value: Jsonb) => printPretty(value.root)),
@@ -248,14 +241,14 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   jsonb_array_elements: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), jsonb)),
   jsonb_array_elements_text: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), nodeAsText)),
 
-  jsonb_contains: scalar((a: Jsonb, b: Jsonb) => containsNode(a.root, b.root)),
-  jsonb_contained: scalar((a: Jsonb, b: Jsonb) => containsNode(b.root, a.root)),
-  jsonb_exists: scalar((value: Jsonb, key: string) => hasKey(value.root, key)),
+  jsonb_contains: scalar((a: Jsonb, b: Jsonb) => contains(a, b)),
+  jsonb_contained: scalar((a: Jsonb, b: Jsonb) => contains(b, a)),
+  jsonb_exists: scalar((value: Jsonb, key: string) => hasKey(value, key)),
   jsonb_exists_any: scalar((value: Jsonb, keys: ArrayValue) =>
-    keys.elements.some((key) => key !== null && hasKey(value.root, key as string)),
+    keys.elements.some((key) => key !== null && hasKey(value, key as string)),
   ),
   jsonb_exists_all: scalar((value: Jsonb, keys: ArrayValue) =>
-    keys.elements.every((key) => key === null || hasKey(value.root, key as string)),
+    keys.elements.every((key) => key === null || hasKey(value, key as string)),
   ),
   jsonb_concat: scalar(concatenate),
   jsonb_delete: scalar((value: Jsonb, key: string) => deleteKeys(value, [key])),

@@ -12,11 +12,11 @@ import type { Type } from '../type.ts'
 import type { Jsonb } from '../value.ts'
 import { ACCESS_FUNCTIONS } from './access.ts'
 import { CREATE_FUNCTIONS, JSON_AGGREGATES } from './create.ts'
-import { compareTrees, encodeTree, hashNode, jsonb, parseTree, printNode } from './node.ts'
+import { compareTrees, encodeTree, hashNode, jsonb, parseTree } from './node.ts'
 import { checkJson } from './parse.ts'
 import { jsonPathType, PATH_FUNCTIONS } from './path/path.ts'
 import { POPULATE_FUNCTIONS } from './populate.ts'
-import { readNode, writeNode } from './stored.ts'
+import { printJsonb, readJsonb, writeJsonb } from './stored-value.ts'
 
 /** The version byte before a jsonb's text in its binary form. */
 const JSONB_VERSION = 1
@@ -46,7 +46,7 @@ const jsonbType: Type = {
   elementOid: oid(0),
   delimiter: ',',
   input: (text) => jsonb(parseTree(text)),
-  output: (value) => printNode((value as Jsonb).root),
+  output: (value) => printJsonb(value as Jsonb),
   receive: (from, start, end, _typmod, context) => {
     if (start === end) throw sqlError('08P01', 'insufficient data left in message')
     const version = from[start]!
@@ -55,14 +55,14 @@ const jsonbType: Type = {
   },
   send: (value, to) => {
     to.uint8(JSONB_VERSION)
-    to.text(printNode((value as Jsonb).root))
+    to.text(printJsonb(value as Jsonb))
   },
   compare: (a, b) => compareTrees((a as Jsonb).root, (b as Jsonb).root),
   hashKey: (value) => hashNode((value as Jsonb).root),
   storage: {
     kind: 'bytes',
-    write: (value, to) => writeNode((value as Jsonb).root, to),
-    read: (from, start) => jsonb(readNode(from, start)),
+    write: (value, to) => writeJsonb(value as Jsonb, to),
+    read: readJsonb,
   },
   encodeKey: (value, to) => encodeTree((value as Jsonb).root, to),
 }

@@ -252,6 +252,16 @@ export function containsNode(outer: JsonNode, inner: JsonNode): boolean {
   return containsNested(outer, inner)
 }
 
+/** The same of whole values: of an object, only the members that are asked for are read. */
+export function contains(outer: Jsonb, { root: inner }: Jsonb): boolean {
+  if (!outer.isObject || !isObject(inner)) return containsNode(outer.root, inner)
+  for (const [key, value] of inner) {
+    const found = outer.member(key)
+    if (found === undefined || !containsNested(found, value)) return false
+  }
+  return true
+}
+
 function containsNested(outer: JsonNode, inner: JsonNode): boolean {
   passNode()
   if (isObject(outer)) {

@@ -5,10 +5,12 @@
  *     0 null   1 false   2 true   3 string len utf8   4 int32   5 decimal scale len bytes   6 array n …   7 object n (key …)*
  */
 
+import type { ResettableByteWriter } from '../bytes.ts'
+import { printShortNumeric } from '../printers.ts'
 import { readShortText } from '../short-text.ts'
 import type { ByteWriter } from '../type.ts'
 import { type JsonNode, Numeric } from '../value.ts'
-import { integerNode, isArray } from './node.ts'
+import { integerNode, isArray, printNode, quoteJson } from './node.ts'
 
 const NULL = 0
 const FALSE = 1
@@ -17,7 +19,10 @@ const STRING = 3
 const INT32 = 4
 const DECIMAL = 5
 const ARRAY = 6
-const OBJECT = 7
+export const OBJECT = 7
+
+const [QUOTE, OPEN_BRACKET, BACKSLASH, CLOSE_BRACKET, OPEN_BRACE, CLOSE_BRACE] = [0x22, 0x5b, 0x5c, 0x5d, 0x7b, 0x7d]
+const [COLON_SPACE, COMMA_SPACE] = [0x3a20, 0x2c20]
 
 function writeCount(n: number, to: ByteWriter): void {
   let rest = n
@@ -96,7 +101,7 @@ export function writeNode(node: JsonNode, to: ByteWriter): void {
   }
 }
 
-class NodeReader {
+export class NodeReader {
   readonly #from: Buffer
   #at: number
   constructor(from: Buffer, start: number) {
@@ -117,6 +122,83 @@ class NodeReader {
     const length = this.#count()
     this.#at += length
     return readShortText(this.#from, this.#at - length, this.#at)
+  }
+
+  /** Of an object. */
+  member(key: Uint8Array, keyBytes: number): JsonNode | undefined {
+    const from = this.#from
+    this.#at++
+    for (let left = this.#count(); left > 0; left--) {
+      const length = this.#count()
+      let last = keyBytes - 1
+      if (length === keyBytes) while (last >= 0 && from[this.#at + last] === key[last]) last--
+      this.#at += length
+      if (length === keyBytes && last < 0) return this.read()
+      this.#skip()
+    }
+    return undefined
+  }
+
+  #skip(): void {
+    const tag = this.#from[this.#at++]!
+    if (tag === INT32) this.#at += 4
+    else if (tag >= ARRAY) {
+      for (let left = this.#count(); left > 0; left--) {
+        if (tag === OBJECT) this.#skipCounted()
+        this.#skip()
+      }
+    } else if (tag >= STRING) {
+      if (tag === DECIMAL) this.#count()
+      this.#skipCounted()
+    }
+  }
+
+  #skipCounted(): void {
+    const length = this.#count()
+    this.#at += length
+  }
+
+  /** What `printNode` gives for the next node. */
+  print(to: ResettableByteWriter): void {
+    const tag = this.#from[this.#at]!
+    if (tag !== STRING && tag < ARRAY) {
+      const node = this.read()
+      if (!(node instanceof Numeric && printShortNumeric(node, to))) to.text(printNode(node))
+      return
+    }
+    this.#at++
+    if (tag === STRING) {
+      this.#printText(to)
+      return
+    }
+    to.uint8(tag === ARRAY ? OPEN_BRACKET : OPEN_BRACE)
+    for (let left = this.#count(); left > 0; left--) {
+      if (tag === OBJECT) {
+        this.#printText(to)
+        to.int16(COLON_SPACE)
+      }
+      this.print(to)
+      if (left > 1) to.int16(COMMA_SPACE)
+    }
+    to.uint8(tag === ARRAY ? CLOSE_BRACKET : CLOSE_BRACE)
+  }
+
+  #printText(to: ResettableByteWriter): void {
+    const length = this.#count()
+    const from = this.#from
+    const start = this.#at
+    this.#at += length
+    const at = to.reserve(length + 2)
+    const { buffer } = to
+    buffer[at] = buffer[at + length + 1] = QUOTE
+    for (let i = 0; i < length; i++) {
+      const byte = from[start + i]!
+      buffer[at + 1 + i] = byte
+      if (byte >= 0x20 && byte !== QUOTE && byte !== BACKSLASH) continue
+      to.truncate(at)
+      to.text(quoteJson(from.toString('utf8', start, start + length)))
+      return
+    }
   }
 
   read(): JsonNode {

@@ -1,0 +1,79 @@
+/**
+ * A jsonb that was read from a row keeps its bytes, and makes its tree when somebody asks for all of it. Most statements take a few
+ * members, print it or store it again, and each of these is several times quicker than making the tree.
+ */
+import { createByteWriter } from '../bytes.ts'
+import type { ByteWriter } from '../type.ts'
+import { Jsonb, type JsonNode } from '../value.ts'
+import { printNode } from './node.ts'
+import { NodeReader, OBJECT, readNode, writeNode } from './stored.ts'
+
+/** A shorter one's tree costs no more than its copy. A longer one is printed with pauses for others. */
+const BYTES_MIN = 24
+const BYTES_MAX = 256 << 10
+/** A search walks over the members before its key: after so many, the tree is cheaper. */
+const SEARCHES_MAX = 6
+
+/** The bytes of the one that was looked into last. */
+const opened = createByteWriter()
+let openedOf: StoredJsonb | undefined
+const sought = createByteWriter()
+const printed = createByteWriter()
+
+export class StoredJsonb extends Jsonb {
+  /** As Latin-1: a string lies in the heap, where its memory is counted. */
+  readonly bytes: string
+  #searches = 0
+
+  constructor(bytes: string) {
+    super(null)
+    this.tree = undefined
+    this.bytes = bytes
+  }
+
+  #open(): NodeReader {
+    if (openedOf !== this) {
+      opened.reset()
+      writeJsonb(this, opened)
+      openedOf = this
+    }
+    return new NodeReader(opened.buffer, 0)
+  }
+
+  override get root(): JsonNode {
+    return (this.tree ??= this.#open().read())
+  }
+
+  override get isObject(): boolean {
+    return this.bytes.charCodeAt(0) === OBJECT
+  }
+
+  override member(key: string): JsonNode | undefined {
+    if (!this.isObject || key.length > this.bytes.length) return undefined
+    if (this.tree !== undefined || ++this.#searches > SEARCHES_MAX) return super.member(key)
+    sought.reset()
+    sought.text(key)
+    return this.#open().member(sought.buffer, sought.length)
+  }
+
+  print(): string {
+    printed.reset()
+    this.#open().print(printed)
+    return printed.buffer.toString('utf8', 0, printed.length)
+  }
+}
+
+export const readJsonb = (from: Buffer, start: number, end: number): Jsonb =>
+  end - start < BYTES_MIN || end - start > BYTES_MAX
+    ? new Jsonb(readNode(from, start))
+    : new StoredJsonb(from.latin1Slice(start, end))
+
+export function writeJsonb(value: Jsonb, to: ByteWriter): void {
+  if (value instanceof StoredJsonb) {
+    const at = to.reserve(value.bytes.length)
+    to.buffer.latin1Write(value.bytes, at)
+  } else writeNode(value.root, to)
+}
+
+export const printJsonb = (value: Jsonb): string =>
+  value instanceof StoredJsonb ? value.print() : printNode(value.root)
