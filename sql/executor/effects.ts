@@ -3,7 +3,8 @@
  * volatile function is evaluated for one row, which is handed on before the next is looked at: a LIMIT or a cursor may want
  * no more, and a function must see the rows that its INSERT has written so far. Everything else works in batches.
  */
-import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow, RelationRow } from '../catalog/catalog.ts'
+import { membersOf } from '../catalog/partitions/partitions.ts'
 import type { Expression } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -22,12 +23,25 @@ const leavesTrace: Test = (row) => isRoutine(row) || !HARMLESS.test(row.name)
 export const goesRowByRow = (e: Expression, env: CompileEnv): boolean =>
   acts(e, env.catalog, env.isDrained === true ? isRoutine : leavesTrace)
 
+/** The same for a plan that runs again for each row. */
+export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean =>
+  planActs(plan, env.catalog, env.isDrained === true ? isRoutine : leavesTrace)
+
 /** The same for a condition, which may also choose rows for UPDATE or DELETE. */
 export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
   (env.rowByRow === true && mayStop(e, env.catalog)) || goesRowByRow(e, env)
 
 /** Whether the expression may stand in a loop: nobody else is served in there, and it runs ahead of its consumer. */
 export const fitsLoop = (e: Expression, env: CompileEnv): boolean => !mayStop(e, env.catalog) && !goesRowByRow(e, env)
+
+/** Whether triggers or checks could notice that a sequence has been drawn from for rows that are still to be inserted. */
+export const watchesInserts = (table: RelationRow, catalog: Catalog): boolean =>
+  (table.partitioning === undefined ? [{ table }] : membersOf(catalog, table)).some(
+    ({ table: { triggers = [], constraints } }) =>
+      triggers.some(
+        ({ timing, level, operations }) => timing !== 'after' && level === 'row' && operations.includes('insert'),
+      ) || constraints.some(({ check }) => check !== undefined && acts(check, catalog, leavesTrace)),
+  )
 
 /** Whether reading more of a plan's rows than were asked for could be noticed. */
 export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)

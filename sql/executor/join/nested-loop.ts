@@ -8,7 +8,7 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { opening } from '../cursor.ts'
-import { hasEffects } from '../effects.ts'
+import { hasEffects, runsRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
 import { RowStore } from '../memory/row-store.ts'
@@ -62,6 +62,7 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
     innerNulls: nulls(innerWidth),
     firstRows: env.firstRows,
     firstBatch: env.gathered === plan && !hasEffects(plan, env.catalog) ? BATCH_ROWS : 1,
+    isRowByRow: runsRowByRow(plan.inner, env),
   }
   return opening((x) => new SlotLoop(of, x))
 }

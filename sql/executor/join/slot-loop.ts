@@ -36,6 +36,8 @@ export interface SlotJoin {
   readonly firstRows: number | undefined
   /** Rows of the first batch. */
   readonly firstBatch: number
+  /** The inner side has effects (effects.ts): batches do not grow. */
+  readonly isRowByRow: boolean
 }
 
 const NO_ROWS: RowBatch = []
@@ -81,7 +83,7 @@ export class SlotLoop implements Cursor {
     if (out.length === 0) return undefined
     this.#out = []
     this.#given += out.length
-    this.#grown = grownBatch(this.#grown)
+    if (!this.#of.isRowByRow) this.#grown = grownBatch(this.#grown)
     this.#full = upToFirst(this.#grown, this.#given, this.#of.firstRows)
     return out
   }

@@ -11,7 +11,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Row, Value } from '../../types/value.ts'
-import { goesRowByRow } from '../effects.ts'
+import { goesRowByRow, watchesInserts } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import type { Execution, MutableRow, Pause, RowBatch } from '../operator.ts'
@@ -45,7 +45,7 @@ export class BulkInserter implements Progress {
   readonly #destination: Destination
   readonly #fill: ((given: Row) => MutableRow) | undefined
   readonly #where: ((row: Row) => boolean) | undefined
-  /** A user's volatile function has to see the rows before its own. */
+  /** A user's volatile function has to see the rows before its own, and a trigger its own row's `currval`. */
   readonly #isRowByRow: boolean
 
   constructor(table: RelationRow, x: Execution, env: CompileEnv, { columns, where }: BulkOptions) {
@@ -55,7 +55,8 @@ export class BulkInserter implements Progress {
     this.#where = where && compilePredicate(overRow(where, table), env).bind(x)
     const unlisted = table.columns.filter(({ dropped, number }) => !dropped && columns?.includes(number) === false)
     const computed = [where, ...unlisted.map((column) => column.default ?? domainDefault(env.catalog, column.type))]
-    this.#isRowByRow = computed.some((e) => e !== undefined && goesRowByRow(e, { ...env, isDrained: true }))
+    const isDrained = !watchesInserts(table, env.catalog)
+    this.#isRowByRow = computed.some((e) => e !== undefined && goesRowByRow(e, { ...env, isDrained }))
   }
 
   /** Takes the rows over. Answers how many went in (all that WHERE lets in). */

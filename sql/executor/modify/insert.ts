@@ -17,6 +17,7 @@ import { indexLine } from '../../catalog/partitions/partitions.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
+import { goesRowByRow, watchesInserts } from '../effects.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import { constantFold } from '../expression/evaluate.ts'
@@ -30,6 +31,7 @@ import {
   type Steps,
 } from '../operator.ts'
 import { Pace, repeatable, stopOf } from '../pace.ts'
+import { expressionsOf } from '../plan-walk.ts'
 import { compileAssignments } from './assignments.ts'
 import type { ExclusionRun } from './exclusion.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
@@ -63,11 +65,13 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
   const table = env.catalog.relation(plan.table)
   invariant(table !== undefined, `relation ${plan.table}`)
   const { conflict } = plan
+  const isWatched = watchesInserts(table, env.catalog) || expressionsOf(plan).some((e) => goesRowByRow(e, env))
+  const input = env.compilePlan(plan.input, isWatched ? env : { ...env, isDrained: true })
   const insert: Insert = {
     plan,
     env,
     table,
-    input: env.compilePlan(plan.input, { ...env, isDrained: true }),
+    input: plan.returning?.some((e) => goesRowByRow(e, env)) ? singly(input) : input,
     returning: plan.returning && compileReturning(plan.returning, env),
     upsert:
       conflict.kind === 'update'
@@ -85,6 +89,13 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
     },
   }
 }
+
+/** RETURNING is computed when a batch is written, and a function in it must not see the rows behind its own. */
+const singly = (input: Operator): Operator => ({
+  *run(x) {
+    for (const step of input.run(x)) yield* step instanceof Pause ? [step] : step.map((row) => [row])
+  },
+})
 
 function* inserted(insert: Insert, x: Execution): Steps {
   const { plan, table } = insert
@@ -332,11 +343,10 @@ class Conflicts {
     this.#where = insert.upsert?.where?.bind(x)
     this.#values = insert.upsert?.values.bind(x)
     const { keyAttributes } = run.writer
-    const isOfKey =
-      conflict.kind === 'update' &&
-      conflict.assignments.some(({ column }) =>
-        keyAttributes.has(place === undefined ? column : place.columns[column]!),
-      )
+    const named = conflict.kind === 'update' ? conflict.assignments : []
+    const assigned = named.map(({ column }) => (place === undefined ? column : place.columns[column]!))
+    if (run.triggers !== undefined && conflict.kind === 'update') run.triggers.assigned = new Set(assigned)
+    const isOfKey = assigned.some((column) => keyAttributes.has(column))
     this.#strength = isOfKey ? 'update' : 'no-key-update'
   }
 
@@ -348,12 +358,13 @@ class Conflicts {
       const row =
         triggers?.changesRows('insert') === true ? yield* triggers.before('insert', undefined, offered) : offered
       if (row === undefined) continue
-      this.#run.prepare(row, 'inserted')
+      this.#run.prepare(row, 'proposed')
       const key = this.#run.newKey(row)
       for (;;) {
         const other = yield* this.#conflicting(row, key)
         if (other === undefined) {
           if (!(yield* this.#inserted(row, key))) continue
+          this.#run.checkViews?.(row)
           kept.push(row)
           break
         }

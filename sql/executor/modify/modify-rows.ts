@@ -318,12 +318,13 @@ export class TableRun {
 
   /**
    * Fills in generated columns and checks what the row alone must satisfy: 42501, 23502, 23514. `by`: what a statement does
-   * with it; policies do not hold for foreign keys' actions. `routed`: its key has led it here.
+   * with it; policies do not hold for foreign keys' actions, nor views' checks for what ON CONFLICT may leave out.
+   * `routed`: its key has led it here.
    */
-  prepare(row: MutableRow, by?: 'inserted' | 'updated', routed = false): void {
+  prepare(row: MutableRow, by?: 'inserted' | 'proposed' | 'updated', routed = false): void {
     const { generated, notNull, checks } = this.writer
     for (let i = 0; i < generated.length; i++) row[generated[i]!.position] = this.#generated[i]!(row)
-    if (by !== undefined) this.askPolicies?.(by, row)
+    if (by !== undefined) this.askPolicies?.(by === 'proposed' ? 'inserted' : by, row)
     for (let i = 0; i < notNull.length; i++) {
       const { position, column } = notNull[i]!
       if (row[position] === null)
@@ -334,7 +335,7 @@ export class TableRun {
         throw checkViolation(this.#x.catalog, this.writer.table, checks[i]!.constraint, row, this.#x.context)
     }
     if (!routed) this.checkBound(row)
-    if (by !== undefined) this.checkViews?.(row)
+    if (by !== undefined && by !== 'proposed') this.checkViews?.(row)
   }
 
   /** Whether the row belongs to this partition. */

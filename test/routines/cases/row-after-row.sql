@@ -1,0 +1,21 @@
+-- What runs for one row of an INSERT does not see the rows behind it, nor their sequence values.
+create table q (id serial primary key, n int unique, ref text);
+insert into q (n) values (-1), (-2), (-3) returning id, currval('q_id_seq'), lastval();
+insert into q (n) values (-1), (-2) on conflict (n) do update set ref = currval('q_id_seq') returning ref;
+create function rows_now() returns bigint language plpgsql as 'begin return (select count(*) from q); end';
+insert into q (id) values (101), (102), (103) returning rows_now();
+create function refer() returns trigger language plpgsql as $$ begin new.ref = currval('q_id_seq'); return new; end $$;
+create trigger refer before insert on q for each row execute function refer();
+insert into q select from generate_series(1, 3) returning *;
+insert into q values (default), (nextval('q_id_seq')), (default) returning *;
+insert into q (n) select id from q where id < 4 returning *;
+create table parts (like q including defaults) partition by list (n);
+create table part partition of parts default;
+create trigger refer before insert on part for each row execute function refer();
+insert into parts (n) values (1), (2), (3) returning *;
+create table checked (id serial check (id = lastval()));
+insert into checked select from generate_series(1, 3);
+create table invoices (number int);
+create function following(c int) returns int language plpgsql as 'begin return (select coalesce(max(number), 0) + 1 from invoices); end';
+insert into invoices select n from generate_series(1, 7) g, following(g) n returning number;
+insert into invoices select n from generate_series(1, 7) g left join lateral (select following(g) n) s on true returning number;
