@@ -98,10 +98,10 @@ function compileStatement(c: Compiler, { line, query, into }: StatementOf<'sql'>
     if ('utility' in statement) return utility(frame, statement, to, next)
     const row = to === undefined ? 'more' : quickRow(frame, statement, frame.values)
     if (row === 'more') return execute(frame, statement, frame.values, to, slot, next)
-    if (row === undefined && to!.strict) throw notOneRow(frame, statement, frame.values, 0, to!.printsParameters)
-    assignRow(frame, to!.targets, row, columnsOf(statement.prepared))
     frame.rowCount = row === undefined ? 0 : 1
     frame.values[slot] = row !== undefined
+    if (row === undefined && to!.strict) throw notOneRow(frame, statement, frame.values, 0, to!.printsParameters)
+    assignRow(frame, to!.targets, row, columnsOf(statement.prepared))
     return next
   })
 }
@@ -135,6 +135,9 @@ function* execute(
   }
   if (step.done) count = step.value
   else steps.return(0)
+  // A handler of the errors below finds both.
+  frame.rowCount = Math.min(count, wanted)
+  frame.values[found] = count > 0
   if (to === undefined && hasRows)
     throw sqlError('42601', 'query has no destination for result data', {
       ...(command === 'select' ? { hint: 'If you want to discard the results of a SELECT, use PERFORM instead.' } : {}),
@@ -145,10 +148,7 @@ function* execute(
     if (isCounted && count > 1)
       objectTo(frame.session, 'too_many_rows', () => notOneRow(frame, planned, parameters, count, to.printsParameters))
     assignRow(frame, to.targets, first, columnsOf(planned.prepared))
-    count = Math.min(count, wanted)
   }
-  frame.rowCount = count
-  frame.values[found] = count > 0
   return next
 }
 
@@ -257,6 +257,7 @@ function* executeText(frame: Frame, text: string, using: Using, to: Destination 
     last = ready
     outcome = yield* outcomeOf(frame, ready, using.values)
   }
+  frame.rowCount = outcome.count
   if (to?.strict && outcome.columns !== undefined && outcome.count !== 1 && last !== undefined && 'prepared' in last)
     throw notOneRow(frame, last, using.values, outcome.count, to.printsParameters)
   deliver(frame, outcome, to)

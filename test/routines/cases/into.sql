@@ -9,3 +9,7 @@ do $$ begin select 1; end $$;
 do $$ declare a int; begin execute 'select count(*) from t where id > $1' into a using 3; raise notice '%', a; execute 'create temp table tt(a int)'; insert into tt values (5); select a into a from tt; end $$;
 do $$ #variable_conflict use_column
 declare a int; begin create temp table tt2(a int); insert into tt2 values (5); select a into a from tt2; raise notice '%', a; end $$;
+do $$ declare x int; n int; begin perform 1; begin select 1 into strict x where false; exception when no_data_found then null; end; get diagnostics n = row_count; raise notice '% %', found, n; end $$;
+do $$ declare x int; n int; begin select generate_series(1, 3) into strict x; exception when too_many_rows then get diagnostics n = row_count; raise notice '% %', found, n; end $$;
+do $$ declare x int; n int; begin execute 'select generate_series(1, 3)' into strict x; exception when too_many_rows then get diagnostics n = row_count; raise notice '% %', found, n; end $$;
+do $$ begin select false into found; raise notice '%', found; end $$;
