@@ -124,7 +124,7 @@ async function requireUnreferenced(
     ddl,
     ownQuery(
       ddl,
-      `SELECT ${own.map((column) => `fk.${quoted(column.name)}`).join(', ')} FROM ${fullName(ddl, table)} fk ` +
+      `SELECT ${own.map((column) => `fk.${quoted(column.name)}`).join(', ')} FROM ${table.partitioning === undefined ? 'ONLY ' : ''}${fullName(ddl, table)} fk ` +
         `JOIN ${fullName(ddl, partition)} pk ON (${on.join(' AND ')}) LIMIT 1`,
     ),
   )
