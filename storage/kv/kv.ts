@@ -150,6 +150,8 @@ export interface Kv {
   unlockSessionAll(pid: number): void
   /** The processes whose locks, or earlier requests, a process waits for: pg_blocking_pids. */
   blockersOf(pid: number): readonly number[]
+  /** The target of that lock, unless it is a row's. */
+  awaitedObject(pid: number): string | undefined
   /** A session waits for nothing any more: its lock wait ends with KvError cancelled. */
   cancelWaits(pid: number): void
   /** How many tables and other objects are locked by anyone. */

@@ -101,6 +101,10 @@ export class Locks {
     return [...pids]
   }
 
+  awaitedObject(pid: number): string | undefined {
+    return [...this.#waits].find(({ owner, table }) => owner.pid === pid && table === this.objects)?.queue.target
+  }
+
   /** Ends the waits of a process. */
   cancel(pid: number): void {
     for (const wait of [...this.#waits]) if (wait.owner.pid === pid) wait.table.abandon(wait, { kind: 'cancelled' })

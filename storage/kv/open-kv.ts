@@ -337,6 +337,10 @@ export class LocalKv implements Kv {
     return this.lockTables.blockersOf(pid)
   }
 
+  awaitedObject(pid: number): string | undefined {
+    return this.lockTables.awaitedObject(pid)
+  }
+
   cancelWaits(pid: number): void {
     this.lockTables.cancel(pid)
   }

@@ -106,10 +106,12 @@ function* locked(
     if (x.txn.isolation !== 'read-committed' && isLost()) throw onlyLocked(x.txn.conflict(key))
     const answer = lockOne(x, key, lock.strength, lock.policy, lock.table.name)
     if (answer === false) return 'skipped'
+    // Even FOR KEY SHARE takes the change of one that it has had to wait for.
+    const awaitsChange = answer instanceof Promise && !x.txn.isChanged(key)
     if (answer instanceof Promise) yield new Pause(answer)
     // The transaction itself has changed it since: to a cursor such a row is gone.
     if (x.txn.hasHidden(key)) return 'skipped'
-    if (!isLost()) continue
+    if (!(awaitsChange ? x.txn.isChanged(key) : isLost())) continue
     const conflict = x.txn.conflict(key)
     if (conflict !== undefined) throw onlyLocked(conflict)
     outcome = 'changed'

@@ -119,7 +119,9 @@ export function* lockAndRead(
   if (key === undefined) return undefined
   // A row that the filter leaves out is not locked.
   if (point.filtered && point.read(x) === undefined) return undefined
-  const isLost = () => txn.isChanged(key) && !point.keepsKey(x, key)
+  // Even FOR KEY SHARE takes the change of one that it has had to wait for.
+  let awaitsChange = false
+  const isLost = () => txn.isChanged(key) && (awaitsChange || !point.keepsKey(x, key))
   // With a snapshot that is kept, whoever has locked a row that was changed since is not waited for.
   if (txn.isolation !== 'read-committed' && isLost() && point.read(x) !== undefined) throw txn.conflict(key)
   const mark = txn.savepoint()
@@ -129,6 +131,7 @@ export function* lockAndRead(
     // Someone else is at it; one that is only being inserted is not waited for.
     if (txn.getSeen(key) === undefined) return undefined
     isThere = !txn.hasWritten(key)
+    awaitsChange = point.strength === 'key-share' && !txn.isChanged(key)
     const promise = txn.lock(key, point.strength, 'wait', changes)
     if (promise instanceof Promise) yield new Pause(promise)
   } else if (granted instanceof Promise) yield new Pause(granted)

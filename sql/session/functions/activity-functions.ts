@@ -11,6 +11,7 @@ import type { Backend, Server } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import { type Activity, type Notified, PREPARATION, type Signal } from '../nodes/cluster.ts'
 import { sendersOf } from './cluster-functions.ts'
+import { awaitedLockType } from './lock-functions.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
 
 const SIGNAL_BACKEND = oid(4200)
@@ -32,7 +33,6 @@ const addressOf = (backend: Backend): string | null => {
   return clientAddress === undefined || clientAddress.startsWith('/') ? null : clientAddress
 }
 const WAIT_EVENTS = {
-  Lock: ['Lock', 'transactionid'],
   Client: ['Client', 'ClientWrite'],
   Timeout: ['Timeout', 'PgSleep'],
   IPC: ['IPC', 'SafeSnapshot'],
@@ -44,6 +44,7 @@ function waitOf(backend: Backend): readonly [string, string] | undefined {
   if (backend.lentTo !== undefined && !backend.running && backend.settings.get('force_parallel_mode') !== 'regress')
     return ['Client', `Thread${backend.lentTo}`]
   if (!backend.running) return IDLE_WAIT
+  if (backend.waits.waiting === 'Lock') return ['Lock', awaitedLockType(backend)]
   return backend.waits.waiting === undefined ? undefined : WAIT_EVENTS[backend.waits.waiting]
 }
 

@@ -151,6 +151,13 @@ function* lockRows({ kv, server: { backends } }: Backend): Iterable<readonly Val
   for (const [txn, pid] of writers) yield row(pid, { type: 'transactionid', txn }, 'exclusive')
 }
 
+/** The `locktype` of what a session waits for, which is also its `wait_event`. */
+export function awaitedLockType({ kv, pid, awaitedEnd }: Backend): string {
+  if (awaitedEnd !== undefined) return 'virtualxid'
+  const target = kv.awaitedObject(pid)
+  return target === undefined ? 'transactionid' : tagOf(target, null).type
+}
+
 function tagOf(target: string, database: number | null): Tag {
   const [kind, rest = ''] = target.split(' ', 2) as [string, string?]
   if (kind === 'relation') return { type: kind, database, relation: Number(rest) }
