@@ -555,7 +555,7 @@ class ScanSource {
 
   #isReadAbove(index: number): boolean {
     const { projected } = this.#env
-    if (projected?.plan !== this.plan || this.plan.filter === undefined) return true
+    if (projected?.plan !== this.plan) return true
     const reads = (e: Expression): boolean => e.kind === 'subplan' || (e.kind === 'column' && e.index === index)
     return projected.by.some((target) => some(target, reads))
   }

@@ -3,6 +3,7 @@
  * width, text and bytes behind a 32-bit length. Arrays and records lie in rows by this.
  */
 import { readInt64 } from '../bytes.ts'
+import { readShortText } from '../short-text.ts'
 import type { ByteWriter, RowStorage, Type } from '../type.ts'
 import type { Value } from '../value.ts'
 
@@ -118,7 +119,7 @@ export function readStored(type: Type, reader: StoredReader): Value {
     case 'text': {
       const end = at + 4 + from.readUInt32BE(at)
       reader.at = end
-      return from.toString('utf8', at + 4, end)
+      return readShortText(from, at + 4, end)
     }
     case 'bytes': {
       const end = at + 4 + from.readUInt32BE(at)
