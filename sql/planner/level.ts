@@ -14,7 +14,7 @@ import { collationPart } from '../plan/collation.ts'
 import type { Expression, SubqueryLink } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
-import { mapChildren, raiseExpression, sameExpression } from '../plan/walk.ts'
+import { ExpressionList, mapChildren, mapTree, raiseExpression, sameExpression } from '../plan/walk.ts'
 import type { CallContext } from '../types/function.ts'
 import type { Peek, Tester } from './estimate.ts'
 import { type Layout, layoutOf } from './layout.ts'
@@ -98,6 +98,9 @@ const LONG_COST = 100
 /** In one statement. Without a bound, queries inside each other would double its planning with each level. */
 const SECOND_PLANS_MAX = 64
 
+/** In a var's `relation`: it stands for one of its level's aggregates, which `column` counts. */
+const AGGREGATES = -2
+
 export class Level {
   readonly parent: Level | undefined
   readonly shared: Shared
@@ -114,6 +117,7 @@ export class Level {
   readonly #assignedRows: AssignedRow[] = []
   readonly #planned = new Map<Query, PlannedSubquery>()
   readonly #marks = new Map<Query, Expression>()
+  readonly #aggregates = new ExpressionList()
 
   constructor(parent: Level | undefined, shared: Shared, planSubquery: (level: Level, query: Query) => Plan) {
     this.parent = parent
@@ -139,12 +143,25 @@ export class Level {
     if (known === undefined) {
       const child = this.child()
       if (link?.kind === 'exists') child.rowsWanted = 1
-      const plan = this.#planSubquery(child, link?.kind === 'exists' ? withoutTargets(query) : query)
+      const asked = link?.kind === 'exists' ? withoutTargets(query) : query
+      const plan = this.#planSubquery(child, this.#withAggregatesAsVars(asked))
       let number = 0
       known = { child, plan, number: () => (number ||= ++this.shared.subplans) }
       this.#planned.set(query, known)
     }
     return known
+  }
+
+  /** This level's aggregates are found in its rows by their form, which the planning of a subquery would fold and rewrite. */
+  #withAggregatesAsVars(query: Query): Query {
+    return mapTree(query, (node, level) => {
+      if ((node.kind !== 'aggregate' && node.kind !== 'grouping') || node.level !== level) return node
+      const own = raiseExpression(node, -level)
+      this.#aggregates.addOnce(own)
+      const column = this.#aggregates.find(own) + 1
+      const { type, typmod } = node
+      return { kind: 'var', level, relation: AGGREGATES, column, type, typmod, ...collationPart(node) }
+    })
   }
 
   cte(name: string, level: number): CteSource {
@@ -204,6 +221,7 @@ export class Level {
       switch (node.kind) {
         case 'var':
           if (node.level > 0) return this.#outer(node)
+          if (node.relation === AGGREGATES) return visit(this.#aggregates.all[node.column - 1]!)
           if (missing !== undefined) return missing(node)
           throw new InvariantError(`column ${node.relation}.${node.column} is not in the row`)
         case 'outer':

@@ -1,0 +1,23 @@
+-- An aggregate of the outer query, inside a subquery whose planning would fold or rewrite its arguments.
+create table o (c int, amt int, s text collate "C");
+insert into o values (1, 10, 'a'), (2, 20, 'B'), (2, 30, 'b'), (3, null, null), (null, 10, 'a');
+create table tier (name text, lo int);
+insert into tier values ('gold', 2), ('x', 50), (null, null);
+create function nb(bigint) returns bigint immutable return coalesce($1, 0);
+create sequence n;
+select c, (select count(*) from tier where lo <= sum(k)) from (select c, nb(amt) k from o) q group by c order by c;
+select count(*) from (select (select 1 where 1 = max(t1.id)) x from (select coalesce(1) id, c from o) t1 group by c) t0 join o on 1 = t0.x;
+select c, (select count(*) from tier where lo <= sum(amt * (1 + 1))) from o group by c order by c;
+select c, (select count(*) from tier a join tier b on a.lo <= sum(amt) filter (where true and c > 2 - 1)) from o group by c order by c;
+select c, (select count(*) from tier where lo <= sum(amt + (select 40))) from o group by c order by c;
+select c, (select count(c) filter (where exists (select from tier where lo = c))) from o group by c order by c;
+select c, array(select lo from tier order by lo limit count(amt + (1 + 1))) from o group by c order by c;
+select c from o group by c having exists (select from tier where lo = sum(amt + (1 - 1))) order by c;
+select c from o group by c having exists (select from tier a where exists (select from tier b where b.lo = a.lo and b.lo = sum(amt + (1 - 1))));
+select c, (with w as materialized (select lo from tier where lo < sum(amt + (1 + 1))) select count(*) from w) from o group by c order by c;
+select c, (select sum(lo + max(amt + (1 + 1))) from tier) from o group by c order by c;
+select c, (select count(*) from tier where name > max(s || upper('x'))) from o group by c order by c;
+select k, (select count(*) from tier where lo > 2 * grouping(k)) from (select c + (1 + 1) k from o) q group by k order by k;
+select c, (select count(*) from tier where lo > 2 * grouping(c)) from o group by rollup (c) order by 1, 2;
+select (select count(*) from tier where lo > count(amt + (1 + 1))) from o where c > 9;
+select count(distinct v) from (select (select (select nextval('n') + 0 * count(amt))) v from o group by c) q;
