@@ -580,16 +580,18 @@ function csvRows(
         line,
         raw,
       )
-    return described.map(({ name, type, typmod }, i) => {
+    const row: MutableRow = fields.slice(0, described.length)
+    for (let i = 0; i < row.length; i++) {
+      const { name, type, typmod } = described[i]!
       const field = fields[i]!
       try {
-        if (field !== null) return type.input(field, typmod, context)
-        type.checkNull?.(context)
-        return null
+        if (field === null) type.checkNull?.(context)
+        else row[i] = type.input(field, typmod, context)
       } catch (error) {
         throw withLine(error, table.name, line, field, name)
       }
-    })
+    }
+    return row
   }
   return function* (chunk) {
     let records: TextRecord[] = []

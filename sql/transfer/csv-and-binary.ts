@@ -147,7 +147,7 @@ export class CsvReader {
     const text = this.#rest + bytes.toString('utf8', 0, good)
     let at = 0
     while (at < text.length) {
-      const found = this.#recordEnd(text, at, last && good === whole)
+      const found = this.#plainEnd(text, at) ?? this.#recordEnd(text, at, last && good === whole)
       if (found === undefined) break
       const raw = text.slice(at, found.end)
       at = found.next
@@ -166,6 +166,16 @@ export class CsvReader {
       throw withLine(sqlError('22021', badSequence(bytes, good)), this.#table, this.line + 1 + inside, undefined)
     }
     if (last) this.done = true
+  }
+
+  /** Of a line without quotes that ends like those before it. */
+  #plainEnd(text: string, at: number): RecordEnd | undefined {
+    const ending = this.#ending
+    const end = ending === undefined ? -1 : text.indexOf(ending, at)
+    if (end < 0) return undefined
+    const line = text.slice(at, end)
+    if (line.includes(this.#options.quote) || line.includes('\r') || line.includes('\n')) return undefined
+    return { end, next: end + ending!.length, inside: 0 }
   }
 
   /** Where the record that begins at `at` ends, and the next begins; undefined: not yet. */
@@ -225,7 +235,10 @@ export class CsvReader {
       fields.push(isNull ? null : value)
     }
     if (!raw.includes(quote)) {
-      for (const value of raw.split(delimiter)) add(value, false)
+      let start = 0
+      for (let end = raw.indexOf(delimiter); end >= 0; end = raw.indexOf(delimiter, (start = end + 1)))
+        add(raw.slice(start, end), false)
+      add(raw.slice(start), false)
       return fields
     }
     // A field in pieces, between the characters that mean something.
