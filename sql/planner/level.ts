@@ -18,6 +18,7 @@ import { ExpressionList, mapChildren, mapTree, raiseExpression, sameExpression }
 import type { CallContext } from '../types/function.ts'
 import type { Peek, Tester } from './estimate.ts'
 import { type Layout, layoutOf } from './layout.ts'
+import { groupAlternatives } from './long-or.ts'
 import { isRepeatable } from './repeatable.ts'
 import type { Rule } from './rules.ts'
 
@@ -257,7 +258,7 @@ export class Level {
         default:
           break
       }
-      return mapChildren(node, visit)
+      return groupAlternatives(this.shared, mapChildren(node, visit))
     }
     return visit(e)
   }

@@ -29,6 +29,7 @@ export const RULES = [
   'subquery-as-bound', // id = (SELECT max(id) …) is planned like id = $1 (answers.ts)
   'implied-bounds', // LIKE 'ab%', (a, b) > (1, 2), NOT and a boolean column bound an index scan (implied-bounds.ts)
   'or-by-indexes', // a = 1 OR b = 2 is looked up in an index for each (bitmap.ts)
+  'group-alternatives', // of a long list of tuples, a row is compared with the few that have its values (long-or.ts)
   'remember-subqueries', // a subquery runs once for each value that it reads of the row (level.ts)
   // Joins.
   'reduce-outer-joins', // a condition that rejects NULLs makes an inner join of an outer one (join.ts)

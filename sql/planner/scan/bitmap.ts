@@ -16,6 +16,7 @@ import { some, stripRelabel } from '../../plan/walk.ts'
 import { conjunction, conjuncts, filterOf, isVolatile, relationsIn } from '../conditions.ts'
 import { COST, DISABLED } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
+import { testsIn } from '../long-or.ts'
 import { type Path, pathOf } from '../path.ts'
 import { indexesByKey, isKeyOf, keyRange, predicateOf } from './key-range.ts'
 import type { ScanRequest } from './scan.ts'
@@ -73,7 +74,7 @@ export function bitmapPaths(
     // Nothing may see a row before the policies have.
     const rechecked = r.guards.size === 0 ? conditions : []
     const others = r.conditions.filter((e) => !rechecked.includes(e))
-    const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + r.conditions.length * COST.operator
+    const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + testsIn(r.conditions) * COST.operator
     const cost = disabled + 2 * COST.seek * answered.searches + found * perRow
     return pathOf(
       {

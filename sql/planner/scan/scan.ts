@@ -15,6 +15,7 @@ import { filterOf, rebase, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level } from '../level.ts'
+import { testsIn } from '../long-or.ts'
 import { type Order, type Path, pathOf, type WantedOrder } from '../path.ts'
 import { bitmapPaths } from './bitmap.ts'
 import { columnCondition, indexesByKey, keyRange } from './key-range.ts'
@@ -93,7 +94,7 @@ export function tablePaths(r: ScanRequest): Path[] {
   }
   const paths: Path[] = []
   const disabled = r.level.shared.enabled('enable_seqscan') ? 0 : DISABLED
-  const cost = disabled + pages * COST.page + total * (COST.row + r.conditions.length * COST.operator)
+  const cost = disabled + pages * COST.page + total * (COST.row + testsIn(r.conditions) * COST.operator)
   const clustered = row.indexes
     .map((index) => r.level.shared.catalog.relation(index)!)
     .find((index) => index.index?.clustered)
@@ -206,7 +207,7 @@ function indexPaths(
   // Backwards, and without bounds, an index is never preferred for reading everything.
   const pages = used.size === 0 ? Math.max(1, (total * held) / 80) * COST.page * 1.5 : 0
   const disabled = r.level.shared.enabled('enable_indexscan') ? 0 : DISABLED
-  const cost = disabled + COST.seek * multiple + pages + found * (perRow + rest.length * COST.operator)
+  const cost = disabled + COST.seek * multiple + pages + found * (perRow + testsIn(rest) * COST.operator)
   const hasOrder = !isHash && (multiple === 1 || applies('order-of-lists'))
   const make = (reverse: boolean): Path => ({
     ...pathOf(
