@@ -29,7 +29,7 @@ export function preventInBlock(session: Backend, call: UtilityCall, command: str
 /** The same for a command that commits on its way. False: it must not, since its pipeline has written and may yet fail. */
 export function mayCommitOnItsWay(session: Backend, call: UtilityCall, command: string): boolean {
   preventInBlock(session, call, command)
-  return session.transaction.txn?.hasWrites !== true && !session.transaction.hasCatalogChanges
+  return call.followsWrites !== true
 }
 
 /** Whether what lasts until the transaction's end lasts longer than the statement: several statements of one Query share a transaction. */

@@ -254,7 +254,9 @@ export class Runner implements Runs {
       )
     const unrestricted = UNRESTRICTED[statement.tag]
     if (unrestricted !== undefined) refuseRestricted(this.#session, `execute ${unrestricted}`)
-    const call = { parameters, sink, simple, several: this.#session.severalStatements && simple, nested }
+    const { txn, hasCatalogChanges } = this.#session.transaction
+    const followsWrites = txn?.hasWrites === true || hasCatalogChanges
+    const call = { parameters, sink, simple, several: this.#session.severalStatements && simple, nested, followsWrites }
     const writes = RESTARTABLE[statement.tag]
     const run = () => utility.run(this.#session, statement, call)
     const start = writes === undefined ? run : () => this.restartable(run, writes)

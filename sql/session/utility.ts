@@ -18,6 +18,8 @@ export interface UtilityCall {
   readonly several: boolean
   /** A statement of a DO block or a procedure. */
   readonly nested: boolean
+  /** Earlier statements of its transaction have written. */
+  readonly followsWrites?: boolean
 }
 
 export interface Utility {
