@@ -1,6 +1,5 @@
 /** How much an operator holds: estimates of rows' bytes against the execution's work_mem. */
 import { sqlError } from '../../types/error.ts'
-import { StoredJsonb } from '../../types/json/stored-value.ts'
 import { ArrayValue, Jsonb, RecordValue, type Row, SparseVector, type Value } from '../../types/value.ts'
 import type { Execution, RowBatch } from '../operator.ts'
 
@@ -16,7 +15,7 @@ export function valueBytes(value: Value): number {
   if (ArrayBuffer.isView(value)) return 120 + value.byteLength
   if (value instanceof ArrayValue) return 80 + rowBytes(value.elements)
   if (value instanceof RecordValue) return 60 + rowBytes(value.values)
-  if (value instanceof Jsonb) return 400 + (value instanceof StoredJsonb ? value.bytes.length : 0)
+  if (value instanceof Jsonb) return 400
   if (value instanceof SparseVector) return 300 + 8 * value.indices.length
   return 56
 }

@@ -24,6 +24,9 @@ export class StoredJsonb extends Jsonb {
   /** As Latin-1: a string lies in the heap, where its memory is counted. */
   readonly bytes: string
   #searches = 0
+  /** The last search: several paths often lead through one large member. */
+  #key: string | undefined
+  #found: JsonNode | undefined
 
   constructor(bytes: string) {
     super(null)
@@ -50,10 +53,13 @@ export class StoredJsonb extends Jsonb {
 
   override member(key: string): JsonNode | undefined {
     if (!this.isObject || key.length > this.bytes.length) return undefined
+    if (key === this.#key) return this.#found
     if (this.tree !== undefined || ++this.#searches > SEARCHES_MAX) return super.member(key)
     sought.reset()
     sought.text(key)
-    return this.#open().member(sought.buffer, sought.length)
+    this.#found = this.#open().member(sought.buffer, sought.length)
+    this.#key = key
+    return this.#found
   }
 
   print(): string {
