@@ -19,6 +19,10 @@ const REFUSED_FROM = 0.8
 const TAKEN_UP_TO = 0.75
 /** The limit includes what young objects have; they do not stay there. */
 const YOUNG_BYTES = 48 * 2 ** 20
+/** V8's limit is one of pages, and texts of 100 kB leave up to a third of each empty. */
+const WASTE_MAX = 1.5
+/** Pages have gaps that can be used again, so they count a little less. */
+const PAGES_WEIGHT = 0.9
 /** By then a refused statement has let go of what it held. */
 const LET_GO_MS = 100
 let isCollecting = false
@@ -43,12 +47,13 @@ export function shareHeaps(heaps: SharedHeaps): void {
 
 /** What counts against this thread's work. The others learn what it has. */
 export function measureHeap(): { readonly used: number; readonly limit: number } {
-  const { used_heap_size: used, heap_size_limit } = getHeapStatistics()
+  const { used_heap_size: inObjects, total_heap_size: inPages, heap_size_limit } = getHeapStatistics()
+  const used = Math.max(inObjects, Math.min(inPages * PAGES_WEIGHT, inObjects * WASTE_MAX))
   const limit = Math.min(heap_size_limit - YOUNG_BYTES, shared?.bytesMax ?? heap_size_limit)
   if (shared === undefined) return { used, limit }
-  Atomics.store(shared.used, shared.own, Math.ceil(used / MB))
-  if (shared.own === 0 || used <= BARE_BYTES) return { used, limit }
-  return { used: shared.used.reduce((sum, each) => sum + each) * MB, limit }
+  Atomics.store(shared.used, shared.own, Math.ceil(inObjects / MB))
+  if (shared.own === 0 || inObjects <= BARE_BYTES) return { used, limit }
+  return { used: Math.max(used, shared.used.reduce((sum, each) => sum + each) * MB), limit }
 }
 
 /** For what arrives from outside of any statement's work: it stops short of where statements are refused. */
