@@ -9,7 +9,6 @@ export const RULES = [
   'inline-ctes', // WITH q AS (…), read once → a subquery in FROM (inline-ctes.ts)
   'pull-up-subqueries', // FROM (SELECT … FROM a WHERE p) s → FROM a … WHERE p (pull-up.ts)
   'subqueries-last', // … also one with subqueries in its select list: they run after joins, sorts and LIMIT (pull-up.ts)
-  'laterals-to-joins', // LEFT JOIN LATERAL (… WHERE b.k = a.k), where no index has k → LEFT JOIN b ON b.k = a.k (laterals.ts)
   'inline-single-rows', // FROM a, (SELECT 5 AS k) p → FROM a, with 5 for p.k (single-rows.ts)
   'sublinks-to-joins', // EXISTS, IN → semijoin; NOT EXISTS → antijoin (pull-up.ts)
   'sublinks-in-joins', // … also in the ON of inner joins, and so in the WHERE of a view or subquery in FROM (pull-up.ts)

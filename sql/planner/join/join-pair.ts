@@ -9,9 +9,9 @@ import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { IndexBounds, Plan, PlanJoin } from '../../plan/plan.ts'
 import type { Relation } from '../../plan/query.ts'
-import { boundsIn, nodesOf, some } from '../../plan/walk.ts'
+import { boundsIn, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
-import { callsVolatile, conjunction, isByValue, relationsIn } from '../conditions.ts'
+import { conjunction, isByValue, relationsIn } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import type { Level } from '../level.ts'
@@ -252,9 +252,8 @@ export function joinOption(
       throw sqlError('0A000', 'FULL JOIN is only supported with merge-joinable or hash-joinable join conditions')
     }
     if (pair.keys.outer.length > 0 && !ordered) options.push(...hashOptions(pair), ...mergeOptions(pair, paths))
-    const isSettled = options.length > 0 && (nullAware || isHashedOnce(pair))
-    if (!isSettled) options.push(loopOption(pair, ordered))
-    if (!isSettled && !ordered) options.push(...swappedOptions(pair))
+    if (!nullAware || options.length === 0) options.push(loopOption(pair, ordered))
+    if (!ordered) options.push(...swappedOptions(pair))
   }
   const isCheap = member.lookups === 'cheap' || join === 'semi' || join === 'anti'
   const serves = (path: Path): boolean =>
@@ -339,17 +338,6 @@ const joinedEntries = (pair: JoinedPair): readonly Expression[] =>
     : pair.join === 'right-semi' || pair.join === 'right-anti'
       ? pair.inner.layout.entries
       : [...pair.outer.layout.entries, ...pair.inner.layout.entries]
-
-/**
- * In a subquery that runs for each row, the hash table of a side that reads nothing of that row serves all runs. Costs are those of
- * one run, and would choose to pass over that side each time.
- */
-function isHashedOnce({ c: { level }, outer, inner, join }: JoinedPair): boolean {
-  if (level.params.length === 0 || (join !== 'semi' && join !== 'anti')) return false
-  if (costOf(inner) <= SHORT_COST || outgrowsMemory(inner) || !level.shared.enabled('enable_hashjoin')) return false
-  const readsSlots = ({ plan }: Path): boolean => nodesOf(plan).some(({ kind }) => kind === 'outer')
-  return readsSlots(outer) && !readsSlots(inner) && !callsVolatile(level, inner.plan)
-}
 
 const SWAPPED: Partial<Record<PlanJoin, PlanJoin>> = {
   inner: 'inner',

@@ -32,7 +32,7 @@ import { Subqueries } from '../scan/subquery.ts'
 import { columnsUsed } from '../scan/used.ts'
 import { semisWithAnswers, withAnswers } from '../subqueries/answers.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
-import { pullUpLaterals } from '../subqueries/laterals.ts'
+import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { withoutSingleRows } from '../subqueries/single-rows.ts'
@@ -90,7 +90,7 @@ export function planRows(
   planQuery: QueryPlanner,
 ): Planned {
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
-  const pulled = pullUpLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
+  const pulled = pullUpLockedLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
   const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, havingAsWhere(level, pulled)))
   const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
   const joined = pullUpSublinks(level, withAnswers(level, folded))

@@ -31,7 +31,6 @@ import {
   conjunction,
   conjuncts,
   isVolatile,
-  neverFails,
   relationsIn,
   runsForEachRow,
 } from '../conditions.ts'
@@ -161,7 +160,7 @@ function mayMove(level: Level, { expression: e, junk }: Target, uses: () => Uses
 const COPIED_NODES_MAX = 1000
 
 /** Too large to be copied: in a chain of queries that each read a column twice, it doubles with each. */
-export function isLarge(e: Expression): boolean {
+function isLarge(e: Expression): boolean {
   let nodes = 0
   return some(e, () => ++nodes > COPIED_NODES_MAX)
 }
@@ -294,20 +293,7 @@ export function hashExists(level: Level, query: Query): Query {
 function forExists(level: Level, query: Query): Query {
   const count = query.limit && level.shared.fold(query.limit)
   const limit = count?.kind === 'const' && Number(count.value ?? 1) > 0 ? undefined : query.limit
-  const bare: Query = { ...query, targets: [], orderBy: [], distinct: { kind: 'none' }, limit, withTies: false }
-  const isOnlyGrouped = query.groupBy.length > 0 && isSimple(level, { ...bare, groupBy: [] })
-  return isOnlyGrouped && mayAskAllRows(level, query) ? { ...bare, groupBy: [] } : bare
-}
-
-/** Nobody could tell if its conditions were asked of all rows, and not only of those that an outer row picks. */
-function mayAskAllRows(level: Level, query: Query): boolean {
-  const conditions = [...conjuncts(query.where), ...query.from.flatMap(conditionsIn)]
-  const { catalog } = level.shared
-  return (
-    query.relations.every(({ kind }) => kind === 'table' || kind === 'values') &&
-    conditions.every((e) => neverFails(catalog, e) && neverFails(catalog, raiseExpression(e, -1))) &&
-    isRepeatable(catalog, query)
-  )
+  return { ...query, targets: [], orderBy: [], distinct: { kind: 'none' }, limit, withTies: false }
 }
 
 function existsToAny(level: Level, e: Expression): Expression {
@@ -353,12 +339,6 @@ function existsToAny(level: Level, e: Expression): Expression {
     typmod: -1,
   }
   return { kind: 'boolean-test', arg: any, test: 'true', negated: false, type: OID.bool, typmod: -1 }
-}
-
-/** It finds its rows by equalities with the outer row, which a hash table could answer and no index does. */
-export function scansForEachRow(level: Level, query: Query): boolean {
-  const keys = conjuncts(query.where).flatMap((e) => equalityAcross(level, e)?.inner ?? [])
-  return keys.length > 0 && !keys.some((key) => hasIndexOn(level, query, key))
 }
 
 /** `inner = outer` or the reverse, by an operator that can be hashed; as a call outer = inner. */
@@ -449,9 +429,7 @@ export function pullUpSublinks(
       current = semi.query
       waiting.push(...semi.join.on.filter(isOuter).reverse())
       const inside: SemiJoin[] = []
-      const on = semi.join.on
-        .filter((each) => !isOuter(each))
-        .map((each) => (readsOnly(each, (relation) => relation >= base) ? each : hashExistsAcross(level, each)))
+      const on = semi.join.on.filter((each) => !isOuter(each))
       const rest = sort(on, inside, isInner)
       semis.push({ ...semi.join, on, ...(inside.length > 0 && { nested: { semis: inside, on: rest } }) })
     }
@@ -477,14 +455,6 @@ export function pullUpSublinks(
   const from = mayFilterLater(level, query) && applies('sublinks-in-joins') ? query.from.map(fromJoins) : query.from
   const conditions = sort(conjuncts(query.where), semis)
   return { query: { ...current, from }, conditions, semis }
-}
-
-/** An EXISTS that reads both sides of a semijoin is asked for each pair. */
-function hashExistsAcross(level: Level, e: Expression): Expression {
-  if (!runsForEachRow(e)) return e
-  return rewrite(e, (node) =>
-    node.kind === 'subquery' && mayAskAllRows(level, node.query) ? existsToAny(level, node) : node,
-  )
 }
 
 /** A nested one is planned twice, as a join and as a condition, and so is all inside it. */

@@ -7,30 +7,17 @@
  *     q LEFT JOIN LATERAL (SELECT … FROM r WHERE p) l ON c      → q LEFT JOIN r ON p AND c
  *
  * As in PostgreSQL, functions in FROM and subqueries with groups, an order or a limit keep the rows that they gave.
- *
- * Without locks only the last of the three is done, where the subquery would read its whole table for each row.
  */
-import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { type Join, NOTHING } from '../../plan/joins.ts'
 import type { FromItem, Query, Relation } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { callsVolatile, conjunction, conjuncts, isVolatile, neverFails, relationsIn } from '../conditions.ts'
+import { callsVolatile, conjunction, conjuncts, relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { relationsUnder } from '../recheck.ts'
 import { tableOidOf } from '../whole-row.ts'
-import {
-  emptied,
-  isLarge,
-  isSimple,
-  joinAll,
-  lowerOuter,
-  pullUpSubqueries,
-  rewriteQuery,
-  scansForEachRow,
-  wholeRowsUsed,
-} from './pull-up.ts'
+import { emptied, isSimple, joinAll, lowerOuter, pullUpSubqueries, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
 
 /** A lateral relation in the terms of the query around it. */
 interface Body {
@@ -40,10 +27,8 @@ interface Body {
   readonly where: Expression | undefined
 }
 
-export function pullUpLaterals(level: Level, given: Query): Query {
-  if (given.relations.length === 1) return given
-  if (given.rowLocks.length === 0)
-    return given.relations.reduce((query, _, at) => hashable(level, query, at) ?? query, given)
+export function pullUpLockedLaterals(level: Level, given: Query): Query {
+  if (given.rowLocks.length === 0 || given.relations.length === 1) return given
   let query = given
   for (const at of given.from.flatMap(relationsUnder)) {
     const place = placeOf(query.from, at, undefined)
@@ -55,36 +40,6 @@ export function pullUpLaterals(level: Level, given: Query): Query {
   }
   return query
 }
-
-/** As a join its conditions are asked of other rows, and in another order: none of them may fail. */
-function hashable(level: Level, query: Query, at: number): Query | undefined {
-  const { catalog, applies } = level.shared
-  const relation = query.relations[at]!
-  if (!relation.lateral || relation.kind !== 'subquery' || !applies('laterals-to-joins')) return undefined
-  if (query.command !== 'select' || query.groupingSets !== undefined) return undefined
-  if (!readsOneTable(level, relation.query) || !scansForEachRow(level, relation.query)) return undefined
-  const join = placeOf(query.from, at, undefined)?.join
-  if (join?.type !== 'left' || !isRelation(join.right, at)) return undefined
-  const body = bodyOf(level, query, at)
-  if (body === undefined || !body.columns.every((e) => mayStandAbove(level, e))) return undefined
-  const inside = [...relationsUnder(join.left), query.relations.length]
-  if (readsAny(body.columns, (each) => !inside.includes(each))) return undefined
-  const conditions = conjuncts(matchesOf(at, body, join))
-  const isSafe = conditions.every((e) => neverFails(catalog, e) && !isVolatile(level, e))
-  return isSafe ? outerJoined(level, query, at, body, join) : undefined
-}
-
-function readsOneTable({ shared }: Level, { relations: [only], from }: Query): boolean {
-  if (only?.kind !== 'table' || only.sample !== undefined || from.length !== 1 || !isRelation(from[0]!, 0)) return false
-  const table = shared.catalog.relation(only.oid)
-  return table?.kind === 'r' && !table.virtual
-}
-
-/** A computed column's collation might count as a stated one there, and a whole row would not be NULL without a partner. */
-const mayStandAbove = (level: Level, e: Expression): boolean =>
-  e.kind === 'var'
-    ? e.column > 0
-    : !isVolatile(level, e) && !isLarge(e) && collationOf(e) === undefined && e.type !== OID.record
 
 const isRelation = (item: FromItem, at: number): boolean => item.kind === 'relation' && item.relation === at
 
@@ -156,7 +111,8 @@ function innerJoined(query: Query, at: number, body: Body, join: Join | undefine
 
 /** Its columns are NULL for a row that has no partner. */
 function outerJoined(level: Level, query: Query, at: number, body: Body, join: Join): Query | undefined {
-  const matches = matchesOf(at, body, join)
+  const on = replaceVars(join.on, (relation, column) => (relation === at ? body.columns[column - 1] : undefined))
+  const matches = conjunction([body.where, on].flatMap(conjuncts))
   if (body.from.length === 0) {
     if (callsVolatile(level, matches)) return undefined
     const columns = body.columns.map((column) => onlyWhen(matches, column))
@@ -181,11 +137,6 @@ function outerJoined(level: Level, query: Query, at: number, body: Body, join: J
   )
   const from = replaced(query.from, join, { ...join, right: joinAll(body.from, undefined), on: matches })
   return substituted({ ...query, from }, at, body.relations, columns)
-}
-
-function matchesOf(at: number, body: Body, join: Join): Expression | undefined {
-  const on = replaceVars(join.on, (relation, column) => (relation === at ? body.columns[column - 1] : undefined))
-  return conjunction([body.where, on].flatMap(conjuncts))
 }
 
 function isNeverPadded(from: readonly FromItem[], at: number): boolean {
