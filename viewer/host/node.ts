@@ -19,7 +19,11 @@ export const isAbsolute = (path: string): boolean => path.startsWith('/')
 export const tmpdir = (): string => '/'
 export const availableParallelism = (): number => 1
 /** The browser has its own bound, and does not say how near it is. */
-export const getHeapStatistics = () => ({ used_heap_size: 0, heap_size_limit: Number.POSITIVE_INFINITY })
+export const getHeapStatistics = () => ({
+  used_heap_size: 0,
+  total_heap_size: 0,
+  heap_size_limit: Number.POSITIVE_INFINITY,
+})
 export const setFlagsFromString = (): void => {}
 
 // worker_threads
