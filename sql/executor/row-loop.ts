@@ -9,7 +9,7 @@
  * what does. A loop cannot pause, so where an inner side lies in files, or a row may find too many partners, the joins make their
  * rows as they otherwise do, and only the consumer's part is a loop.
  */
-import { collationPart } from '../plan/collation.ts'
+import { typedLike } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { mapChildren, sameExpression, some } from '../plan/walk.ts'
@@ -326,7 +326,7 @@ function hoisted(w: CodeWriter, { catalog }: CompileEnv, { outer, inner }: Join,
   if (part === undefined) return on
   const index = outer.columns.length + inner.columns.length
   w.define(index, w.value(part))
-  const column: Expression = { kind: 'column', index, type: part.type, typmod: part.typmod, ...collationPart(part) }
+  const column: Expression = { kind: 'column', index, ...typedLike(part) }
   const replace = (e: Expression): Expression => (sameExpression(e, part) ? column : mapChildren(e, replace))
   return replace(on)
 }

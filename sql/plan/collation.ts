@@ -6,6 +6,7 @@
  *     'a' || 5                              none of its own: the database's
  *
  * Expressions carry only what was stated (`collation` of a column, a COLLATE); the rest is found here when it is asked for.
+ * So whoever replaces an expression has to keep what it gave to those around it: `standingFor`, `asColumn`.
  */
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { passNode } from '../types/deadline.ts'
@@ -68,6 +69,14 @@ const known = new WeakMap<Expression, { readonly found: Found | undefined }>()
 
 function find(e: Expression): Found | undefined {
   if (!isCollatable(e.type)) return undefined
+  const found = findByForm(e)
+  // A COLLATE inside a subquery counts outside as a column's collation does.
+  const states = e.isStated ?? (e.kind === 'subquery' && found !== undefined ? false : undefined)
+  if (states === undefined || found?.rival !== undefined) return found
+  return { collation: found?.collation ?? DEFAULT_COLLATION, strength: states ? STATED : IMPLIED, from: e }
+}
+
+function findByForm(e: Expression): Found | undefined {
   const implied = (collation: Oid): Found => ({ collation, strength: IMPLIED, from: e })
   if (e.collation !== undefined)
     return isStating(e) ? { collation: e.collation, strength: STATED, from: e } : implied(e.collation)
@@ -141,6 +150,35 @@ function unlessDefault(found: Found | undefined): Oid | undefined {
 export const collationOf = (e: Expression): Oid | undefined => unlessDefault(find(e))
 /** What a function of these arguments goes by. */
 export const commonCollation = (args: readonly Expression[]): Oid | undefined => unlessDefault(ofAll(args))
+
+const isStated = (e: Expression): boolean => find(e)?.strength === STATED
+
+/** In the place of a subquery's column, whose collation is never a stated one. */
+export const asColumn = (e: Expression): Expression => (isStated(e) ? { ...e, isStated: false } : e)
+
+/** `e` gives the values of `original`; the answer also has its collation, just as strongly. */
+export function standingFor(original: Expression, e: Expression): Expression {
+  if (e === original || !isCollatable(e.type)) return e
+  const collation = collationOf(original)
+  if (collation === CONFLICT) return e
+  const { type, typmod } = e
+  const collated: Expression =
+    collation === collationOf(e)
+      ? e
+      : {
+          ...(e.kind === 'const' ? e : { kind: 'relabel', arg: e, display: 'implicit', type, typmod }),
+          collation: collation ?? DEFAULT_COLLATION,
+        }
+  return isStated(collated) === isStated(original) ? collated : { ...collated, isStated: isStated(original) }
+}
+
+/** To be spread into what reads the value of `e` from a row or a slot. */
+export const typedLike = (e: Expression): Pick<Expression, 'type' | 'typmod' | 'collation' | 'isStated'> => ({
+  type: e.type,
+  typmod: e.typmod,
+  ...collationPart(e),
+  ...(isStated(e) ? { isStated: true } : {}),
+})
 
 /** The collations of a ROW(…)'s fields; undefined when none has its own, nor can hold fields that do. */
 export function fieldCollations({ type, fields }: Extract<Expression, { kind: 'row' }>): readonly Oid[] | undefined {

@@ -17,6 +17,8 @@ interface Typed {
   readonly typmod: number
   /** pg_collation.oid when the result is collatable and its collation was stated (COLLATE); absent: the type's default. */
   readonly collation?: Oid
+  /** Where it stands for another expression: whether that one's collation counted as stated, whatever its own form says. */
+  readonly isStated?: boolean
 }
 
 /** How a call was written, for printing it back. */

@@ -491,6 +491,7 @@ export interface SubplanExpression {
   readonly type: Oid
   readonly typmod: number
   readonly collation?: Oid
+  readonly isStated?: boolean
   /** It runs for each row: other conditions come first. */
   readonly isAskedLast?: true
   /** The same parameters give the same answer: it may be kept for them. */

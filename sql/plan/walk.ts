@@ -2,6 +2,7 @@
 import { passNode } from '../types/deadline.ts'
 import { signChange } from '../types/number/oid-casts.ts'
 import { OID } from '../types/oids.ts'
+import { asColumn } from './collation.ts'
 import type { Expression, SortKey, SubqueryLink } from './expression.ts'
 import type { IndexBounds } from './plan.ts'
 import type { Query, Relation } from './query.ts'
@@ -170,8 +171,9 @@ function shapeOf(x: unknown): number {
   return shape
 }
 
-/** How a cast or call was written does not matter. */
-const isWriting = (key: string): boolean => key === 'display' || key === 'location' || key === 'written'
+/** How a cast, call or collation was written does not matter. */
+const isWriting = (key: string): boolean =>
+  key === 'display' || key === 'location' || key === 'written' || key === 'isStated'
 
 /** Structural equality, as `GROUP BY` and `ORDER BY` match expressions. */
 export const sameExpression = (x: unknown, y: unknown): boolean =>
@@ -275,7 +277,7 @@ export function replaceVars<T>(
   const node = tree as unknown as Var & { command?: unknown; relations?: unknown }
   if (node.kind === 'var' && node.level === depth) {
     const found = f(node.relation, node.column, depth === 0 ? node : { ...node, level: 0 })
-    return (found === undefined ? tree : raiseExpression(found, depth)) as T
+    return (found === undefined ? tree : raiseExpression(asColumn(found), depth)) as T
   }
   const here = node.command !== undefined && node.relations !== undefined ? depth + 1 : depth
   let copy: Record<string, unknown> | undefined

@@ -10,7 +10,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import { InvariantError, invariant } from '../../storage/keys/invariant.ts'
 import type { Catalog, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
-import { collationPart } from '../plan/collation.ts'
+import { typedLike } from '../plan/collation.ts'
 import type { Expression, SubqueryLink } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
@@ -160,8 +160,7 @@ export class Level {
       const own = raiseExpression(node, -level)
       this.#aggregates.addOnce(own)
       const column = this.#aggregates.find(own) + 1
-      const { type, typmod } = node
-      return { kind: 'var', level, relation: AGGREGATES, column, type, typmod, ...collationPart(node) }
+      return { kind: 'var', level, relation: AGGREGATES, column, ...typedLike(node) }
     })
   }
 
@@ -181,7 +180,7 @@ export class Level {
   markOf(e: Subquery): Expression {
     const known = this.#marks.get(e.query)
     if (known !== undefined) return known
-    const mark = { kind: 'outer', slot: this.newSlot(), type: e.type, typmod: e.typmod, ...collationPart(e) } as const
+    const mark = { kind: 'outer', slot: this.newSlot(), ...typedLike(e) } as const
     this.#marks.set(e.query, mark)
     this.shared.answers.set(mark.slot, () => this.lower(e, layoutOf([])))
     return mark
@@ -195,13 +194,7 @@ export class Level {
       param = { slot: this.newSlot(), expression }
       this.params.push(param)
     }
-    return {
-      kind: 'outer',
-      slot: param.slot,
-      type: e.type,
-      typmod: e.typmod,
-      ...collationPart(e),
-    }
+    return { kind: 'outer', slot: param.slot, ...typedLike(e) }
   }
 
   /**
@@ -211,14 +204,7 @@ export class Level {
   lower(e: Expression, layout: Layout, missing?: (e: Expression) => Expression): Expression {
     const visit = (node: Expression): Expression => {
       const at = layout.find(node)
-      if (at >= 0)
-        return {
-          kind: 'column',
-          index: at,
-          type: node.type,
-          typmod: node.typmod,
-          ...collationPart(node),
-        }
+      if (at >= 0) return { kind: 'column', index: at, ...typedLike(node) }
       switch (node.kind) {
         case 'var':
           if (node.level > 0) return this.#outer(node)
@@ -246,9 +232,7 @@ export class Level {
             link,
             plan,
             params,
-            type: node.type,
-            typmod: node.typmod,
-            ...collationPart(node),
+            ...typedLike(node),
             number: number(),
             ...(item === undefined ? {} : { answerSlot: item.slot }),
             ...(params.length > 0 && this.shared.applies('cheap-conditions-first') ? { isAskedLast: true } : {}),

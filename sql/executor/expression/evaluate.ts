@@ -6,7 +6,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collatedType } from '../../catalog/types/collations.ts'
-import { collationOf, collationPart, fieldCollations, hasDomainCollation } from '../../plan/collation.ts'
+import { collationOf, collationPart, fieldCollations, hasDomainCollation, standingFor } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
@@ -278,7 +278,7 @@ export function constantFold(
       const value = parameters?.[node.index - 1]
       if (value !== undefined) return { kind: 'const', value, type: node.type, typmod: node.typmod }
     }
-    const folded = simplify(mapChildren(node, fold), catalog)
+    const folded = standingFor(node, simplify(mapChildren(node, fold), catalog))
     const value = isFoldable(folded, catalog) ? constantValue(folded, catalog, context) : undefined
     if (value === undefined) return folded
     if (value instanceof SqlError) {
@@ -287,7 +287,7 @@ export function constantFold(
     }
     if (notes !== undefined) notes.bytes += valueBytes(value)
     const { type, typmod } = folded
-    return { kind: 'const', value, type, typmod, ...collationPart(folded) }
+    return standingFor(folded, { kind: 'const', value, type, typmod, ...collationPart(folded) })
   }
   return fold(e)
 }

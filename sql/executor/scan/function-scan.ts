@@ -1,4 +1,6 @@
 /** Functions that return sets: in FROM (several side by side, WITH ORDINALITY, composites spread over columns) and in the target list. */
+
+import { typedLike } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { rewrite, some } from '../../plan/walk.ts'
@@ -192,7 +194,7 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
         if (!isSet(e) || e.args.some((arg) => some(arg, (n) => isSet(n) || (n.kind === 'column' && n.index >= width))))
           return e
         level.push(compileSet(e, env))
-        return { kind: 'column', index: width + level.length - 1, type: e.type, typmod: e.typmod }
+        return { kind: 'column', index: width + level.length - 1, ...typedLike(e) }
       }),
     )
     levels.push(level)

@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { hasKeyOrder } from '../../catalog/types/collations.ts'
-import { collationOf } from '../../plan/collation.ts'
+import { collationOf, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { IndexBounds, Plan, PlanJoin } from '../../plan/plan.ts'
@@ -199,8 +199,7 @@ function slotInner(
     if (e.kind === 'var' && available.has(e.relation)) return slotOf(e)
     let known = params.find((param) => sameVar(param.source, e))
     if (known === undefined) params.push((known = { slot: c.level.newSlot(), source: e }))
-    const { type, typmod, collation } = e
-    return { kind: 'outer', slot: known.slot, type, typmod, ...(collation === undefined ? {} : { collation }) }
+    return { kind: 'outer', slot: known.slot, ...typedLike(e) }
   }
   const reachable = new Set([...available, ...outer.relations])
   for (const e of between) for (const each of relationsIn(e)) if (!member.relations.has(each)) reachable.add(each)

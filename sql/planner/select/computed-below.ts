@@ -6,7 +6,7 @@
  */
 
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
-import { collationPart } from '../../plan/collation.ts'
+import { typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
@@ -43,7 +43,7 @@ export class ComputedBelow {
 
   #add(e: Expression, value: Expression, filter?: Expression): Expression {
     const { layout } = this.#path
-    const typed = { type: e.type, typmod: e.typmod, ...collationPart(e) }
+    const typed = typedLike(e)
     const otherwise: Expression = { kind: 'const', value: null, ...typed }
     const when = filter && this.#level.lower(filter, layout)
     const column: Expression = { kind: 'column', index: layout.entries.length + this.entries.length, ...typed }
@@ -60,9 +60,7 @@ export class ComputedBelow {
   get plan(): Plan {
     const { plan, layout } = this.#path
     if (this.#targets.length === 0) return plan
-    const kept = layout.entries.map(
-      (e, index): Expression => ({ kind: 'column', index, type: e.type, typmod: e.typmod, ...collationPart(e) }),
-    )
+    const kept = layout.entries.map((e, index): Expression => ({ kind: 'column', index, ...typedLike(e) }))
     const targets = [...kept, ...this.#targets]
     return { kind: 'project', input: plan, targets, columns: targets.map((e) => infoOf(e)), estimate: plan.estimate }
   }

@@ -6,6 +6,8 @@
  *
  * Wherever the mark ends up it becomes the same subplan (level.ts), which runs once, when the first of those places asks.
  */
+
+import { typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { FromItem, Query } from '../../plan/query.ts'
@@ -74,7 +76,7 @@ export function answeredFirst(level: Level, path: Path): Path {
   const bySlot = (e: Expression): Expression => {
     if (!some(e, ({ kind }) => kind === 'subplan') || some(e, ({ kind }) => kind === 'column')) return e
     answers.push({ slot: level.newSlot(), expression: e })
-    return { kind: 'outer', slot: answers.at(-1)!.slot, type: e.type, typmod: e.typmod }
+    return { kind: 'outer', slot: answers.at(-1)!.slot, ...typedLike(e) }
   }
   const visit = (tree: unknown): unknown => {
     if (typeof tree !== 'object' || tree === null) return tree

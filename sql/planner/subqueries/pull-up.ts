@@ -9,7 +9,7 @@
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { comparison } from '../../plan/calls.ts'
-import { CONFLICT, collationPart, commonCollation } from '../../plan/collation.ts'
+import { CONFLICT, collationPart, commonCollation, standingFor, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { filtered, joinOf } from '../../plan/joins.ts'
 import { EMPTY_QUERY, type FromItem, type Query, type Relation, type Target } from '../../plan/query.ts'
@@ -321,9 +321,7 @@ function existsToAny(level: Level, e: Expression): Expression {
       : rest.length === 1
         ? rest[0]
         : { kind: 'and' as const, args: rest, type: OID.bool, typmod: -1 }
-  const right = pairs.map(
-    (pair, index): Expression => ({ kind: 'column', index, type: pair.inner.type, typmod: pair.inner.typmod }),
-  )
+  const right = pairs.map((pair, index): Expression => ({ kind: 'column', index, ...typedLike(pair.inner) }))
   const any: Expression = {
     kind: 'subquery',
     link: {
@@ -520,7 +518,6 @@ function toJoin(
     const columns = moved.targets.filter((target) => !target.junk).map((target) => target.expression)
     for (const [i, left] of link.left.entries()) {
       const right = mapColumn(link.right[i]!, columns)
-      // COLLATE inside the subquery would count as much as one outside.
       if (commonCollation([left, right]) === CONFLICT) return undefined
       on.push(comparison({ oid: link.operators[i]!, function: link.functions[i]! }, left, right))
     }
@@ -582,7 +579,7 @@ function selectAllOf(query: Query): Query {
 }
 
 const mapColumn = (e: Expression, columns: readonly Expression[]): Expression =>
-  e.kind === 'column' ? columns[e.index]! : mapChildren(e, (child) => mapColumn(child, columns))
+  e.kind === 'column' ? standingFor(e, columns[e.index]!) : mapChildren(e, (child) => mapColumn(child, columns))
 
 /** A subquery in FROM of the moved query that reads beyond its own level cannot simply be planned beside the others. */
 function lateralInside(relations: readonly Relation[], base: number): boolean {

@@ -7,7 +7,7 @@
  * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
 import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
-import { collationOf } from '../../plan/collation.ts'
+import { asColumn, collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { OrderKey, Query, Relation, SetOperation } from '../../plan/query.ts'
 import { raiseExpression, sameExpression, some } from '../../plan/walk.ts'
@@ -226,7 +226,7 @@ function replaceColumns(
   const node = tree as { kind?: unknown; command?: unknown; relations?: unknown }
   if (isColumn(node, at, depth)) {
     const found = f(node.column)
-    return found === undefined ? node : raiseExpression(found, depth)
+    return found === undefined ? node : raiseExpression(asColumn(found), depth)
   }
   const here = node.command !== undefined && node.relations !== undefined ? depth + 1 : depth
   return Object.fromEntries(Object.entries(tree).map(([name, value]) => [name, replaceColumns(value, at, f, here)]))
