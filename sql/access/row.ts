@@ -141,6 +141,15 @@ export function rowEnd({ slots, widths }: RowLayout, buffer: Buffer, at: number)
   return base + widths[count]! + (variable < 0 ? 0 : buffer.readInt32LE(base + variable) & LENGTH)
 }
 
+/** The bytes that a column takes of the variable part of the row at `at`. */
+export function variableBytes({ slots }: RowLayout, attribute: number, buffer: Buffer, at: number): number {
+  const count = buffer.readUInt16LE(at)
+  const { kind, offset, before } = slots[attribute - 1]!
+  if (attribute > count || !isVariable(kind)) return 0
+  const base = at + 2 + ((count + 7) >> 3)
+  return (buffer.readInt32LE(base + offset) & LENGTH) - (before < 0 ? 0 : buffer.readInt32LE(base + before) & LENGTH)
+}
+
 /** How many bytes at the start of a row hold these columns; undefined: one of them has no fixed place. */
 export function leadingBytes({ slots, widths }: RowLayout, attributes: readonly number[]): number | undefined {
   let last = 0

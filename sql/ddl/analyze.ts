@@ -5,22 +5,18 @@
  * The same of the expressions that indexes hold.
  */
 
-import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
-import { relationSpan, rowSpan } from '../access/keys.ts'
-import { layoutOf, rowReader } from '../access/row.ts'
+import { relationSpan } from '../access/keys.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
-import { membersOf } from '../catalog/partitions/partitions.ts'
 import { constantFold } from '../executor/expression/evaluate.ts'
-import { BATCH_ROWS, type Pause, SLICE_OVER } from '../executor/operator.ts'
-import { orderOfIntegers } from '../executor/sort/radix.ts'
 import type { Expression } from '../plan/expression.ts'
-import { replaceVars } from '../plan/walk.ts'
+import { nodesOf, replaceVars } from '../plan/walk.ts'
 import { sliceOver } from '../session/scheduler.ts'
 import { createByteWriter } from '../types/bytes.ts'
 import { passNode, withInterludes } from '../types/deadline.ts'
 import type { Type } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
+import { readSample, type Sample } from './analyze-sample.ts'
 import type { Ddl } from './context.ts'
 import { drivePauses } from './query.ts'
 
@@ -28,6 +24,8 @@ const TARGET = 100
 const SAMPLE_PER_TARGET = 300
 /** Rows for which an expression is computed. */
 const COMPUTED_ROWS = 5000
+/** Wider values are counted, but not written into the catalog. */
+const SHOWN_BYTES_MAX = 8192
 
 export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly number[] | undefined): Promise<void> {
   const columns = table.columns.filter(
@@ -40,7 +38,7 @@ export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly 
   const before = ddl.editor.statistics(table.oid)
   const made: ColumnStatistics[] = []
   for (const [i, column] of columns.entries()) {
-    const values = sample.map((row) => row[i]!)
+    const values = sample.map((row) => row[i]).filter((value) => value !== undefined)
     made.push(withInterludes(() => columnStatistics(column, ddl.editor.type(column.type), values, count)))
     if (sliceOver()) await ddl.session.waits.turn()
   }
@@ -82,85 +80,24 @@ function valuesOf(
   columns: readonly ColumnRow[],
   sample: Sample['sample'],
 ): Value[] | undefined {
+  const placeOf = (column: number): number => columns.findIndex(({ number }) => number === column)
+  const read = nodesOf(e).flatMap((node) => (node.kind === 'var' ? placeOf(node.column) : []))
+  if (read.includes(-1)) return undefined
+  const rows = sample.filter((row) => read.every((place) => row[place] !== undefined))
   const values: Value[] = []
-  for (let at = 0; at < sample.length; at += Math.ceil(sample.length / COMPUTED_ROWS)) {
-    const given = replaceVars(e, (_, column, { type, typmod }) => {
-      const value = sample[at]![columns.findIndex(({ number }) => number === column)]
-      return value === undefined ? undefined : { kind: 'const', value, type, typmod }
-    })
+  for (let at = 0; at < rows.length; at += Math.ceil(rows.length / COMPUTED_ROWS)) {
+    const given = replaceVars(e, (_, column, { type, typmod }) => ({
+      kind: 'const',
+      value: rows[at]![placeOf(column)]!,
+      type,
+      typmod,
+    }))
     passNode()
     const folded = constantFold(given, ddl.editor, ddl.session.context)
     if (folded.kind !== 'const') return undefined
     values.push(folded.value)
   }
   return values
-}
-
-interface Sample {
-  /** In the order of the table. */
-  readonly sample: readonly (readonly Value[])[]
-  /** Rows of the table. */
-  readonly count: number
-}
-
-/**
- * A random choice of `size` rows; the others are counted, not decoded. Once as many rows are kept, the next one to take another's
- * place is chosen by how many are passed over (Li's algorithm L), so that few of them are ever looked at.
- */
-function* readSample(
-  ddl: Ddl,
-  table: RelationRow,
-  columns: readonly ColumnRow[],
-  size: number,
-): Generator<Pause, Sample, undefined> {
-  const kept: { at: number; row: readonly Value[] }[] = []
-  let count = 0
-  let next = 0
-  let weight = 1
-  const passOver = (): void => {
-    weight *= Math.exp(Math.log(1 - Math.random()) / size)
-    next += 1 + Math.floor(Math.log(1 - Math.random()) / Math.log1p(-weight))
-  }
-  for (const { page, read } of pagesOf(ddl, table, columns)) {
-    const { buffer } = page
-    const end = count + page.count
-    for (let o = 0; next < end; count++) {
-      const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
-      if (count === next) {
-        const row = { at: count, row: read(buffer, at) }
-        if (kept.length < size) kept.push(row)
-        else kept[Math.floor(Math.random() * size)] = row
-        if (kept.length < size) next++
-        else passOver()
-      }
-      o = at + buffer.readUInt32LE(o + 4)
-    }
-    count = end
-    if (sliceOver()) yield SLICE_OVER
-  }
-
-  const places = Float64Array.from(kept.map(({ at }) => at))
-  const order = yield* orderOfIntegers(places, 0, count, { sliceOver })
-  return { sample: Array.from(order, (i) => kept[i]!.row), count }
-}
-
-/** The table's pages, or those of its partitions, each with what reads these columns of its rows. */
-function* pagesOf({ session, editor }: Ddl, table: RelationRow, columns: readonly ColumnRow[]) {
-  const members = membersOf(editor, table)
-  for (const member of table.partitioning === undefined ? members.slice(0, 1) : members) {
-    const read = rowReader(
-      layoutOf(member.table, editor),
-      columns.map(({ number }) => member.columns[number]!),
-      member.table.oid,
-    )
-    const scanner = session.transaction.ensure().scan(rowSpan(editor.databaseOid, member.table))
-    try {
-      for (let page = scanner.next(BATCH_ROWS); page !== undefined; page = scanner.next(BATCH_ROWS))
-        yield { page, read }
-    } finally {
-      scanner.close()
-    }
-  }
 }
 
 const scratch = createByteWriter(1024)
@@ -196,6 +133,7 @@ function widthOf(type: Type): (value: Value) => number {
 interface Run {
   readonly value: Value
   readonly count: number
+  readonly isShown: boolean
 }
 
 /** `values`: of a sample, in the table's order. */
@@ -209,13 +147,14 @@ export function columnStatistics(
   const width = widthOf(type)
   let nulls = 0
   let bytes = 0
-  const present: { readonly value: Value; readonly at: number }[] = []
+  const present: { readonly value: Value; readonly at: number; readonly isShown: boolean }[] = []
   values.forEach((value) => {
     passNode()
     if (value === null) nulls++
     else {
-      bytes += width(value)
-      present.push({ value, at: present.length })
+      const own = width(value)
+      bytes += own
+      present.push({ value, at: present.length, isShown: own <= SHOWN_BYTES_MAX })
     }
   })
   const nullFraction = rows === 0 ? 0 : nulls / rows
@@ -247,15 +186,16 @@ export function columnStatistics(
       xy += end * sorted[end]!.at
       end++
     }
-    runs.push({ value: sorted[i]!.value, count: end - i })
+    runs.push({ value: sorted[i]!.value, count: end - i, isShown: sorted[i]!.isShown })
     i = end
   }
   const once = runs.reduce((n, run) => n + (run.count === 1 ? 1 : 0), 0)
   const distinct = distinctValues(runs.length, once, present.length, totalRows, nullFraction)
   const target = column.statisticsTarget ?? TARGET
-  const common = commonRuns(runs, once, distinct, target, nullFraction, rows, totalRows)
+  const shown = runs.filter((run) => run.isShown)
+  const common = commonRuns(shown, once, distinct, target, nullFraction, rows, totalRows)
   const chosen = new Set(common)
-  const others = runs.filter((run) => !chosen.has(run))
+  const others = shown.filter((run) => !chosen.has(run))
   return {
     ...base,
     distinct: distinctAsSet(column) ?? distinct,
