@@ -26,12 +26,12 @@ const replacesScalar = () =>
   })
 
 function changed(node: JsonNode, change: Change, level: number): JsonNode {
+  const step = change.path[level]
+  if (step === null || step === undefined) throw sqlError('22004', `path element at position ${level + 1} is null`)
   if (isScalar(node)) {
     if (change.building) throw replacesScalar()
     return node
   }
-  const step = change.path[level]
-  if (step === null || step === undefined) throw sqlError('22004', `path element at position ${level + 1} is null`)
   return isArray(node)
     ? changedArray(node, change, level, step)
     : changedObject(node as JsonObject, change, level, step)

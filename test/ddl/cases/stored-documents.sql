@@ -6,3 +6,11 @@ update d set id = -id;
 set work_mem = '64kB';
 select md5(string_agg(j::text, '')), sum((j -> 'price')::numeric) from (select j from d order by id % 97, id) s;
 select count(*) from d a join d b using (j);
+-- A path that begins with a key reads that member alone.
+create table walked (id int, body jsonb);
+insert into walked values (1, '{"a": {"n": [1, 2, 3]}, "b": 2, "text": "long enough to be kept"}'),
+  (2, '[{"a": {"n": [5]}, "b": 1}, "long enough to be kept"]'), (3, '{"a": null, "text": "long enough to be kept"}');
+select id, jsonb_path_query_array(body, '$.a.n ? (@ > $.b)'), body @? '$.a', body @? '$.b', body @? 'strict $.b' from walked order by 1;
+select body @@ '$.a.keyvalue().id == $.*  ? (exists (@.n)).keyvalue().id' from walked where id = 1;
+select jsonb_path_query(body, 'strict $.b') from walked where id = 3;
+select body #- '{b,NULL}' from walked where id = 1;

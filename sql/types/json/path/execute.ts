@@ -1,5 +1,5 @@
 /**
- * Runs a jsonpath over a tree. A path is a generator of items: each step takes one item and yields those it leads to, so
+ * Runs a jsonpath over a tree. Each step takes one item and hands on those it leads to, until the taker has enough:
  * `exists` stops at the first. In lax mode arrays open and close by themselves and missing things are empty; in strict
  * mode they are errors. Inside predicates errors become "unknown". https://www.postgresql.org/docs/15/functions-json.html#STRICT-AND-LAX-MODES
  */
@@ -18,13 +18,12 @@ import { float8ToText, parseFloat8 } from '../../number/float-text.ts'
 import * as numeric from '../../number/numeric.ts'
 import { compareText } from '../../text/chars.ts'
 import type { TypeContext } from '../../type.ts'
-import { type JsonNode, Numeric } from '../../value.ts'
+import { type Jsonb, type JsonNode, Numeric } from '../../value.ts'
 import { isArray, isObject, isScalar, makeObject, nodeKind } from '../node.ts'
 import { compilePattern } from './parse.ts'
 import {
   type Arithmetic,
   type Comparison,
-  isPredicate,
   type JsonPath,
   LAST_LEVEL,
   type Method,
@@ -40,7 +39,7 @@ type Item = JsonNode | Moment
 
 /** What the steps see beside the item. */
 interface Scope {
-  readonly root: JsonNode
+  readonly document: Jsonb
   readonly variables: Variables
   readonly lax: boolean
   /** Below `**` missing members are no errors even in strict mode. */
@@ -50,8 +49,12 @@ interface Scope {
   readonly context: TypeContext | undefined
   /** Elements of the innermost array being subscripted, for `last`. */
   readonly size: number
-  readonly ids: Map<JsonNode, number>
+  /** Of objects, in a path with .keyvalue(). */
+  readonly ids: Map<JsonNode, number> | undefined
 }
+
+/** Is given each item; true: no more are wanted. Whatever hands items on answers the same. */
+type Take = (item: Item) => boolean
 
 const ARITHMETIC: Readonly<Record<Arithmetic, (a: Numeric, b: Numeric) => Numeric>> = {
   '+': numeric.add,
@@ -61,160 +64,149 @@ const ARITHMETIC: Readonly<Record<Arithmetic, (a: Numeric, b: Numeric) => Numeri
   '%': numeric.modulo,
 }
 
-/**
- * The items a path yields. Throws what PostgreSQL throws, as they are reached. `context` is given by the functions
- * named _tz: they may use the session's time zone.
- */
-export function* runPath(
-  path: JsonPath,
-  root: JsonNode,
-  variables: Variables,
-  context?: TypeContext,
-): Generator<JsonNode> {
+function scopeOf(path: JsonPath, document: Jsonb, variables: Variables, context: TypeContext | undefined): Scope {
   const lax = !path.strict
-  const scope: Scope = { root, variables, lax, forgiving: lax, current: root, size: -1, ids: new Map(), context }
-  for (const item of evaluate(path.expression, scope)) yield item instanceof Moment ? momentText(item) : item
+  const ids = path.numbersObjects ? new Map<JsonNode, number>() : undefined
+  return { document, variables, lax, forgiving: lax, current: undefined, context, size: -1, ids }
 }
 
-/** Whether a path in lax mode yields anything: it stops at the first item. */
-export function yieldsAny(path: JsonPath, root: JsonNode, variables: Variables, context?: TypeContext): boolean {
-  return anyItem(path.expression, {
-    root,
-    variables,
-    lax: true,
-    forgiving: true,
-    current: root,
-    size: -1,
-    ids: new Map(),
-    context,
+/**
+ * Adds the items that a path yields to `items`. Throws what PostgreSQL throws, as they are reached. `context` is given by the
+ * functions named _tz: they may use the session's time zone.
+ */
+export function runPath(
+  path: JsonPath,
+  document: Jsonb,
+  variables: Variables,
+  items: JsonNode[],
+  context?: TypeContext,
+): void {
+  evaluate(path.expression, scopeOf(path, document, variables, context), (item) => {
+    items.push(item instanceof Moment ? momentText(item) : item)
+    return false
   })
 }
 
+/** Whether a path in lax mode yields anything: it stops at the first item. */
+export const yieldsAny = (path: JsonPath, document: Jsonb, variables: Variables, context?: TypeContext): boolean =>
+  anyItem(path.expression, scopeOf(path, document, variables, context))
+
 /** Of a sign's operands those that are no numbers are passed over here, where elsewhere they are errors. */
 function anyItem(node: PathNode, scope: Scope): boolean {
-  const isSign = node.kind === 'sign'
-  for (const item of isSign ? unwrapped(node.arg, scope) : evaluate(node, scope))
-    if (!isSign || item instanceof Numeric) return true
-  return false
+  if (node.kind !== 'sign') return evaluate(node, scope, () => true)
+  return evaluate(node.arg, scope, (item) => (isList(item) ? item : [item]).some((each) => each instanceof Numeric))
 }
 
 const isList = (item: Item): item is readonly JsonNode[] => !(item instanceof Moment) && isArray(item)
 const isMembers = (item: Item): item is ReadonlyMap<string, JsonNode> => !(item instanceof Moment) && isObject(item)
 const kindOf = (item: Item): string => (item instanceof Moment ? MOMENT_NAMES[item.kind] : nodeKind(item))
 
-function* evaluate(node: PathNode, scope: Scope): Generator<Item> {
-  if (isPredicate(node)) {
-    yield truth(node, scope)
-    return
-  }
+function evaluate(node: PathNode, scope: Scope, take: Take): boolean {
   switch (node.kind) {
     case 'root':
-      yield scope.root
-      return
+      return take(scope.document.root)
     case 'current':
-      yield scope.current!
-      return
+      return take(scope.current!)
     case 'last':
-      yield numeric.fromInteger(scope.size - 1)
-      return
+      return take(numeric.fromInteger(scope.size - 1))
     case 'literal':
-      yield node.value
-      return
+      return take(node.value)
     case 'variable': {
       const value = scope.variables.get(node.name)
       if (value === undefined) throw sqlError('42704', `could not find jsonpath variable "${node.name}"`)
-      yield value
-      return
+      return take(value)
     }
-    case 'path':
-      for (const item of evaluate(node.head, scope)) yield* follow(node.steps, 0, item, scope, scope.lax)
-      return
+    case 'path': {
+      const { head, steps } = node
+      const first = steps[0]
+      // A stored document gives one member without making its tree. Objects are numbered by their place in that.
+      if (head.kind === 'root' && first?.kind === 'key' && scope.ids === undefined) {
+        const member = scope.document.member(first.name)
+        if (member !== undefined) return follow(steps, 1, member, scope, take)
+        if (scope.forgiving && scope.document.isObject) return false
+      }
+      return evaluate(head, scope, (item) => follow(steps, 0, item, scope, take))
+    }
     case 'arithmetic': {
       const left = single(node.left, scope, `left operand of jsonpath operator ${node.op}`)
       const right = single(node.right, scope, `right operand of jsonpath operator ${node.op}`)
-      yield ARITHMETIC[node.op](left, right)
-      return
+      return take(ARITHMETIC[node.op](left, right))
     }
     case 'sign':
-      for (const item of [...unwrapped(node.arg, scope)]) {
+      return itemsOf(node.arg, scope, scope.lax).some((item) => {
         if (!(item instanceof Numeric))
           throw sqlError('2203B', `operand of unary jsonpath operator ${node.op} is not a numeric value`)
-        yield node.op === '-' ? numeric.negate(item) : item
-      }
+        return take(node.op === '-' ? numeric.negate(item) : item)
+      })
+    default:
+      return take(truth(node, scope))
   }
 }
 
-/** In lax mode arrays among the items give their elements. */
-function* unwrapped(node: PathNode, scope: Scope): Generator<Item> {
-  for (const item of evaluate(node, scope)) {
-    if (scope.lax && isList(item)) yield* item
-    else yield item
-  }
+/** `unwrap`: arrays among the items give their elements. */
+function itemsOf(node: PathNode, scope: Scope, unwrap = false): Item[] {
+  if (node.kind === 'literal') return [node.value]
+  const items: Item[] = []
+  evaluate(node, scope, (item) => {
+    if (unwrap && isList(item)) for (const element of item) items.push(element)
+    else items.push(item)
+    return false
+  })
+  return items
 }
 
 function single(node: PathNode, scope: Scope, what: string): Numeric {
-  const items = [...unwrapped(node, scope)]
+  const items = itemsOf(node, scope, scope.lax)
   const [item] = items
   if (items.length !== 1 || !(item instanceof Numeric)) throw sqlError('22038', `${what} is not a single numeric value`)
   return item
 }
 
+const takesArrays = (step: Step): boolean =>
+  step.kind === 'any-element' ||
+  step.kind === 'elements' ||
+  step.kind === 'any' ||
+  (step.kind === 'method' && (step.name === 'type' || step.name === 'size'))
+
+/** No item where the document has another shape than the path expects, or else an error. */
+function mismatch(scope: Scope, code: string, message: string): false {
+  if (!scope.forgiving) throw sqlError(code, message)
+  return false
+}
+
 /** The items that the steps from `at` lead to. `unwrap`: an array that the step cannot take is opened (once). */
-function* follow(steps: readonly Step[], at: number, item: Item, scope: Scope, unwrap: boolean): Generator<Item> {
+function follow(steps: readonly Step[], at: number, item: Item, scope: Scope, take: Take, unwrap = scope.lax): boolean {
   passNode()
-  const step = steps[at]
-  if (step === undefined) {
-    yield item
-    return
-  }
-  const opens = unwrap && isList(item)
+  if (at === steps.length) return take(item)
+  const step = steps[at]!
+  if (unwrap && isList(item) && !takesArrays(step))
+    return item.some((element) => follow(steps, at, element, scope, take, false))
+  const after = step.kind === 'any' ? { ...scope, forgiving: true } : scope
+  const next: Take = (value) => follow(steps, at + 1, value, after, take)
   switch (step.kind) {
-    case 'key':
-      if (isMembers(item)) {
-        const value = item.get(step.name)
-        if (value !== undefined) yield* follow(steps, at + 1, value, scope, scope.lax)
-        else if (!scope.forgiving) throw sqlError('2203A', `JSON object does not contain key "${step.name}"`)
-      } else if (opens) {
-        yield* opened(steps, at, item, scope)
-      } else if (!scope.forgiving) {
-        throw sqlError('2203A', 'jsonpath member accessor can only be applied to an object')
-      }
-      return
-    case 'any-key':
-      if (isMembers(item)) for (const value of item.values()) yield* follow(steps, at + 1, value, scope, scope.lax)
-      else if (opens) yield* opened(steps, at, item, scope)
-      else if (!scope.forgiving)
-        throw sqlError('2203C', 'jsonpath wildcard member accessor can only be applied to an object')
-      return
-    case 'any-element':
-      if (isList(item)) for (const element of item) yield* follow(steps, at + 1, element, scope, scope.lax)
-      else if (scope.lax) yield* follow(steps, at + 1, item, scope, scope.lax)
-      else if (!scope.forgiving)
-        throw sqlError('22039', 'jsonpath wildcard array accessor can only be applied to an array')
-      return
-    case 'elements':
-      for (const element of subscripted(step, item, scope)) yield* follow(steps, at + 1, element, scope, scope.lax)
-      return
-    case 'any': {
-      const inside = { ...scope, forgiving: true }
-      if (step.first === 0) yield* follow(steps, at + 1, item, inside, scope.lax)
-      for (const value of descendants(item, 1, step.first, step.last))
-        yield* follow(steps, at + 1, value, inside, scope.lax)
-      return
+    case 'key': {
+      if (!isMembers(item)) return mismatch(scope, '2203A', 'jsonpath member accessor can only be applied to an object')
+      const value = item.get(step.name)
+      if (value === undefined) return mismatch(scope, '2203A', `JSON object does not contain key "${step.name}"`)
+      return next(value)
     }
+    case 'any-key':
+      if (isMembers(item)) return [...item.values()].some(next)
+      return mismatch(scope, '2203C', 'jsonpath wildcard member accessor can only be applied to an object')
+    case 'any-element':
+      if (isList(item)) return item.some(next)
+      if (scope.lax) return next(item)
+      return mismatch(scope, '22039', 'jsonpath wildcard array accessor can only be applied to an array')
+    case 'elements':
+      return subscripted(step, item, scope, next)
+    case 'any':
+      return (step.first === 0 && next(item)) || descendants(item, 1, step, next)
     case 'filter':
-      if (opens) yield* opened(steps, at, item, scope)
-      else if (truth(step.predicate, { ...scope, current: item }) === true)
-        yield* follow(steps, at + 1, item, scope, scope.lax)
-      return
+      return truth(step.predicate, { ...scope, current: item }) === true && next(item)
     case 'method':
-      if (opens && step.name !== 'type' && step.name !== 'size') yield* opened(steps, at, item, scope)
-      else for (const value of METHODS[step.name](item, scope)) yield* follow(steps, at + 1, value, scope, scope.lax)
-      return
+      return METHODS[step.name](item, scope).some(next)
     case 'datetime':
-      if (opens) yield* opened(steps, at, item, scope)
-      else yield* follow(steps, at + 1, readMoment(item, step.template), scope, scope.lax)
-      return
+      return next(readMoment(item, step.template))
   }
 }
 
@@ -234,19 +226,13 @@ function readMoment(item: Item, template: string | undefined): Moment {
   })
 }
 
-function* opened(steps: readonly Step[], at: number, array: readonly JsonNode[], scope: Scope): Generator<Item> {
-  for (const element of array) yield* follow(steps, at, element, scope, false)
-}
-
-function* subscripted(step: Step & { kind: 'elements' }, item: Item, scope: Scope): Generator<Item> {
-  if (!isList(item) && !scope.lax) {
-    if (!scope.forgiving) throw sqlError('22039', 'jsonpath array accessor can only be applied to an array')
-    return
-  }
+function subscripted(step: Step & { kind: 'elements' }, item: Item, scope: Scope, take: Take): boolean {
+  if (!isList(item) && !scope.lax)
+    return mismatch(scope, '22039', 'jsonpath array accessor can only be applied to an array')
   const array = isList(item) ? item : [item]
   const inside = { ...scope, size: array.length }
   const index = (node: PathNode): number => {
-    const items = [...evaluate(node, inside)]
+    const items = itemsOf(node, inside)
     const [found] = items
     if (items.length !== 1 || !(found instanceof Numeric))
       throw sqlError('22033', 'jsonpath array subscript is not a single numeric value')
@@ -260,17 +246,20 @@ function* subscripted(step: Step & { kind: 'elements' }, item: Item, scope: Scop
     const to = range.to === undefined ? from : index(range.to)
     if (!scope.forgiving && (from < 0 || from > to || to >= array.length))
       throw sqlError('22033', 'jsonpath array subscript is out of bounds')
-    for (let i = Math.max(from, 0); i <= Math.min(to, array.length - 1); i++) yield array[i]!
+    for (let i = Math.max(from, 0); i <= Math.min(to, array.length - 1); i++) if (take(array[i]!)) return true
   }
+  return false
 }
 
 /** Members of members between two levels, each before its own; both bounds LAST_LEVEL: the leaves only. */
-function* descendants(node: Item, level: number, first: number, last: number): Generator<JsonNode> {
-  if (level > last || node instanceof Moment || isScalar(node)) return
+function descendants(node: Item, level: number, step: Step & { kind: 'any' }, take: Take): boolean {
+  const { first, last } = step
+  if (level > last || node instanceof Moment || isScalar(node)) return false
   for (const value of isArray(node) ? node : (node as ReadonlyMap<string, JsonNode>).values()) {
-    if (level >= first || (first === LAST_LEVEL && last === LAST_LEVEL && isScalar(value))) yield value
-    if (level < last) yield* descendants(value, level + 1, first, last)
+    const isAsked = level >= first || (first === LAST_LEVEL && last === LAST_LEVEL && isScalar(value))
+    if ((isAsked && take(value)) || descendants(value, level + 1, step, take)) return true
   }
+  return false
 }
 
 const method = (name: string, what: string, code: string) => sqlError(code, `jsonpath item method .${name}() ${what}`)
@@ -305,21 +294,22 @@ function toDouble(item: Item): JsonNode {
 
 /** A number for each object of the document, the same whenever it is met. */
 function idOf(node: JsonNode, scope: Scope): Numeric {
-  if (scope.ids.size === 0) {
+  const ids = scope.ids!
+  if (ids.size === 0) {
     let next = 0
     const visit = (at: JsonNode): void => {
       if (isScalar(at)) return
-      if (!scope.ids.has(at)) scope.ids.set(at, next++)
+      if (!ids.has(at)) ids.set(at, next++)
       for (const value of isArray(at) ? at : (at as ReadonlyMap<string, JsonNode>).values()) visit(value)
     }
-    visit(scope.root)
+    visit(scope.document.root)
   }
-  let id = scope.ids.get(node)
-  if (id === undefined) scope.ids.set(node, (id = scope.ids.size))
+  let id = ids.get(node)
+  if (id === undefined) ids.set(node, (id = ids.size))
   return numeric.fromInteger(id)
 }
 
-const METHODS: Readonly<Record<Method, (item: Item, scope: Scope) => Iterable<JsonNode>>> = {
+const METHODS: Readonly<Record<Method, (item: Item, scope: Scope) => JsonNode[]>> = {
   type: (item) => [kindOf(item)],
   size: (item, scope) => {
     if (isList(item)) return [numeric.fromInteger(item.length)]
@@ -379,21 +369,21 @@ function truth(node: Predicate, scope: Scope): Truth {
       return truth(node.arg, scope) === null
     case 'exists':
       return orUnknown(() => {
-        if (!scope.lax) return [...evaluate(node.arg, scope)].length > 0
+        if (!scope.lax) return itemsOf(node.arg, scope).length > 0
         return anyItem(node.arg, scope)
       })
     case 'compare':
       return overPairs(
         node.left,
         scope,
-        () => [...unwrapped(node.right, scope)],
+        () => itemsOf(node.right, scope, scope.lax),
         (a, b) => compareItems(node.op, a, b!, scope.context),
       )
     case 'starts-with':
       return overPairs(
         node.arg,
         scope,
-        () => [...evaluate(node.initial, scope)],
+        () => itemsOf(node.initial, scope),
         (a, b) => (typeof a === 'string' && typeof b === 'string' ? a.startsWith(b) : null),
       )
     case 'like-regex': {
@@ -416,7 +406,7 @@ function overPairs(
   test: (a: Item, b: Item | undefined) => Truth,
 ): Truth {
   return orUnknown(() => {
-    const lefts = [...unwrapped(left, scope)]
+    const lefts = itemsOf(left, scope, scope.lax)
     const rights = right()
     let found = false
     let unknown = false

@@ -51,6 +51,7 @@ const syntaxError = (message: string, token: string) =>
 class Parser {
   readonly #text: string
   #at = 0
+  #numbersObjects = false
   #token: Token
   #depth = 0
 
@@ -68,7 +69,7 @@ class Parser {
     }
     const expression = this.#or(false, false)
     if (!this.#atEnd()) throw this.#unexpected()
-    return { strict, expression }
+    return { strict, expression, numbersObjects: this.#numbersObjects }
   }
 
   #or(current: boolean, last: boolean): PathNode {
@@ -242,6 +243,7 @@ class Parser {
     this.#advance()
     const template = name === 'datetime' && this.#token.kind === 'string' ? this.#string() : undefined
     this.#sign(')')
+    this.#numbersObjects ||= name === 'keyvalue'
     return name === 'datetime' ? { kind: 'datetime', template } : { kind: 'method', name: name as Method }
   }
 

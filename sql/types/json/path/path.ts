@@ -71,7 +71,7 @@ function collect(
 ): { items: JsonNode[]; failed: boolean } {
   const items: JsonNode[] = []
   try {
-    for (const item of runPath(pathTree(path), target.root, variables, context)) items.push(item)
+    runPath(pathTree(path), target, variables, items, context)
   } catch (error) {
     if (!silent || !isSuppressed(error)) throw error
     return { items, failed: true }
@@ -92,7 +92,7 @@ function exists(
     return failed ? null : items.length > 0
   }
   try {
-    return yieldsAny(tree, target.root, variables, context)
+    return yieldsAny(tree, target, variables, context)
   } catch (error) {
     if (!silent || !isSuppressed(error)) throw error
     return null

@@ -48,6 +48,8 @@ export type Step =
 export interface JsonPath {
   readonly strict: boolean
   readonly expression: PathNode
+  /** It calls .keyvalue(). */
+  readonly numbersObjects: boolean
 }
 
 const PREDICATES: ReadonlySet<string> = new Set([
