@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
-import { SqlError, sqlError } from '../types/error.ts'
+import { insufficientData, SqlError, sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
@@ -237,7 +237,7 @@ export class ExtendedQuery implements NamedQueries {
       return catalog.type(type).receive(bytes, 0, bytes.length, -1, context)
     } catch (error) {
       if (!(error instanceof SqlError && error.code === '22P03' && error.message.startsWith(WRONG_LENGTH))) throw error
-      if (bytes.length < catalog.typeRow(type)!.length) throw sqlError('08P01', 'insufficient data left in message')
+      if (bytes.length < catalog.typeRow(type)!.length) throw insufficientData()
       throw sqlError('22P03', `${WRONG_LENGTH} in bind parameter ${number}`)
     }
   }

@@ -44,3 +44,6 @@ export interface Notice {
   readonly message: string
   readonly fields: ErrorFields
 }
+
+/** A value's binary form ends too early. */
+export const insufficientData = (): SqlError => sqlError('08P01', 'insufficient data left in message')

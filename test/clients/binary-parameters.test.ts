@@ -18,5 +18,6 @@ test('too few bytes break the protocol, and too many the format', async () => {
     expect(await answer(type, bytes), type).toBe('2')
     expect(await answer(type, bytes + 1), type).toBe('E ERROR 22P03 incorrect binary data format in bind parameter 2')
   }
+  expect(await answer('pg_snapshot', 3)).toBe('E ERROR 08P01 insufficient data left in message')
   client.close()
 }, 120_000)

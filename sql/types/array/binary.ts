@@ -3,12 +3,10 @@
  * element behind its length (-1 for NULL). https://www.postgresql.org/docs/15/protocol-overview.html (array_send)
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import type { ByteWriter, Type, TypeContext } from '../type.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { checkBounds, EMPTY_ARRAY, itemCount, tooManyDimensions } from './shape.ts'
-
-const insufficientData = () => sqlError('08P01', 'insufficient data left in message')
 
 /** Steps through a message part; every read checks the end. */
 export class BinaryReader {

@@ -9,7 +9,7 @@
  * | timetz      | 12 bytes: time, zone       | UTC time, then zone                            |
  * | interval    | 16 bytes: time, day, month | days of its span and the rest, months being 30 |
  */
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { OID } from '../oids.ts'
 import type { ByteWriter, KeyEncoder, Type, TypeContext } from '../type.ts'
 import type { Int64, Value } from '../value.ts'
@@ -46,7 +46,7 @@ import {
 const badBinary = (typeName: string): Error => sqlError('22P03', `incorrect binary data format for type ${typeName}`)
 
 function requireLength(start: number, end: number, length: number): void {
-  if (end - start < length) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < length) throw insufficientData()
 }
 
 /** Eight bytes as a canonical Int64. */

@@ -3,7 +3,7 @@
  * the same, whose keys have the same order. Of a key that comes twice, the first counts.
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { bound, type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
 import { jsonb, makeObject, parseTree, printNode, quoteJson } from '../json/node.ts'
 import { domainCheck } from '../json/populate.ts'
@@ -79,12 +79,12 @@ function hashed(value: Value): Hashed {
 function receive(from: Buffer, start: number, end: number, context: TypeContext): Value {
   let at = start
   const number = (): number => {
-    if (at + 4 > end) throw sqlError('08P01', 'insufficient data left in message')
+    if (at + 4 > end) throw insufficientData()
     at += 4
     return from.readInt32BE(at - 4)
   }
   const text = (length: number): string => {
-    if (length < 0 || at + length > end) throw sqlError('08P01', 'insufficient data left in message')
+    if (length < 0 || at + length > end) throw insufficientData()
     at += length
     return receiveText(from, at - length, at, context)
   }

@@ -3,7 +3,7 @@
  * path's first byte (whether it is closed) and the numbers.
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { float8ToText } from '../number/float-text.ts'
 import { wrongBinaryLength } from '../number/integer.ts'
 import type { ByteWriter, Type } from '../type.ts'
@@ -39,13 +39,13 @@ function write(value: Value, to: ByteWriter): void {
 
 /** In binary a path and a polygon say how many points they have. */
 function pointsOfMessage(name: 'path' | 'polygon', from: Buffer, start: number, end: number): number[] {
-  if (end - start < 4) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < 4) throw insufficientData()
   const count = from.readInt32BE(start)
   if (count <= 0 || count >= 2 ** 27) throw sqlError('22P03', `invalid number of points in external "${name}" value`)
   return exactly(2 * count, from, start + 4, end)
 }
 function exactly(count: number, from: Buffer, start: number, end: number): number[] {
-  if (end - start < count * FLOAT_BYTES) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < count * FLOAT_BYTES) throw insufficientData()
   if (end - start > count * FLOAT_BYTES) throw wrongBinaryLength()
   return numbersOf(from, start, end)
 }

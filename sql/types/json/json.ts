@@ -3,7 +3,7 @@
  * https://www.postgresql.org/docs/15/datatype-json.html
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { install, installAggregates } from '../function.ts'
 import { OID } from '../oids.ts'
 import { registerTypes } from '../registry.ts'
@@ -48,7 +48,7 @@ const jsonbType: Type = {
   input: (text) => jsonb(parseTree(text)),
   output: (value) => printJsonb(value as Jsonb),
   receive: (from, start, end, _typmod, context) => {
-    if (start === end) throw sqlError('08P01', 'insufficient data left in message')
+    if (start === end) throw insufficientData()
     const version = from[start]!
     if (version !== JSONB_VERSION) throw sqlError('XX000', `unsupported jsonb version number ${version}`)
     return jsonb(parseTree(receiveText(from, start + 1, end, context)))

@@ -3,7 +3,7 @@
  * Source: PostgreSQL manual, "Bit String Types" and "Bit String Functions and Operators".
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { type AggregateTable, type FunctionTable, scalar } from '../function.ts'
 import { int8Wrapped } from '../number/int.ts'
 import { wrongBinaryLength } from '../number/integer.ts'
@@ -71,7 +71,7 @@ function bitType(typeOid: number, name: string, coerce: typeof coerceBit): Type 
     input: (text, typmod) => coerce(parse(text), typmod, false),
     output: (value) => toText(value as BitString),
     receive(from, start, end, typmod) {
-      if (end - start < 4) throw sqlError('08P01', 'insufficient data left in message')
+      if (end - start < 4) throw insufficientData()
       const length = from.readInt32BE(start)
       if (length < 0) throw sqlError('22P03', 'invalid length in external bit string')
       if (end - start !== 4 + ((length + 7) >> 3)) throw wrongBinaryLength()

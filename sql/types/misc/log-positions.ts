@@ -4,7 +4,7 @@
  * Source: PostgreSQL manual, "pg_lsn Type" and "Transaction ID and Snapshot Information Functions".
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { type AggregateTable, type FunctionTable, scalar, set } from '../function.ts'
 import { wrongBinaryLength } from '../number/integer.ts'
 import * as numeric from '../number/numeric.ts'
@@ -113,7 +113,9 @@ function snapshotType(name: string, number: number): Type {
     input: canonicalSnapshot,
     output: (value) => value as string,
     receive(from, start, end) {
+      if (end - start < 4) throw insufficientData()
       const count = from.readInt32BE(start)
+      if (count >= 0 && end - start < 20 + count * 8) throw insufficientData()
       if (count < 0 || end - start !== 20 + count * 8) throw sqlError('22P03', 'invalid external pg_snapshot data')
       const at = (i: number) => from.readBigUInt64BE(start + 4 + i * 8)
       const running = Array.from({ length: count }, (_, i) => at(i + 2))

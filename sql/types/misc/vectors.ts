@@ -2,7 +2,7 @@
  * int2vector and oidvector: the catalog's small arrays, one-dimensional from index 0, written as numbers between blanks.
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { parseInteger } from '../number/int.ts'
 import { wrongBinaryLength } from '../number/integer.ts'
@@ -53,11 +53,11 @@ const OID: Element = {
 
 /** The array type's binary form: dimensions, null flag, element type, length, lower bound, elements. */
 function receive(element: Element, from: Buffer, start: number, end: number): ArrayValue {
-  if (end - start < 12) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < 12) throw insufficientData()
   const dimensions = from.readInt32BE(start)
   if (dimensions > 1 || from.readInt32BE(start + 8) !== element.oid) throw sqlError('22P03', 'invalid vector data')
   if (dimensions === 0) return vectorOf([])
-  if (end - start < 20) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < 20) throw insufficientData()
   const count = from.readInt32BE(start + 12)
   if (end - start !== 20 + count * (4 + element.bytes)) throw wrongBinaryLength()
   const numbers: number[] = []

@@ -5,7 +5,7 @@
  */
 import { oid } from '../../../storage/keys/brand.ts'
 import { entryOf } from '../entry.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import type { ByteWriter, Type } from '../type.ts'
 import { Numeric } from '../value.ts'
 import { trimSpace } from './int.ts'
@@ -106,7 +106,7 @@ function send(a: Numeric, to: ByteWriter): void {
 }
 
 function receive(from: Buffer, start: number, end: number, typmod: number): Numeric {
-  if (end - start < 8) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < 8) throw insufficientData()
   const count = from.readUInt16BE(start)
   const weight = from.readInt16BE(start + 2)
   const sign = from.readUInt16BE(start + 4)
@@ -117,7 +117,7 @@ function receive(from: Buffer, start: number, end: number, typmod: number): Nume
   if (sign !== SIGN.positive && sign !== SIGN.negative)
     throw sqlError('22P03', 'invalid sign in external "numeric" value')
   if (scale > n.SCALE_MAX) throw sqlError('22P03', 'invalid scale in external "numeric" value')
-  if (end - start < 8 + 2 * count) throw sqlError('08P01', 'insufficient data left in message')
+  if (end - start < 8 + 2 * count) throw insufficientData()
   if (end - start > 8 + 2 * count) throw wrongBinaryLength()
   let digits = readGroups(from, start + 8, count)
   if (sign === SIGN.negative) digits = -digits

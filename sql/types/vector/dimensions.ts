@@ -2,7 +2,7 @@
  * What vectors of all types check alike: how many dimensions they have and may have, and that their elements are finite.
  * Errors are pgvector's: 22000 for wrong data, 54000 for too much of it, 22023 and 22P02 for a modifier.
  */
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 
 export type VectorTypeName = 'vector' | 'halfvec' | 'sparsevec'
 
@@ -57,8 +57,7 @@ export const dimensionsTypmod =
     return count
   }
 
-/** A message that ends before its value does; one that goes on behind it. */
-export const insufficient = () => sqlError('08P01', 'insufficient data left in message')
+/** A message that goes on behind its value. */
 export const tooLong = () => sqlError('22P03', 'incorrect binary data format')
 
 export const overflow = () => sqlError('22003', 'value out of range: overflow')
@@ -72,7 +71,7 @@ export function receiveDimensions(
   end: number,
   typmod: number,
 ): number {
-  if (end - start < 4) throw insufficient()
+  if (end - start < 4) throw insufficientData()
   const count = from.readUInt16BE(start)
   checkDimensionCount(type, count)
   checkExpected(typmod, count)

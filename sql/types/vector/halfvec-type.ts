@@ -4,6 +4,7 @@
  * little-endian; in a key their bytes in their order, then the shorter one first. https://github.com/pgvector/pgvector
  */
 import { oid } from '../../../storage/keys/brand.ts'
+import { insufficientData } from '../error.ts'
 import { OID } from '../oids.ts'
 import type { ByteWriter, KeyEncoder, Type } from '../type.ts'
 import type { Value } from '../value.ts'
@@ -12,7 +13,6 @@ import {
   checkFinite,
   DIMENSIONS_MAX,
   dimensionsTypmod,
-  insufficient,
   receiveDimensions,
   tooLong,
 } from './dimensions.ts'
@@ -60,7 +60,7 @@ function receiveHalfvec(from: Buffer, start: number, end: number, typmod: number
   const halves = new Uint16Array(count)
   for (let i = 0; i < count; i++) {
     const at = start + 4 + 2 * i
-    if (at + 2 > end) throw insufficient()
+    if (at + 2 > end) throw insufficientData()
     halves[i] = from.readUInt16BE(at)
     checkHalf(halves[i]!)
   }

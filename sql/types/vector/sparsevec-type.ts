@@ -11,7 +11,7 @@
  * https://github.com/pgvector/pgvector
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { OID } from '../oids.ts'
 import type { ByteWriter, KeyEncoder, Type } from '../type.ts'
 import { SparseVector, type Value } from '../value.ts'
@@ -22,7 +22,6 @@ import {
   checkNonZeroCount,
   checkUnused,
   dimensionsTypmod,
-  insufficient,
   NONZERO_MAX,
   tooLong,
 } from './dimensions.ts'
@@ -130,7 +129,7 @@ function printSparsevec({ dimensions, indices, values }: SparseVector): string {
 }
 
 function receiveSparsevec(from: Buffer, start: number, end: number, typmod: number): SparseVector {
-  if (end - start < 12) throw insufficient()
+  if (end - start < 12) throw insufficientData()
   const dimensions = from.readInt32BE(start)
   const count = from.readInt32BE(start + 4)
   checkDimensionCount('sparsevec', dimensions)
@@ -141,13 +140,13 @@ function receiveSparsevec(from: Buffer, start: number, end: number, typmod: numb
   const values = new Float32Array(count)
   const first = start + 12
   for (let i = 0; i < count; i++) {
-    if (first + 4 * i + 4 > end) throw insufficient()
+    if (first + 4 * i + 4 > end) throw insufficientData()
     indices[i] = from.readInt32BE(first + 4 * i)
     checkIndex(indices, i, dimensions)
   }
   const second = first + 4 * count
   for (let i = 0; i < count; i++) {
-    if (second + 4 * i + 4 > end) throw insufficient()
+    if (second + 4 * i + 4 > end) throw insufficientData()
     const n = from.readFloatBE(second + 4 * i)
     checkFinite('sparsevec', n)
     if (n === 0) throw sqlError('22000', 'binary representation of sparsevec cannot contain zero values')

@@ -4,6 +4,7 @@
  * element by element, then the shorter one first. https://github.com/pgvector/pgvector
  */
 import { oid } from '../../../storage/keys/brand.ts'
+import { insufficientData } from '../error.ts'
 import { OID } from '../oids.ts'
 import type { ByteWriter, KeyEncoder, Type } from '../type.ts'
 import type { Value } from '../value.ts'
@@ -12,7 +13,6 @@ import {
   checkFinite,
   DIMENSIONS_MAX,
   dimensionsTypmod,
-  insufficient,
   receiveDimensions,
   tooLong,
 } from './dimensions.ts'
@@ -46,7 +46,7 @@ function printVector(vector: Float32Array): string {
 
 function receiveVector(from: Buffer, start: number, end: number, typmod: number): Float32Array {
   const count = receiveDimensions('vector', from, start, end, typmod)
-  if (end - start < 4 + 4 * count) throw insufficient()
+  if (end - start < 4 + 4 * count) throw insufficientData()
   if (end - start > 4 + 4 * count) throw tooLong()
   const vector = new Float32Array(count)
   for (let i = 0; i < count; i++) {
