@@ -182,12 +182,21 @@ export class SparseVector {
  * a position is 1 … 16383 and the weight 0 (D) … 3 (A). An empty list: a lexeme without positions.
  */
 export class TsVector {
+  /** Undefined only in a StoredTsVector, until it is asked for. */
+  protected words: Words | undefined
+  constructor(lexemes: Words['lexemes'], positions: Words['positions']) {
+    this.words = { lexemes, positions }
+  }
+  get lexemes(): Words['lexemes'] {
+    return this.words!.lexemes
+  }
+  get positions(): Words['positions'] {
+    return this.words!.positions
+  }
+}
+export interface Words {
   readonly lexemes: readonly string[]
   readonly positions: readonly (readonly number[])[]
-  constructor(lexemes: readonly string[], positions: readonly (readonly number[])[]) {
-    this.lexemes = lexemes
-    this.positions = positions
-  }
 }
 
 /** `weights`: a bit a weight, 1 (D) … 8 (A); 0 asks for any. */

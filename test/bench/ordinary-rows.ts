@@ -13,7 +13,9 @@ const tables = (rows: number): string[] => [
   `create table bench_documents as select g as id, (select jsonb_object_agg('field_' || k, case k % 3 when 0 then to_jsonb(g + k)
     when 1 then to_jsonb('a few words about ' || g) else jsonb_build_object('city', 'c' || g % 50, 'price', k * 1.25) end)
     from generate_series(1, 30) k) as body from generate_series(1, ${rows / 10}) g`,
-  'vacuum analyze bench_orders, bench_documents',
+  `create table bench_articles as select g as id, 0 as views, (select to_tsvector('simple', string_agg('w' || abs(hashint4(g * 200 + k)) % (k * 20), ' '))
+    from generate_series(1, 200) k) as words from generate_series(1, ${rows / 20}) g`,
+  'vacuum analyze bench_orders, bench_documents, bench_articles',
 ]
 
 export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
@@ -37,6 +39,7 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
   })
   const orders = `${rows.toLocaleString('en-US')} ordinary rows`
   const documents = `${(rows / 10).toLocaleString('en-US')} ordinary jsonb documents`
+  const articles = `${(rows / 20).toLocaleString('en-US')} ordinary articles with a tsvector`
   return [
     step(`${orders}: select all`, () => 'select * from bench_orders'),
     step(
@@ -55,6 +58,15 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
       `${documents}: filter by a member`,
       () => "select id from bench_documents where body -> 'field_17' ->> 'city' = 'c3'",
     ),
+    step(
+      `${documents}: filter by a JSON path`,
+      () => `select id from bench_documents where body @? '$.field_17 ? (@.city == "c3" && @.price > 1)'`,
+    ),
     step(`${documents}: select all`, () => 'select * from bench_documents'),
+    step(
+      `${articles}: the best by rank`,
+      () => "select id from bench_articles order by ts_rank(words, 'w10 | w11') desc limit 10",
+    ),
+    step(`${articles}: update a counter`, () => 'update bench_articles set views = views + 1', 'vacuum bench_articles'),
   ]
 }

@@ -48,7 +48,10 @@ describe('tsvector and tsquery', () => {
   it('text, binary and storage give vectors back', () => {
     fc.assert(
       fc.property(vectors, (value) => {
-        for (const way of [throughText, throughBinary, throughStorage]) expect(way(tsvector, value)).toEqual(value)
+        for (const way of [throughText, throughBinary, throughStorage]) {
+          const { lexemes, positions } = way(tsvector, value) as typeof value
+          expect([lexemes, positions]).toEqual([value.lexemes, value.positions])
+        }
       }),
       { numRuns: 1000 },
     )

@@ -10,10 +10,10 @@ import { notSupported, sqlError } from '../error.ts'
 import { unaccent } from '../extension/unaccent.ts'
 import { lower } from '../text/case.ts'
 import type { SearchDictionary, TypeContext } from '../type.ts'
+import { byteLength } from './lexeme-reader.ts'
 import { parseOptions } from './options.ts'
 import { stemmers } from './snowball/stemmers.js'
 import { stopWords } from './stop-words.ts'
-import { byteLength } from './vector-type.ts'
 
 /** The lexemes of a word: none for a stop word, undefined when the dictionary does not know it. */
 export type Dictionary = (word: string) => readonly string[] | undefined

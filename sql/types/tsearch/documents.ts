@@ -21,13 +21,13 @@ import {
   type Value,
 } from '../value.ts'
 import { type Configuration, configuration, currentConfiguration, dictionary } from './dictionaries.ts'
-import { LEXEME_BYTES_LIMIT, limitedPosition, POSITION_MAX, POSITIONS_MAX } from './lexeme-reader.ts'
+import { byteLength, LEXEME_BYTES_LIMIT, limitedPosition, POSITION_MAX, POSITIONS_MAX } from './lexeme-reader.ts'
 import { matches } from './match.ts'
 import { lexemeOperand, type OperandMeaning, type QueryStyle, readQuery } from './query-reader.ts'
 import type { Draft } from './query-tree.ts'
 import { noticeOf } from './query-type.ts'
 import { type Token, TokenParser } from './token-parser.ts'
-import { byteLength, checkVectorBytes, dataBytes, EMPTY_VECTOR } from './vector-type.ts'
+import { checkVectorBytes, dataBytes, EMPTY_VECTOR } from './vector-type.ts'
 
 interface Word {
   readonly text: string

@@ -14,12 +14,11 @@ import { parseInteger } from '../number/int.ts'
 import type { Jsonb, JsonNode, TsQuery, Value } from '../value.ts'
 import { configuration, currentConfiguration } from './dictionaries.ts'
 import { ParsedText } from './documents.ts'
-import { limitedPosition } from './lexeme-reader.ts'
+import { byteLength, limitedPosition } from './lexeme-reader.ts'
 import { execute, type Lookup } from './match.ts'
 import { parseOptions } from './options.ts'
 import { type LexemeNode, lexemesOf } from './query-tree.ts'
 import { TOKEN, TokenParser, type TokenType } from './token-parser.ts'
-import { byteLength } from './vector-type.ts'
 
 interface Word {
   readonly text: string

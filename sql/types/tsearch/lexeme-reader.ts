@@ -174,3 +174,6 @@ export function uniquePositions(codes: readonly number[]): readonly number[] {
 
 /** A lexeme as both types print it: in quotes, quotes and backslashes doubled. */
 export const quoteLexeme = (text: string): string => `'${text.replace(/['\\]/g, '$&$&')}'`
+
+const ASCII = /^[\x00-\x7f]*$/
+export const byteLength = (text: string): number => (ASCII.test(text) ? text.length : Buffer.byteLength(text))

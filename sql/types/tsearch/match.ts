@@ -7,6 +7,7 @@ import { compareText } from '../text/chars.ts'
 import type { TsQuery, TsQueryNode, TsVector } from '../value.ts'
 import { positionOf, weightOf } from './lexeme-reader.ts'
 import type { LexemeNode } from './query-tree.ts'
+import { narrowed } from './stored-vector.ts'
 
 export type Answer = 'yes' | 'no' | 'maybe'
 
@@ -192,5 +193,5 @@ function lookupIn(v: TsVector): Lookup {
 
 /** `vector @@ query`. The empty query matches nothing. */
 export function matches(v: TsVector, q: TsQuery): boolean {
-  return q.root !== undefined && execute(q.root, lookupIn(v)) !== 'no'
+  return q.root !== undefined && execute(q.root, lookupIn(narrowed(v, q))) !== 'no'
 }

@@ -7,9 +7,8 @@
 import { sqlError } from '../error.ts'
 import { TsQuery } from '../value.ts'
 import { isDigit, isLetter, isSpaceAt } from './characters.ts'
-import { isOperator, LEXEME_BYTES_LIMIT, LexemeReader } from './lexeme-reader.ts'
+import { byteLength, isOperator, LEXEME_BYTES_LIMIT, LexemeReader } from './lexeme-reader.ts'
 import { checkDepth, type Draft, EMPTY_QUERY, eachNode, withoutStops } from './query-tree.ts'
-import { byteLength } from './vector-type.ts'
 
 export const DISTANCE_MAX = 16384
 /** Pending operators of one level. */

@@ -5,8 +5,7 @@
 import { sqlError } from '../error.ts'
 import { compareText } from '../text/chars.ts'
 import { TsQuery, type TsQueryNode } from '../value.ts'
-import { quoteLexeme } from './lexeme-reader.ts'
-import { byteLength } from './vector-type.ts'
+import { byteLength, quoteLexeme } from './lexeme-reader.ts'
 
 export type LexemeNode = Extract<TsQueryNode, { kind: 'lexeme' }>
 

@@ -5,11 +5,11 @@
  */
 import { oid } from '../../../storage/keys/brand.ts'
 import { createByteWriter } from '../bytes.ts'
-import { sqlError } from '../error.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import type { CallContext } from '../function.ts'
 import type { ByteWriter, KeyEncoder, Type, TypeContext } from '../type.ts'
 import { TsQuery, type TsQueryNode } from '../value.ts'
-import { LEXEME_BYTES_LIMIT, TSQUERY, VECTOR_BYTES_MAX } from './lexeme-reader.ts'
+import { byteLength, LEXEME_BYTES_LIMIT, TSQUERY, VECTOR_BYTES_MAX } from './lexeme-reader.ts'
 import { lexemeOperand, readQuery } from './query-reader.ts'
 import {
   checkDepth,
@@ -22,7 +22,7 @@ import {
   printQuery,
   querySizes,
 } from './query-tree.ts'
-import { byteLength, receiveCString } from './vector-type.ts'
+import { receiveCString } from './vector-type.ts'
 
 const LEXEME = 1
 const OPERATOR = 2
@@ -66,7 +66,7 @@ class QueryReceiver {
   }
 
   #number(bytes: 1 | 2 | 4): number {
-    if (this.#end - this.#at < bytes) throw sqlError('08P01', 'insufficient data left in message')
+    if (this.#end - this.#at < bytes) throw insufficientData()
     const at = this.#at
     this.#at += bytes
     return bytes === 4 ? this.#from.readInt32BE(at) : bytes === 2 ? this.#from.readUInt16BE(at) : this.#from[at]!

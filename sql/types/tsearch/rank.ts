@@ -11,6 +11,7 @@ import { engineeredSort } from './engineered-sort.ts'
 import { POSITION_MAX, positionOf, weightOf } from './lexeme-reader.ts'
 import { execute, type Lookup, lowerBound } from './match.ts'
 import { type LexemeNode, lexemesOf } from './query-tree.ts'
+import { narrowed } from './stored-vector.ts'
 
 const float4 = Math.fround
 /** Of D, C, B, A. */
@@ -125,15 +126,15 @@ function rankOr(w: readonly number[], v: TsVector, q: TsQuery): number {
 }
 
 function rank(w: readonly number[], v: TsVector, q: TsQuery, method: number): number {
-  if (q.root === undefined || v.lexemes.length === 0) return 0
+  const named = narrowed(v, q)
+  if (q.root === undefined || (named === v && v.lexemes.length === 0)) return 0
   const all = q.root.kind === 'and' || q.root.kind === 'phrase'
-  let result = all ? rankAnd(w, v, q) : rankOr(w, v, q)
+  let result = all ? rankAnd(w, named, q) : rankOr(w, named, q)
   if (result < 0) result = float4(1e-20)
-  const unique = v.lexemes.length
   if (method & BY_LOG_LENGTH) result = float4(result / (Math.log(lengthOf(v) + 1) / Math.log(2)))
   if (method & BY_LENGTH) result = float4(result / lengthOf(v))
-  if (method & BY_UNIQUE) result = float4(result / unique)
-  if (method & BY_LOG_UNIQUE) result = float4(result / (Math.log(unique + 1) / Math.log(2)))
+  if (method & BY_UNIQUE) result = float4(result / v.lexemes.length)
+  if (method & BY_LOG_UNIQUE) result = float4(result / (Math.log(v.lexemes.length + 1) / Math.log(2)))
   if (method & BY_ITSELF_PLUS_ONE) result = float4(result / float4(result + 1))
   return result
 }
@@ -213,7 +214,7 @@ function coverFrom(places: readonly Place[], q: TsQuery, from: number): Cover | 
 function rankByCovers(w: readonly number[], v: TsVector, q: TsQuery, method: number): number {
   if (q.root === undefined) return 0
   const inverse = w.map((weight) => 1 / weight)
-  const places = placesOf(v, q)
+  const places = placesOf(narrowed(v, q), q)
   if (places.length === 0) return 0
   let sum = 0
   let extents = 0
@@ -234,12 +235,11 @@ function rankByCovers(w: readonly number[], v: TsVector, q: TsQuery, method: num
     before = middle
     extents++
   }
-  const unique = v.lexemes.length
-  if (method & BY_LOG_LENGTH && unique > 0) sum /= Math.log(lengthOf(v) + 1)
+  if (method & BY_LOG_LENGTH) sum /= Math.log(lengthOf(v) + 1)
   if (method & BY_LENGTH && lengthOf(v) > 0) sum /= lengthOf(v)
   if (method & BY_EXTENT_DISTANCE && extents > 0 && distances > 0) sum /= extents / distances
-  if (method & BY_UNIQUE && unique > 0) sum /= unique
-  if (method & BY_LOG_UNIQUE && unique > 0) sum /= Math.log(unique + 1) / Math.log(2)
+  if (method & BY_UNIQUE) sum /= v.lexemes.length
+  if (method & BY_LOG_UNIQUE) sum /= Math.log(v.lexemes.length + 1) / Math.log(2)
   if (method & BY_ITSELF_PLUS_ONE) sum /= sum + 1
   return float4(sum)
 }

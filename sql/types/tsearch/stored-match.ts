@@ -1,5 +1,5 @@
 /**
- * `vector @@ query` on the bytes of a stored vector (vector-type.ts). A scan that makes a text of every lexeme first spends most
+ * `vector @@ query` on the bytes of a stored vector (stored-vector.ts). A scan that makes a text of every lexeme first spends most
  * of its time on words that nobody asks for. Phrases and weights need positions, and are left to match.ts.
  */
 import type { StoredBody } from '../function.ts'

@@ -5,13 +5,13 @@
  */
 import { oid } from '../../../storage/keys/brand.ts'
 import { createByteWriter } from '../bytes.ts'
-import { sqlError } from '../error.ts'
-import { readShortText } from '../short-text.ts'
+import { insufficientData, sqlError } from '../error.ts'
 import { compareText, decodeUtf8 } from '../text/chars.ts'
 import { receiveText } from '../text/encodings.ts'
-import type { ByteWriter, KeyEncoder, Type, TypeContext } from '../type.ts'
+import type { KeyEncoder, Type, TypeContext } from '../type.ts'
 import { TsVector, type Value } from '../value.ts'
 import {
+  byteLength,
   LEXEME_BYTES_LIMIT,
   LexemeReader,
   POSITIONS_MAX,
@@ -22,12 +22,9 @@ import {
   VECTOR_BYTES_MAX,
   weightOf,
 } from './lexeme-reader.ts'
+import { NO_POSITIONS, readVector, writeVector } from './stored-vector.ts'
 
 export const EMPTY_VECTOR = new TsVector([], [])
-const NO_POSITIONS: readonly number[] = []
-
-const ASCII = /^[\x00-\x7f]*$/
-export const byteLength = (text: string): number => (ASCII.test(text) ? text.length : Buffer.byteLength(text))
 
 /** Sorts lexemes, joins equal ones and their positions. */
 export function makeVector(
@@ -131,7 +128,6 @@ function encodeVector(v: TsVector, to: KeyEncoder): void {
 }
 
 const invalid = (what: string) => sqlError('XX000', `invalid tsvector: ${what}`)
-const shortMessage = () => sqlError('08P01', 'insufficient data left in message')
 
 /** Text that ends with a zero byte; its end (behind the zero) comes with it. */
 export function receiveCString(
@@ -151,7 +147,7 @@ export function receiveCString(
 const COUNT_MAX = 0x3fff_ffff / 4
 
 function receiveVector(from: Buffer, start: number, end: number, context: TypeContext): TsVector {
-  if (end - start < 4) throw shortMessage()
+  if (end - start < 4) throw insufficientData()
   const count = from.readInt32BE(start)
   if (count < 0 || count > COUNT_MAX) throw sqlError('XX000', 'invalid size of tsvector')
   let at = start + 4
@@ -160,13 +156,13 @@ function receiveVector(from: Buffer, start: number, end: number, context: TypeCo
   for (let i = 0; i < count; i++) {
     const word = receiveCString(from, at, end, context)
     at = word.next
-    if (end - at < 2) throw shortMessage()
+    if (end - at < 2) throw insufficientData()
     const positionCount = from.readUInt16BE(at)
     at += 2
     if (byteLength(word.text) > LEXEME_BYTES_LIMIT) throw invalid('lexeme too long')
     if (bytes > VECTOR_BYTES_MAX) throw invalid('maximum total lexeme length exceeded')
     if (positionCount > POSITIONS_MAX) throw sqlError('XX000', 'unexpected number of tsvector positions')
-    if (end - at < 2 * positionCount) throw shortMessage()
+    if (end - at < 2 * positionCount) throw insufficientData()
     const positions: number[] = []
     for (let j = 0; j < positionCount; j++, at += 2) {
       const code = from.readUInt16BE(at)
@@ -181,39 +177,6 @@ function receiveVector(from: Buffer, start: number, end: number, context: TypeCo
   return makeVector(words)
 }
 
-function sendVector(v: TsVector, to: ByteWriter): void {
-  to.int32(v.lexemes.length)
-  v.lexemes.forEach((lexeme, i) => {
-    to.text(lexeme)
-    to.uint8(0)
-    const codes = v.positions[i]!
-    to.int16(codes.length)
-    for (const code of codes) to.int16(code)
-  })
-}
-
-/** In a row: as in the binary form, for lexemes hold no zero byte. */
-function readVector(from: Buffer, start: number): TsVector {
-  const count = from.readInt32BE(start)
-  const lexemes: string[] = new Array(count)
-  const positions: (readonly number[])[] = new Array(count)
-  let at = start + 4
-  for (let i = 0; i < count; i++) {
-    let zero = at
-    while (from[zero]! > 0) zero++
-    lexemes[i] = readShortText(from, at, zero)
-    const positionCount = from.readUInt16BE(zero + 1)
-    at = zero + 3
-    if (positionCount === 0) positions[i] = NO_POSITIONS
-    else {
-      const codes: number[] = new Array(positionCount)
-      for (let j = 0; j < positionCount; j++, at += 2) codes[j] = from.readUInt16BE(at)
-      positions[i] = codes
-    }
-  }
-  return new TsVector(lexemes, positions)
-}
-
 export const tsVectorType: Type = {
   oid: TSVECTOR,
   name: 'tsvector',
@@ -222,12 +185,12 @@ export const tsVectorType: Type = {
   input: parseVector,
   output: (value) => printVector(value as TsVector),
   receive: (from, start, end, _typmod, context) => receiveVector(from, start, end, context),
-  send: (value, to) => sendVector(value as TsVector, to),
+  send: (value, to) => writeVector(value as TsVector, to),
   compare: (a, b) => compareTsVectors(a as TsVector, b as TsVector),
   hashKey: (value: Value) => printVector(value as TsVector),
   storage: {
     kind: 'bytes',
-    write: (value, to) => sendVector(value as TsVector, to),
+    write: (value, to) => writeVector(value as TsVector, to),
     read: readVector,
   },
   encodeKey: (value, to) => encodeVector(value as TsVector, to),
@@ -236,6 +199,6 @@ export const tsVectorType: Type = {
 /** The bytes of the binary form (tsvectorsend). */
 export function vectorBytes(v: TsVector): Uint8Array {
   const to = createByteWriter()
-  sendVector(v, to)
+  writeVector(v, to)
   return to.toBuffer()
 }
