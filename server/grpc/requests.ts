@@ -61,7 +61,9 @@ function parameterOf(value: Value): Parameter {
   if (value.kind === undefined || value.kind === 'null_value') return null
   const given = value[value.kind]
   if (value.kind === 'bytes_value') return `\\x${(given as Buffer).toString('hex')}`
-  return Object.is(given, -0) ? '-0' : String(given)
+  if (Object.is(given, -0)) return '-0'
+  // The shortest digits of a large whole double end in zeros, and would be another bigint.
+  return String(Number.isInteger(given) && Math.abs(given as number) <= 2 ** 63 ? BigInt(given as number) : given)
 }
 
 /** Tells where each text or message of this field lies. */

@@ -49,6 +49,11 @@ test('values go in and come out in their kinds', async () => {
   expect(messages.at(-1).outcome).toEqual({ command: 'SELECT', row_count: '1' })
 })
 
+test('a whole double becomes the same bigint', async () => {
+  const [message] = await db.Query({ sql: 'select $1::int8', params: [{ double_value: 2 ** 62 }] }).toArray()
+  expect(message.rows).toEqual([{ values: [{ int_value: '4611686018427387904' }] }])
+})
+
 test('many rows come in a message', async () => {
   const messages = await db
     .Query({ sql: 'select i, repeat(chr(97), i % 200) from generate_series(1, 5000) i' })

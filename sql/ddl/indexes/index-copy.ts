@@ -3,7 +3,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl } from '../context.ts'
-import { chooseRelationName, nameAddition } from '../names.ts'
+import { chooseRelationName, indexColumnNames, nameAddition } from '../names.ts'
 import { append } from '../tables/constraint-rows.ts'
 import { inChild } from '../tables/inherit.ts'
 import { putIndex } from './index-make.ts'
@@ -30,10 +30,9 @@ export function copyIndex(
     column: key.column === 0 ? 0 : columns[key.column]!,
     ...(key.expression === undefined ? {} : { expression: inChild(key.expression, columns) }),
   }))
-  const addition = nameAddition([
-    ...keys.map((key) => key.name ?? 'expr'),
-    ...include.map((number) => table.columns[number - 1]!.name),
-  ])
+  const addition = nameAddition(
+    indexColumnNames([...keys.map((key) => key.name), ...include.map((number) => table.columns[number - 1]!.name)]),
+  )
   const { editor } = ddl
   const name = index.primary
     ? chooseRelationName(editor, table.namespace, table.name, undefined, 'pkey', true)

@@ -53,6 +53,8 @@ function measured(node: ExplainNode, counters: Counters): Line[] {
     const before = sums.get(key)
     sums.set(key, typeof value === 'number' && typeof before === 'number' ? before + value : value)
   }
+  // A Gather that has split nothing shares its counters with the node above.
+  if (!node.lines.some(({ key }) => key === 'Workers Planned')) sums.delete('Workers Launched')
   return [...sums].flatMap(([key, value]): Line[] => {
     if (typeof value !== 'number' || !key.startsWith('Rows Removed')) return [{ key, value }]
     const rows = Math.round(value / Math.max(1, loops))

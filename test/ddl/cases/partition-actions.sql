@@ -77,3 +77,8 @@ insert into m values (1), (2.0), (3.5);
 insert into mi values (1), (2);
 insert into mi values (3);
 delete from m where k = 2;
+-- A column that an index has twice is numbered in the name of the partition's.
+create table twice (x int) partition by list (x);
+create table twice_rest partition of twice default;
+create index on twice (x) include (x);
+select indexname from pg_indexes where tablename = 'twice_rest';
