@@ -1,8 +1,18 @@
 /** Descriptors survive being written as JSON, whatever values their expressions hold. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fromJson, toJson } from '../../sql/catalog/store/codec.ts'
-import { ArrayValue, BitString, Interval, Jsonb, Numeric, RecordValue, TimeTz } from '../../sql/types/value.ts'
+import { decodeDescriptor, encodeDescriptor, fromJson, toJson } from '../../sql/catalog/store/codec.ts'
+import {
+  ArrayValue,
+  BitString,
+  Interval,
+  Jsonb,
+  Numeric,
+  RecordValue,
+  TimeTz,
+  TsQuery,
+  TsVector,
+} from '../../sql/types/value.ts'
 
 const roundTrip = (value: unknown): unknown => fromJson(JSON.parse(JSON.stringify(toJson(value))) as never)
 
@@ -71,4 +81,11 @@ test('every tree comes back as it was', () => {
 
 test('an undefined property is left out', () => {
   expect(roundTrip({ a: undefined, b: 1 })).toStrictEqual({ b: 1 })
+})
+
+test('a tsvector and a tsquery keep the form that stores hold, and come back as values', () => {
+  const text = '[{"lexemes":["a"],"positions":[[1]]},{"root":{"kind":"lexeme","text":"a","weights":0,"prefix":false}}]'
+  const values = [new TsVector(['a'], [[1]]), new TsQuery({ kind: 'lexeme', text: 'a', weights: 0, prefix: false })]
+  expect(encodeDescriptor(values as never).toString()).toBe(text)
+  expect(decodeDescriptor(Buffer.from(text))).toStrictEqual(values)
 })

@@ -6,6 +6,7 @@
  *     numeric 1.50          {"$":"numeric","v":["150",2]}
  *
  * Properties that are undefined are left out, as everywhere in JSON; undefined inside an array has a tag.
+ * A tsvector and a tsquery were never tagged, and are known by their keys: {"lexemes", "positions"} and {"root"}.
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
 import {
@@ -21,6 +22,9 @@ import {
   RecordValue,
   SparseVector,
   TimeTz,
+  TsQuery,
+  type TsQueryNode,
+  TsVector,
   type Value,
 } from '../../types/value.ts'
 import type { Descriptor } from '../catalog.ts'
@@ -34,9 +38,11 @@ const fromBase64 = (text: unknown): Uint8Array => new Uint8Array(Buffer.from(tex
 export const encodeDescriptor = (row: Descriptor): Uint8Array =>
   Buffer.from(JSON.stringify(isPlain(row) ? row : toJson(row)))
 
+const HOLDS_VALUES = /"(?:\$|lexemes|root)":/
+
 export function decodeDescriptor(bytes: Buffer): Descriptor {
   const text = bytes.toString('utf8')
-  return (text.includes('"$":') ? fromJson(JSON.parse(text)) : JSON.parse(text)) as Descriptor
+  return (HOLDS_VALUES.test(text) ? fromJson(JSON.parse(text)) : JSON.parse(text)) as Descriptor
 }
 
 /** Whether nothing in it needs a tag, as in most descriptors. */
@@ -101,6 +107,7 @@ function objectToJson(value: object): Json {
   if (value instanceof MultirangeValue) return tagged('multirange', value.ranges.map(toJson))
   if (value instanceof Figure) return tagged('figure', [value.kind, toJson(value.numbers)])
   if (value instanceof BitString) return tagged('bits', [base64(value.bytes), value.length])
+  if (value instanceof TsVector) return { lexemes: value.lexemes, positions: value.positions }
   // fromEntries makes own properties of every key, __proto__ too.
   const out = Object.fromEntries(
     Object.entries(value).flatMap(([key, item]) => (item === undefined ? [] : [[key, toJson(item)]])),
@@ -182,11 +189,18 @@ export function fromJson(json: Json): unknown {
   if (json === null || typeof json !== 'object') return json
   if (Array.isArray(json)) return (json as readonly Json[]).map(fromJson)
   const object = json as { readonly [key: string]: Json }
-  if (!Object.hasOwn(object, '$')) return mapObject(object)
+  if (!Object.hasOwn(object, '$')) return untagged(object) ?? mapObject(object)
   const tag = object['$']
   const decode = TAGS[tag as string]
   invariant(decode, `no descriptor tag ${JSON.stringify(tag)}`)
   return decode(object['v']!)
+}
+
+function untagged(object: { readonly [key: string]: Json }): Value | undefined {
+  const { lexemes, positions, root } = object
+  if (Array.isArray(lexemes) && Array.isArray(positions)) return new TsVector(lexemes, positions)
+  const isNode = typeof root === 'object' && root !== null && 'kind' in root
+  return isNode && Object.keys(object).length === 1 ? new TsQuery(root as TsQueryNode) : undefined
 }
 
 function mapObject(object: { readonly [key: string]: Json }): Record<string, unknown> {
