@@ -19,3 +19,6 @@ select id from names where folded in (select plain collate "default" from names)
 select id, min(plain collate "C") = min(folded) from names group by id order by 1;
 select id, first_value(plain collate "default") over (order by id) = folded from names order by 1;
 select (select count(*) from names b where b.folded = min(a.plain collate "C")) from names a;
+-- An enum has none to hand on.
+create type letter as enum ('a', 'B', 'c');
+select id from names where folded = coalesce('a', (select plain collate "C")::letter)::text;
