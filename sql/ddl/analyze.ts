@@ -24,8 +24,8 @@ const TARGET = 100
 const SAMPLE_PER_TARGET = 300
 /** Rows for which an expression is computed. */
 const COMPUTED_ROWS = 5000
-/** Wider values are counted, but not written into the catalog. */
-const SHOWN_BYTES_MAX = 8192
+/** Wider values are counted, but not written into the catalog. Searches in documents are estimated by trying them on the others. */
+const SHOWN_BYTES_MAX = 32 << 10
 
 export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly number[] | undefined): Promise<void> {
   const columns = table.columns.filter(

@@ -16,6 +16,7 @@ import { runInNewContext } from 'node:vm'
 import { sqlError } from './error.ts'
 
 const REFUSED_FROM = 0.8
+const TIGHT_FROM = 0.3
 const TAKEN_UP_TO = 0.75
 /** The limit includes what young objects have; they do not stay there. */
 const YOUNG_BYTES = 48 * 2 ** 20
@@ -64,9 +65,14 @@ export function hasRoomFor(bytes: number): boolean {
   return false
 }
 
+let isTight = false
+/** As it was last checked: whoever can do without holding wide rows had better. */
+export const isHeapTight = (): boolean => isTight
+
 /** `wanted`: the bytes of what is about to be made in one go. */
 export function checkHeap(wanted = 0): void {
   const { used: present, limit } = measureHeap()
+  isTight = present > TIGHT_FROM * limit
   const used = present + wanted
   if (used < REFUSED_FROM * limit || (isCollecting && used < 0.95 * limit)) return
   if (!isCollecting) setTimeout(collect, LET_GO_MS).unref()

@@ -108,6 +108,7 @@ export type JsonNode = null | boolean | string | Numeric | readonly JsonNode[] |
 export class Jsonb {
   /** Undefined only in a StoredJsonb, until it is asked for. */
   protected tree: JsonNode | undefined
+  #treeBytes: number | undefined
   constructor(root: JsonNode) {
     this.tree = root
   }
@@ -117,11 +118,24 @@ export class Jsonb {
   get isObject(): boolean {
     return this.root instanceof Map
   }
+  /** About how many bytes of the heap it takes. */
+  get weight(): number {
+    return this.tree === undefined ? 0 : (this.#treeBytes ??= treeBytes(this.tree, WEIGHED_DEPTH))
+  }
   /** Undefined: it has no such key, or is no object. */
   member(key: string): JsonNode | undefined {
     const { root } = this
     return root instanceof Map ? root.get(key) : undefined
   }
+}
+
+const WEIGHED_DEPTH = 32
+function treeBytes(node: JsonNode, depth: number): number {
+  if (typeof node === 'string') return 24 + node.length
+  if (depth === 0 || !(node instanceof Map || Array.isArray(node))) return 48
+  let bytes = 160
+  for (const item of node.values()) bytes += 32 + treeBytes(item, depth - 1)
+  return bytes
 }
 
 /** `elements` flat in row-major order; `dimensions` their lengths and `lower` their lower bounds (both empty for '{}'). */
@@ -192,6 +206,10 @@ export class TsVector {
   }
   get positions(): Words['positions'] {
     return this.words!.positions
+  }
+  /** About how many bytes of the heap it takes. */
+  get weight(): number {
+    return 100 * (1 + (this.words?.lexemes.length ?? 0))
   }
 }
 export interface Words {

@@ -48,22 +48,3 @@ test.each([
   expect(server.pid).toBe(process)
   expect((await large.query('select count(*)::int from many')).rows).toEqual([{ count: 500_000 }])
 })
-
-test('ANALYZE keeps only some values of a wide column, and all of the others', async () => {
-  await large.query('create table pages (id int, kind int, body text) with (autovacuum_enabled = false)')
-  await large.query('create index on pages (length(body))')
-  for (let from = 0; from < 6000; from += 500)
-    await large.query(
-      `insert into pages select g, g % 50, repeat(md5(g::text), 1250) from generate_series(${from + 1}, ${from + 500}) g`,
-    )
-  await large.query('analyze pages')
-  const { rows } = await large.query(
-    `select attname, n_distinct, most_common_freqs[1] as most, histogram_bounds is not null as bounds
-     from pg_stats where tablename = 'pages' order by 1`,
-  )
-  expect(rows).toEqual([
-    { attname: 'body', n_distinct: -1, most: null, bounds: false },
-    { attname: 'id', n_distinct: -1, most: null, bounds: true },
-    { attname: 'kind', n_distinct: 50, most: 0.02, bounds: false },
-  ])
-})

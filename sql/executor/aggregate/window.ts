@@ -6,6 +6,7 @@
  * aggregate can (`inverse`), else it is computed anew for each frame that differs from the one before.
  */
 import { notSupported, sqlError } from '../../types/error.ts'
+import { heapBytesMax } from '../../types/heap.ts'
 import type { Int64, Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
@@ -43,7 +44,7 @@ type Column = (stretch: Stretch, frames: () => Frames) => Generator<Pause, Value
 const STEPS = 1023
 
 /** A partition may hold so much even when work_mem is less: it cannot go to a file. */
-const PARTITION_BYTES_MIN = 256 << 20
+const PARTITION_BYTES_MIN = Math.max(256 << 20, Math.min(2 ** 31, heapBytesMax() / 2))
 
 export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, env)

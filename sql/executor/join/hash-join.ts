@@ -16,7 +16,7 @@ import type { Row, Value } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { hashKeyOf, type KeyColumn, type KeyTable, keyTable, mayHoldLooseFields, rowKey } from '../hashing.ts'
-import { batchBytes, hashMemoryBytes } from '../memory/memory.ts'
+import { batchBytes, hashMemoryBytes, isFull } from '../memory/memory.ts'
 import { SpillFile } from '../memory/spill.ts'
 import {
   BATCH_ROWS,
@@ -290,7 +290,7 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
         } else if (nullAware && !emptyInner && (single ? k === null : (k as Row).includes(null))) continue
         if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
       }
-      if (out.length >= full) {
+      if (isFull(out, full)) {
         yield out
         full = grownBatch(full)
         out = []

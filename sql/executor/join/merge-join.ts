@@ -7,6 +7,7 @@ import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate } from '../expression/compile.ts'
+import { isFull } from '../memory/memory.ts'
 import {
   grownBatch,
   type MutableRow,
@@ -127,7 +128,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
             // Inner rows before this key have no partner.
             while (inner.row !== undefined && order(inner.key, key) < 0) {
               if (keepsInner) out.push(joined(outerNulls, inner.row))
-              if (out.length >= full) {
+              if (isFull(out, full)) {
                 yield out
                 full = grownBatch(full)
                 out = []
@@ -149,14 +150,14 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
               if (outerOnly) break
               found[i] = true
               out.push(joined(row, group[i]!))
-              if (out.length < full) continue
+              if (!isFull(out, full)) continue
               yield out
               full = grownBatch(full)
               out = []
             }
           }
           if (join === 'semi' ? any : keepsOuter && !any) out.push(outerOnly ? row : joined(row, innerNulls))
-          if (out.length >= full) {
+          if (isFull(out, full)) {
             yield out
             full = grownBatch(full)
             out = []
@@ -167,7 +168,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
         leaveGroup()
         while (keepsInner && inner.row !== undefined) {
           out.push(joined(outerNulls, inner.row))
-          if (out.length >= full) {
+          if (isFull(out, full)) {
             yield out
             full = grownBatch(full)
             out = []

@@ -11,6 +11,7 @@ import { opening } from '../cursor.ts'
 import { hasEffects, runsRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
+import { isFull } from '../memory/memory.ts'
 import { RowStore } from '../memory/row-store.ts'
 import { eachRow } from '../memory/spill.ts'
 import {
@@ -126,7 +127,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
             if (outerOnly) break scan
             if (matched !== undefined) matched[at - 1] = 1
             out.push(joined(row, innerRow))
-            if (out.length < full) continue
+            if (!isFull(out, full)) continue
             yield out
             full = grownBatch(full)
             out = []
@@ -134,7 +135,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
           if (x.sliceOver()) yield SLICE_OVER
         }
         if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
-        if (out.length >= full) {
+        if (isFull(out, full)) {
           yield out
           full = grownBatch(full)
           out = []
@@ -163,7 +164,7 @@ export function* unmatched(
   for (const row of innerRows) {
     if (matched[at++] === 1) continue
     out.push(joined(outerNulls, row))
-    if (out.length >= BATCH_ROWS) {
+    if (isFull(out, BATCH_ROWS)) {
       yield out
       out = []
     }

@@ -7,6 +7,7 @@ import type { Plan, PlanJoin } from '../../plan/plan.ts'
 import type { Row } from '../../types/value.ts'
 import { cursorOf } from '../cursor.ts'
 import type { Compiled, CompiledPair } from '../env.ts'
+import { isFull } from '../memory/memory.ts'
 import {
   type Cursor,
   type Execution,
@@ -73,7 +74,7 @@ export class SlotLoop implements Cursor {
   next(): Step | undefined {
     // Another operator above may have used the slots meanwhile.
     if (this.#inner !== undefined) this.#fillSlots()
-    while (this.#out.length < this.#full && !this.#isEnded) {
+    while (!isFull(this.#out, this.#full) && !this.#isEnded) {
       let pause: Pause | undefined
       if (this.#inner !== undefined) pause = this.#readInner(this.#inner)
       else pause = this.#at < this.#rows.length ? this.#beginRow() : this.#readOuter()

@@ -1,7 +1,13 @@
-/** How much an operator holds: estimates of rows' bytes against the execution's work_mem. */
+/**
+ * How much an operator holds: estimates of rows' bytes against the execution's work_mem.
+ *
+ * Many rows may share one wide value, which no estimate can tell, and a file would hold it for each. So while the heap has room, a document
+ * counts little, as in PostgreSQL, and a batch is a number of rows. Once it is tight, both go by their bytes.
+ */
 import { sqlError } from '../../types/error.ts'
-import { ArrayValue, Jsonb, RecordValue, type Row, SparseVector, type Value } from '../../types/value.ts'
-import type { Execution, RowBatch } from '../operator.ts'
+import { isHeapTight } from '../../types/heap.ts'
+import { ArrayValue, Jsonb, RecordValue, type Row, SparseVector, TsVector, type Value } from '../../types/value.ts'
+import { BATCH_ROWS, type Execution, type RowBatch } from '../operator.ts'
 
 /** What a hash table may hold: twice work_mem, as with PostgreSQL's default hash_mem_multiplier. */
 export const hashMemoryBytes = (x: Execution): number => 2 * x.workMemBytes
@@ -13,9 +19,10 @@ export function valueBytes(value: Value): number {
   if (typeof value === 'string') return 24 + value.length
   if (value === null || typeof value !== 'object') return 8
   if (ArrayBuffer.isView(value)) return 120 + value.byteLength
-  if (value instanceof ArrayValue) return 80 + rowBytes(value.elements)
+  if (value instanceof ArrayValue) return 80 + ROW_BYTES + sampled(value.elements, valueBytes)
   if (value instanceof RecordValue) return 60 + rowBytes(value.values)
-  if (value instanceof Jsonb) return 400
+  if (value instanceof Jsonb) return isHeapTight() ? Math.max(400, value.weight) : 400
+  if (value instanceof TsVector && isHeapTight()) return value.weight
   if (value instanceof SparseVector) return 300 + 8 * value.indices.length
   return 56
 }
@@ -24,18 +31,30 @@ export function rowBytes(row: Row): number {
   for (let i = 0; i < row.length; i++) bytes += valueBytes(row[i]!)
   return bytes
 }
-/** Rows looked at in each batch; the others are taken to be alike. */
+/** Rows looked at in each batch, and elements in each array; the others are taken to be alike. */
 const SAMPLE = 16
-export function batchBytes(batch: RowBatch): number {
-  const stride = Math.max(1, Math.floor(batch.length / SAMPLE))
+function sampled<T>(items: readonly T[], bytesOf: (item: T) => number): number {
+  const stride = Math.max(1, Math.floor(items.length / SAMPLE))
   let bytes = 0
   let seen = 0
-  for (let i = 0; i < batch.length; i += stride) {
-    bytes += rowBytes(batch[i]!)
+  for (let i = 0; i < items.length; i += stride) {
+    bytes += bytesOf(items[i]!)
     seen++
   }
-  return seen === 0 ? 0 : (bytes / seen) * batch.length
+  return seen === 0 ? 0 : (bytes / seen) * items.length
 }
+export const batchBytes = (batch: RowBatch): number => sampled(batch, rowBytes)
+
+const BATCH_BYTES = 4 << 20
+/** Whether a batch in the making is to be handed on: it has `rows`, or too many that are as wide as its last. */
+export const isFull = (batch: RowBatch, rows: number): boolean =>
+  batch.length >= rows || (isHeapTight() && batch.length > 0 && batch.length * rowBytes(batch.at(-1)!) > BATCH_BYTES)
+
+/** Binary values and the longest texts lie outside the heap. */
+const FEW_ROWS_BYTES_MAX = 256 << 20
+/** Whether a sort is to write its rows to a file. A single batch is seldom worth one. */
+export const isRunFull = (x: Execution, rows: number, bytes: number): boolean =>
+  bytes > x.workMemBytes && (rows > BATCH_ROWS || bytes > (isHeapTight() ? BATCH_BYTES : FEW_ROWS_BYTES_MAX))
 
 /** What one operator of one execution holds. */
 export class Memory {

@@ -7,9 +7,9 @@
 import type { Row } from '../../types/value.ts'
 import { type Execution, Pause, type RowBatch, type Steps } from '../operator.ts'
 import { batchBytes } from './memory.ts'
-import { type BatchReader, SpillFile } from './spill.ts'
+import { type BatchReader, READ_BYTES, SpillFile } from './spill.ts'
 
-/** Of a file, the place of one in so many rows is known. */
+/** Of a file, the place of one in so many rows is known; of more where they are wide. */
 const PAGE_ROWS = 256
 
 export class RowStore {
@@ -19,7 +19,7 @@ export class RowStore {
   #bytes = 0
   #file: SpillFile | undefined
   /** Where the file's pages begin. */
-  readonly #pages: number[] = []
+  readonly #pages: { readonly first: number; readonly position: number }[] = []
   /** What `at` has found last, in memory and in the file; `first` counts rows. */
   readonly #near = { batch: 0, first: 0 }
   #page: { readonly first: number; readonly rows: RowBatch } | undefined
@@ -36,7 +36,10 @@ export class RowStore {
     }
     this.#file ??= new SpillFile(this.#x, this)
     for (const row of batch) {
-      if (this.#file.rows % PAGE_ROWS === 0) this.#pages.push(this.#file.bytes)
+      const { rows, bytes } = this.#file
+      const page = this.#pages.at(-1)
+      if (page === undefined || rows - page.first >= PAGE_ROWS || bytes - page.position >= READ_BYTES)
+        this.#pages.push({ first: rows, position: bytes })
       this.#file.write(row)
     }
   }
@@ -50,9 +53,16 @@ export class RowStore {
     return this.#batches[near.batch]![place - near.first]!
   }
   #inFile(place: number): Row {
-    const first = place - (place % PAGE_ROWS)
-    if (this.#page?.first !== first || place - first >= this.#page.rows.length)
-      this.#page = { first, rows: this.#file!.reader(PAGE_ROWS, this.#pages[first / PAGE_ROWS]).next()! }
+    const known = this.#page?.rows[place - this.#page.first]
+    if (known !== undefined) return known
+    let low = 0
+    for (let high = this.#pages.length - 1; low < high; ) {
+      const middle = (low + high + 1) >>> 1
+      if (this.#pages[middle]!.first <= place) low = middle
+      else high = middle - 1
+    }
+    const { first, position } = this.#pages[low]!
+    this.#page = { first, rows: this.#file!.reader(PAGE_ROWS, position).next()! }
     return this.#page.rows[place - first]!
   }
   /** All batches, not to be changed: the array itself while everything is in memory. */

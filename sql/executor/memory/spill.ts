@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import { fileErrorWords } from '../../types/file-error.ts'
+import { checkHeap } from '../../types/heap.ts'
 import { StoredJsonb } from '../../types/json/stored-value.ts'
 import {
   ArrayValue,
@@ -363,6 +364,8 @@ export class Decoder {
 }
 
 const CHUNK_BYTES = 1 << 18
+/** A batch that is read ends with the row that reaches so many bytes. */
+export const READ_BYTES = 1 << 17
 const OPEN = Symbol('temporary files')
 
 /** The files that one operator has open: for whoever counts temporary files they are one, as PostgreSQL's are. */
@@ -403,6 +406,8 @@ export function spillTo(path: string): void {
 /** Rows written once, then read any number of times. The file is made when the first chunk is full. */
 export class SpillFile {
   rows = 0
+  /** The bytes of its longest row. */
+  widest = 0
   readonly #open: Set<SpillFile>
   readonly #encoder = new Encoder(true)
   readonly #counters: Counters
@@ -438,7 +443,9 @@ export class SpillFile {
     }
   }
   write(row: Row): void {
+    const before = this.#encoder.length
     this.#encoder.row(row)
+    this.widest = Math.max(this.widest, this.#encoder.length - before)
     this.rows++
     if (this.#encoder.length >= CHUNK_BYTES) this.#flush()
   }
@@ -527,14 +534,16 @@ class FileReader implements BatchReader {
   }
   next(): RowBatch | undefined {
     const batch: RowBatch = []
-    for (;;) {
+    for (let bytes = 0; ; ) {
       while (this.#filled - this.#at >= 4) {
         this.#decoder.at = this.#at
         const size = this.#decoder.uint32() + 4
         if (this.#filled - this.#at < size) break
         batch.push(this.#decoder.list())
         this.#at += size
-        if (batch.length >= this.#batchRows) return batch
+        bytes += size
+        if (bytes >= READ_BYTES) checkHeap()
+        if (bytes >= READ_BYTES || batch.length >= this.#batchRows) return batch
       }
       if (!this.#refill()) return batch.length > 0 ? batch : undefined
     }

@@ -12,6 +12,7 @@ import { goesRowByRow } from '../effects.ts'
 import type { CompileEnv, ExpressionEnv } from '../env.ts'
 import { compileRow, compileValue } from '../expression/compile.ts'
 import { type CallSite, callInfo, isBuiltIn, notImplemented, siteOfCall } from '../expression/functions.ts'
+import { isFull } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -96,7 +97,7 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
       let i = 0
       /** Fills the batch; returns what a set waits for. */
       const gather = (): Pause | undefined => {
-        while (out.length < BATCH_ROWS) {
+        while (!isFull(out, BATCH_ROWS)) {
           for (; i < sources.length; i++) {
             const { width, composite } = sources[i]!
             let value: Value = null
@@ -211,7 +212,7 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
         const level = bound[depth]
         if (level === undefined) {
           out.push(final(row))
-          if (out.length < batchRows) return
+          if (!isFull(out, batchRows)) return
           yield out
           out = []
           if (x.sliceOver()) yield SLICE_OVER

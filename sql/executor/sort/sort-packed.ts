@@ -11,7 +11,7 @@
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { batchBytes, valueBytes } from '../memory/memory.ts'
+import { batchBytes, isRunFull, valueBytes } from '../memory/memory.ts'
 import type { BatchReader } from '../memory/spill.ts'
 import { BATCH_ROWS, type Execution, Pause, type RowBatch, SLICE_OVER, type Step, type Steps } from '../operator.ts'
 import { Doubles, hasDoubles } from './doubles.ts'
@@ -53,21 +53,22 @@ function* sortPacked(
   try {
     const first = yield* firstRows(steps, x)
     const layout = first.isAll ? undefined : layoutOf(first.rows, keys)
-    if (layout === undefined) return yield* ordinary(chained(first.rows.length > 0 ? [first.rows] : [], steps))
+    if (layout === undefined) return yield* ordinary(chained(emptiedAfter(first.rows), steps))
     runs = new Runs(x, 1, (sources) => new Merge(sources, layout))
     const records = new Records(layout)
     let step: Step | undefined = first.rows
     for (; step !== undefined; step = steps.next().value as Step | undefined) {
       if (step instanceof Pause) yield step
       else if (!records.add(step)) break
-      else if (records.bytes > x.workMemBytes && records.count > BATCH_ROWS) {
+      else if (isRunFull(x, records.count, records.bytes)) {
         yield* runs.add(yield* records.sorted(x))
         records.clear()
       }
     }
     const sorted = runs.mergedWith(yield* records.sorted(x))
     // Of equal rows these still come first.
-    if (step !== undefined) return yield* ordinary(chained(unpacked(sorted, layout, layout.width, x), [step], steps))
+    if (step !== undefined)
+      return yield* ordinary(chained(unpacked(sorted, layout, layout.width, x), emptiedAfter(step as RowBatch), steps))
     note(runs.method)
     yield* unpacked(sorted, layout, keys.width ?? layout.width, x)
   } finally {
@@ -83,6 +84,12 @@ function* extended(steps: Steps, extend: (batch: RowBatch) => void): Steps {
   }
 }
 
+/** Rows that the ordinary sort has written to a file must not stay in memory for this one. */
+function* emptiedAfter(rows: RowBatch): Steps {
+  if (rows.length > 0) yield rows
+  rows.length = 0
+}
+
 function* chained(...parts: Iterable<Step>[]): Steps {
   for (const part of parts) yield* part
 }
@@ -90,7 +97,7 @@ function* chained(...parts: Iterable<Step>[]): Steps {
 /** Enough to decide on, and no more than memory allows. The steps go on behind them. */
 function* firstRows(steps: Steps, x: Execution): Stretches<{ readonly rows: RowBatch; readonly isAll: boolean }> {
   const rows: RowBatch = []
-  for (let bytes = 0; rows.length < ROWS_MIN && (bytes <= x.workMemBytes || rows.length <= BATCH_ROWS); ) {
+  for (let bytes = 0; rows.length < ROWS_MIN && !isRunFull(x, rows.length, bytes); ) {
     const step = steps.next().value as Step | undefined
     if (step === undefined) return { rows, isAll: true }
     if (step instanceof Pause) yield step

@@ -14,6 +14,13 @@ interface Run {
 }
 /** So many of a level are merged into one of the next: each that is read takes memory. */
 const RUNS_MAX = 64
+/** Fewer where one row of each takes so many bytes. */
+const HEADS_BYTES_MAX = 32 << 20
+const RUNS_MIN = 4
+
+const areMany = (runs: readonly Run[]): boolean =>
+  runs.length >= RUNS_MAX ||
+  (runs.length >= RUNS_MIN && runs.reduce((sum, { file }) => sum + file.widest, 0) > HEADS_BYTES_MAX)
 
 /** It has to be closed. */
 export class Runs {
@@ -41,10 +48,11 @@ export class Runs {
   *add(sorted: BatchReader): Stretches<void> {
     const runs = this.#runs
     yield* this.#write(sorted, 0)
-    for (let level = 0; runs.at(-RUNS_MAX)?.level === level; level++) {
-      const last = runs.slice(-RUNS_MAX)
+    for (let level = 0; ; level++) {
+      const last = runs.filter((run) => run.level === level)
+      if (!areMany(last)) return
       yield* this.#write(this.#merge(this.#readersOf(last)), level + 1)
-      runs.splice(-RUNS_MAX - 1, RUNS_MAX)
+      runs.splice(-last.length - 1, last.length)
       for (const run of last) run.file.close()
     }
   }

@@ -8,7 +8,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileLimits } from '../limit.ts'
-import { batchBytes } from '../memory/memory.ts'
+import { batchBytes, isFull, isRunFull } from '../memory/memory.ts'
 import type { BatchReader } from '../memory/spill.ts'
 import {
   BATCH_ROWS,
@@ -183,7 +183,7 @@ function* sortAll(
       extend(step)
       bytes += batchBytes(step)
       for (let i = 0; i < step.length; i++) rows.push(step[i]!)
-      if (bytes > x.workMemBytes && rows.length > BATCH_ROWS) {
+      if (isRunFull(x, rows.length, bytes)) {
         rows = yield* sortRows(rows, keys.columns, order, catalog, x)
         yield* runs.add(readerOf(rows))
         rows = []
@@ -235,7 +235,7 @@ class Merge implements BatchReader {
   next(): RowBatch | undefined {
     const heads = this.#heads
     const out: RowBatch = []
-    while (heads.length > 0 && out.length < BATCH_ROWS) {
+    while (heads.length > 0 && !isFull(out, BATCH_ROWS)) {
       const head = heads[0]!
       out.push(head.batch[head.at++]!)
       if (head.at === head.batch.length) {

@@ -2,6 +2,8 @@
  * A JSON text with its structure laid over it: every value knows where it stands, so that `json -> 'a'` gives the text
  * between two offsets, spaces, duplicates, number spelling and all.
  */
+
+import { apart } from '../text/chars.ts'
 import { type Builder, parseJson } from './parse.ts'
 
 export type Span =
@@ -32,10 +34,10 @@ const OUTLINE: Builder<Span> = { ...SPANS, decode: false }
 export const parseOutline = (text: string): Span => parseJson(text, OUTLINE)
 
 /** The value as json. */
-export const spanText = (text: string, span: Span): string => text.slice(span.start, span.end)
+export const spanText = (text: string, span: Span): string => apart(text.slice(span.start, span.end), text)
 /** The value as text: a string without its quotes, null as NULL. */
 export const spanAsText = (text: string, span: Span): string | null =>
-  span.kind === 'null' ? null : span.kind === 'string' ? span.value : text.slice(span.start, span.end)
+  span.kind === 'null' ? null : span.kind === 'string' ? apart(span.value, text) : spanText(text, span)
 
 export function spanField(span: Span, name: string): Span | undefined {
   if (span.kind !== 'object') return undefined

@@ -47,6 +47,10 @@ export class StoredJsonb extends Jsonb {
     return (this.tree ??= this.#open().read())
   }
 
+  override get weight(): number {
+    return super.weight + this.bytes.length
+  }
+
   override get isObject(): boolean {
     return this.bytes.charCodeAt(0) === OBJECT
   }

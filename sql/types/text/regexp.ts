@@ -7,7 +7,7 @@ import { arrayTooLarge, ITEMS_MAX } from '../array/shape.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
-import { charIndex, unitOffset } from './chars.ts'
+import { apart, charIndex, unitOffset } from './chars.ts'
 import { invalidEscape } from './like.ts'
 import { Pieces } from './long.ts'
 import { type Match, matches, parseFlags, type Regex, regex } from './regex.ts'
@@ -16,7 +16,7 @@ const matchesRegex = (s: string, pattern: string): boolean => regex(pattern).tes
 const matchesIgnoringCase = (s: string, pattern: string): boolean => regex(pattern, 'i').test(s)
 
 const groupText = (s: string, match: Match, group: number): string | null =>
-  (match[2 * group] ?? -1) < 0 ? null : s.slice(match[2 * group], match[2 * group + 1])
+  (match[2 * group] ?? -1) < 0 ? null : apart(s.slice(match[2 * group]!, match[2 * group + 1]!), s)
 
 /** The groups of a match, or all of it when the pattern has none. */
 function matchArray(re: Regex, s: string, match: Match): ArrayValue {
@@ -53,7 +53,7 @@ function* regexpSplit(s: string, pattern: string, flags = '', name = ''): Genera
   for (const match of matches(regex(pattern, flags), s, 0)) {
     const [start, end] = match as readonly [number, number]
     if (start >= s.length || end <= done) continue
-    yield s.slice(done, start)
+    yield apart(s.slice(done, start), s)
     done = end
   }
   yield s.slice(done)

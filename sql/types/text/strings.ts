@@ -9,7 +9,7 @@ import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { initcap, lower, upper } from './case.ts'
-import { charIndex, charLength, hasSurrogate, sliceChars } from './chars.ts'
+import { apart, charIndex, charLength, hasSurrogate, sliceChars } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
 import { mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
@@ -146,7 +146,7 @@ function splitPart(s: string, separator: string, n: number): string {
     at = next + separator.length
   }
   const end = findText(s, separator, at)
-  return s.slice(at, end < 0 ? s.length : end)
+  return apart(s.slice(at, end < 0 ? s.length : end), s)
 }
 
 function characters(s: string): string[] {

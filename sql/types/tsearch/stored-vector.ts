@@ -46,6 +46,10 @@ class StoredTsVector extends TsVector {
     return (this.words ??= this.#read()).positions
   }
 
+  override get weight(): number {
+    return super.weight + this.bytes.length
+  }
+
   narrowed(query: TsQuery): TsVector {
     if (this.words !== undefined || ++this.#searches > SEARCHES_MAX) return this
     const wanted = beginningsOf(query)
