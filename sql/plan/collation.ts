@@ -81,8 +81,6 @@ function findByForm(e: Expression): Found | undefined {
   if (e.collation !== undefined)
     return isStating(e) ? { collation: e.collation, strength: STATED, from: e } : implied(e.collation)
   if (e.kind === 'var' || e.kind === 'column') return implied(NAMES.has(e.type) ? C_COLLATION : DEFAULT_COLLATION)
-  // An enum, a row or a range that is read from a text.
-  if (e.kind === 'coerce-io' && e.type >= FIRST_USER_OID) return undefined
   const parts = partsOf(e)
   if (parts.length === 0) return undefined
   let before = known.get(e)

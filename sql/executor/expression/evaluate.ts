@@ -278,7 +278,9 @@ export function constantFold(
       const value = parameters?.[node.index - 1]
       if (value !== undefined) return { kind: 'const', value, type: node.type, typmod: node.typmod }
     }
-    const folded = standingFor(node, simplify(mapChildren(node, fold), catalog))
+    const whole = mapChildren(node, fold)
+    const simple = simplify(whole, catalog)
+    const folded = simple === whole || catalog.typeRow(node.type)?.collation === 0 ? simple : standingFor(whole, simple)
     const value = isFoldable(folded, catalog) ? constantValue(folded, catalog, context) : undefined
     if (value === undefined) return folded
     if (value instanceof SqlError) {

@@ -22,3 +22,5 @@ select (select count(*) from names b where b.folded = min(a.plain collate "C")) 
 -- An enum has none to hand on.
 create type letter as enum ('a', 'B', 'c');
 select id from names where folded = coalesce('a', (select plain collate "C")::letter)::text;
+create domain word as text;
+select ((x collate loose)::word[])[1] = 'A' from (values ('{a}'::text)) v (x);
