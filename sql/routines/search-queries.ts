@@ -1,10 +1,13 @@
 /** The functions of text search that are given a query as text: ts_stat, and ts_rewrite with a table of rules (manual, 12.4). */
+
+import { passNode } from '../types/deadline.ts'
 import { sqlError } from '../types/error.ts'
 import type { FunctionTable } from '../types/function.ts'
 import { OID } from '../types/oids.ts'
 import { compareText } from '../types/text/chars.ts'
 import { weightOf } from '../types/tsearch/lexeme-reader.ts'
 import { rewrite } from '../types/tsearch/query-functions.ts'
+import { wordsOf } from '../types/tsearch/stored-vector.ts'
 import { RecordValue, type TsQuery, type TsVector } from '../types/value.ts'
 import { type Answer, givesRows, givesValue } from './query-text.ts'
 
@@ -17,7 +20,8 @@ const statistics = givesRows<[string, string]>(function* (ask, _, text, letters 
   const counts = new Map<string, [documents: number, entries: number]>()
   for (const [value] of answer.rows()) {
     if (value === null) continue
-    const { lexemes, positions } = value as TsVector
+    passNode()
+    const { lexemes, positions } = wordsOf(value as TsVector)
     for (const [i, word] of lexemes.entries()) {
       const places = positions[i]!
       const found =

@@ -3,12 +3,12 @@ import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startAlopex, type TestServer } from '../support/server.ts'
 
-const [PAGES, LENGTH] = [1500, 160_000]
+const [PAGES, LENGTH] = [2700, 160_000]
 
 let server: TestServer
 let client: pg.Client
 beforeAll(async () => {
-  server = await startAlopex({ env: { NODE_OPTIONS: '--max-old-space-size=200' } })
+  server = await startAlopex({ env: { NODE_OPTIONS: '--max-old-space-size=400' } })
   client = new pg.Client({ host: server.host, port: server.port, user: 'postgres', database: 'alopex' })
   await client.connect()
   await client.query('create table pages (id int primary key, kind int, body text) with (autovacuum_enabled = false)')
@@ -60,3 +60,25 @@ test('a cursor finds rows of any width in its file', async () => {
   for (const id of [1500, 499, 500, 501, 530, 786, 785, 1, 1029])
     expect(await answer(`fetch absolute ${id} from kept`)).toBe(id)
 })
+
+test('a sort that meets a wide row late takes no more than the LIMIT below it gives', async () => {
+  const rows =
+    "select g, repeat('x', case g when 3000 then 5000 else 1 end) as body from generate_series(1, 9000) g limit 5000"
+  expect(
+    await answer(`select count(body)::int from (select * from (${rows}) few order by g desc offset 0) sorted`),
+  ).toBe(5000)
+})
+
+test('a wide value that rows share is not written to a file for each', async () => {
+  await client.query('begin; set local temp_file_limit = 10000')
+  const rows = 'select body, g from (select repeat(body, 8) as body from pages limit 1) one, generate_series(1, 1000) g'
+  expect(await answer(`select count(body)::int from (${rows} order by g desc offset 0) sorted`)).toBe(1000)
+  await client.query('rollback')
+})
+
+test('ts_stat does not keep the lexemes of all documents', async () => {
+  await client.query(
+    "create table indexed as select words from generate_series(1, 2500), (select to_tsvector('simple', string_agg('w' || g, ' ')) as words from generate_series(1, 1500) g) one",
+  )
+  expect(await answer("select sum(ndoc)::int from ts_stat('select words from indexed')")).toBe(2500 * 1500)
+}, 120_000)

@@ -1,13 +1,13 @@
 /**
  * How much an operator holds: estimates of rows' bytes against the execution's work_mem.
  *
- * Many rows may share one wide value, which no estimate can tell, and a file would hold it for each. So while the heap has room, a document
- * counts little, as in PostgreSQL, and a batch is a number of rows. Once it is tight, both go by their bytes.
+ * Many rows may share one wide value, and a file would hold it for each. So while the heap has room, a document counts little, as in
+ * PostgreSQL, and a batch is a number of rows. Once it is tight, both go by the bytes that a row does not share with its neighbour.
  */
 import { sqlError } from '../../types/error.ts'
 import { isHeapTight } from '../../types/heap.ts'
 import { ArrayValue, Jsonb, RecordValue, type Row, SparseVector, TsVector, type Value } from '../../types/value.ts'
-import { BATCH_ROWS, type Execution, type RowBatch } from '../operator.ts'
+import type { Execution, RowBatch } from '../operator.ts'
 
 /** What a hash table may hold: twice work_mem, as with PostgreSQL's default hash_mem_multiplier. */
 export const hashMemoryBytes = (x: Execution): number => 2 * x.workMemBytes
@@ -21,8 +21,7 @@ export function valueBytes(value: Value): number {
   if (ArrayBuffer.isView(value)) return 120 + value.byteLength
   if (value instanceof ArrayValue) return 80 + ROW_BYTES + sampled(value.elements, valueBytes)
   if (value instanceof RecordValue) return 60 + rowBytes(value.values)
-  if (value instanceof Jsonb) return isHeapTight() ? Math.max(400, value.weight) : 400
-  if (value instanceof TsVector && isHeapTight()) return value.weight
+  if (value instanceof Jsonb) return 400
   if (value instanceof SparseVector) return 300 + 8 * value.indices.length
   return 56
 }
@@ -33,28 +32,47 @@ export function rowBytes(row: Row): number {
 }
 /** Rows looked at in each batch, and elements in each array; the others are taken to be alike. */
 const SAMPLE = 16
-function sampled<T>(items: readonly T[], bytesOf: (item: T) => number): number {
+function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) => number): number {
   const stride = Math.max(1, Math.floor(items.length / SAMPLE))
   let bytes = 0
   let seen = 0
   for (let i = 0; i < items.length; i += stride) {
-    bytes += bytesOf(items[i]!)
+    bytes += bytesOf(items[i]!, i)
     seen++
   }
   return seen === 0 ? 0 : (bytes / seen) * items.length
 }
-export const batchBytes = (batch: RowBatch): number => sampled(batch, rowBytes)
+
+function unsharedBytes(row: Row, neighbour: Row | undefined): number {
+  let bytes = 0
+  for (let i = 0; i < row.length; i++) {
+    const value = row[i]!
+    if (value === neighbour?.[i]) continue
+    const isDocument = value instanceof Jsonb || value instanceof TsVector
+    bytes += isDocument && isHeapTight() ? value.weight : valueBytes(value)
+  }
+  return bytes
+}
+
+/** `before`: the row before the batch. */
+export const ownBytes = (batch: RowBatch, before?: Row): number =>
+  sampled(batch, (row, at) => unsharedBytes(row, at > 0 ? batch[at - 1] : (batch[1] ?? before)))
+
+/** Of a single row it is not known what it shares. */
+export const batchBytes = (batch: RowBatch): number =>
+  Math.max(sampled(batch, rowBytes), isHeapTight() && batch.length > 1 ? ownBytes(batch) : 0)
 
 const BATCH_BYTES = 4 << 20
 /** Whether a batch in the making is to be handed on: it has `rows`, or too many that are as wide as its last. */
 export const isFull = (batch: RowBatch, rows: number): boolean =>
-  batch.length >= rows || (isHeapTight() && batch.length > 0 && batch.length * rowBytes(batch.at(-1)!) > BATCH_BYTES)
+  batch.length >= rows ||
+  (isHeapTight() && batch.length > 1 && batch.length * unsharedBytes(batch.at(-1)!, batch.at(-2)) > BATCH_BYTES)
 
 /** Binary values and the longest texts lie outside the heap. */
 const FEW_ROWS_BYTES_MAX = 256 << 20
-/** Whether a sort is to write its rows to a file. A single batch is seldom worth one. */
-export const isRunFull = (x: Execution, rows: number, bytes: number): boolean =>
-  bytes > x.workMemBytes && (rows > BATCH_ROWS || bytes > (isHeapTight() ? BATCH_BYTES : FEW_ROWS_BYTES_MAX))
+/** Whether rows with so many `ownBytes` belong in a file, however few they are. */
+export const isTooHeavy = (x: Execution, bytes: number): boolean =>
+  bytes > Math.max(x.workMemBytes, isHeapTight() ? BATCH_BYTES : FEW_ROWS_BYTES_MAX)
 
 /** What one operator of one execution holds. */
 export class Memory {
@@ -73,11 +91,11 @@ export class Memory {
   }
   /** For operators that cannot spill: throws 53200. */
   addRows(batch: RowBatch): void {
-    this.bytes += batchBytes(batch)
+    this.bytes += sampled(batch, rowBytes)
     if (this.full)
       throw sqlError('53200', 'out of memory', {
-        detail: `A ${this.#what} needs more than work_mem (${Math.round(this.#limit / 1024)} kB).`,
-        hint: 'Increase work_mem.',
+        detail: `A ${this.#what} needs more than ${Math.round(this.#limit / 1024)} kB.`,
+        hint: 'Set work_mem above that, or leave wide columns out.',
       })
   }
 }

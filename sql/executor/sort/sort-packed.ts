@@ -11,7 +11,7 @@
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { batchBytes, isRunFull, valueBytes } from '../memory/memory.ts'
+import { batchBytes, isTooHeavy, ownBytes, valueBytes } from '../memory/memory.ts'
 import type { BatchReader } from '../memory/spill.ts'
 import { BATCH_ROWS, type Execution, Pause, type RowBatch, SLICE_OVER, type Step, type Steps } from '../operator.ts'
 import { Doubles, hasDoubles } from './doubles.ts'
@@ -52,23 +52,22 @@ function* sortPacked(
   let runs: Runs | undefined
   try {
     const first = yield* firstRows(steps, x)
-    const layout = first.isAll ? undefined : layoutOf(first.rows, keys)
+    const layout = first.areFew ? undefined : layoutOf(first.rows, keys)
     if (layout === undefined) return yield* ordinary(chained(emptiedAfter(first.rows), steps))
     runs = new Runs(x, 1, (sources) => new Merge(sources, layout))
     const records = new Records(layout)
     let step: Step | undefined = first.rows
     for (; step !== undefined; step = steps.next().value as Step | undefined) {
       if (step instanceof Pause) yield step
-      else if (!records.add(step)) break
-      else if (isRunFull(x, records.count, records.bytes)) {
+      else if (ownBytes(step) > step.length * layout.width * VALUE_BYTES_MAX || !records.add(step)) break
+      else if (records.bytes > x.workMemBytes && records.count > BATCH_ROWS) {
         yield* runs.add(yield* records.sorted(x))
         records.clear()
       }
     }
     const sorted = runs.mergedWith(yield* records.sorted(x))
     // Of equal rows these still come first.
-    if (step !== undefined)
-      return yield* ordinary(chained(unpacked(sorted, layout, layout.width, x), emptiedAfter(step as RowBatch), steps))
+    if (step !== undefined) return yield* ordinary(chained(unpacked(sorted, layout, layout.width, x), [step], steps))
     note(runs.method)
     yield* unpacked(sorted, layout, keys.width ?? layout.width, x)
   } finally {
@@ -95,18 +94,20 @@ function* chained(...parts: Iterable<Step>[]): Steps {
 }
 
 /** Enough to decide on, and no more than memory allows. The steps go on behind them. */
-function* firstRows(steps: Steps, x: Execution): Stretches<{ readonly rows: RowBatch; readonly isAll: boolean }> {
+function* firstRows(steps: Steps, x: Execution): Stretches<{ readonly rows: RowBatch; readonly areFew: boolean }> {
   const rows: RowBatch = []
-  for (let bytes = 0; rows.length < ROWS_MIN && !isRunFull(x, rows.length, bytes); ) {
+  for (let bytes = 0, own = 0; rows.length < ROWS_MIN && (bytes <= x.workMemBytes || rows.length <= BATCH_ROWS); ) {
     const step = steps.next().value as Step | undefined
-    if (step === undefined) return { rows, isAll: true }
+    if (step === undefined) return { rows, areFew: true }
     if (step instanceof Pause) yield step
     else {
       bytes += batchBytes(step)
+      own += ownBytes(step, rows.at(-1))
       for (const row of step) rows.push(row)
+      if (isTooHeavy(x, own)) return { rows, areFew: true }
     }
   }
-  return { rows, isAll: false }
+  return { rows, areFew: false }
 }
 
 interface Layout {

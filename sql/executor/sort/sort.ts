@@ -8,7 +8,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileLimits } from '../limit.ts'
-import { batchBytes, isFull, isRunFull } from '../memory/memory.ts'
+import { batchBytes, isFull, isTooHeavy, ownBytes } from '../memory/memory.ts'
 import type { BatchReader } from '../memory/spill.ts'
 import {
   BATCH_ROWS,
@@ -173,6 +173,7 @@ function* sortAll(
   const extend = keys.extend(x)
   let rows: MutableRow[] = []
   let bytes = 0
+  let own = 0
   const runs = new Runs(x, BATCH_ROWS, (sources) => new Merge(sources, order))
   try {
     for (const step of steps) {
@@ -182,12 +183,13 @@ function* sortAll(
       }
       extend(step)
       bytes += batchBytes(step)
+      own += ownBytes(step, rows.at(-1))
       for (let i = 0; i < step.length; i++) rows.push(step[i]!)
-      if (isRunFull(x, rows.length, bytes)) {
+      if ((bytes > x.workMemBytes && rows.length > BATCH_ROWS) || isTooHeavy(x, own)) {
         rows = yield* sortRows(rows, keys.columns, order, catalog, x)
         yield* runs.add(readerOf(rows))
         rows = []
-        bytes = 0
+        bytes = own = 0
         if (x.sliceOver()) yield SLICE_OVER
       }
     }

@@ -3,9 +3,10 @@
  * members, print it or store it again, and each of these is several times quicker than making the tree.
  */
 import { createByteWriter } from '../bytes.ts'
+import { isHeapTight } from '../heap.ts'
 import type { ByteWriter } from '../type.ts'
 import { Jsonb, type JsonNode } from '../value.ts'
-import { printNode } from './node.ts'
+import { isScalar, printNode } from './node.ts'
 import { NodeReader, OBJECT, readNode, writeNode } from './stored.ts'
 
 /** A shorter one's tree costs no more than its copy. A longer one is printed with pauses for others. */
@@ -61,9 +62,12 @@ export class StoredJsonb extends Jsonb {
     if (this.tree !== undefined || ++this.#searches > SEARCHES_MAX) return super.member(key)
     sought.reset()
     sought.text(key)
-    this.#found = this.#open().member(sought.buffer, sought.length)
+    const found = this.#open().member(sought.buffer, sought.length)
+    // A sort holds all its documents, and would hold these trees too.
+    if (found !== undefined && !isScalar(found) && isHeapTight()) return found
     this.#key = key
-    return this.#found
+    this.#found = found
+    return found
   }
 
   print(): string {

@@ -44,12 +44,12 @@ export function unitOffset(s: string, count: number): number {
   return at
 }
 
-/** A part of a longer text is copied, unless it is most of it. */
+/** A small part of a longer text is copied. */
 const SHARED_MAX = 512
 
 /** A slice keeps its whole text in memory: a table's first lines would hold its documents. V8 copies a joined text when it is cut. */
 export const apart = (part: string, whole: string): string =>
-  whole.length > SHARED_MAX && 2 * part.length < whole.length ? ` ${part}`.slice(1) : part
+  whole.length > SHARED_MAX && 8 * part.length < whole.length ? ` ${part}`.slice(1) : part
 
 /** Code points [from, to) counted from 0. */
 export function sliceChars(s: string, from: number, to: number): string {

@@ -32,18 +32,18 @@ class StoredTsVector extends TsVector {
     this.bytes = bytes
   }
 
-  #read(wanted?: readonly Uint8Array[]): TsVector {
+  read(wanted?: readonly Uint8Array[]): TsVector {
     opened.reset()
     writeVector(this, opened)
     return readWords(opened.buffer, 0, wanted)
   }
 
   override get lexemes(): Words['lexemes'] {
-    return (this.words ??= this.#read()).lexemes
+    return (this.words ??= this.read()).lexemes
   }
 
   override get positions(): Words['positions'] {
-    return (this.words ??= this.#read()).positions
+    return (this.words ??= this.read()).positions
   }
 
   override get weight(): number {
@@ -53,13 +53,16 @@ class StoredTsVector extends TsVector {
   narrowed(query: TsQuery): TsVector {
     if (this.words !== undefined || ++this.#searches > SEARCHES_MAX) return this
     const wanted = beginningsOf(query)
-    return wanted.length > OPERANDS_MAX ? this : this.#read(wanted)
+    return wanted.length > OPERANDS_MAX ? this : this.read(wanted)
   }
 }
 
 /** The vector, perhaps without the lexemes that the query does not name. */
 export const narrowed = (vector: TsVector, query: TsQuery): TsVector =>
   vector instanceof StoredTsVector ? vector.narrowed(query) : vector
+
+/** For one look at each of many vectors, which are not to keep their lexemes. */
+export const wordsOf = (vector: TsVector): Words => (vector instanceof StoredTsVector ? vector.read() : vector)
 
 const beginnings = new WeakMap<TsQuery, readonly Uint8Array[]>()
 
