@@ -11,12 +11,14 @@ import { dirname, join, relative } from 'node:path'
 
 /** Beginnings of paths. None of their functions may be needed to open a snapshot. */
 const DEFERRED = [
+  'sql/binder/expression/xml.ts',
   'sql/binder/modify/',
   'sql/binder/rewrite/rules.ts',
   'sql/catalog/functions/functions-',
   'sql/catalog/print/',
   'sql/catalog/system-tables/virtual',
   'sql/executor/aggregate/window.ts',
+  'sql/executor/set-op.ts',
   'sql/planner/explain/',
   'sql/planner/modify.ts',
   'sql/types/datetime/from-char.ts',
@@ -26,6 +28,7 @@ const DEFERRED = [
   'sql/types/json/path/execute.ts',
   'sql/types/json/path/parse.ts',
   'sql/types/text/backslashes.ts',
+  'sql/types/tsearch/query-reader.ts',
 ]
 /** Of these only the tables wait. */
 const DEFERRED_TABLES = [

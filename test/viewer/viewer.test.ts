@@ -145,6 +145,8 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     ["SELECT count(*) FROM products WHERE id < 5 AND tags @? '$.new'", '2'],
     ["SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attname = 'embedding' LIMIT 1", 'vector(4)'],
     ['EXPLAIN (COSTS OFF) SELECT 1', 'Result'],
+    ["SELECT 'a & b'::tsquery::text", "'a' & 'b'"],
+    ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
     ["SELECT (xpath('/a/@b', xmlelement(name a, xmlattributes(1 AS b))))[1]::text", '1'],
   ])(
     'a first query has the code loaded that it lacks: %s',
