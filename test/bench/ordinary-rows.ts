@@ -13,9 +13,9 @@ const tables = (rows: number): string[] => [
   `create table bench_documents as select g as id, (select jsonb_object_agg('field_' || k, case k % 3 when 0 then to_jsonb(g + k)
     when 1 then to_jsonb('a few words about ' || g) else jsonb_build_object('city', 'c' || g % 50, 'price', k * 1.25) end)
     from generate_series(1, 30) k) as body from generate_series(1, ${rows / 10}) g`,
-  `create table bench_articles as select g as id, 0 as views, (select to_tsvector('simple', string_agg('w' || abs(hashint4(g * 200 + k)) % (k * 20), ' '))
+  `create table bench_ranked as select g as id, 0 as views, (select to_tsvector('simple', string_agg('w' || abs(hashint4(g * 200 + k)) % (k * 20), ' '))
     from generate_series(1, 200) k) as words from generate_series(1, ${rows / 20}) g`,
-  'vacuum analyze bench_orders, bench_documents, bench_articles',
+  'vacuum analyze bench_orders, bench_documents, bench_ranked',
 ]
 
 export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
@@ -65,8 +65,8 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
     step(`${documents}: select all`, () => 'select * from bench_documents'),
     step(
       `${articles}: the best by rank`,
-      () => "select id from bench_articles order by ts_rank(words, 'w10 | w11') desc limit 10",
+      () => "select id from bench_ranked order by ts_rank(words, 'w10 | w11') desc limit 10",
     ),
-    step(`${articles}: update a counter`, () => 'update bench_articles set views = views + 1', 'vacuum bench_articles'),
+    step(`${articles}: update a counter`, () => 'update bench_ranked set views = views + 1', 'vacuum bench_ranked'),
   ]
 }
