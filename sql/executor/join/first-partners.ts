@@ -82,7 +82,7 @@ export function compileFirstPartners(
   }
   return {
     outer: gathering(search, outer, env),
-    inner: compilePlan(plan.inner, { ...env, firstRows: undefined, compilePlan }),
+    inner: compilePlan(plan.inner, { ...env, firstRows: undefined, isRescanned: true, compilePlan }),
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Expression } from '../../plan/expression.ts'
+import { SqlError } from '../../types/error.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import type { Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -30,3 +31,6 @@ export function boundValue(e: Expression, env: CompileEnv): (x: Execution) => Va
   }
 }
 const NO_ROW: readonly Value[] = []
+
+/** An error for what a value is, such as a division by zero. */
+export const isOfValue = (error: unknown): boolean => error instanceof SqlError && error.code.startsWith('2')

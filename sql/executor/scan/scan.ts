@@ -49,7 +49,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan, RangeBound, SubplanExpression } from '../../plan/plan.ts'
 import { mapChildren, some } from '../../plan/walk.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
-import { SqlError, sqlError } from '../../types/error.ts'
+import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
@@ -75,9 +75,11 @@ import { nextRows, repeatable, stopOf } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
 import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
-import { boundValue } from './bound-value.ts'
+import { boundValue, isOfValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
 import { IndexPages, type IndexSource, indexWay, keysIn, NARROW_ROWS_MIN, rowsOfKeys } from './index-pages.ts'
+import { outerEqualities } from './outer-equalities.ts'
+import { type PassingIndex, passingIndex } from './passing-index.ts'
 import { withSmallTable } from './small-table.ts'
 import type { Searching } from './term-search.ts'
 
@@ -96,18 +98,19 @@ const WALKED_ROWS = 256
 /** A loop of more lines takes long to write and to compile: others are served in between, and it begins with one row. */
 const LONG_CODE_LINES = 1000
 
-export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
+/** `asked`: what is asked of the rows, also by a filter right above. */
+export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter): Operator {
   if (plan.kind === 'seq-scan' && plan.currentOf === undefined && plan.wanted.includes(CTID)) {
     const condition = plan.filter && ctidCondition(plan.filter, plan.wanted.indexOf(CTID))
     if (condition !== undefined) return compileByCtid(plan, condition, env)
   }
   const answers = plan.kind === 'seq-scan' && plan.currentOf === undefined ? answersIn(plan.filter, env) : []
-  if (answers.length > 0) return compileOnceAnswered(plan, answers, env)
+  if (answers.length > 0 && passingOf(plan, asked, env) === undefined) return compileOnceAnswered(plan, answers, env)
   const isRowByRow = plan.filter !== undefined && filtersRowByRow(plan.filter, env)
   if (plan.filter !== undefined && (isRowByRow || mayStop(plan.filter, env.catalog))) {
     // Such a row may have to be evaluated again or handed on alone, which a page's loop cannot do.
     const { filter, ...whole } = plan
-    const input = compileScan({ ...whole, filter: undefined }, env)
+    const input = compileScan({ ...whole, filter: undefined }, env, filter)
     const predicate = compilePredicate(filter, env)
     return {
       run(x) {
@@ -115,7 +118,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
       },
     }
   }
-  const source = new ScanSource(plan, env)
+  const source = new ScanSource(plan, env, passingOf(plan, asked, env))
   if (plan.kind === 'bitmap-scan') return compileBitmapScan(plan, source, env)
   if (plan.kind === 'seq-scan') {
     const { currentOf } = plan
@@ -130,6 +133,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
         },
       }
     }
+    if (source.passing !== undefined) return opening((x) => new PageCursor(source, x))
     const span = rowSpan(env.catalog.databaseOid, source.table)
     return {
       *run(x) {
@@ -155,7 +159,16 @@ export function compileScan(plan: ScanPlan, env: CompileEnv): Operator {
     const decoder = (whole: IndexScan) => compilePages(whole, env)
     return withSmallTable(plan, { operator, counted: (x) => source.counted(x), decoder }, env)
   }
-  return opening((x) => new RangeCursor(source, x))
+  return opening((x) => new PageCursor(source, x))
+}
+
+/** Undefined: the scan does not look for the partners of outer rows. */
+function passingOf(plan: ScanPlan, asked: Expression | undefined, env: CompileEnv): PassingIndex | undefined {
+  if (plan.kind !== 'seq-scan' || asked === undefined || env.isRescanned !== true) return undefined
+  const equalities = outerEqualities(asked, env)
+  if (equalities.length === 0) return undefined
+  const all = new ScanSource({ ...plan, filter: undefined }, env)
+  return passingIndex(equalities, rowSpan(env.catalog.databaseOid, all.table), (body) => all.loop(body))
 }
 
 /** The subqueries that have one value for all rows, where nothing else keeps an expression out of a page's loop. */
@@ -268,7 +281,7 @@ export type LoopBody = (w: CodeWriter) => { readonly before: string; readonly af
 export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody): ScanLoop<S> | undefined {
   if (plan.kind !== 'seq-scan' && plan.kind !== 'index-scan') return undefined
   if (plan.filter !== undefined && mayStop(plan.filter, env.catalog)) return undefined
-  const source = new ScanSource(plan, env)
+  const source = new ScanSource(plan, env, passingOf(plan, plan.filter, env))
   const site: LoopSite<S> = { source, body, made: undefined }
   return { run: (x, state) => looped(site, x, state, false), pages: (x, state) => looped(site, x, state, true) }
 }
@@ -289,7 +302,7 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
   }
   const { bind, countOnly, isLong } = site.made
   const feed = bind(x)
-  const pages = source.index === undefined ? source.tablePages(x, countOnly) : source.indexPages(x, countOnly)
+  const pages = source.pages(x, countOnly)
   try {
     for (let want = isLong ? 1 : source.index === undefined ? UNTIMED_ROWS : FIRST_ROWS; ; ) {
       const page = pages.next(countOnly ? COUNTED_ROWS : want)
@@ -309,7 +322,7 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
 }
 
 /** One run's. They have to be closed. */
-type Pages = Pick<IndexPages, 'next' | 'close'>
+export type Pages = Pick<IndexPages, 'next' | 'close'>
 
 /** As IndexPages, of one span that holds all that is wanted. Without one there are none. */
 class SpanPages {
@@ -389,6 +402,7 @@ class ScanSource {
   readonly table: RelationRow
   readonly layout: RowLayout
   readonly index: IndexSource | undefined
+  readonly passing: PassingIndex | undefined
   /** Where the start of each row is all that is read of it. */
   readonly valueBytes: number | undefined
   /** Of an index scan, from its first run on. */
@@ -399,11 +413,12 @@ class ScanSource {
   #counters: Counters | undefined
   #counted: RelationCounters | undefined
 
-  constructor(plan: ScanPlan, env: CompileEnv) {
+  constructor(plan: ScanPlan, env: CompileEnv, passing?: PassingIndex) {
     const table = env.catalog.relation(plan.table)
     invariant(table !== undefined, `relation ${plan.table}`)
     this.plan = plan
     this.table = table
+    this.passing = passing
     this.layout = layoutOf(table, env.catalog)
     this.index = plan.kind === 'index-scan' ? indexSource(plan, table, env) : undefined
     const isLarge = plan.kind === 'seq-scan' || plan.estimate.rows >= NARROW_ROWS_MIN
@@ -423,14 +438,12 @@ class ScanSource {
     return this.#counted!
   }
 
-  tablePages(x: Execution, countOnly: boolean): Pages {
+  /** `countOnly` is the same for all runs. */
+  pages(x: Execution, countOnly: boolean): Pages {
+    if (this.index !== undefined) return (this.#openIndex ??= this.#indexOpener(countOnly))(x)
     const options = { countOnly, valueBytes: countOnly ? 0 : this.valueBytes }
-    return new SpanPages(this, x, rowSpan(x.catalog.databaseOid, this.table), options)
-  }
-
-  /** Of an index scan. `countOnly` is the same for all runs. */
-  indexPages(x: Execution, countOnly: boolean): Pages {
-    return (this.#openIndex ??= this.#indexOpener(countOnly))(x)
+    const scan = () => new SpanPages(this, x, rowSpan(x.catalog.databaseOid, this.table), options)
+    return this.passing === undefined ? scan() : this.passing(x, scan)
   }
 
   #indexOpener(countOnly: boolean): (x: Execution) => Pages {
@@ -779,7 +792,7 @@ function compileProposal(scan: IndexScan, prefix: Key, env: CompileEnv): (x: Exe
       values = bounds(x)
     } catch (error) {
       // In `$1 <> 0 AND a = 10 / $1` no row gets so far. If one does, the filter fails as this has.
-      if (error instanceof SqlError && error.code.startsWith('2')) return undefined
+      if (isOfValue(error)) return undefined
       throw error
     }
     const counted = x.counters.relation(scan.index)
@@ -819,8 +832,8 @@ function compileBitmapScan(plan: BitmapScan, source: ScanSource, env: CompileEnv
   }
 }
 
-/** The rows between an index scan's bounds. */
-class RangeCursor implements Cursor {
+/** The rows of a scan that may be opened for each outer row. */
+class PageCursor implements Cursor {
   readonly #source: ScanSource
   readonly #x: Execution
   readonly #reading: Reading
@@ -831,7 +844,7 @@ class RangeCursor implements Cursor {
     this.#source = source
     this.#x = x
     this.#reading = source.reading(x)
-    this.#pages = source.indexPages(x, false)
+    this.#pages = source.pages(x, false)
   }
 
   next(): Step | undefined {

@@ -1,0 +1,28 @@
+-- Tables without an index that are scanned for each outer row.
+create table o (id int primary key, k bigint, name text, price numeric, code char(6), f float8);
+create table l (id int, o int, name varchar(20), price numeric(8,2), code char(4), f float4, n int);
+insert into o select g, nullif(g % 150, 7), 'Name ' || g, g / 4.0, g, case g % 50 when 0 then '-0' when 1 then 'NaN' else g / 2::float8 end from generate_series(1, 200) g;
+insert into l select g, case when g % 10 = 0 then 99 else nullif(g % 700, 3) end, 'name ' || g % 900, g % 800 / 4.0, g % 600, case g % 500 when 1 then 'NaN' else g % 500 / 2::float8 end, g % 7 from generate_series(1, 4000) g;
+select sum(id) from o where exists (select from l where l.o = o.k group by n having count(*) > 5);
+select sum(id) from o where exists (select from l where l.o = o.id and exists (select from l m where m.id = l.id + 1 and m.n = o.id % 5));
+select count(*), sum(s.id) from o left join lateral (select l.id + o.id as id from l where l.o = o.k offset 1) s on true;
+select md5(string_agg(array(select id from l where l.o = o.k)::text, '' order by id)) from o;
+select sum(cardinality(array(select 1 from l where upper(l.name) = upper(o.name)))) as names, sum(cardinality(array(select 1 from l where l.price = o.price))) as prices, sum(cardinality(array(select 1 from l where l.code = o.code))) as codes, sum(cardinality(array(select 1 from l where l.f = o.f))) as floats, sum(cardinality(array(select 1 from l where l.o = o.k and l.n = o.id % 7))) as pairs from o;
+select sum((select max(l.id + o.id) from l where l.o = o.k and l.n < (select max(n) from l))) from o;
+select sum(cardinality(array(select 1 from l where l.n <> 0 and l.id / l.n = o.id))) from o;
+select sum(cardinality(array(select 1 from l where l.n + o.id < 150 and l.id = 1000 / (180 - o.id) + 0 + 0))) from o;
+select sum(cardinality(array(select 1 from l where l.id = 1000 / (180 - o.id)))) from o;
+create collation blind (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+select sum(cardinality(array(select 1 from l where l.name = o.name collate blind))) from o where id < 60;
+begin;
+delete from l where id % 3 = 0;
+insert into l (id, o) select -g, g from generate_series(1, 200) g;
+update l set o = (select min(m.id + l.n) from l m where m.o = l.id) where id between 1 and 300;
+select sum(o), count(o) from l;
+declare later cursor for select id, array(select id from l where l.o = o.id order by 1) from o order by id;
+move 150 in later;
+update l set o = o + 1;
+fetch 3 from later;
+rollback;
+create function added(int) returns int language sql as 'insert into l (o) values ($1 + 1) returning 0';
+select sum(added(id) + cardinality(array(select 1 from l where l.o = o.id))) from o;
