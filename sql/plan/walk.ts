@@ -2,7 +2,7 @@
 import { passNode } from '../types/deadline.ts'
 import { signChange } from '../types/number/oid-casts.ts'
 import { OID } from '../types/oids.ts'
-import { asColumn } from './collation.ts'
+import { asColumn, commonCollation, partsOf } from './collation.ts'
 import type { Expression, SortKey, SubqueryLink } from './expression.ts'
 import type { IndexBounds } from './plan.ts'
 import type { Query, Relation } from './query.ts'
@@ -188,8 +188,22 @@ function sameTree(x: unknown, y: unknown): boolean {
   const a = x as Record<string, unknown>
   const b = y as Record<string, unknown>
   for (const key of Object.keys(a)) if (!isWriting(key) && !sameTree(a[key], b[key])) return false
-  return Object.keys(b).every((key) => isWriting(key) || key in a)
+  return Object.keys(b).every((key) => isWriting(key) || key in a) && goByOneCollation(x as Expression, y as Expression)
 }
+
+/** Where the collations of parts meet, it does matter which of them was stated. */
+const MEETING: ReadonlySet<string> = new Set([
+  'call',
+  'coalesce',
+  'min-max',
+  'nullif',
+  'distinct',
+  'any-array',
+  'case',
+  'array',
+])
+const goByOneCollation = (a: Expression, b: Expression): boolean =>
+  !MEETING.has(a.kind) || a.typmod === undefined || commonCollation(partsOf(a)) === commonCollation(partsOf(b))
 
 const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer =>
   Buffer.from(buffer, byteOffset, byteLength)

@@ -6,7 +6,7 @@
  */
 import type { Catalog } from '../../catalog/catalog.ts'
 import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
-import { commonCollation } from '../../plan/collation.ts'
+import { collationOf, commonCollation, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -41,7 +41,8 @@ export interface ArraySite {
 export function arraySite(catalog: Catalog, e: AnyArray): ArraySite {
   const { right } = e
   const type = catalog.typeRow(right.type)?.element ?? OID.unknown
-  const collation = commonCollation([e.left, right])
+  const collation =
+    commonCollation([e.left, right]) ?? (collationOf(e.left) === undefined ? undefined : DEFAULT_COLLATION)
   const each: Expression = { kind: 'case-test', type, typmod: -1 }
   // As if by COLLATE: the array's may have been written, and win over the column's.
   const element: Expression =

@@ -24,3 +24,7 @@ create type letter as enum ('a', 'B', 'c');
 select id from names where folded = coalesce('a', (select plain collate "C")::letter)::text;
 create domain word as text;
 select ((x collate loose)::word[])[1] = 'A' from (values ('{a}'::text)) v (x);
+-- The database's collation, stated in a list.
+select folded in ('a' collate "default", 'b'), folded not in ('a' collate "default", 'c'), folded = any (array[plain collate "default"]) from names order by id;
+-- Two aggregates that differ only in how strongly a collation counts.
+select count(*) filter (where inside = folded), count(*) filter (where plain collate "default" = folded) from (select *, plain collate "default" as inside from names) s;
