@@ -7,6 +7,7 @@ import type { Key } from '../../../storage/keys/brand.ts'
 import { prefixSpan } from '../../../storage/keys/map.ts'
 import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, pointWriter, rowSpan } from '../../access/keys.ts'
+import { type RowReader, rowReader } from '../../access/row.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { membersOf, partitionsBelow } from '../../catalog/partitions/partitions.ts'
@@ -15,7 +16,7 @@ import { OID } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
 import { type ForeignKey, foreignKeyOf, type IndexPath, type ParentPlace, pick } from './foreign-key.ts'
-import { sameValue, type TableWriter, tableFields } from './modify-table.ts'
+import { sameValue, tableFields } from './modify-table.ts'
 import { haveSameKeys, keepsKey, placeNow } from './recheck.ts'
 import { Router } from './route.ts'
 
@@ -184,8 +185,9 @@ function* searchParent(x: Execution, fk: ForeignKey, values: Row): Waits<boolean
   for (const { table } of membersOf(fk.env.catalog, fk.parentTable)) {
     if (isLeaving(fk, table)) continue
     const { writer, positions } = fk.parentIn(table)
-    for (const { key, row } of newestRows(x, rowSpan(x.catalog.databaseOid, table), writer)) {
-      if (!equals(pick(row, positions), values)) continue
+    for (const parent of newestRows(x, rowSpan(x.catalog.databaseOid, table), writer.read)) {
+      if (parent === undefined || !equals(pick(parent.row, positions), values)) continue
+      const { key } = parent
       const promise = x.txn.lock(key, 'key-share', 'wait')
       if (promise instanceof Promise) yield new Pause(promise)
       const found = x.txn.getNewest(key)
@@ -350,6 +352,8 @@ export interface Child {
 export function* childrenOf(x: Execution, fk: ForeignKey, values: Row, most: number): Waits<Child[]> {
   const equals = fk.equals(x)
   const { child } = fk
+  const keyOf = rowReader(child.layout, fk.constraint.columns)
+  const read: ChildReader = (buffer, at) => (equals(values, keyOf(buffer, at)) ? child.read(buffer, at) : undefined)
   const path = fk.childPath
   const spans: readonly Span[] =
     path === undefined
@@ -365,13 +369,12 @@ export function* childrenOf(x: Execution, fk: ForeignKey, values: Row, most: num
           { equal: path.order.map((at) => values[at]!), lower: null, upper: null },
         ).map(prefixSpan)
   const children: Child[] = []
-  let seen = 0
   for (const span of spans) {
-    const rows = path === undefined || path.clustered ? newestRows(x, span, child) : rowsOfEntries(x, span, child)
-    for (const { key, row } of rows) {
-      if (equals(values, pick(row, fk.childPositions))) children.push({ key, row })
+    const rows = path === undefined || path.clustered ? newestRows(x, span, read) : rowsOfEntries(x, span, read)
+    for (const found of rows) {
+      if (found !== undefined) children.push(found)
       if (children.length >= most) return children
-      if ((++seen & 0xff) === 0 && x.sliceOver()) yield SLICE_OVER
+      if (x.sliceOver()) yield SLICE_OVER
     }
   }
   if (path === undefined || !isRebuilt(x, fk, path)) return children
@@ -380,28 +383,35 @@ export function* childrenOf(x: Execution, fk: ForeignKey, values: Row, most: num
 }
 const NO_EXPRESSION = { kind: 'const', value: null, type: OID.unknown, typmod: -1 } as const
 
-/** A table's rows, or index entries' rows, at the newest committed state and with the transaction's own. */
-function* newestRows(x: Execution, span: Span, table: TableWriter): Generator<Child, void, undefined> {
+/** Undefined: the row is another parent's. */
+type ChildReader = (...at: Parameters<RowReader>) => MutableRow | undefined
+
+/** Among a table's rows, or index entries' rows, at the newest committed state and with the transaction's own; undefined in between. */
+function* newestRows(x: Execution, span: Span, read: ChildReader): Generator<Child | undefined, void, undefined> {
   const scanner = x.txn.scanNewest(span)
   try {
     for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
       const { buffer, bytes } = page
+      const children: Child[] = []
       for (let o = 0; o < bytes; ) {
         const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
-        const key = buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key
+        const row = read(buffer, at)
+        if (row !== undefined) children.push({ key: buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key, row })
         o = at + buffer.readUInt32LE(o + 4)
-        yield { key, row: table.read(buffer, at) }
       }
+      yield* children
+      yield undefined
     }
   } finally {
     scanner.close()
   }
 }
 
-function* rowsOfEntries(x: Execution, span: Span, table: TableWriter): Generator<Child, void, undefined> {
+function* rowsOfEntries(x: Execution, span: Span, read: ChildReader): Generator<Child | undefined, void, undefined> {
   for (const key of entriesIn(x, span)) {
     const found = x.txn.getNewest(key)
-    if (found !== undefined) yield { key, row: table.read(found.buffer, found.start) }
+    const row = found && read(found.buffer, found.start)
+    yield row && { key, row }
   }
 }
 
