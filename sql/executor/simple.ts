@@ -7,6 +7,7 @@ import { Given, opening } from './cursor.ts'
 import { filtersRowByRow, goesRowByRow, hasEffects } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
+import { isFull, rowsAtOnce } from './memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -86,8 +87,10 @@ export function compileTransitionScan({ name }: Of<'transition-scan'>): Operator
     *run(x) {
       const rows = x.context.transitions?.get(name)
       invariant(rows !== undefined, `transition table ${name}`)
-      for (let from = 0; from < rows.length; from += BATCH_ROWS) {
-        yield rows.slice(from, from + BATCH_ROWS).map((row) => row.slice())
+      for (let at = 0; at < rows.count; ) {
+        const batch: RowBatch = []
+        while (at < rows.count && !isFull(batch, BATCH_ROWS)) batch.push(rows.at(at++).slice())
+        yield batch
         if (x.sliceOver()) yield SLICE_OVER
       }
     },
@@ -229,13 +232,24 @@ function* projected(input: Operator, targets: Compiled<MutableRow>, x: Execution
       const to = stretch.at + 1
       while (!paced(x, pace, to, stretch, each)) yield stopOf(x)
       if (stretch.failed !== undefined) break
-      yield step.slice(from, stretch.at)
+      yield* released(step, from, stretch.at)
       from = stretch.at
       began = performance.now()
     }
     if (stretch.failed !== undefined) step.length = stretch.at
-    if (step.length > from) yield from === 0 ? step : step.slice(from)
+    if (from > 0 || rowsAtOnce(step.at(-1), step.at(-2)) < step.length) yield* released(step, from, step.length)
+    else if (step.length > 0) yield step
     if (stretch.failed !== undefined) throw stretch.failed.error
+  }
+}
+
+/** Some rows of a batch, which holds on to them no longer: they may have become wide. */
+function* released(rows: RowBatch, from: number, to: number): Steps {
+  const size = rowsAtOnce(rows[to - 1], rows[to - 2])
+  for (let at = from; at < to; at += size) {
+    const some = rows.slice(at, Math.min(to, at + size))
+    rows.fill([], at, at + some.length)
+    yield some
   }
 }
 

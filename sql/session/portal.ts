@@ -76,6 +76,8 @@ export interface CursorState {
   readonly scroll: boolean
   readonly binary: boolean
   rows: RowStore | undefined
+  /** How many rows like the last one may be read at once. */
+  piece?: number
   /** Rows read before there was a store: it does not have them. */
   dropped: number
   /** What DECLARE met behind the rows that it has read: for the FETCH that would read on. */

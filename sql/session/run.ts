@@ -13,6 +13,7 @@ import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { refuseRestricted } from '../catalog/privileges/privileges.ts'
 import { hasEffects, modifies } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
+import { outgrowsHeap, ownBytes } from '../executor/memory/memory.ts'
 import { RowStore } from '../executor/memory/row-store.ts'
 import {
   type Execution,
@@ -622,8 +623,12 @@ export class Runner implements Runs {
     const mark = this.#session.transaction.statementMark()
     const { doneOutside } = this
     let rows: Portal['pending']
+    let bytes: number
+    /** What the heap cannot hold, where all rows are taken at once. Its file outlives the plan's. */
+    let rest: RowStore | undefined
     const start = (): void => {
       rows = []
+      bytes = 0
       portal.instruments?.clear()
       portal.execution = this.newExecution(
         this.#session.transaction.ensure(),
@@ -645,8 +650,8 @@ export class Runner implements Runs {
         (this.#writtenAhead ??= new WrittenAhead(this.#session)).note(portal)
       portal.pending = rows
       portal.pendingAt = 0
-      portal.done = true
-      return this.#rows(portal, maxRows, sink)
+      portal.done = rest === undefined
+      return rest === undefined ? this.#rows(portal, maxRows, sink) : this.#withRest(portal, rest, sink)
     }
     const go = (): MaybePromise<string | undefined> => {
       try {
@@ -654,7 +659,14 @@ export class Runner implements Runs {
           const step = portal.steps!.next()
           if (step.done) return done()
           if (step.value instanceof Pause) return this.#session.waits.pause(step.value).then(go, again)
-          for (const row of step.value) rows.push(row)
+          if (
+            maxRows === 0 &&
+            rows.length > 0 &&
+            outgrowsHeap(portal.execution!, (bytes += ownBytes(step.value, rows.at(-1))))
+          )
+            rest ??= new RowStore({ ...portal.execution!, kept: new Map() })
+          if (rest === undefined) for (const row of step.value) rows.push(row)
+          else rest.add(step.value)
         }
       } catch (error) {
         return again(error)
@@ -662,6 +674,8 @@ export class Runner implements Runs {
     }
     const again = (error: unknown): MaybePromise<string | undefined> => {
       portal.steps?.return(undefined)
+      rest?.close()
+      rest = undefined
       if (error instanceof Suspend && doneOutside === this.doneOutside) {
         return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
           this.#session.transaction.restart(mark)
@@ -673,6 +687,19 @@ export class Runner implements Runs {
     }
     start()
     return go()
+  }
+
+  /** Gives the pending rows, then those of the store, which is closed whatever happens. */
+  #withRest(portal: Portal, rest: RowStore, sink: Sink): MaybePromise<string | undefined> {
+    portal.kept = rest
+    portal.steps = keptRows(rest, undefined)
+    try {
+      const tag = this.#rows(portal, 0, sink)
+      return tag instanceof Promise ? tag.finally(() => rest.close()) : tag
+    } catch (error) {
+      rest.close()
+      throw error
+    }
   }
 
   /** Counts the rows changed, or those given since `before`: a portal that is read in portions says the last one's. */

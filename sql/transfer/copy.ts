@@ -456,6 +456,8 @@ async function copyFrom(
       await target.finish()
     } catch (error) {
       throw data.isWhole ? error : unlessSuspend(error)
+    } finally {
+      target.close()
     }
   }
   const total = node.filename === undefined ? 0 : sizeOf(node.filename)
@@ -694,6 +696,10 @@ class Target {
 
   finish(): Promise<void> | void {
     return this.#session.waits.drive(this.#load.finish())
+  }
+
+  close(): void {
+    this.#load.close()
   }
 }
 

@@ -34,5 +34,5 @@ export interface Versions {
 }
 
 /** Rows that a trigger function reads like a table: those of the table's columns, dropped ones left out. */
-export type Transitions = ReadonlyMap<string, readonly Row[]>
+export type Transitions = ReadonlyMap<string, { readonly count: number; at(place: number): Row }>
 export const NO_TRANSITIONS: Transitions = new Map()

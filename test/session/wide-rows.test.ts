@@ -82,3 +82,55 @@ test('ts_stat does not keep the lexemes of all documents', async () => {
   )
   expect(await answer("select sum(ndoc)::int from ts_stat('select words from indexed')")).toBe(2500 * 1500)
 }, 120_000)
+
+/** Holds for a row of the table that has come through whole. */
+const IS_WHOLE = `length(body) = ${LENGTH} and right(body, 32) = md5(id::text)`
+
+test.each([
+  ['a window', 'select *, row_number() over (order by id) as place from pages', PAGES],
+  ['an OFFSET by numbers', 'select *, greatest(id, 2601) as place from pages order by id + 0 limit 9 offset 2600', 9],
+  [
+    'an OFFSET by text',
+    "select *, greatest(id, 2601) as place from pages order by to_char(id, '0000') limit 9 offset 2600",
+    9,
+  ],
+])(
+  'documents come through %s',
+  async (_, query, count) => {
+    expect(await answer(`select count(*)::int from (${query}) rows where place = id and ${IS_WHOLE}`)).toBe(count)
+  },
+  120_000,
+)
+
+test('locked documents wait for the last lock in a file', async () => {
+  const ids: number[] = []
+  await new Promise((resolve, reject) =>
+    client
+      .query(new pg.Query('select * from pages order by id for update'))
+      .on('row', ({ id, body }) => ids.push(body.length === LENGTH ? id : 0))
+      .on('end', resolve)
+      .on('error', reject),
+  )
+  expect(ids).toEqual(Array.from({ length: PAGES }, (_, at) => at + 1))
+}, 120_000)
+
+test('a cursor moves over all documents and back', async () => {
+  await client.query('begin; declare whole scroll cursor for select * from pages order by id; move last in whole')
+  expect((await client.query('fetch backward 2 from whole')).rows.map(({ id }) => id)).toEqual([PAGES - 1, PAGES - 2])
+  await client.query('rollback')
+}, 120_000)
+
+test.each([
+  ['for each row', '(select old.*) gone'],
+  ['referencing old table gone', 'gone'],
+])(
+  'documents wait for a trigger %s',
+  async (kind, rows) => {
+    await client.query(`begin; create table told (id int primary key);
+    create function tell() returns trigger language plpgsql as $$ begin insert into told select id from ${rows} where ${IS_WHOLE}; return null; end $$;
+    create trigger tell after delete on pages ${kind} execute function tell(); delete from pages`)
+    expect(await answer('select count(*)::int from told')).toBe(PAGES)
+    await client.query('rollback')
+  },
+  120_000,
+)

@@ -1,5 +1,5 @@
 /**
- * Window functions over input sorted by partition and order keys: a partition has all its rows in memory, and each
+ * Window functions over input sorted by partition and order keys: a partition has in memory what they read of its rows, and each
  * call gives one column of results. Small partitions are worked off together, as many as a batch completes.
  *
  * An aggregate over a frame that only grows is stepped forward; over one that slides, rows are taken out again when the
@@ -12,7 +12,7 @@ import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { Memory } from '../memory/memory.ts'
+import { Memory, outgrowsHeap, ownBytes } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -35,6 +35,7 @@ import {
   type Stretch,
   type WindowPlan,
 } from './frame.ts'
+import { Passengers, passengerColumns } from './passengers.ts'
 
 type Call = WindowPlan['calls'][number]
 /** One call's value for each row. */
@@ -61,6 +62,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
   const calls = plan.calls.map((call) =>
     call.aggregate ? compileFrameAggregate(plan, call, env) : compileWindowFunction(plan, call, env),
   )
+  const carried = passengerColumns(plan)
   return {
     *run(x) {
       const samePartition = partition(x)
@@ -68,6 +70,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
       const framesOf = frames(x)
       const columns = calls.map((call) => call(x))
       const memory = new Memory(Math.max(x.workMemBytes, PARTITION_BYTES_MIN), 'window partition')
+      let passengers: Passengers | undefined
       function* withResults(rows: readonly MutableRow[], partitionStart: readonly number[]): Steps {
         const stretch = yield* withPeers(x, rows, partitionStart, samePeers)
         let made: Frames | undefined
@@ -75,27 +78,41 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
         for (const column of columns) results.push(yield* column(stretch, () => (made ??= framesOf(stretch))))
         for (let from = 0; from < rows.length; from += BATCH_ROWS) {
           if (x.sliceOver()) yield SLICE_OVER
-          yield batchAt(rows, results, from)
+          if (passengers === undefined) yield batchAt(rows, results, from)
+          else yield* passengers.restore(batchAt(rows, results, from))
         }
       }
       /** Of the partition that may go on. */
       let rows: MutableRow[] = []
-      for (const step of input.run(x)) {
-        if (step instanceof Pause) {
-          yield step
-          continue
+      let own = 0
+      try {
+        for (const step of input.run(x)) {
+          if (step instanceof Pause) {
+            yield step
+            continue
+          }
+          own += ownBytes(step, rows.at(-1))
+          if (passengers === undefined && carried.length > 0 && outgrowsHeap(x, own)) {
+            passengers = new Passengers(x, carried)
+            yield* passengers.takeFrom(rows)
+            memory.bytes = 0
+            memory.addRows(rows)
+          }
+          if (passengers !== undefined) yield* passengers.takeFrom(step)
+          memory.addRows(step)
+          const starts = append(rows, step, samePartition)
+          if (starts.length > 1) {
+            const whole = rows
+            rows = whole.splice(starts.at(-1)!)
+            memory.bytes = own = 0
+            yield* withResults(whole, starts)
+          }
+          if (x.sliceOver()) yield SLICE_OVER
         }
-        memory.addRows(step)
-        const starts = append(rows, step, samePartition)
-        if (starts.length > 1) {
-          const whole = rows
-          rows = whole.splice(starts.at(-1)!)
-          memory.bytes = 0
-          yield* withResults(whole, starts)
-        }
-        if (x.sliceOver()) yield SLICE_OVER
+        if (rows.length > 0) yield* withResults(rows, [0, rows.length])
+      } finally {
+        passengers?.close()
       }
-      if (rows.length > 0) yield* withResults(rows, [0, rows.length])
     },
   }
 

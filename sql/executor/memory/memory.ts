@@ -32,7 +32,7 @@ export function rowBytes(row: Row): number {
 }
 /** Rows looked at in each batch, and elements in each array; the others are taken to be alike. */
 const SAMPLE = 16
-function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) => number): number {
+export function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) => number): number {
   const stride = Math.max(1, Math.floor(items.length / SAMPLE))
   let bytes = 0
   let seen = 0
@@ -43,7 +43,7 @@ function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) => numbe
   return seen === 0 ? 0 : (bytes / seen) * items.length
 }
 
-function unsharedBytes(row: Row, neighbour: Row | undefined): number {
+export function unsharedBytes(row: Row, neighbour: Row | undefined): number {
   let bytes = 0
   for (let i = 0; i < row.length; i++) {
     const value = row[i]!
@@ -68,11 +68,19 @@ export const isFull = (batch: RowBatch, rows: number): boolean =>
   batch.length >= rows ||
   (isHeapTight() && batch.length > 1 && batch.length * unsharedBytes(batch.at(-1)!, batch.at(-2)) > BATCH_BYTES)
 
+/** So many rows like this one fit a batch in any heap. */
+export const rowsAtOnce = (row: Row | undefined, neighbour?: Row): number =>
+  Math.max(2, Math.floor((4 * BATCH_BYTES) / (ROW_BYTES + unsharedBytes(row ?? [], neighbour))))
+
 /** Binary values and the longest texts lie outside the heap. */
 const FEW_ROWS_BYTES_MAX = 256 << 20
 /** Whether rows with so many `ownBytes` belong in a file, however few they are. */
 export const isTooHeavy = (x: Execution, bytes: number): boolean =>
   bytes > Math.max(x.workMemBytes, isHeapTight() ? BATCH_BYTES : FEW_ROWS_BYTES_MAX)
+
+const HELD_BYTES_MIN = 32 << 20
+/** The same for rows that PostgreSQL would not count against work_mem, as it keeps only where they or their wide values lie. */
+export const outgrowsHeap = (x: Execution, bytes: number): boolean => bytes > HELD_BYTES_MIN && isTooHeavy(x, bytes)
 
 /** What one operator of one execution holds. */
 export class Memory {

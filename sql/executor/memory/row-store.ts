@@ -5,8 +5,8 @@
  */
 
 import type { Row } from '../../types/value.ts'
-import { type Execution, Pause, type RowBatch, type Steps } from '../operator.ts'
-import { batchBytes } from './memory.ts'
+import { BATCH_ROWS, type Execution, type MutableRow, Pause, type RowBatch, type Steps } from '../operator.ts'
+import { batchBytes, outgrowsHeap, unsharedBytes } from './memory.ts'
 import { type BatchReader, READ_BYTES, SpillFile } from './spill.ts'
 
 /** Of a file, the place of one in so many rows is known; of more where they are wide. */
@@ -30,18 +30,25 @@ export class RowStore {
   add(batch: RowBatch): void {
     this.count += batch.length
     this.#bytes += batchBytes(batch)
-    if (this.#file === undefined && this.#bytes <= this.#x.workMemBytes) {
-      this.#batches.push(batch)
-      return
-    }
-    this.#file ??= new SpillFile(this.#x, this)
-    for (const row of batch) {
-      const { rows, bytes } = this.#file
-      const page = this.#pages.at(-1)
-      if (page === undefined || rows - page.first >= PAGE_ROWS || bytes - page.position >= READ_BYTES)
-        this.#pages.push({ first: rows, position: bytes })
-      this.#file.write(row)
-    }
+    if (this.#file === undefined && this.#bytes <= this.#x.workMemBytes) this.#batches.push(batch)
+    else for (const row of batch) this.#write(row)
+  }
+  /** In place of `add`, where rows stay in memory for as long as the heap has room. Not beside a reader. Answers the row's place. */
+  hold(row: MutableRow): number {
+    const last = this.#batches.at(-1)
+    this.#bytes += unsharedBytes(row, last?.at(-1))
+    if (this.#file !== undefined || outgrowsHeap(this.#x, this.#bytes)) this.#write(row)
+    else if (last !== undefined && last.length < BATCH_ROWS) last.push(row)
+    else this.#batches.push([row])
+    return this.count++
+  }
+  #write(row: Row): void {
+    const file = (this.#file ??= new SpillFile(this.#x, this))
+    const { rows, bytes } = file
+    const page = this.#pages.at(-1)
+    if (page === undefined || rows - page.first >= PAGE_ROWS || bytes - page.position >= READ_BYTES)
+      this.#pages.push({ first: rows, position: bytes })
+    file.write(row)
   }
   /** A row by its place, from 0 to below `count`; not to be changed. Quickest near the one before. */
   at(place: number): Row {

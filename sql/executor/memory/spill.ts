@@ -481,6 +481,8 @@ export class SpillFile {
     const e = this.#encoder
     if (position >= this.#written)
       return e.buffer.copy(buffer, at, position - this.#written, Math.min(e.length, position - this.#written + count))
+    // Its number may be another file's by now.
+    if (!this.#open.has(this)) throw sqlError('55000', 'the statement that kept these rows has ended')
     try {
       const read = readSync(this.#fd!, buffer, at, Math.min(count, this.#written - position), position)
       this.#counters.temporaryBytesRead += read

@@ -14,6 +14,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { goesRowByRow, watchesInserts } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
+import { closeSpills } from '../memory/spill.ts'
 import type { Execution, MutableRow, Pause, RowBatch } from '../operator.ts'
 import { insertRows, type Progress } from './insert.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
@@ -113,6 +114,11 @@ export class BulkInserter implements Progress {
   *finish(): Generator<Pause, void, undefined> {
     if (!this.#begun) yield* this.#begin()
     yield* this.#destination.finish()
+  }
+
+  /** Also after an error: rows may wait for their triggers in files. */
+  close(): void {
+    closeSpills(this.#x)
   }
 }
 

@@ -21,6 +21,7 @@ import { NO_TRANSITIONS, type Occasion, type Transitions, type Versions } from '
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
+import { RowStore } from '../memory/row-store.ts'
 import type { Execution, Instruments, MutableRow, Pause } from '../operator.ts'
 import { positionsOf } from './modify-table.ts'
 import { sharedByParts } from './statement-end.ts'
@@ -35,18 +36,18 @@ export interface Happened {
   readonly run: TriggerRun
   readonly triggers: readonly Bound[]
   readonly operation: TriggerOperation
-  readonly old: Row | undefined
-  readonly row: Row | undefined
+  /** Places among the rows that the run has noted. */
+  readonly old: number | undefined
+  readonly row: number | undefined
   readonly changes: Changes | undefined
   readonly versions: Versions | undefined
 }
 
 /** What an operation has done to the table's rows until its statement triggers are told: the transition tables. */
 interface Changes {
-  readonly old: Row[]
-  readonly new: Row[]
+  readonly old: RowStore
+  readonly new: RowStore
 }
-const NO_CHANGES: Changes = { old: [], new: [] }
 
 /** How far a table's statement triggers are. The parts of a WITH that write are one statement to them. */
 interface Statement {
@@ -70,6 +71,7 @@ export class TriggerRun {
   readonly #triggers: readonly Bound[]
   readonly #width: number
   readonly #statement: Statement
+  #noted: RowStore | undefined
   #wantedBy = nobodyAsked()
   readonly hasTransitions: boolean
   #assigned: ReadonlySet<number> | undefined
@@ -146,13 +148,22 @@ export class TriggerRun {
     let changes: Changes | undefined
     if (isGathered) {
       changes = this.#changesOf(operation)
-      if (before !== undefined) changes.old.push(before)
-      if (now !== undefined) changes.new.push(now)
+      if (before !== undefined) changes.old.hold(before)
+      if (now !== undefined) changes.new.hold(now)
     }
     const triggers = all.filter((bound) => this.#holds(bound, old, row) && !this.#defers(bound, operation, before, now))
-    return triggers.length === 0
-      ? undefined
-      : { kind: 'trigger', run: this, triggers, operation, old: before, row: now, changes, versions: this.versions }
+    if (triggers.length === 0) return undefined
+    const noted = (this.#noted ??= new RowStore(this.#x))
+    return {
+      kind: 'trigger',
+      run: this,
+      triggers: triggers.length === all.length ? all : triggers,
+      operation,
+      old: before && noted.hold(before),
+      row: now && noted.hold(now),
+      changes,
+      versions: this.versions,
+    }
   }
 
   /** A row has changed in a table below this one: it is among the transition tables of a statement on this table. */
@@ -163,13 +174,14 @@ export class TriggerRun {
     )
       return
     const changes = this.#changesOf(operation)
-    if (old !== undefined) changes.old.push(old.slice(0, this.#width))
-    if (row !== undefined) changes.new.push(row.slice(0, this.#width))
+    if (old !== undefined) changes.old.hold(old.slice(0, this.#width))
+    if (row !== undefined) changes.new.hold(row.slice(0, this.#width))
   }
 
   #changesOf(operation: TriggerOperation): Changes {
     let changes = this.#statement.changes.get(operation)
-    if (changes === undefined) this.#statement.changes.set(operation, (changes = { old: [], new: [] }))
+    if (changes === undefined)
+      this.#statement.changes.set(operation, (changes = { old: new RowStore(this.#x), new: new RowStore(this.#x) }))
     return changes
   }
 
@@ -179,24 +191,16 @@ export class TriggerRun {
     const { deferred } = this.#x
     if (constraint === undefined || deferred?.waits(constraint) !== true) return false
     refuseRestricted(this.#x.context as CatalogCallContext, 'fire deferred trigger')
-    const happened: Happened = {
-      kind: 'trigger',
-      run: this,
-      triggers: [bound],
-      operation,
-      old,
-      row,
-      changes: undefined,
-      versions: this.versions,
-    }
-    deferred.add({ constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, happened, x) })
+    const { versions } = this
+    const tell = () => this.#call(bound.trigger, operation, old, row, NO_TRANSITIONS, versions)
+    deferred.add({ constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, tell, x) })
     return true
   }
 
   /** A trigger that the transaction has dropped since is not told. */
-  *#tellDeferred({ oid }: TriggerRow, happened: Happened, x: Execution): Generator<Pause, void, undefined> {
+  *#tellDeferred({ oid }: TriggerRow, tell: () => Iterable<Pause>, x: Execution): Generator<Pause, void, undefined> {
     const table = (x.context as CatalogCallContext).catalog.relation(this.#table.oid)
-    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* this.tell(happened)
+    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* tell()
   }
 
   /** BEFORE … FOR EACH STATEMENT: once, however often foreign keys come back to the table. */
@@ -231,13 +235,15 @@ export class TriggerRun {
   }
 
   *tell(happened: Happened): Generator<Pause, void, undefined> {
-    const { triggers, operation, old, row, changes, versions } = happened
+    const { triggers, operation, changes, versions } = happened
+    const old = happened.old === undefined ? undefined : this.#noted!.at(happened.old)
+    const row = happened.row === undefined ? undefined : this.#noted!.at(happened.row)
     const isStatement = old === undefined && row === undefined
     if (isStatement && this.#statement.ended.get(operation) !== happened) return
     // Later changes are another statement's to those who read them.
     if (isStatement) this.#statement.changes.delete(operation)
     for (const { trigger } of triggers)
-      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes ?? NO_CHANGES), versions)
+      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes), versions)
   }
 
   /** A generated column is, when a source of it is assigned, or when a trigger may change any. */
@@ -335,9 +341,9 @@ function occasionOf(trigger: TriggerRow, operation: TriggerOperation, { oid: tab
 const readsChanges = ({ oldTable, newTable, operations }: TriggerRow, operation: TriggerOperation): boolean =>
   (oldTable !== undefined || newTable !== undefined) && operations.includes(operation)
 
-function transitionsOf({ oldTable, newTable }: TriggerRow, changes: Changes): Transitions {
-  if (oldTable === undefined && newTable === undefined) return NO_TRANSITIONS
-  const tables = new Map<string, readonly Row[]>()
+function transitionsOf({ oldTable, newTable }: TriggerRow, changes: Changes | undefined): Transitions {
+  if (changes === undefined || (oldTable === undefined && newTable === undefined)) return NO_TRANSITIONS
+  const tables = new Map<string, RowStore>()
   if (oldTable !== undefined) tables.set(oldTable, changes.old)
   if (newTable !== undefined) tables.set(newTable, changes.new)
   return tables

@@ -17,9 +17,9 @@ import type { Execution, MutableRow, RowBatch, Steps } from '../operator.ts'
 import { newStretch, Pace, paced, stopOf } from '../pace.ts'
 import { rowSource } from '../row-loop.ts'
 import { answersIn, compileScanLoop } from '../scan/scan.ts'
-import { inBatches } from '../simple.ts'
+import { FirstRows } from './first-rows.ts'
 import { isOrderedByNumber, rowOrder, sortColumns } from './order.ts'
-import { Top, writeCandidate } from './top.ts'
+import { type Top, writeCandidate } from './top.ts'
 
 export type ScanTop = (x: Execution, wanted: number) => Steps
 
@@ -61,17 +61,19 @@ export function compileScanTop(plan: Extract<Plan, { kind: 'sort' }>, env: Compi
   const keys = sortColumns(plan.keys, plan.input.columns.length, env)
   const order = rowOrder(env.catalog, keys.columns)
   return function* (x, wanted) {
-    const top = new Top(keys, order, wanted)
+    const best = new FirstRows(x, keys, order, wanted)
+    const { top } = best
     const aside: RowBatch = []
     for (const pause of loop.pages(x, { top, aside })) {
       if (pause !== undefined) yield pause
+      if (best.isHeavy) yield* best.spill()
       if (aside.length === 0) continue
       const rows = aside.splice(0)
       if (projected !== undefined) yield* project(x, projected.bind(x), rows)
       keys.extend(x)(rows)
       for (const row of rows) top.offer(row)
     }
-    yield* inBatches(top.sorted(), () => x.sliceOver())
+    yield* best.sorted()
   }
 }
 

@@ -8,8 +8,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileLimits } from '../limit.ts'
-import { batchBytes, isFull, isTooHeavy, ownBytes } from '../memory/memory.ts'
-import type { BatchReader } from '../memory/spill.ts'
+import { batchBytes, isTooHeavy, ownBytes } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -22,12 +21,13 @@ import {
 } from '../operator.ts'
 import { compileLateColumns } from '../scan/late-columns.ts'
 import { inBatches } from '../simple.ts'
+import { FirstRows } from './first-rows.ts'
+import { Merge, mergedRows, readerOf } from './merge.ts'
 import { cut, type RowOrder, rowOrder, type SortColumns, sortColumns } from './order.ts'
 import { compileScanTop, type ScanTop } from './scan-top.ts'
 import { compilePackedSort } from './sort-packed.ts'
 import { sortRows } from './sort-rows.ts'
-import { moveBack, Runs } from './sort-runs.ts'
-import { Top } from './top.ts'
+import { Runs } from './sort-runs.ts'
 
 type SortPlan = Extract<Plan, { kind: 'sort' }>
 
@@ -139,17 +139,18 @@ function* topRows(
   note: () => void,
 ): Steps {
   const extend = keys.extend(x)
-  const top = new Top(keys, order, wanted)
+  const first = new FirstRows(x, keys, order, wanted)
   for (const step of steps) {
     if (step instanceof Pause) {
       yield step
       continue
     }
     extend(step)
-    for (const row of step) top.offer(row)
+    for (const row of step) first.top.offer(row)
+    if (first.isHeavy) yield* first.spill()
   }
   note()
-  yield* inBatches(top.sorted(), () => x.sliceOver())
+  yield* first.sorted()
 }
 
 /** The first rows of a scan, chosen by the columns that decide. */
@@ -200,58 +201,8 @@ function* sortAll(
       yield* inBatches(rows, () => x.sliceOver())
       return
     }
-    const merged = runs.mergedWith(readerOf(rows))
-    for (let batch = merged.next(); batch !== undefined; batch = merged.next()) {
-      cut(batch, keys.width)
-      yield batch
-      if (x.sliceOver()) yield SLICE_OVER
-    }
+    yield* mergedRows(x, runs, rows, keys.width)
   } finally {
     runs.close()
   }
-}
-
-/** A sorted source, at its next row. */
-interface Head {
-  readonly source: BatchReader
-  readonly number: number
-  batch: RowBatch
-  at: number
-}
-
-/** Sorted sources as one; equal rows in the order of their sources. */
-class Merge implements BatchReader {
-  readonly #compare: (a: Head, b: Head) => number
-  /** In the order of their next rows: a source that stays the first costs one comparison a row. */
-  readonly #heads: Head[] = []
-
-  constructor(sources: readonly BatchReader[], order: RowOrder) {
-    this.#compare = (a, b) => order(a.batch[a.at]!, b.batch[b.at]!) || a.number - b.number
-    for (const [number, source] of sources.entries()) {
-      const batch = source.next()
-      if (batch !== undefined) this.#heads.push({ source, number, batch, at: 0 })
-    }
-    this.#heads.sort(this.#compare)
-  }
-
-  next(): RowBatch | undefined {
-    const heads = this.#heads
-    const out: RowBatch = []
-    while (heads.length > 0 && !isFull(out, BATCH_ROWS)) {
-      const head = heads[0]!
-      out.push(head.batch[head.at++]!)
-      if (head.at === head.batch.length) {
-        head.batch = head.source.next() ?? []
-        head.at = 0
-      }
-      if (head.batch.length === 0) heads.shift()
-      else if (heads.length > 1 && this.#compare(head, heads[1]!) > 0) moveBack(heads, this.#compare)
-    }
-    return out.length > 0 ? out : undefined
-  }
-}
-
-function readerOf(rows: readonly MutableRow[]): BatchReader {
-  let at = 0
-  return { next: () => (at < rows.length ? rows.slice(at, (at += BATCH_ROWS)) : undefined) }
 }

@@ -3,6 +3,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan, PlanSortKey } from '../../plan/plan.ts'
 import type { Value } from '../../types/value.ts'
 import type { CodeWriter } from '../expression/generate.ts'
+import { sampled, unsharedBytes } from '../memory/memory.ts'
 import type { MutableRow } from '../operator.ts'
 import { cut, isOrderedByNumber, type RowOrder, type SortColumns } from './order.ts'
 
@@ -64,6 +65,18 @@ export class Top {
     const worst = heap[0]!
     this.bound = Number.isNaN(worst.lead) ? (worst.row[this.#column] ?? Number.NaN) : this.#sign * worst.lead
     return this.bound
+  }
+
+  get bytes(): number {
+    return sampled(this.#heap, ({ row }, at) => unsharedBytes(row, this.#heap[at === 0 ? 1 : at - 1]?.row))
+  }
+
+  /** In order, with their computed keys. The bound holds on. */
+  takeAll(): MutableRow[] {
+    return this.#heap
+      .splice(0)
+      .sort((a, b) => placed(a, b, this.#order))
+      .map(({ row }) => row)
   }
 
   sorted(): MutableRow[] {

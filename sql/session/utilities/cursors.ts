@@ -17,6 +17,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
 import { compileEnv, compilePlan } from '../../executor/executor.ts'
+import { rowsAtOnce } from '../../executor/memory/memory.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import { inputsOf } from '../../plan/inputs.ts'
@@ -36,6 +37,7 @@ import { define, type UtilityCall } from '../utility.ts'
 import { innerQuery, rowSink } from './query.ts'
 
 const OPTION = { binary: 1, scroll: 2, noScroll: 4, hold: 32 } as const
+const FIRST_PIECE = 16 // before it is known how wide they are
 const PIECE = 1024 // rows read at once: the client's pace is asked for in between
 
 export function registerCursors(): void {
@@ -329,7 +331,7 @@ function newStore(session: Backend): RowStore {
   return new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
 }
 
-/** Reads up to `count` further rows from the plan, fewer when it has no more; keeps them when the cursor has a store. */
+/** Reads up to `count` further rows from the plan, fewer when they are wide or it has no more; keeps them when the cursor has a store. */
 async function pull(
   session: Backend,
   portal: Portal,
@@ -345,7 +347,7 @@ async function pull(
   try {
     const tag = await session.runner.runPortal(
       portal,
-      count,
+      Math.min(count, cursor.piece ?? FIRST_PIECE),
       rowSink(sink, (row) => batch.push(row.slice())),
     )
     if (tag !== undefined) cursor.complete = true
@@ -356,6 +358,7 @@ async function pull(
     if (now !== undefined && session.transaction.txn === txn) cursor.view = txn!.switchView(now)
   }
   cursor.count += batch.length
+  cursor.piece = rowsAtOnce(batch.at(-1), batch.at(-2))
   if (batch.length > 0 && cursor.keys.length > 0) cursor.last = batch[batch.length - 1]
   if (cursor.scroll) cursor.rows ??= newStore(session)
   if (batch.length > 0) cursor.rows?.add(batch.slice())
@@ -383,8 +386,8 @@ export async function holdRows(session: Backend, portal: Portal, sink: Sink): Pr
 }
 
 /** Rows from..to (from 1, both inclusive) out of the store. */
-function* stored({ rows, dropped }: CursorState, from: number, to: number): Generator<Row, void, undefined> {
-  for (let at = from; at <= to; at++) yield rows!.at(at - dropped - 1)
+function* stored({ rows, dropped }: CursorState, from: number, to: number, step = 1): Generator<Row, void, undefined> {
+  for (let at = from; at * step <= to * step; at += step) yield rows!.at(at - dropped - 1)
 }
 
 // ── FETCH ────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -523,12 +526,7 @@ class Reader {
     const from = Math.max(1, cursor.position - asked)
     cursor.position = Math.max(0, cursor.position - asked)
     if (this.#silent) return Math.max(0, to - from + 1)
-    let passed = 0
-    for (let last = to; last >= from; last -= PIECE) {
-      const rows = [...stored(cursor, Math.max(from, last - PIECE + 1), last)].reverse()
-      passed += await this.#emit(rows, false)
-    }
-    return passed
+    return this.#emit(stored(cursor, to, from, -1), false)
   }
 
   /** The row it stands on once more. */
