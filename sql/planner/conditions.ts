@@ -135,15 +135,24 @@ export function conjunction(args: readonly Expression[]): Expression | undefined
 
 const runsSubquery = (e: Expression): boolean => some(e, (node) => node.kind === 'subplan' && node.isAskedLast === true)
 
+const LOWERED_ALONE_MAX = 32
+
 /** The same for rows that are read: the guards of row-level security are asked before all others, and in their order. */
 export function filterOf(
   conditions: readonly Expression[],
   guards: ReadonlySet<Expression>,
   lower: (e: Expression) => Expression,
 ): Expression | undefined {
-  if (guards.size === 0) return conjunction(conditions.map(lower))
+  // Many are lowered together: they may be one list (long-or.ts).
+  const all = (args: readonly Expression[]) =>
+    conjunction(
+      args.length > LOWERED_ALONE_MAX
+        ? conjuncts(lower({ kind: 'and', args, type: OID.bool, typmod: -1 }))
+        : args.map(lower),
+    )
+  if (guards.size === 0) return all(conditions)
   const first = conditions.filter((e) => guards.has(e)).map(lower)
-  const rest = conjunction(conditions.filter((e) => !guards.has(e)).map(lower))
+  const rest = all(conditions.filter((e) => !guards.has(e)))
   const args = [...first, ...conjuncts(rest)]
   return args.length < 2 ? args[0] : { kind: 'and', args, type: OID.bool, typmod: -1 }
 }

@@ -31,6 +31,7 @@ const alternativesOf = (e: Expression): Expression[] => (e.kind === 'or' ? e.arg
 
 /** `e` is lowered: indexes, partitions and estimates go by the OR as it was written. */
 export function groupAlternatives(shared: Shared, e: Expression): Expression {
+  if (e.kind === 'and' && e.args.length > GROUP_SIZE) return groupDenials(shared, e)
   if (e.kind !== 'or' || e.args.length <= GROUP_SIZE || !shared.applies('group-alternatives')) return e
   let size = GROUP_SIZE
   while (size * GROUP_SIZE < e.args.length) size *= GROUP_SIZE
@@ -43,6 +44,28 @@ export function groupAlternatives(shared: Shared, e: Expression): Expression {
     else groups.push({ kind: 'and', args: [...lists, group], ...BOOLEAN })
   }
   return { ...e, args: groups }
+}
+
+/** NOT IN comes as `(a <> 1 OR b <> 2) AND …`. It becomes the NOT of such an OR. */
+function groupDenials(shared: Shared, e: Extract<Expression, { kind: 'and' | 'or' }>): Expression {
+  const denied = e.args.map((arg) => deniedBy(shared.catalog, arg))
+  const args = denied.filter((each) => each !== undefined)
+  if (args.length <= GROUP_SIZE || !shared.applies('group-alternatives')) return e
+  const none: Expression = { kind: 'not', arg: groupAlternatives(shared, { kind: 'or', args, ...BOOLEAN }), ...BOOLEAN }
+  const parts = e.args.filter((_, at) => denied[at] === undefined).toSpliced(denied.indexOf(args[0]), 0, none)
+  return parts.length === 1 ? none : { ...e, args: parts }
+}
+
+function deniedBy(catalog: Catalog, e: Expression): Expression | undefined {
+  if (e.kind !== 'or') return undefined
+  const args = e.args.flatMap((arg) => {
+    if (arg.kind !== 'call' || arg.operator === undefined) return []
+    const own = catalog.operator(arg.operator)
+    const negator = isByValue(own) ? catalog.operator(own.negator) : undefined
+    const equality = negator && { ...arg, operator: negator.oid, function: negator.function }
+    return equality !== undefined && isGivenValue(catalog, equality) ? [equality] : []
+  })
+  return args.length === e.args.length ? { kind: 'and', args, ...BOOLEAN } : undefined
 }
 
 /** One for each column that all the alternatives compare in the same way. */

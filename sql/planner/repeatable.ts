@@ -2,12 +2,14 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Query, Relation } from '../plan/query.ts'
+import { passNode } from '../types/deadline.ts'
 
 /** Not with volatile functions, samples or row locks, nor with WITH entries, whose rows may be others in another run of their query. */
 export function isRepeatable(catalog: Catalog, tree: unknown, isInSameRun = false): boolean {
   if (typeof tree !== 'object' || tree === null) return true
   if (Array.isArray(tree)) return tree.every((each) => isRepeatable(catalog, each, isInSameRun))
   if (Object.getPrototypeOf(tree) !== Object.prototype) return true
+  passNode()
   const node = tree as Expression | Relation | (Query & { readonly kind?: undefined })
   if (node.kind === 'const') return true
   if ((node.kind === 'cte' && !isInSameRun) || (node.kind === 'table' && node.sample !== undefined)) return false

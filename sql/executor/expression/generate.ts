@@ -16,7 +16,7 @@
 import { collatedType } from '../../catalog/types/collations.ts'
 import { collationOf, fieldCollations } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { withoutTextLabel } from '../../plan/walk.ts'
+import { some, withoutTextLabel } from '../../plan/walk.ts'
 import { helpers } from '../../types/function.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
@@ -85,6 +85,8 @@ export function bindDomain(rules: DomainRules, env: ExpressionEnv, x: Execution)
 
 /** From so many characters on, reading a source takes V8 milliseconds. */
 const LONG_SOURCE = 20_000
+/** As in a group of the planner's (long-or.ts). */
+const APART_ALTERNATIVES = 16
 const ARROW = /^(\([\w, ]*\)) => (?=\{)/
 
 /** V8 reads a function once for each one around it, but for `function` in parentheses, which it compiles at once. */
@@ -401,6 +403,33 @@ export class CodeWriter {
     return `(${slot} ??= ${this.#bound('bindCall', bindCall)}(${this.bind(site)}, x.context))(${args.join(', ')})`
   }
 
+  /**
+   * As a function of its own, made when a row first gets so far: V8 cannot pause while it reads a long one, and never optimizes it.
+   * Undefined: it needs more of its surroundings than columns.
+   */
+  #apart(e: Expression): string | undefined {
+    const used = new Set<number>()
+    const isBound = some(e, (part) => {
+      if (part.kind === 'column') used.add(part.index)
+      return part.kind === 'subplan' || part.kind === 'case-test'
+    })
+    if (isBound) return undefined
+    const [env, columns, slot] = [this.#env, [...used], this.fresh('b')]
+    let made: ((x: Execution) => unknown) | undefined
+    const bind = (x: Execution): unknown => {
+      if (made === undefined) {
+        const w = new CodeWriter(env, { column: (index) => `column${index}` })
+        const result = w.value(e)
+        made = w.build(
+          `(${columns.map((index) => `column${index}`).join()}) => { ${w.lines.join('\n')}\nreturn ${result} }`,
+        )
+      }
+      return made(x)
+    }
+    this.#setup.push(`let ${slot}`)
+    return this.#let(`(${slot} ??= ${this.bind(bind)}(x))(${columns.map((index) => this.#columnValue(index)).join()})`)
+  }
+
   #junction(e: Of<'and' | 'or'>): string {
     const decided = String(e.kind === 'or')
     const result = this.fresh('t')
@@ -408,7 +437,8 @@ export class CodeWriter {
     this.lines.push(`let ${result} = ${String(e.kind !== 'or')}`)
     this.block(`${label}:`, () => {
       for (const arg of e.args) {
-        const value = this.value(arg)
+        const isLong = arg.kind === 'or' && arg.args.length >= APART_ALTERNATIVES
+        const value = (isLong ? this.#apart(arg) : undefined) ?? this.value(arg)
         this.lines.push(`if (${value} === ${decided}) { ${result} = ${decided}; break ${label} }`)
         if (!this.#notNull.has(value)) this.lines.push(`if (${value} === null) ${result} = null`)
       }

@@ -16,6 +16,8 @@ end $$;
 select tally('(id, x) in (%s)', '(%s, %s)', ',', n) from unnest(array[33, 70, 1060]) n;
 select tally('(k, x) in (%s)', '(%3$L, %2$s)', ',', n) from unnest(array[33, 70, 1060]) n;
 select tally('(k, x) not in (%s)', '(%s, %s)', ',', n) from unnest(array[33, 70]) n;
+select tally('id > 3 and (k, x) not in (%s) and (id <> 9 or s > ''s'')', '(%3$L, %2$s)', ',', n) from unnest(array[33, 1060]) n;
+select tally('(ci, n) not in (%s)', '(''S%s'', %s.00)', ',', n) from unnest(array[33, 70]) n;
 select tally('(s, v) in (%s)', '(''s%s'', ''v%s'')', ',', n) from unnest(array[33, 70]) n;
 select tally('(ci, c) in (%s)', '(''S%s'', ''s%s '')', ',', n) from unnest(array[33, 70]) n;
 select tally('(n, f) in (%s)', '(%s.00, %s)', ',', n) from unnest(array[33, 70]) n;
