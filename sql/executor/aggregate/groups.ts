@@ -9,7 +9,7 @@ import { type KeyTable, keyColumnOf, keyTable } from '../hashing.ts'
 import { partOf } from '../join/hash-join.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { hashMemoryBytes, rowBytes } from '../memory/memory.ts'
+import { hashMemoryBytes, heldBytes, heldRowBytes } from '../memory/memory.ts'
 import { SpillFile } from '../memory/spill.ts'
 import type { Execution, RowBatch } from '../operator.ts'
 import type { Accumulator, AggregatePlan } from './accumulate.ts'
@@ -114,9 +114,9 @@ export class HashedGroups extends Groups {
     const single = this.positions.length === 1
     if (single) this.table.addOne(key as Value)
     else this.table.add(key as Row)
-    const keyBytes = single ? (typeof key === 'string' ? 24 + key.length : 8) : rowBytes(key as Row)
+    const keyBytes = single ? heldBytes(key as Value) : heldRowBytes(key as Row)
     this.#room -=
-      GROUP_BYTES + this.bodies.length * STATE_BYTES + keyBytes + (first === undefined ? 0 : rowBytes(first))
+      GROUP_BYTES + this.bodies.length * STATE_BYTES + keyBytes + (first === undefined ? 0 : heldRowBytes(first))
     if (this.#room < 0) this.parts = Array.from({ length: PARTS }, () => new SpillFile(this.#x, this.plan))
     return super.open(key, first)
   }

@@ -43,13 +43,15 @@ export function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) =
   return seen === 0 ? 0 : (bytes / seen) * items.length
 }
 
+/** Of a value that is nobody else's. */
+export const heldBytes = (value: Value): number =>
+  isHeapTight() && (value instanceof Jsonb || value instanceof TsVector) ? value.weight : valueBytes(value)
+export const heldRowBytes = (row: Row): number => ROW_BYTES + unsharedBytes(row, undefined)
+
 export function unsharedBytes(row: Row, neighbour: Row | undefined): number {
   let bytes = 0
   for (let i = 0; i < row.length; i++) {
-    const value = row[i]!
-    if (value === neighbour?.[i]) continue
-    const isDocument = value instanceof Jsonb || value instanceof TsVector
-    bytes += isDocument && isHeapTight() ? value.weight : valueBytes(value)
+    if (row[i] !== neighbour?.[i]) bytes += heldBytes(row[i]!)
   }
   return bytes
 }
